@@ -36,6 +36,8 @@ bool refused_by_node(ErrorCode code) {
 
 NextStep AttemptPolicy::judge(const AttemptEnd& end) {
     if (end.code == ErrorCode::ok) return NextStep::deliver;
+    // A client takes session_expired on its first attempt for "not done", and does not know that we asked twice.
+    if (end.code == ErrorCode::session_expired && ambiguous_) return NextStep::give_up;
     // Of the state machine's own errors only these two leave the outcome open, and asking again would not help. The
     // second is invalid_argument for a token that was used for another request.
     const bool of_the_token = end.code == ErrorCode::invalid_argument && end.outcome == Outcome::unknown;

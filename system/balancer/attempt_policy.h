@@ -2,7 +2,8 @@
 // Q13, S120; contract.md promise 5). Pure.
 //
 // The rules:
-//  - An answer of the group's state machine is final: with a token it stands for all attempts.
+//  - An answer of the group's state machine is final: with a token it stands for all attempts. session_expired
+//    does not, since the group has forgotten them: an ambiguous request then ends as outcome_unknown.
 //  - not_leader, unavailable, shutting_down, group_does_not_exist and a connection that never took the
 //    request say "not done": ask another node.
 //  - An attempt with unknown outcome (connection lost, no answer in time, a leader that fell) makes the

@@ -10,7 +10,8 @@ namespace {
 // show what became of an earlier copy that was carried out and forgotten since. (invalid_argument may also come from
 // the command itself. After a lost answer the outcome is then called unknown, although it is not.)
 bool is_of_the_token(ErrorCode code) {
-    return code == ErrorCode::deadline_exceeded || code == ErrorCode::overloaded || code == ErrorCode::invalid_argument;
+    return code == ErrorCode::deadline_exceeded || code == ErrorCode::overloaded ||
+           code == ErrorCode::invalid_argument || code == ErrorCode::session_expired;
 }
 
 }  // namespace
@@ -109,7 +110,9 @@ void CatalogueChange::on_change_reply(Result<GroupReply> result) {
 }
 
 void CatalogueChange::change_failed(Error error) {
-    if (!in_doubt_ || error.outcome != Outcome::not_applied) return finish(std::move(error));
+    // A client takes session_expired on its first attempt for "not done", too.
+    const bool says_not_done = error.outcome == Outcome::not_applied || error.code == ErrorCode::session_expired;
+    if (!in_doubt_ || !says_not_done) return finish(std::move(error));
     finish(Error(
         ErrorCode::outcome_unknown,
         "an earlier attempt was not answered, and may have been carried out; the last one: " + error.to_string()));

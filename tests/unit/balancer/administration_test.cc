@@ -189,7 +189,7 @@ TEST(QueueRequests, a_change_that_came_too_late_after_a_lost_answer_is_in_doubt)
     ASSERT_TRUE(f.admin->answers.contains(number));
     const Error& error = f.admin->answers.at(number)->error;
     EXPECT_EQ(error.outcome, Outcome::unknown) << error.to_string();
-    EXPECT_NE(error.code, ErrorCode::ok);
+    EXPECT_EQ(error.code, ErrorCode::outcome_unknown);  // after session_expired a client would draw a new token
 }
 
 TEST(QueueRequests, a_deletion_by_the_id_of_an_older_queue_spares_the_new_one) {

@@ -78,6 +78,14 @@ TEST(AttemptPolicy, a_later_refusal_does_not_unsay_an_ambiguous_attempt) {
     EXPECT_EQ(policy.final_error(Error(ErrorCode::access_denied)).code, ErrorCode::outcome_unknown);
 }
 
+// The client would send the message again under a new token.
+TEST(AttemptPolicy, a_session_that_expired_between_two_attempts_is_not_passed_on_as_such) {
+    AttemptPolicy policy(with_token);
+    EXPECT_EQ(policy.judge(end(ErrorCode::connection_reset)), NextStep::ask_other);
+    EXPECT_EQ(policy.judge(end(ErrorCode::session_expired)), NextStep::give_up);
+    EXPECT_EQ(policy.final_error(Error(ErrorCode::session_expired)).code, ErrorCode::outcome_unknown);
+}
+
 TEST(AttemptPolicy, the_outcome_that_the_node_states_counts) {
     AttemptPolicy policy(without_token);
     EXPECT_EQ(policy.judge({ErrorCode::unavailable, Outcome::unknown}), NextStep::give_up);
