@@ -2,8 +2,10 @@
 
 #include <array>
 
-#define XXH_INLINE_ALL
 #include <xxhash.h>
+#if defined(__x86_64__) && __has_include(<xxh_x86dispatch.h>)
+#include <xxh_x86dispatch.h>  // makes XXH3 use the widest vectors that the processor has
+#endif
 
 namespace quern {
 
@@ -29,12 +31,11 @@ uint32_t crc_portable(uint32_t crc, const uint8_t* p, size_t n) {
 }
 
 #if defined(__x86_64__)
-constexpr size_t lane_bytes = 64;  // most frames are of a few hundred bytes
 using Shift = std::array<std::array<uint32_t, 256>, 4>;
 
 // Makes a table of what a checksum becomes after a lane of zeros, for each value of each of its four bytes. A byte's
 // result is the xor of its bits' results.
-constexpr Shift make_shift() {
+constexpr Shift make_shift(size_t lane_bytes) {
     Shift shift{};
     for (uint32_t bit = 0; bit < 32; ++bit) {
         uint32_t crc = 1U << bit;
@@ -46,34 +47,40 @@ constexpr Shift make_shift() {
     return shift;
 }
 
-constexpr Shift shift_table = make_shift();
-
-uint32_t shift_lane(uint64_t crc) {
-    return shift_table[0][crc & 0xff] ^ shift_table[1][crc >> 8 & 0xff] ^ shift_table[2][crc >> 16 & 0xff] ^
-           shift_table[3][crc >> 24 & 0xff];
-}
-
 uint64_t word_at(const uint8_t* p) {
     uint64_t word;
     __builtin_memcpy(&word, p, 8);
     return word;
 }
 
-// Uses the SSE 4.2 instruction, eight bytes a step. The processor begins one each cycle and takes three for it, so
-// three lanes go side by side and are joined by what follows them (V. Gopal and others, Fast CRC Computation for iSCSI
+// Continues `crc` over three lanes. The processor begins one SSE 4.2 instruction each cycle and takes three for it, so
+// the lanes go side by side and are joined by what follows them (V. Gopal and others, Fast CRC Computation for iSCSI
 // Polynomial Using CRC32 Instruction, Intel 2011).
-__attribute__((target("sse4.2"))) uint32_t crc_hardware(uint32_t seed, const uint8_t* p, size_t n) {
-    uint64_t wide = ~seed;
-    for (; n >= 3 * lane_bytes; n -= 3 * lane_bytes, p += 3 * lane_bytes) {
-        uint64_t second = 0;
-        uint64_t third = 0;
-        for (size_t i = 0; i < lane_bytes; i += 8) {
-            wide = __builtin_ia32_crc32di(wide, word_at(p + i));
-            second = __builtin_ia32_crc32di(second, word_at(p + lane_bytes + i));
-            third = __builtin_ia32_crc32di(third, word_at(p + 2 * lane_bytes + i));
-        }
-        wide = shift_lane(shift_lane(wide) ^ second) ^ third;
+template <size_t lane_bytes>
+__attribute__((target("sse4.2"))) uint64_t crc_lanes(uint64_t crc, const uint8_t* p) {
+    static constexpr Shift table = make_shift(lane_bytes);
+    const auto shift = [](uint64_t c) {
+        return table[0][c & 0xff] ^ table[1][c >> 8 & 0xff] ^ table[2][c >> 16 & 0xff] ^ table[3][c >> 24 & 0xff];
+    };
+    uint64_t first = 0;  // not `crc`, so that the lanes need not wait until those before them are joined
+    uint64_t second = 0;
+    uint64_t third = 0;
+#pragma GCC unroll 8
+    for (size_t i = 0; i < lane_bytes; i += 8) {
+        first = __builtin_ia32_crc32di(first, word_at(p + i));
+        second = __builtin_ia32_crc32di(second, word_at(p + lane_bytes + i));
+        third = __builtin_ia32_crc32di(third, word_at(p + 2 * lane_bytes + i));
     }
+    return shift(shift(shift(crc) ^ first) ^ second) ^ third;
+}
+
+// Joining short lanes takes as long as reading them. They serve frames of a few hundred bytes, and the ends of others.
+__attribute__((target("sse4.2"))) uint32_t crc_hardware(uint32_t seed, const uint8_t* p, size_t n) {
+    constexpr size_t long_lane = 320;  // three fit into a body of 1 KiB
+    constexpr size_t short_lane = 64;
+    uint64_t wide = ~seed;
+    for (; n >= 3 * long_lane; n -= 3 * long_lane, p += 3 * long_lane) wide = crc_lanes<long_lane>(wide, p);
+    for (; n >= 3 * short_lane; n -= 3 * short_lane, p += 3 * short_lane) wide = crc_lanes<short_lane>(wide, p);
     for (; n >= 8; n -= 8, p += 8) wide = __builtin_ia32_crc32di(wide, word_at(p));
     uint32_t narrow = static_cast<uint32_t>(wide);
     if ((n & 4) != 0) {

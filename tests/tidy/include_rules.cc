@@ -30,7 +30,7 @@ constexpr std::string_view posix[] = {"unistd.h", "fcntl.h",  "signal.h", "pthre
 // The first folder that matches counts, so narrower folders must come before wider ones.
 const std::vector<Room>& system_rooms() {
     static const std::vector<Room> table = {
-        {"system/base", {}, {}, {"xxhash.h", "openssl/", "tl/expected.hpp"}},
+        {"system/base", {}, {}, {"xxhash.h", "xxh_x86dispatch.h", "openssl/", "tl/expected.hpp"}},
         {"system/io", {"system/base"}, {}, {}},
         {"system/os",
          {"system/base", "system/io"},
@@ -187,6 +187,7 @@ const std::vector<LibraryFiles>& library_files() {
     static const std::vector<LibraryFiles> table = {
         {"system/base", "openssl/", {"system/base/mac.cc", "system/base/wipe.cc"}},
         {"system/base", "xxhash.h", {"system/base/checksum.cc"}},
+        {"system/base", "xxh_x86dispatch.h", {"system/base/checksum.cc"}},
         {"system/base", "tl/expected.hpp", {"system/base/result.h"}},
         {"system/metadata", "openssl/", {"system/metadata/secret_box.cc"}},
         {"harness/chaos", "fuse3/", {"harness/chaos/disk/quern_chaos_disk.cc"}},

@@ -30,7 +30,7 @@ TEST(Crc32c, known_values) {
 // that.
 TEST(Crc32c, every_length_and_alignment_is_as_bit_by_bit) {
     Prng prng(1);
-    std::vector<uint8_t> bytes(1'300);
+    std::vector<uint8_t> bytes(3'300);
     for (uint8_t& byte : bytes) byte = static_cast<uint8_t>(prng.next());
     for (size_t size = 0; size + 8 <= bytes.size(); ++size) {
         const ByteSpan part = ByteSpan(bytes).subspan(size % 8, size);
