@@ -16,6 +16,12 @@ constexpr uint64_t wal_segments_kept = 6;
 // runs.
 Uuid metadata_incarnation(const ClusterId& cluster) { return {mix64(cluster.high ^ 0x6d657461), mix64(cluster.low)}; }
 
+// True if the group can start without the catalogue. All nodes vote in group 0. The voters of a data group stand in
+// its snapshot or its first entry; if that is damaged, the replica does not campaign before it is repaired.
+bool knows_voters(const storage::RecoveredGroup& group) {
+    return group.group == metadata_group || group.snapshot_index || !group.entries.empty() || group.faulty_from;
+}
+
 }  // namespace
 
 HostedGroups::HostedGroups(GroupHost& host, ClusterClock& clock, const HostOptions& options,
@@ -39,7 +45,9 @@ void HostedGroups::start(std::vector<storage::RecoveredGroup> recovered, Callbac
     for (const metadata::NodeRecord& node : options_.nodes) nodes.push_back(node.id);
     std::sort(nodes.begin(), nodes.end());
     std::map<GroupId, storage::RecoveredGroup> found;
-    for (storage::RecoveredGroup& group : recovered) found.emplace(group.group, std::move(group));
+    for (storage::RecoveredGroup& group : recovered) {
+        (knows_voters(group) ? found : unplaced_).emplace(group.group, std::move(group));
+    }
     found.try_emplace(metadata_group);
     loading_ = found.size();
     for (auto& [id, group] : found) {
@@ -98,7 +106,9 @@ void HostedGroups::place(const std::function<void(GroupReplica&)>& started) {
     for (const metadata::GroupRecord& record : catalogue().groups()) {
         const bool here = std::binary_search(record.replicas.begin(), record.replicas.end(), options_.self);
         if (!here || record.id == metadata_group || replicas_.contains(record.id)) continue;
-        start_group(record.id, record.incarnation, record.replicas, {},
+        auto voted = unplaced_.extract(record.id);
+        start_group(record.id, record.incarnation, record.replicas,
+                    voted ? std::move(voted.mapped()) : storage::RecoveredGroup{},
                     [this, started, id = record.id](const Result<void>& done) {
                         QUERN_ASSERT(done.has_value());  // nothing to load
                         started(*replicas_.at(id));

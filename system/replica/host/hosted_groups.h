@@ -24,7 +24,8 @@ public:
     // `catalogue_changed` runs after entries that raised the catalogue's version.
     HostedGroups(GroupHost& host, ClusterClock& clock, const HostOptions& options, Callback<void()> catalogue_changed);
 
-    // Starts group 0 and all groups found on disk. `ready` runs when all of them have started, or with the first error.
+    // Starts group 0 and the groups found on disk. `ready` runs when all of them have started, or with the first error.
+    // A data group that has only voted so far waits for place(), since it has no first entry to name its voters.
     void start(std::vector<storage::RecoveredGroup> found, Callback<void(Result<void>)> ready);
     // Starts the groups that the catalogue places here and that do not run yet. `started` runs for each.
     void place(const std::function<void(GroupReplica&)>& started);
@@ -60,6 +61,7 @@ private:
     CatalogueService metadata_;
     std::map<GroupId, std::unique_ptr<QueueService>> data_;
     Replicas replicas_;
+    std::map<GroupId, storage::RecoveredGroup> unplaced_;  // found on disk without a log
     size_t loading_ = 0;
     LifeGuard guard_;
 };
