@@ -45,7 +45,8 @@ void CatalogueClient::on_watch_reply(Result<GroupReply> result) {
         if (ok && waiting_.at(waiter).came <= started) refreshed.push_back(waiter);
     }
     for (const Waiter waiter : refreshed) refreshing_.erase(waiter);
-    const bool may_rest = refreshing_.empty() && !hurried_ && (ok || held_back);
+    // An empty catalogue belongs to a new cluster, whose first command is under way.
+    const bool may_rest = refreshing_.empty() && !hurried_ && (ok || held_back) && cache_.version();
     const Duration pause = may_rest ? context_.options.watch_interval : retry_pause;
     watch_timer_.start(context_.env.clock.now() + pause, [this] { poll(); });
     tell(std::move(refreshed), [this](Waiter waiter) {

@@ -102,6 +102,7 @@ std::unique_ptr<link::Link> Upstreams::make_link(const metadata::NodeRecord& rec
     options.software = "quern-balancer";
     options.frame_bytes_max = limits::frame_bytes_max_peer;
     options.handshake_timeout = Duration::seconds(2);
+    options.backoff_max = Duration::milliseconds(400);  // a node that starts must be in use within a second
     link::LinkHandler& handler = *this;
     return std::make_unique<link::Link>(env_, std::move(options), handler);
 }

@@ -38,6 +38,7 @@ Links::Links(Env& env, const Options& options, LinksHandler& handler)
         link.secret.assign(options.secret.begin(), options.secret.end());
         link.software = options.software;
         link.frame_bytes_max = limits::frame_bytes_max_client;
+        link.backoff_max = std::max(link.backoff_min, options.backoff_max);
         link.silence_max = options.attempt_timeout;
         slots_.emplace_back(env, std::move(link), *this);
     }

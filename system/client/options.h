@@ -22,6 +22,7 @@ struct Options {
     // up.
     Duration attempt_timeout = Duration::seconds(5);
     // How long to wait between attempts. It doubles from min to max, and a random part of up to half is left out.
+    // The pauses between attempts to connect also stop doubling at max.
     Duration backoff_min = Duration::milliseconds(10);
     Duration backoff_max = Duration::seconds(1);
     // How much may be under way. Beyond either bound a call fails with overloaded, not applied.

@@ -26,6 +26,10 @@ void Link::start() {
     dial();
 }
 
+void Link::dial_now() {
+    if (state_ == State::waiting) dial();
+}
+
 void Link::stop() {
     if (state_ == State::stopped) return;
     state_ = State::stopped;
@@ -73,9 +77,11 @@ void Link::handshake_frame(const wire::Frame& frame) {
         Result<Error> reason = wire::decode_goodbye(frame);
         Error why = reason ? std::move(*reason) : std::move(reason.error());
         // A client gives up after a few protocol errors in a row, so it may have them soon.
-        const bool soon = options_.port == wire::Port::client && why.code == ErrorCode::protocol_error;
-        if (soon) why.detail = options_.endpoint.to_string() + ": " + why.detail;
-        return drop(std::move(why), !soon);
+        const bool misunderstood = options_.port == wire::Port::client && why.code == ErrorCode::protocol_error;
+        if (misunderstood) why.detail = options_.endpoint.to_string() + ": " + why.detail;
+        // A cluster that is unavailable may be starting, and needs no operator for that.
+        const bool lasts = !misunderstood && why.code != ErrorCode::unavailable;
+        return drop(std::move(why), lasts);
     }
     if (state_ == State::greeting && frame.kind == wire::FrameKind::hello_reply) return hello_reply(frame);
     if (state_ == State::proving && frame.kind == wire::FrameKind::authenticate_reply) {

@@ -73,6 +73,8 @@ public:
     ~Link();  // outstanding requests are not answered
 
     void start();
+    // Ends the pause before the next attempt, since the other end is known to be there. Does nothing in other states.
+    void dial_now();
     // Ends the link for good. Outstanding requests are answered with connection_closed. If they are many, that takes
     // several turns of the loop; once outstanding() is 0, the last answers are posted.
     void stop();

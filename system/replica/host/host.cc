@@ -40,7 +40,9 @@ ReplicaHost::ReplicaHost(Env& env, HostOptions options, Callback<void(const Erro
       registration_(*this, options_, groups_, links_),
       snapshots_(env, links_, options_.self, options_.heartbeat_interval * 4 + Duration::seconds(1)),
       requests_(*this, options_, groups_, turn_, links_, snapshots_),
-      port_(env, options_, groups_.catalogue(), requests_, [this](NodeId node) { links_.session_ended(node); }),
+      port_(env, options_, groups_.catalogue(), requests_,
+            {.on_began = [this](NodeId node) { links_.session_began(node); },
+             .on_ended = [this](NodeId node) { links_.session_ended(node); }}),
       ping_timer_(env.timers) {}
 
 ReplicaHost::~ReplicaHost() {

@@ -28,12 +28,12 @@ std::string described(const wire::Leading& news) {
 }  // namespace
 
 PeerPort::PeerPort(Env& env, const HostOptions& options, const metadata::Catalogue& catalogue, PeerRequests& node,
-                   Callback<void(NodeId)> left)
+                   SessionEvents events)
     : env_(env),
       options_(options),
       catalogue_(catalogue),
       node_(node),
-      left_(std::move(left)),
+      events_(std::move(events)),
       process_(env.entropy.next() | 1),
       leading_(env.loop, [this](const wire::Leading& news) { tell_leading(news); }) {}
 
@@ -102,6 +102,7 @@ void PeerPort::on_session(std::unique_ptr<link::FrameConnection> connection, con
         std::make_unique<PeerSession>(env_, node_, std::move(connection), name, [this, id] { session_ended(id); });
     session->tell(leading_.all());
     sessions_.emplace(id, std::move(session));
+    if (const std::optional<link::NodeName> node = link::parse_node_name(name)) events_.on_began(node->id);
 }
 
 void PeerPort::tell_leading(const wire::Leading& news) {
@@ -118,7 +119,7 @@ void PeerPort::session_ended(uint64_t session) {
     const std::optional<link::NodeName> node = link::parse_node_name(found->second->name());
     sessions_ended_.push_back(std::move(found->second));
     sessions_.erase(found);
-    if (node) left_(node->id);
+    if (node) events_.on_ended(node->id);
 }
 
 // Cancels the requests of ended sessions, some in each turn of the loop: all clients of a balancer may have had some

@@ -19,9 +19,14 @@ class PeerSession;
 
 class PeerPort final : public link::AcceptorHandler {
 public:
-    // Sessions bring their requests to `node`. `left` runs when the session of a node has ended.
+    // These run when a node or a balancer has logged in, and when its session has ended.
+    struct SessionEvents {
+        Callback<void(NodeId)> on_began;
+        Callback<void(NodeId)> on_ended;
+    };
+    // Sessions bring their requests to `node`.
     PeerPort(Env& env, const HostOptions& options, const metadata::Catalogue& catalogue, PeerRequests& node,
-             Callback<void(NodeId)> left);
+             SessionEvents events);
     ~PeerPort() override;
 
     // Opens the port. The error may be address_in_use.
@@ -55,7 +60,7 @@ private:
     const HostOptions& options_;
     const metadata::Catalogue& catalogue_;
     PeerRequests& node_;
-    Callback<void(NodeId)> left_;
+    SessionEvents events_;
     const uint64_t process_;  // HelloReply::process
     std::unique_ptr<link::Acceptor> acceptor_;
     LeadingNotices leading_;

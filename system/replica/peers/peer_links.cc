@@ -138,6 +138,15 @@ Room PeerLinks::room(NodeId node) const {
     return peer == peers_.end() ? Room{} : peer->second.room;
 }
 
+void PeerLinks::session_began(NodeId node) {
+    const auto found = peers_.find(node);
+    if (found == peers_.end()) return;
+    Peer& peer = found->second;
+    peer.met = true;
+    peer.refused = false;  // the next attempt shows whether that still holds
+    peer.link->dial_now();
+}
+
 // Reports a peer's process as dead if its connections have ended, ours to it and its own to us, and nobody listens
 // at its port. One of these signs alone could also be a cut link or a full backlog.
 void PeerLinks::look_for_death(NodeId id) {
@@ -147,13 +156,14 @@ void PeerLinks::look_for_death(NodeId id) {
     // A connection may have been cut without notice. Then nothing comes on it any more, not even a ping.
     if (!peer.met || !peer.refused || handler_.heard_from(id, env_.clock.now() - ping_patience())) return;
     peer.met = false;
+    peer.process = 0;
     handler_.on_link_changed(id, raft::LinkChange::gone);
 }
 
 void PeerLinks::on_link_up(link::Link& link, const wire::HelloReply& server) {
     for (auto& [id, peer] : peers_) {
         if (peer.link.get() != &link) continue;
-        const bool another = peer.met && peer.process != server.process;
+        const bool another = peer.process != 0 && peer.process != server.process;
         peer.process = server.process;
         peer.met = true;
         peer.refused = false;

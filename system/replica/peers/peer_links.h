@@ -64,6 +64,8 @@ public:
     std::vector<NodeId> silent_since(Instant since) const;
     // Returns how long answers to pings take at worst, over all connected peers. A busy machine is late for everybody.
     Duration slowest_answer() const;
+    // Notes that a node has connected to this one. If it is a peer whose link is down, it is dialled at once.
+    void session_began(NodeId node);
     // Notes that a connection which the peer had made to this node has ended.
     void session_ended(NodeId peer) { look_for_death(peer); }
 
@@ -92,8 +94,8 @@ private:
         Room room{};
         AnswerTimes answers{};  // to pings
         // See look_for_death().
-        uint64_t process = 0;
-        bool met = false;  // the link was up since the last death
+        uint64_t process = 0;  // that answered on the link last; 0: none, or its death was reported
+        bool met = false;      // a connection to or from the peer was made since the last death
         bool refused = false;
     };
     Duration link_patience() const;

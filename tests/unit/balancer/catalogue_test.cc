@@ -48,6 +48,18 @@ TEST(Catalogue, a_queue_made_elsewhere_is_known_here_at_once) {
     EXPECT_EQ(f.admin->code(f.send("late")), ErrorCode::ok);
 }
 
+// Until it has the first command, the balancer knows no group and calls the cluster not healthy.
+TEST(Catalogue, that_is_still_empty_is_read_again_soon) {
+    FakeCluster cluster;
+    metadata::Catalogue created = std::exchange(cluster.catalogue, metadata::Catalogue());
+    cluster.run(Duration::milliseconds(200));
+    const size_t while_empty = cluster.count_queries<wire::Watch>();
+    EXPECT_GE(while_empty, 10u);
+    cluster.catalogue = std::move(created);
+    cluster.run(Duration::milliseconds(200));
+    EXPECT_EQ(cluster.count_queries<wire::Watch>(), while_empty + 1);
+}
+
 TEST(Catalogue, a_group_that_lacks_the_record_is_told) {
     Fixture f;
     const auto record = f.cluster.create("a");

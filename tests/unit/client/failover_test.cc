@@ -50,6 +50,28 @@ TEST_F(Failover, a_new_client_does_not_wait_for_a_balancer_that_stands_still) {
     w.b1.resume();
 }
 
+TEST_F(Failover, a_client_comes_again_soon_to_a_cluster_that_starts_and_late_to_one_that_is_overloaded) {
+    FakeBalancer balancer(w.b1, answer_send);
+    for (const ErrorCode code : {ErrorCode::unavailable, ErrorCode::overloaded}) {
+        Client client(w.host.env(), w.options());
+        balancer.no_login = Error(code);
+        w.later(Duration::milliseconds(50), [&] { balancer.no_login = {}; });
+        EXPECT_EQ(send_ok(client, Duration::milliseconds(300)), code == ErrorCode::unavailable);
+    }
+}
+
+TEST_F(Failover, pauses_between_attempts_to_connect_follow_the_options) {
+    FakeBalancer balancer(w.b1, answer_send);
+    Options options = w.options();
+    options.backoff_max = Duration::milliseconds(50);
+    for (int round = 0; round < 5; ++round) {
+        Client client(w.host.env(), options);
+        balancer.stop_listening();
+        w.later(Duration::seconds(5), [&] { balancer.listen(); });
+        EXPECT_TRUE(send_ok(client, Duration::milliseconds(5'100))) << round;
+    }
+}
+
 TEST_F(Failover, an_attempt_lost_with_its_balancer_is_repeated_elsewhere_with_its_token) {
     FakeBalancer* alive = nullptr;
     const auto die_first = [&](FakeBalancer& b, const Seen& seen) {

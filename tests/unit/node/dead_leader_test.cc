@@ -18,6 +18,26 @@ struct DeadLeader : ClusterFixture {
         EXPECT_TRUE(world.run_until([&] { return cluster.leader_of(group) != nullptr; }, Duration::seconds(10)));
         return world.now() - began;
     }
+    // Closes the leader's port and half of its connections, and the others 3 ms later. Returns for how long nobody
+    // leads then.
+    enum class Process { dead, running };  // in these 3 ms
+    Duration die_slowly(uint64_t round, Process process) {
+        if (round == 0) world.run_for(Duration::seconds(1));  // the first leader names its successor
+        send("next");
+        Machine& machine = leading_machine();
+        if (process == Process::dead) machine.pause();
+        world.fabric().set_refusing(machine.index(), true);
+        for (const Machine* other : cluster.storage_machines()) {
+            if (other != &machine) world.fabric().reset_streams(machine.index(), other->index(), round, 50);
+        }
+        world.run_for(Duration::milliseconds(3));
+        machine.kill();
+        const Duration gap = time_without_leader();
+        world.fabric().set_refusing(machine.index(), false);
+        machine.start();
+        world.run_for(Duration::seconds(3));
+        return gap;
+    }
     void kill_and_start(Machine& machine) {
         machine.kill();
         time_without_leader();
@@ -41,20 +61,16 @@ TEST_F(DeadLeader, is_replaced_within_thirty_milliseconds) {
 
 // The kernel closes the connections of a dead process one after the other, which takes time if there are many.
 TEST_F(DeadLeader, is_replaced_as_soon_if_its_connections_end_one_by_one) {
-    world.run_for(Duration::seconds(1));  // the new leader names its successor
-    for (uint64_t round = 0; round < 10; ++round) {
-        send("next");
-        Machine& machine = leading_machine();
-        world.fabric().set_refusing(machine.index(), true);
-        for (const Machine* other : cluster.storage_machines()) {
-            if (other != &machine) world.fabric().reset_streams(machine.index(), other->index(), round, 50);
-        }
-        world.run_for(Duration::milliseconds(3));
-        machine.kill();
-        EXPECT_LT(time_without_leader(), Duration::milliseconds(30)) << round;
-        world.fabric().set_refusing(machine.index(), false);
-        machine.start();
-        world.run_for(Duration::seconds(3));
+    for (uint64_t round = 0; round < 50; ++round) {
+        EXPECT_LT(die_slowly(round, Process::dead), Duration::milliseconds(30)) << round;
+    }
+}
+
+// It connects again, and ends the doubt of a follower. It may also name another successor, who does not hear of it: then
+// all wait until the head start is over.
+TEST_F(DeadLeader, is_replaced_without_a_timeout_if_it_spoke_after_it_looked_dead) {
+    for (uint64_t round = 0; round < 50; ++round) {
+        EXPECT_LT(die_slowly(round, Process::running), Duration::milliseconds(100)) << round;
     }
 }
 

@@ -120,6 +120,49 @@ TEST_F(PeerLinksTest, a_process_that_still_accepts_while_it_dies_is_soon_known_a
     EXPECT_EQ(std::count(news.begin(), news.end(), "gone 2"), 1);
 }
 
+TEST_F(PeerLinksTest, a_peer_that_connects_is_dialled_at_once) {
+    for (int round = 0; round < 5; ++round) {
+        node.second.reset();
+        world.run_for(Duration::seconds(5));
+        node.second.emplace(LinkedNode::of(world, "n2"), "n2", node.keys.current().peer);
+        links.session_began(NodeId(2));
+        world.run_for(Duration::milliseconds(20));
+        EXPECT_NE(links.connected(NodeId(2)), nullptr) << round;
+    }
+}
+
+// Its port refuses connections, but it makes one itself. What it sends on that ends the doubt of the groups.
+TEST_F(PeerLinksTest, a_peer_that_only_looked_dead_is_reported_again_when_it_dies) {
+    node.second.reset();
+    world.run_for(Duration::seconds(1));
+    EXPECT_EQ(std::ranges::count(take_news(), "gone 2"), 1);
+    node.hears = true;
+    links.session_began(NodeId(2));
+    world.run_for(Duration::seconds(1));
+    EXPECT_EQ(std::ranges::count(take_news(), "gone 2"), 0);
+    node.hears = false;
+    links.session_ended(NodeId(2));
+    EXPECT_EQ(take_news(), News{"gone 2"});
+}
+
+TEST_F(PeerLinksTest, a_new_process_is_not_taken_for_dead_because_of_the_old_one) {
+    node.second.reset();
+    world.run_for(Duration::seconds(1));
+    take_news();
+    node.second.emplace(LinkedNode::of(world, "n2"), "n2", node.keys.current().peer);
+    node.second->process = 2;
+    links.session_began(NodeId(2));
+    links.session_ended(NodeId(2));
+    world.run_for(Duration::seconds(1));
+    EXPECT_EQ(take_news(), News{"made 2"});
+}
+
+TEST_F(PeerLinksTest, links_that_are_up_stay_whoever_connects) {
+    for (const uint32_t id : {1, 2, 1001}) links.session_began(NodeId(id));  // we, a peer, a balancer
+    world.run_for(Duration::seconds(1));
+    EXPECT_EQ(take_news(), News{});
+}
+
 TEST_F(PeerLinksTest, a_peer_behind_a_cut_link_is_not_dead) {
     const auto [self, peer] = std::pair(world.find("n1")->index(), world.find("n2")->index());
     world.fabric().block(self, peer);

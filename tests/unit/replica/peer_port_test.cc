@@ -53,7 +53,9 @@ struct PeerPortTest : testing::Test {
     void SetUp() override {
         options.peer_at = {"node", 9};
         options.keys = &keys;
-        port.emplace(env, options, catalogue, node, [this](NodeId gone) { left.push_back(gone); });
+        port.emplace(env, options, catalogue, node,
+                     PeerPort::SessionEvents{.on_began = [this](NodeId id) { came.push_back(id); },
+                                             .on_ended = [this](NodeId id) { left.push_back(id); }});
         ASSERT_TRUE(port->open());
     }
     static std::vector<uint8_t> secret(uint8_t byte) { return std::vector<uint8_t>(ClusterKeys::secret_bytes, byte); }
@@ -81,6 +83,7 @@ struct PeerPortTest : testing::Test {
     HostOptions options;
     metadata::Catalogue catalogue;
     FakeNode node;
+    Nodes came;
     Nodes left;
     std::optional<PeerPort> port;
 };
@@ -93,6 +96,7 @@ TEST_F(PeerPortTest, nodes_come_in_by_any_secret_of_the_cluster_and_nobody_else)
         ASSERT_FALSE(stranger->downs.empty());
         EXPECT_EQ(stranger->downs[0].code, ErrorCode::unauthenticated);
     }
+    EXPECT_EQ(came, (Nodes{NodeId(2), NodeId(2)}));
 }
 
 // It has forgotten what it promised.
