@@ -54,6 +54,7 @@ sides=(before after)
 for ((run = 0; run < runs; ++run)); do
     for side in "${sides[run % 2]}" "${sides[1 - run % 2]}"; do
         start_nodes "$side" 1 2 3
+        sleep 3 # new nodes fill their spare log files; a side that is healthy sooner shall not be measured meanwhile
         wait_healthy "$side"
         if [ "$operation" = idle ]; then measure_idle "$side"; else measure_load "$side"; fi
         kill_nodes "$side" 1 2 3
