@@ -25,7 +25,7 @@ detail::Block* allocate_block(size_t size) {
     block->destroy = [](detail::Block* b) { std::free(b); };
     if (size >= LargeBlocks::bytes_min && size <= LargeBlocks::bytes_max) {
         block->destroy = free_large;
-        if (large_blocks.taken != nullptr) large_blocks.taken(size);
+        if (large_blocks.taken != nullptr) large_blocks.taken(block);
     }
     return block;
 }

@@ -11,7 +11,7 @@ struct LargeBlocks {
     // Allocators give back larger ones by themselves.
     static constexpr size_t bytes_max = 128 * 1024;
 
-    void (*taken)(size_t bytes) = nullptr;
+    void (*taken)(void* block) = nullptr;
     void (*ends)(void* block) = nullptr;  // called right before the block is freed
 };
 

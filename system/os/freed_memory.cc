@@ -18,7 +18,8 @@ namespace {
 // moment, one change may get lost.
 std::atomic<size_t> kept_bytes = 0;
 
-void taken(size_t bytes) {
+void taken(void* block) {
+    const size_t bytes = malloc_usable_size(block);  // as in ends(), or the count would only grow
     const size_t kept = kept_bytes.load(std::memory_order_relaxed);
     kept_bytes.store(kept - std::min(kept, bytes), std::memory_order_relaxed);
 }

@@ -1,6 +1,7 @@
 #include "system/os/freed_memory.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <fstream>
@@ -13,6 +14,18 @@ namespace {
 
 constexpr size_t mib = 1024 * 1024;
 
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+constexpr bool sanitized = true;
+#else
+constexpr bool sanitized = false;
+#endif
+
+long page_faults() {
+    rusage usage{};
+    getrusage(RUSAGE_SELF, &usage);
+    return usage.ru_minflt;
+}
+
 size_t resident_bytes() {
     std::ifstream file("/proc/self/statm");
     size_t total = 0;
@@ -23,9 +36,7 @@ size_t resident_bytes() {
 
 // Keeps one block in eight, so that an allocator can only return the pages between them.
 TEST(FreedMemory, goes_back_though_its_neighbours_are_in_use) {
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-    GTEST_SKIP() << "the sanitizer has an allocator of its own, which keeps what is freed";
-#endif
+    if (sanitized) GTEST_SKIP() << "the sanitizer has an allocator of its own, which keeps what is freed";
     give_back_freed_memory();
     const size_t before = resident_bytes();
     std::vector<Buffer> kept;
@@ -45,6 +56,16 @@ TEST(FreedMemory, goes_back_though_its_neighbours_are_in_use) {
     }
     EXPECT_LT(resident_bytes(), before + kept_bytes * 5 / 4 + freed_bytes_kept_max + 16 * mib);
     for (const Buffer& buffer : kept) EXPECT_EQ(buffer.span()[buffer.size() - 1], 1);
+}
+
+// The allocator rounds sizes up. That difference was once counted as freed, until no page could be kept any more.
+TEST(FreedMemory, stays_while_blocks_are_taken_as_fast_as_they_are_freed) {
+    if (sanitized) GTEST_SKIP() << "the sanitizer's allocator does not use freed blocks again soon";
+    give_back_freed_memory();
+    constexpr size_t size = 20'009;
+    const long before = page_faults();
+    for (size_t i = 0; i < freed_bytes_kept_max / 4; ++i) MutableBuffer(size).data()[size / 2] = 1;
+    EXPECT_LT(page_faults() - before, 100);
 }
 
 }  // namespace
