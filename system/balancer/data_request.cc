@@ -62,6 +62,7 @@ void DataRequest::start() {
 // Returns until when the next step may take. A poll that has waited has as much time for it as a new request, but not
 // longer than the client waits.
 Instant DataRequest::patience() const {
+    if (poll_wait_ == Duration::zero()) return arrived_.deadline;
     const Instant anew = context_.env.clock.now() + context_.options.request_timeout;
     return std::min(arrived_.deadline + poll_wait_, std::max(arrived_.deadline, anew));
 }

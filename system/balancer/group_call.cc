@@ -74,7 +74,7 @@ void GroupCall::begin(const Options& options, Done done) {
     done_ = std::move(done);
     last_error_ = Error(ErrorCode::unavailable, "no node of the group is connected");
     new_round();
-    ask_next();
+    ask_next(seeking_since_);
 }
 
 void GroupCall::new_round() {
@@ -83,18 +83,17 @@ void GroupCall::new_round() {
     hops_ = 0;
 }
 
-void GroupCall::ask_next() {
+void GroupCall::ask_next(Instant now) {
     NodeId node = std::exchange(hint_, NodeId{});
     if (!node || !context_.upstreams.connected(node)) {
         node = context_.leaders.pick(options_.group, tried_);
     }
-    if (!node || context_.env.clock.now() >= last_moment()) return wait_then_ask();
-    ask(node == context_.leaders.leader(options_.group) ? route_to(node) : Route{node});
+    if (!node || now >= last_moment()) return wait_then_ask();
+    ask(node == context_.leaders.leader(options_.group) ? route_to(node, now) : Route{node}, now);
 }
 
-void GroupCall::ask(const Route& route) {
+void GroupCall::ask(const Route& route, Instant now) {
     QUERN_ASSERT(state_ != State::asking);
-    const Instant now = context_.env.clock.now();
     if (std::find(tried_.begin(), tried_.end(), route.node) == tried_.end()) tried_.push_back(route.node);
     if (++attempts_ > 1) ++context_.load.retries;
     state_ = State::asking;
@@ -211,6 +210,7 @@ void GroupCall::judge(const AttemptEnd& ended, NodeId hint, const Error* error, 
 void GroupCall::next_attempt(NextStep next, NodeId hint) {
     if (next == NextStep::give_up) return give_up();
     if (next == NextStep::ask_later) return wait_then_ask();
+    const Instant now = context_.env.clock.now();
     LeaderTable& leaders = context_.leaders;
     leaders.not_leader(options_.group, asked_.node);
     if (next == NextStep::ask_leader && hint && hint != asked_.node && leaders.may_lead(options_.group, hint)) {
@@ -218,24 +218,23 @@ void GroupCall::next_attempt(NextStep next, NodeId hint) {
         if (hops_++ >= hops_max) return wait_then_ask();
         // This balancer may not reach the leader, while the node that named it does. That node may be the relay itself.
         const NodeId between = asked_.relay ? asked_.relay : asked_.node;
-        if (!reaches(hint) && hint != between) return ask({hint, between});
+        if (!reaches(hint, now) && hint != between) return ask({hint, between}, now);
         hint_ = hint;
     }
-    ask_next();
+    ask_next(now);
 }
 
 // True if the node can be asked directly. One that let us wait before may have only a slow way to us.
-bool GroupCall::reaches(NodeId node) const {
-    const Instant now = context_.env.clock.now();
+bool GroupCall::reaches(NodeId node, Instant now) const {
     return context_.upstreams.connected(node) && node != late_ &&
            context_.upstreams.answers_within(node, attempt_deadline(now) - now);
 }
 
 // Returns the direct way, unless the answer would come too late on it and another replica is near enough to relay.
-Route GroupCall::route_to(NodeId node) const {
-    if (reaches(node)) return {node};
+Route GroupCall::route_to(NodeId node, Instant now) const {
+    if (reaches(node, now)) return {node};
     for (const NodeId other : context_.leaders.replicas(options_.group)) {
-        if (other != node && reaches(other) && !context_.upstreams.suspect(other)) return {node, other};
+        if (other != node && reaches(other, now) && !context_.upstreams.suspect(other)) return {node, other};
     }
     return {node};
 }
@@ -288,7 +287,7 @@ void GroupCall::ask_again() {
     if (now >= last_moment()) return give_up();
     ++rounds_;
     new_round();
-    ask_next();
+    ask_next(now);
 }
 
 void GroupCall::give_up() { end(fail(policy_.final_error(last_error_))); }

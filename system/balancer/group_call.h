@@ -86,8 +86,8 @@ private:
     void forget_poll();
     void begin(const Options& options, Done done);
     void new_round();
-    void ask_next();
-    void ask(const Route& route);
+    void ask_next(Instant now);
+    void ask(const Route& route, Instant now);
     void watch_leader();
     void leader_changed();
     void wait_then_ask();
@@ -102,8 +102,8 @@ private:
     // Decides what follows after an attempt. `error` is null if the node's answer says why it ended.
     void judge(const AttemptEnd& ended, NodeId hint, const Error* error, GroupReply reply);
     void next_attempt(NextStep next, NodeId hint);
-    bool reaches(NodeId node) const;
-    Route route_to(NodeId node) const;
+    bool reaches(NodeId node, Instant now) const;
+    Route route_to(NodeId node, Instant now) const;
     void give_up();
     void end(Result<GroupReply> result);
 

@@ -217,8 +217,9 @@ void Upstreams::doubt_silent() {
 Upstreams::RequestId Upstreams::add(const Route& route, std::variant<ForwardDone, QueryDone> done) {
     const bool relayed = static_cast<bool>(route.relay);
     last_call_ = last_call_.next();
-    pending_.emplace(last_call_, Pending{relayed ? route.relay : route.node, 0, 0, env_.clock.now(), Instant::never(),
-                                         std::move(done), relayed});
+    pending_.emplace_hint(pending_.end(), last_call_,
+                          Pending{relayed ? route.relay : route.node, 0, 0, env_.clock.now(), Instant::never(),
+                                  std::move(done), relayed});
     return last_call_;
 }
 

@@ -21,7 +21,7 @@ uint64_t RequestRoutes::forward(QueueService* service, const wire::Forward& requ
             QUERN_ASSERT(ended == 1);
             done(std::move(response));
         });
-    forwarded_[id] = {service, number};
+    forwarded_.emplace_hint(forwarded_.end(), id, Forwarded{service, number});
     return id;
 }
 

@@ -11,7 +11,7 @@ bool Askers::goes_at_once(UserTurns& turns, UserId user) {
 uint64_t Askers::add(UserId user, Responder done) {
     QUERN_ASSERT(!askers_.empty() || waiting_.total() == 0);
     const uint64_t id = next_++;
-    askers_.emplace(id, Asker{user, std::move(done)});
+    askers_.emplace_hint(askers_.end(), id, Asker{user, std::move(done)});
     return id;
 }
 

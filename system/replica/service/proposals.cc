@@ -61,17 +61,17 @@ void Proposals::flush() {
     }
 }
 
-// `before_it` is how many bytes the entry of the next command has already.
-bool Proposals::next_is_too_large(size_t before_it) const {
-    return large_.must_wait(pending_.next().bytes, pace_.load().bytes + before_it, env_.clock.now());
+// True if the next command must wait instead of joining `batch`.
+bool Proposals::next_is_too_large(const Batch& batch) const {
+    return large_.must_wait(pending_.next().bytes, pace_.load().bytes + batch.load.bytes, batch.begun);
 }
 
 // Adds a command to the batch, or refuses it if it is too late or there is no time.
-void Proposals::put(Batch& batch, PendingCommand next, bool time_is_known) {
-    if (next.deadline <= env_.clock.now()) {
+void Proposals::put(Batch& batch, PendingCommand next) {
+    if (next.deadline <= batch.begun) {
         return refuse(std::move(next.applied), Error(ErrorCode::deadline_exceeded, "the request waited too long"));
     }
-    if (!time_is_known) return refuse(std::move(next.applied), no_time_yet());
+    if (!batch.time) return refuse(std::move(next.applied), no_time_yet());
     batch.load.bytes += next.bytes;
     batch.load.messages += messages_of(next.command);
     batch.commands.push_back(std::move(next.command));
@@ -79,19 +79,17 @@ void Proposals::put(Batch& batch, PendingCommand next, bool time_is_known) {
     batch.applied.push_back(std::move(next.applied));
 }
 
-Proposals::Batch Proposals::gather(size_t commands_max, bool time_is_known) {
+void Proposals::gather(Batch& batch, size_t commands_max) {
     const bool short_batch = env_.faults.fire(FaultPoint::batch_short) || PLANTED(one_command_at_a_time);
-    Batch batch;
     for (size_t taken = 0; !pending_.empty() && taken < commands_max; ++taken) {
         const bool full = batch.load.bytes >= PendingCommands::entry_bytes_target ||
-                          batch.load.messages >= entry_messages_target || next_is_too_large(batch.load.bytes);
+                          batch.load.messages >= entry_messages_target || next_is_too_large(batch);
         if (full || (short_batch && !batch.commands.empty())) break;
-        put(batch, pending_.take(), time_is_known);
+        put(batch, pending_.take());
     }
-    return batch;
 }
 
-Proposals::Batch Proposals::gather_light(bool time_is_known) {
+void Proposals::gather_light(Batch& batch) {
     EntryPace::Load room = EntryPace::light;
     std::vector<PendingCommand> light = pending_.take_if([&room](const PendingCommand& next) {
         const size_t messages = messages_of(next.command);
@@ -100,46 +98,44 @@ Proposals::Batch Proposals::gather_light(bool time_is_known) {
         room.messages -= messages;
         return true;
     });
-    Batch batch;
-    for (PendingCommand& next : light) put(batch, std::move(next), time_is_known);
-    return batch;
+    for (PendingCommand& next : light) put(batch, std::move(next));
 }
 
-// Returns the commands that may leave now. The others go on gathering until the next entry is due, or one under way has
+// Adds the commands that may leave now. The others go on gathering until the next entry is due, or one under way has
 // ended.
-Proposals::Batch Proposals::next_batch(bool time_is_known) {
+void Proposals::fill(Batch& batch) {
     const Instant next = pace_.next();
-    const bool due = next <= env_.clock.now();
-    const bool too_large = next_is_too_large(0);
-    if (due && !too_large && !pace_.only_light()) return gather(PendingCommands::entry_commands_target, time_is_known);
+    const bool due = next <= batch.begun;
+    const bool too_large = next_is_too_large(batch);
+    if (due && !too_large && !pace_.only_light()) return gather(batch, PendingCommands::entry_commands_target);
     const bool extra = pace_.under_way() < EntryPace::at_once_max + entries_extra_max;
-    if (extra && !too_large && pending_.users_wait()) return gather(extra_commands_max, time_is_known);
+    if (extra && !too_large && pending_.users_wait()) return gather(batch, extra_commands_max);
     // A user who asks for little need not wait until the entries of others are written. On a slow disk he would miss
     // the next write as well.
-    if (due) return gather_light(time_is_known);
+    if (due) return gather_light(batch);
     if (next != Instant::never() && !pace_timer_.pending()) {
         pace_timer_.start(next, [this] {
             if (!pending_.empty()) replica_->wake_up();
         });
     }
-    return {};
 }
 
 // Proposes the next entry. Returns false if nothing more can be proposed now.
 bool Proposals::propose_batch() {
-    const Instant now = env_.clock.now();
-    std::optional<ClusterTime> time = clock_.time(now);
-    if (PLANTED(leader_trusts_its_clock)) time = ClusterTime{env_.clock.wall().latest.ns / 1'000'000};
+    Batch batch;
+    batch.begun = env_.clock.now();
+    batch.time = clock_.time(batch.begun);
+    if (PLANTED(leader_trusts_its_clock)) batch.time = ClusterTime{env_.clock.wall().latest.ns / 1'000'000};
     const size_t waiting = pending_.size();
-    Batch batch = next_batch(time.has_value());
+    fill(batch);
     if (batch.commands.empty()) return pending_.size() < waiting;
-    QUERN_ASSERT(time.has_value());  // else all of them were refused
-    Result<GroupReplica::Position> position = replica_->propose(wire::encode_commands(*time, batch.commands));
+    QUERN_ASSERT(batch.time.has_value());  // else all of them were refused
+    Result<GroupReplica::Position> position = replica_->propose(wire::encode_commands(*batch.time, batch.commands));
     if (!position) {
         for (Applied& applied : batch.applied) refuse(std::move(applied), position.error());
         return false;
     }
-    pace_.left(now, batch.load);
+    pace_.left(batch.begun, batch.load);
     proposed_.add(position->index, position->term, std::move(batch.applied));
     check_invariants();
     return true;

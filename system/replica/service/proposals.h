@@ -46,16 +46,18 @@ public:
 private:
     // The next entry, while its commands are gathered.
     struct Batch {
+        Instant begun;
+        std::optional<ClusterTime> time;  // at `begun`, if a majority agrees on it
         std::vector<queue::Command> commands;
         std::vector<Buffer> keep;
         std::vector<Applied> applied;
         EntryPace::Load load;
     };
-    bool next_is_too_large(size_t before_it) const;
-    void put(Batch& batch, PendingCommand next, bool time_is_known);
-    Batch gather(size_t commands_max, bool time_is_known);
-    Batch gather_light(bool time_is_known);
-    Batch next_batch(bool time_is_known);
+    bool next_is_too_large(const Batch& batch) const;
+    void put(Batch& batch, PendingCommand next);
+    void gather(Batch& batch, size_t commands_max);
+    void gather_light(Batch& batch);
+    void fill(Batch& batch);
     bool propose_batch();
     void check_invariants() const;
 

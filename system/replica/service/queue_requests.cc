@@ -13,10 +13,11 @@ using limits::poll_wait_ms_max;
 uint64_t QueueService::forward(const wire::Forward& request, CatalogueVersion policy_version, Responder done) {
     permissions_changed(policy_version);
     const wire::ForwardHeader& header = request.header;
-    options_.users->came(header.principal, now());
+    const Instant came = now();
+    options_.users->came(header.principal, came);
     IncomingRequest call;
     call.id = askers_.add(header.principal, std::move(done));
-    call.deadline = now() + Duration::milliseconds(std::max<int64_t>(header.deadline_ms, 0));
+    call.deadline = came + Duration::milliseconds(std::max<int64_t>(header.deadline_ms, 0));
     call.authorised_at = header.authorised_at;
     call.base.queue = header.queue;
     call.base.record_version = header.record_version;
@@ -179,11 +180,13 @@ void QueueService::handle_catalogue(IncomingRequest call, const wire::ForwardHea
 namespace {
 
 // Returns the reply to a send of which the queue would take nothing; nothing if it might take something, or if the time
-// is not known.
-std::optional<queue::SendReply> refusal(const queue::GroupState& state, std::optional<ClusterTime> now,
-                                        const queue::Command& send) {
-    if (!now) return std::nullopt;
-    return state.refusal(send.queue, std::get<queue::Send>(send.operation), *now);
+// is not known. Time only makes room, so the clock is asked only if there was none at the last entry.
+std::optional<queue::SendReply> refusal(const queue::GroupState& state, ClusterClock& clock, Env& env,
+                                        const queue::Command& command) {
+    const auto& send = std::get<queue::Send>(command.operation);
+    if (!state.refusal(command.queue, send, state.time())) return std::nullopt;
+    const std::optional<ClusterTime> now = clock.time(env.clock.now());
+    return now ? state.refusal(command.queue, send, *now) : std::nullopt;
 }
 
 void fill_sent(queue::Reply& reply, wire::Response& response) {
@@ -198,7 +201,7 @@ void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
     }
     call.base.operation = queue::Send{std::move(send.entries)};
     const bool alone = call.first_attempt || PLANTED(repetition_refused_as_full);
-    if (!alone || !refusal(state_, clock_.time(now()), call.base)) return submit_call(std::move(call), fill_sent);
+    if (!alone || !refusal(state_, clock_, host_.env(), call.base)) return submit_call(std::move(call), fill_sent);
     // The queue is full. Senders who go on must not fill all logs with what is refused, so there is no log entry, if
     // this node still leads and the queue is still full then. A repetition is refused in the log: an earlier attempt may
     // still be applied, and only the log can tell.
@@ -206,7 +209,7 @@ void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
     const QueueId queue = call.base.queue;
     const size_t bytes = call.body.size();
     answers_.when_leading(id, queue, bytes, [this, call = std::move(call)]() mutable {
-        std::optional<queue::SendReply> refused = refusal(state_, clock_.time(now()), call.base);
+        std::optional<queue::SendReply> refused = refusal(state_, clock_, host_.env(), call.base);
         if (!refused) return submit_call(std::move(call), fill_sent);
         answers_.give(call.id,
                       answers_.without_entry(call.base.queue, wire::SendResponse{std::move(refused->results)}));
