@@ -6,27 +6,21 @@
 
 namespace quern {
 
-LargeBlocks large_blocks;
+constinit LargeBlocks large_blocks;
 
 namespace {
 
 constexpr size_t block_header_bytes = 16;
 static_assert(sizeof(detail::Block) <= block_header_bytes);
 
-void free_large(detail::Block* block) {
-    if (large_blocks.ends != nullptr) large_blocks.ends(block);
-    std::free(block);
-}
-
 detail::Block* allocate_block(size_t size) {
-    void* memory = std::malloc(block_header_bytes + size);
+    const bool large = size >= LargeBlocks::bytes_min && size <= LargeBlocks::bytes_max;
+    const size_t bytes = block_header_bytes + size;
+    void* memory = large ? large_blocks.allocate(bytes) : std::malloc(bytes);
     QUERN_ASSERT(memory != nullptr);
     auto* block = new (memory) detail::Block;
     block->destroy = [](detail::Block* b) { std::free(b); };
-    if (size >= LargeBlocks::bytes_min && size <= LargeBlocks::bytes_max) {
-        block->destroy = free_large;
-        if (large_blocks.taken != nullptr) large_blocks.taken(block);
-    }
+    if (large) block->destroy = [](detail::Block* b) { large_blocks.free(b); };
     return block;
 }
 

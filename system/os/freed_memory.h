@@ -2,8 +2,8 @@
 //
 // Allocators put blocks of similar size together, and keep such a group as long as one block in it is in use. So a
 // client that begins requests of many sizes, and leaves one of each group unfinished, could make a node hold several
-// times the memory that its clients may take. Here the pages of each freed block go back by themselves. Only a node
-// that takes blocks as fast as it frees them, as a busy one does, keeps their pages.
+// times the memory that its clients may take. Here the pages of each freed block go back by themselves. Only the
+// blocks that were freed last are kept, for the next buffers of their size.
 #pragma once
 
 #include <cstddef>

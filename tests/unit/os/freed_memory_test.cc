@@ -58,6 +58,20 @@ TEST(FreedMemory, goes_back_though_its_neighbours_are_in_use) {
     for (const Buffer& buffer : kept) EXPECT_EQ(buffer.span()[buffer.size() - 1], 1);
 }
 
+// The new blocks do not fit into the holes, so they must not count as having used them.
+TEST(FreedMemory, goes_back_though_a_larger_block_is_taken_for_each) {
+    if (sanitized) GTEST_SKIP() << "the sanitizer has an allocator of its own, which keeps what is freed";
+    give_back_freed_memory();
+    const std::vector<uint8_t> small(64'000, 1);
+    const std::vector<uint8_t> large(96'000, 1);
+    const size_t before = resident_bytes();
+    constexpr size_t pairs = 2'000;
+    std::vector<Buffer> all(2 * pairs);
+    for (Buffer& buffer : all) buffer = Buffer::copy_of(small);
+    for (size_t i = 0; i < pairs; ++i) all[2 * i] = Buffer::copy_of(large);
+    EXPECT_LT(resident_bytes(), before + pairs * (small.size() + large.size()) + freed_bytes_kept_max + 24 * mib);
+}
+
 // The allocator rounds sizes up. That difference was once counted as freed, until no page could be kept any more.
 TEST(FreedMemory, stays_while_blocks_are_taken_as_fast_as_they_are_freed) {
     if (sanitized) GTEST_SKIP() << "the sanitizer's allocator does not use freed blocks again soon";
