@@ -20,8 +20,9 @@ Result<void> LineSender::run(bool show_progress) {
         },
         Instant::never());
     if (failed_line_ != 0) {
-        error_.detail =
-            fmt::format("line {} was not sent (of those read, {} were): {}", failed_line_, sent_, error_.detail);
+        const uint64_t later = sent_ - (failed_line_ - 1);  // they were under way already
+        error_.detail = fmt::format("line {} was not sent (all lines before it were{}): {}", failed_line_,
+                                    later == 0 ? "" : fmt::format(", and {} after it", later), error_.detail);
         return fail(error_);
     }
     if (session_.interrupted()) {

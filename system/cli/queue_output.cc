@@ -7,6 +7,7 @@
 
 #include "system/base/log.h"
 #include "system/cli/output.h"
+#include "system/cli/units.h"
 #include "system/metadata/validate.h"
 #include "system/queue/receipt.h"
 
@@ -55,7 +56,7 @@ void print_queue(const wire::QueueStatusResponse& status) {
         {"group", fmt::format("{} (leader: node {})", status.record.group.value, status.leader.value)}};
     if (status.oldest_sent != ClusterTime::never()) {
         rows.push_back(
-            {"oldest message", duration_text(std::max<int64_t>(0, status.now.ms - status.oldest_sent.ms)) + " old"});
+            {"oldest message", age_text(std::max<int64_t>(0, status.now.ms - status.oldest_sent.ms)) + " old"});
     }
     for (const metadata::AttributeInfo& info : metadata::attribute_table())
         rows.push_back({plain_name(info.name), attribute_text(status.record.attributes, info)});

@@ -16,4 +16,7 @@ std::optional<int64_t> parse_bytes(const std::string& text);
 std::string typed_duration(int64_t milliseconds);
 std::string typed_bytes(int64_t bytes);
 
+// Returns a time in the largest unit of which it has two, rounded down: "90 s", "5 min", "26 h".
+std::string age_text(int64_t milliseconds);
+
 }  // namespace quern::cli

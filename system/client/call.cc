@@ -281,6 +281,11 @@ void Call::deadline_passed() {
                       fmt::format("no final answer in time; last: {}: {}", error_name(error.code), error.detail));
     }
     error.outcome = outcome_.honest(Outcome::not_applied);
+    if (error.code == ErrorCode::timed_out && error.outcome == Outcome::not_applied) {
+        // The usual advice for this code says that it may have been done.
+        error.detail += "; nothing was changed; check that a majority of the nodes runs, and try again";
+        error.advises = true;
+    }
     finish(fail(std::move(error)));
 }
 

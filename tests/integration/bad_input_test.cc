@@ -34,6 +34,10 @@ void queues_and_bodies(const DevCluster& cluster) {
     cluster.ok({"send", "small", "1"});
     cluster.ok({"send", "small", "2"});
     expect_failure(cluster.run({"send", "small", "3"}), {"queue_full", "limit 2", "receive and delete"});
+    cluster.ok({"queue", "create", "lines", "--max-bytes", "2KiB"});
+    const std::string line = std::string(1500, 'x') + "\n";
+    expect_failure(cluster.run({"send", "lines", "--lines", "-"}, line + line + "x\n"),
+                   {"line 2 was not sent", "and 1 after it", "--max-bytes"});
     expect_failure(cluster.run({"queue", "create", "small", "--max-messages", "3"}),
                    {"queue_already_exists", "quern queue set"});
     expect_failure(cluster.run({"queue", "set", "small", "--visibility", "13h"}),

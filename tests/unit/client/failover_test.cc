@@ -220,6 +220,14 @@ TEST_F(Failover, a_balancer_that_does_not_answer_is_left) {
               (one.seen.empty() ? one : two).seen[0].request.token);
 }
 
+TEST_F(Failover, a_call_that_reached_nobody_does_not_say_that_it_may_have_been_done) {
+    Client client(w.host.env(), w.options());
+    send(client);
+    ASSERT_TRUE(w.wait([&] { return sent.done(); }));
+    EXPECT_EQ(sent.error().outcome, Outcome::not_applied);
+    EXPECT_EQ(sent.error().to_string().find("may have been done"), std::string::npos) << sent.error().to_string();
+}
+
 // One balancer is dead and the other has no majority. The error of the second one says more.
 TEST_F(Failover, the_reason_given_is_what_a_balancer_said) {
     FakeBalancer one(w.b1, answer_send);
