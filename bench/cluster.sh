@@ -13,8 +13,14 @@ trap end EXIT
 trap 'exit 130' INT TERM
 
 # Prints the comment at the top of the script, and exits.
-usage() {
-    sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0" >&2
+help() {
+    sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"
+    echo "The variables TMPDIR and QUERN_BENCH_PORT (7800) choose the disk and the first port."
+    exit 0
+}
+
+wrong_usage() {
+    echo "$0: $*; see --help" >&2
     exit 2
 }
 
@@ -24,7 +30,10 @@ read_options() {
     shift
     while [ $# -gt 0 ]; do
         name=${1#--}
-        [[ $# -ge 2 && $1 = --* && $names = *" $name "* ]] || usage
+        [ "$1" != --help ] || help
+        [[ $1 = --* && $names = *" $name "* ]] || wrong_usage "there is no option $1"
+        [ $# -ge 2 ] || wrong_usage "$1 needs a value"
+        [[ ! $name =~ ^(runs|seconds)$ || $2 =~ ^[1-9][0-9]*$ ]] || wrong_usage "$1 must be 1 or more, but is $2"
         printf -v "${name//-/_}" %s "$2"
         shift 2
     done

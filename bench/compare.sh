@@ -19,7 +19,7 @@ case $tls in
     none) make_cluster before "$before" && make_cluster after "$after" ;;
     after) make_cluster before "$before" && make_cluster after "$after" tls ;;
     both) make_cluster before "$before" tls && make_cluster after "$after" tls ;;
-    *) usage ;;
+    *) wrong_usage "--tls must be none, after or both, but is $tls" ;;
 esac
 
 # cpu_per_second SIDE: waits for `seconds`, and prints the µs of CPU time that the nodes used in each.
