@@ -217,6 +217,11 @@ void DataRequest::replied(Result<GroupReply> result) {
     deliver(std::move(result->answer));
 }
 
+// Reads the queue's record again, since this balancer's copy is stale. For example:
+//  1. The cache holds the queue `jobs` with record version 10.
+//  2. Somebody changes its lease time through another balancer. The group gets version 12.
+//  3. This balancer forwards a receive with version 10. The group does nothing, and answers stale_catalogue.
+//  4. The cache forgets `jobs`, the permit fetches version 12, and the receive is sent again with the same token.
 void DataRequest::refresh_catalogue(const Error& cause) {
     if (!count_correction(cause)) return;
     if (!arrived_.request.queue_name.empty()) {

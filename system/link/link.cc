@@ -79,9 +79,9 @@ void Link::handshake_frame(const wire::Frame& frame) {
         // A client gives up after a few protocol errors in a row, so it may have them soon.
         const bool misunderstood = options_.port == wire::Port::client && why.code == ErrorCode::protocol_error;
         if (misunderstood) why.detail = options_.endpoint.to_string() + ": " + why.detail;
-        // A cluster that is unavailable may be starting, and needs no operator for that.
-        const bool lasts = !misunderstood && why.code != ErrorCode::unavailable;
-        return drop(std::move(why), lasts);
+        // A cluster that is unavailable is starting or has no leader, which may be over in a moment.
+        const bool refused = !misunderstood && why.code != ErrorCode::unavailable;
+        return drop(std::move(why), refused);
     }
     if (state_ == State::greeting && frame.kind == wire::FrameKind::hello_reply) return hello_reply(frame);
     if (state_ == State::proving && frame.kind == wire::FrameKind::authenticate_reply) {

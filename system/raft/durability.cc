@@ -15,6 +15,12 @@
 //    N* might do.
 // Nothing of this is remembered here: storage knows which entries it lost until others are written in
 // their place, so a server that restarts meanwhile starts over with less to recover.
+//
+// An example with three servers. A led, and 1 to 5 are committed on A and B. Now A is down, and entry 3 has rotted on B:
+//
+//     A  1 2 3 4 5      1. C asks B for a vote. Its log is longer than what B can read, but B knows that its own
+//     B  1 2 x . .         reached 5, and refuses. Otherwise C would lead without 4 and 5.
+//     C  1 2 3          2. B fetches entry 3 from C. Then 4 and 5 count again, and B campaigns and wins.
 #include <algorithm>
 
 #include "system/raft/raft.h"

@@ -1,3 +1,13 @@
+// Tells a torn write from damage. In both logs below the payload of batch 8 does not match its checksum:
+//
+//     torn      | batch 7 | head 8, payl0000 | 00000000 |
+//     damaged   | batch 7 | head 8, payl#ad  | batch 9  |
+//
+//  1. In the first, sectors of the batch are still blank and nothing lies behind it. The power went during the write, so
+//     nothing in it was acknowledged. The batch is dropped.
+//  2. In the second, batch 9 shows that the write of 8 had completed, so its entries may have been acknowledged. They
+//     count as faulty, and are fetched from peers.
+//  3. A last batch without blank sectors was written whole. It is damaged, too.
 #include "system/storage/wal_replay.h"
 
 #include <algorithm>

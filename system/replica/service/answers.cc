@@ -73,7 +73,7 @@ void Answers::unproposed(uint64_t id, QueueId queue, size_t bytes, wire::Respons
          [this, queue, body = std::move(body)]() mutable { return without_entry(queue, std::move(body)); });
 }
 
-// There is no log entry for such an answer. So it has no position in the log, and states the present time.
+// Makes an answer for which there is no log entry. It has no position in the log, and states the present time.
 wire::Response Answers::without_entry(QueueId queue, wire::ResponseBody body) const {
     wire::Response response = at_now(queue);
     response.index = LogIndex{};
