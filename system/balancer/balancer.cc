@@ -261,6 +261,7 @@ void Balancer::Impl::lead_began(NodeId node, const wire::Leading& news) {
 }
 
 void Balancer::Impl::end_polls() {
+    QUERN_ASSERT(draining_);
     for (size_t n = 0; n < polls_ended_per_turn; ++n) {
         const auto next = sessions_.upper_bound(polls_ended_);
         if (next == sessions_.end()) return;

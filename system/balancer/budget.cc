@@ -38,6 +38,7 @@ Budget::Budget(const Sizes& sizes)
 void Budget::check_invariants() const {
     QUERN_ASSERT(tenants_.size() == connections_.total());
     QUERN_ASSERT(parked_.size() == polls_.total());
+    QUERN_ASSERT(!tenants_.empty() || memory_.total() == 0);
 }
 
 // --- connections
@@ -119,6 +120,7 @@ Result<void> Budget::hold(Tenant& tenant, uint64_t bytes, Need need) {
         memory_.remove(tenant.user, tenant.bytes - bytes);
     }
     tenant.bytes = bytes;
+    QUERN_ASSERT(memory_.held(tenant.user) >= tenant.bytes);
     tenants_.emplace(place_of(tenant), &tenant);
     return {};
 }

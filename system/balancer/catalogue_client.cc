@@ -88,11 +88,13 @@ CatalogueClient::Waiter CatalogueClient::wait_for(const Asker& asker, Key key, I
 }
 
 void CatalogueClient::join_fetch(const Key& key, const std::set<Waiter>& waiters, Instant deadline) {
+    QUERN_ASSERT(!waiters.empty());
     std::unique_ptr<Fetch>& fetch = fetches_[key];
     const bool first = fetch == nullptr;
     // The newest asker pays for the repetitions, so that nobody can use up what others need. Strangers have a rate.
     const UserId asker = waiting_.at(*waiters.rbegin()).asker.user;
     if (first) fetch = std::make_unique<Fetch>(context_);
+    QUERN_ASSERT(fetch->waiters.empty() == first);
     fetch->waiters.insert(waiters.begin(), waiters.end());
     if (first) {
         begin_fetch(key, *fetch, deadline, asker);
@@ -154,6 +156,7 @@ void CatalogueClient::tell(std::vector<Waiter> waiters, Callback<void(Waiter)> e
 }
 
 void CatalogueClient::tell_some(const std::shared_ptr<Telling>& telling) {
+    QUERN_ASSERT(telling->next <= telling->waiters.size());
     Instant now = context_.env.clock.now();
     const Instant until = now + time_per_turn;
     for (size_t n = 0; PLANTED(readers_told_in_one_turn) || (n < told_per_turn && now <= until); ++n) {
@@ -214,6 +217,7 @@ void CatalogueClient::fetch_again(const Key& key, const std::set<Waiter>& late_o
 bool CatalogueClient::answer(Waiter waiter, const wire::QueryReply& reply, Instant read_from) {
     auto found = waiting_.find(waiter);
     if (found == waiting_.end()) return true;
+    QUERN_ASSERT(found->second.key.has_value());
     const bool came_late = found->second.came > read_from;
     if (std::holds_alternative<QueueDone>(found->second.done)) {
         FoundQueue answer{active_queue(reply), reply.version};
@@ -294,6 +298,7 @@ std::optional<CatalogueClient::Done> CatalogueClient::remove(Waiter waiter) {
     const auto found = waiting_.find(waiter);
     if (found == waiting_.end()) return std::nullopt;
     give_place_back(waiter, found->second);
+    QUERN_ASSERT(!refreshing_.contains(waiter));
     Done done = std::move(found->second.done);
     waiting_.erase(found);
     check_invariants();

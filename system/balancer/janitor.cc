@@ -21,6 +21,7 @@ void Janitor::rest() {
 }
 
 void Janitor::list() {
+    QUERN_ASSERT(deleting_.empty());
     if (!context_.catalogue.fresh()) return rest();
     GroupCall::Options options;
     options.group = metadata_group;

@@ -77,6 +77,7 @@ void Resealer::begin_round() {
 }
 
 void Resealer::list() {
+    QUERN_ASSERT(old_.empty());
     call_.query(step_options(context_, false), wire::ListUsers{after_, limits::listed_users_max, {}},
                 [this](Result<GroupReply> result) { listed(std::move(result)); });
 }

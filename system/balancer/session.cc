@@ -334,6 +334,7 @@ void Session::drain() {
 }
 
 bool Session::end_next_poll() {
+    QUERN_ASSERT(state_ != State::open);
     const auto next = active_.upper_bound(drained_);
     if (next == active_.end()) return false;
     drained_ = next->first;

@@ -230,6 +230,7 @@ std::optional<Upstreams::Pending> Upstreams::take(RequestId call) {
     Pending pending = std::move(found->second);
     pending_.erase(found);
     local_deadlines_.remove(pending.deadline, call);
+    QUERN_ASSERT(local_deadlines_.size() <= pending_.size());
     return pending;
 }
 
@@ -268,6 +269,7 @@ Upstreams::RequestId Upstreams::ask(const Route& route, const wire::Query& query
 // of the request's body.
 void Upstreams::send(RequestId call, wire::Relay request, wire::Encoded message, Instant deadline) {
     Pending& pending = pending_.at(call);
+    QUERN_ASSERT(pending.at_node == 0);
     wire::FrameKind kind = request.kind;
     if (pending.relayed) {
         request.deadline_ms = std::max<int64_t>(1, (deadline - env_.clock.now()).to_milliseconds());
@@ -283,6 +285,7 @@ void Upstreams::send(RequestId call, wire::Relay request, wire::Encoded message,
         return refuse_later(
             call, Error(ErrorCode::connection_refused, fmt::format("node {} is not known", pending.node.value)));
     }
+    QUERN_ASSERT(found->second.link != nullptr);
     pending.link_number = found->second.link_number;
     pending.at_node = found->second.link->request(
         kind, std::move(message), deadline,
@@ -314,6 +317,7 @@ void Upstreams::cancel(RequestId call) {
     }
     auto node = nodes_.find(was->node);
     if (node == nodes_.end() || was->at_node == 0 || was->link_number != node->second.link_number) return;
+    QUERN_ASSERT(node->second.link != nullptr);
     link::Link& link = *node->second.link;
     if (link.cancel(was->at_node) && std::holds_alternative<ForwardDone>(was->done)) {
         link.send(wire::encode_frame(wire::FrameKind::cancel, was->at_node, Buffer()));
@@ -392,6 +396,7 @@ void Upstreams::dial_anew(Node& node) {
 void Upstreams::expire_locally(RequestId call, Instant deadline) {
     Pending& pending = pending_.at(call);
     QUERN_ASSERT(pending.deadline == Instant::never());
+    QUERN_ASSERT(is_local(pending.node));
     pending.deadline = deadline;
     local_deadlines_.add(deadline, call);
     arm_local_timer();
@@ -410,6 +415,7 @@ void Upstreams::on_local_deadlines_due() {
         if (!due) break;
         std::optional<Pending> pending = take(*due);
         QUERN_ASSERT(pending.has_value());
+        QUERN_ASSERT(pending->deadline <= now);
         if (pending->at_node != 0) local_->cancel(pending->at_node);
         finish(std::move(*pending), Error(ErrorCode::timed_out, "no answer from this node's storage in time"));
     }

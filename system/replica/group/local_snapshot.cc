@@ -89,6 +89,7 @@ LocalSnapshotTask::LocalSnapshotTask(storage::NodeStorage& storage, GroupId grou
       done_(std::move(done)) {}
 
 void LocalSnapshotTask::start() {
+    QUERN_ASSERT(writer_ == nullptr);
     writer_ = storage_.write_snapshot(group_, meta_.index);
     writer_->append(encode_snapshot_header(meta_), guard_.wrap([this](Result<void> written) {
         if (!written) return end(fail(std::move(written.error())));
@@ -126,6 +127,7 @@ void LocalSnapshotTask::carry(bool repaired) {
 // Looks for damaged bodies among `live_`, from this position on. It reads those of one entry at a time, since all of
 // them together may not fit in memory.
 void LocalSnapshotTask::find_damaged(size_t from) {
+    QUERN_ASSERT(from <= live_.size());
     if (from == live_.size()) {
         return repair_(std::move(damaged_), guard_.wrap([this] { carry(true); }));
     }
@@ -144,6 +146,7 @@ void LocalSnapshotTask::find_damaged(size_t from) {
 }
 
 void LocalSnapshotTask::sync_bodies() {
+    QUERN_ASSERT(live_.empty());
     storage_.sync_bodies(group_, guard_.wrap([this](Result<void> synced) {
         if (!synced) return end(fail(std::move(synced.error())));
         finish_file();

@@ -132,6 +132,7 @@ void PeerRepair::fetch_from(const std::shared_ptr<Fetch>& fetch) {
 
 // Takes a peer's answer. A peer that had some of the bodies is asked for more; one that had none is not asked again.
 void PeerRepair::fetched(const std::shared_ptr<Fetch>& fetch, const wire::RepairReply& reply) {
+    QUERN_ASSERT(!fetch->peers.empty());
     bool some = false;
     for (size_t i = 0; i < reply.bodies.size(); ++i) {
         for (size_t asked : fetch->asked) {

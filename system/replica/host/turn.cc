@@ -71,6 +71,7 @@ void Turn::Write::add(Write other) {
 }
 
 void Turn::write(Write write) {
+    QUERN_ASSERT(write.changes.size() == write.completions.size());
     writes_begun_.push_back(env_.clock.now());
     write_log_(std::move(write.changes),
                guard_.wrap([this, completions = std::move(write.completions)](Result<void> written) mutable {

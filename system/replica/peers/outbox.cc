@@ -92,6 +92,7 @@ void Outbox::flush() {
 // late as a machine in between may stand still. That needs a bound, since a follower may have nothing to send to a peer
 // for hours.
 void Outbox::repeat_earlier(Peer& peer) {
+    QUERN_ASSERT(peer.earlier.empty() || peer.turns_until > 0);
     constexpr Duration late_max = Duration::seconds(2);
     if (peer.earlier.empty()) {
         if (!env_.faults.fire(FaultPoint::frame_repeated)) return;

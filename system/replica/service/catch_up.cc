@@ -25,11 +25,14 @@ bool CatchUp::behind(QueueId queue) const {
 // Proposes one tick for all receives that wait for it. A receive that comes while a tick is under way waits for the
 // next one, since the time of this one may be too old.
 void CatchUp::tick() {
+    QUERN_ASSERT(!ticking_);
+    QUERN_ASSERT(!behind_.empty());
     ticking_ = true;
     queue::Command command;
     command.operation = queue::Tick{};
     proposals_.submit_reserved(std::move(command),
                                [this, polls = std::exchange(behind_, {})](const Result<queue::Reply>& ticked) mutable {
+                                   QUERN_ASSERT(ticking_);
                                    ticking_ = false;
                                    if (!behind_.empty()) tick();
                                    const bool idle = ticked_.empty();

@@ -116,11 +116,13 @@ void LongPolls::park(PollPtr poll) {
 
 // Answers that there is no message, after a read barrier has shown that this node still leads.
 void LongPolls::confirm_empty(PollPtr poll) {
+    QUERN_ASSERT(poll != nullptr);
     unconfirmed_.push_back(std::move(poll));
     schedule();
 }
 
 void LongPolls::propose(PollPtr poll, bool reserved) {
+    QUERN_ASSERT(poll != nullptr);
     if (!host_.awaited(poll->request)) return;
     if (std::optional<Error> error = outdated_.why(*poll)) {
         return host_.respond_error(poll->request, poll->command.queue, std::move(*error));
@@ -129,6 +131,7 @@ void LongPolls::propose(PollPtr poll, bool reserved) {
     asked_[poll->command.queue] += poll->receive().messages_max;
     poll->reserved = reserved;
     if (reserved) ++woken_;
+    QUERN_ASSERT(woken_ <= woken_max);
     queue::Command command = poll->command;
     host_.propose_receive(std::move(command), reserved,
                           [this, poll = std::move(poll)](Result<queue::Reply> reply) mutable {
@@ -227,6 +230,7 @@ bool LongPolls::send_back() {
         std::optional<Error> error = outdated_.why(*poll);
         if (!error) continue;
         const PollPtr ended = take(poll->request);
+        QUERN_ASSERT(ended != nullptr);
         host_.respond_error(ended->request, ended->command.queue, std::move(*error));
     }
     return outdated_.any_left();
@@ -237,6 +241,7 @@ bool LongPolls::end_dropped() {
         const QueueId queue = *dropped_.begin();
         if (const uint64_t request = polls_.first_of(queue)) {
             const PollPtr poll = take(request);
+            QUERN_ASSERT(poll != nullptr);
             host_.respond_error(request, queue, gone(*poll));
         } else {
             dropped_.erase(queue);

@@ -65,10 +65,12 @@ PendingCommand PendingCommands::take() {
     if (!first_.empty()) {
         PendingCommand next = std::move(first_.front());
         first_.pop_front();
+        QUERN_ASSERT(first_bytes_ >= next.bytes);
         first_bytes_ -= next.bytes;
         check_invariants();
         return next;
     }
+    QUERN_ASSERT(backlog_count_ > 0);
     --backlog_count_;
     const Line line = backlog_.first();
     PendingCommand next = backlog_.pop();

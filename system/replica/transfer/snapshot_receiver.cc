@@ -11,6 +11,7 @@ SnapshotReceiver::SnapshotReceiver(storage::NodeStorage& storage, GroupReplica& 
     : storage_(storage), group_(group), offer_(offer) {}
 
 void SnapshotReceiver::start(Done done) {
+    QUERN_ASSERT(writer_ == nullptr);
     writer_ = storage_.write_snapshot(group_.group(), offer_.meta.index);
     append(encode_snapshot_header(offer_.meta), std::move(done));
 }
@@ -26,6 +27,7 @@ void SnapshotReceiver::give_up() {
 
 void SnapshotReceiver::begin() {
     QUERN_ASSERT(!busy_);
+    QUERN_ASSERT(!ended_);
     busy_ = true;
     group_.set_activity(Activity::installing_snapshot, true);
 }
@@ -33,6 +35,7 @@ void SnapshotReceiver::begin() {
 void SnapshotReceiver::append(Buffer bytes, Done done) {
     begin();
     writer_->append(std::move(bytes), guard_.wrap([this, done = std::move(done)](Result<void> written) mutable {
+        QUERN_ASSERT(busy_);
         busy_ = false;
         reply(done, std::move(written), false);
     }));
@@ -68,6 +71,7 @@ void SnapshotReceiver::store_bodies(wire::SnapshotChunk chunk, Done done) {
         Buffer bytes = chunk.bytes.slice(offset, body.size_bytes);  // sizes were checked by the decoder
         offset += body.size_bytes;
         storage_.store_body(group_.group(), body, std::move(bytes), guard_.wrap([this, storing](Result<void> stored) {
+            QUERN_ASSERT(storing->left > 0);
             if (!stored) storing->result = std::move(stored);
             if (--storing->left > 0) return;
             busy_ = false;
@@ -112,6 +116,8 @@ void SnapshotReceiver::finish_file(Done done) {
 }
 
 void SnapshotReceiver::install(Done done) {
+    QUERN_ASSERT(busy_);
+    QUERN_ASSERT(!installing_);
     installing_ = true;
     group_.install_snapshot(offer_.meta, offer_.from, offer_.term, std::move(chunks_),
                             guard_.wrap([this, done = std::move(done)](Result<void> installed) mutable {

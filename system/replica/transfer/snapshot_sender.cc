@@ -24,6 +24,7 @@ SnapshotSender::SnapshotSender(Env& env, GroupReplica& group, NodeId self, Ask a
     : env_(env), group_(group), self_(self), ask_(std::move(ask)), done_(std::move(done)) {}
 
 void SnapshotSender::start() {
+    QUERN_ASSERT(source_ == nullptr);
     meta_ = group_.applied_meta();
     source_ = group_.machine().freeze();
     wire::SnapshotOffer offer;
@@ -90,8 +91,10 @@ std::vector<BodyRef> SnapshotSender::bodies_of_a_chunk() {
 }
 
 void SnapshotSender::send_bodies(std::vector<BodyRef> bodies) {
+    QUERN_ASSERT(!bodies.empty() || all_listed_);
     group_.bodies().gather(bodies, UserId{}, false,  // some may be dead by now
                            guard_.wrap([this, bodies](std::vector<Result<Buffer>> found) {
+                               QUERN_ASSERT(found.size() == bodies.size());
                                wire::SnapshotChunk chunk;
                                chunk.group = group_.group();
                                chunk.snapshot_index = meta_.index;
