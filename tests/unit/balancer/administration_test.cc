@@ -192,6 +192,16 @@ TEST(QueueRequests, a_change_that_came_too_late_after_a_lost_answer_is_in_doubt)
     EXPECT_EQ(error.code, ErrorCode::outcome_unknown);  // after session_expired a client would draw a new token
 }
 
+// The client may then start again with a new session.
+TEST(QueueRequests, a_change_is_told_that_its_session_expired_if_no_answer_was_lost) {
+    Fixture f;
+    wire::Request create = f.with_token(on_queue("a", wire::CreateQueueRequest{}));
+    create.token.expires = f.cluster.now.plus_ms(100);
+    ASSERT_EQ(f.admin->code(create), ErrorCode::ok);
+    f.cluster.now = f.cluster.now.plus_ms(limits::session_idle_ms_max);
+    EXPECT_EQ(f.admin->code(create), ErrorCode::session_expired);
+}
+
 TEST(QueueRequests, a_deletion_by_the_id_of_an_older_queue_spares_the_new_one) {
     Fixture f;
     const auto old = f.cluster.create("a");

@@ -50,6 +50,37 @@ TEST_F(HostedGroupsTest, what_is_on_the_disk_runs_again_whatever_the_catalogue_s
     EXPECT_TRUE(place().empty());
 }
 
+TEST_F(HostedGroupsTest, a_group_with_a_snapshot_and_no_entries_does_not_wait_for_the_catalogue) {
+    build(1);
+    bootstrap();
+    place();
+    lead(1);
+    parts->groups.replica(GroupId(1))->take_snapshot();
+    world.run_for(Duration::seconds(1));
+    parts.reset();
+    open();
+    EXPECT_NE(parts->groups.replica(GroupId(1)), nullptr);
+}
+
+// Otherwise the node could vote twice in the first term.
+TEST_F(HostedGroupsTest, the_metadata_group_remembers_a_vote_from_before_its_first_entry) {
+    build(3);
+    raft::Message request;
+    request.kind = raft::MessageKind::vote_request;
+    request.from = NodeId(2);
+    request.to = NodeId(1);
+    request.term = Term(1);
+    followers.clear();  // nobody is elected
+    world.run_for(with.election_timeout * 2);
+    parts->groups.replica(metadata_group)->receive(request);
+    world.run_for(Duration::milliseconds(100));
+    parts.reset();
+    open();
+    const raft::Status status = parts->groups.replica(metadata_group)->status();
+    EXPECT_FALSE(status.last);
+    EXPECT_EQ(status.term, Term(1));
+}
+
 TEST_F(HostedGroupsTest, a_node_is_healthy_once_all_its_groups_have_leaders) {
     build(1);
     lead(0);

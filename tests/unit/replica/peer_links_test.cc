@@ -131,6 +131,17 @@ TEST_F(PeerLinksTest, a_peer_that_connects_is_dialled_at_once) {
     }
 }
 
+TEST_F(PeerLinksTest, a_handshake_goes_on_however_often_the_peer_connects) {
+    node.second.reset();
+    world.run_for(Duration::seconds(5));
+    node.second.emplace(LinkedNode::of(world, "n2"), "n2", node.keys.current().peer);
+    for (int i = 0; i < 200; ++i) {
+        links.session_began(NodeId(2));
+        world.run_for(Duration::microseconds(100));
+    }
+    EXPECT_NE(links.connected(NodeId(2)), nullptr);
+}
+
 // Its port refuses connections, but it makes one itself. What it sends on that ends the doubt of the groups.
 TEST_F(PeerLinksTest, a_peer_that_only_looked_dead_is_reported_again_when_it_dies) {
     node.second.reset();
