@@ -17,18 +17,18 @@ public:
         : least_(least), most_(most), step_(least), spread_per_cent_(spread_per_cent) {}
 
     // Returns the pause before the next attempt. `random` has 64 random bits.
-    constexpr Duration next(uint64_t random) { return draw(std::exchange(step_, std::min(most_, step_ * 2)), random); }
-    // Returns the longest pause, for a refusal that lasts until a person does something.
-    constexpr Duration longest(uint64_t random) const { return draw(most_, random); }
+    constexpr Duration next(uint64_t random) {
+        return spread(std::exchange(step_, std::min(most_, step_ * 2)), random);
+    }
     // Starts again with the shortest pause; called when an attempt has succeeded.
     constexpr void reset() { step_ = least_; }
-
-private:
-    constexpr Duration draw(Duration step, uint64_t random) const {
-        const auto spread = static_cast<uint64_t>(step.ns / 100 * spread_per_cent_);
-        return Duration::nanoseconds(step.ns + static_cast<int64_t>(bounded(random, spread + 1)));
+    // Returns `step` with its drawn part added.
+    constexpr Duration spread(Duration step, uint64_t random) const {
+        const auto most = static_cast<uint64_t>(step.ns / 100 * spread_per_cent_);
+        return Duration::nanoseconds(step.ns + static_cast<int64_t>(bounded(random, most + 1)));
     }
 
+private:
     Duration least_;
     Duration most_;
     Duration step_;

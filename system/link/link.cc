@@ -140,7 +140,7 @@ void Link::drop(Error reason, bool refused) {
     state_ = State::waiting;
     last_error_ = reason;
     const uint64_t random = env_.entropy.next();
-    const Duration pause = refused                           ? backoff_.longest(random)
+    const Duration pause = refused                           ? backoff_.spread(options_.refusal_pause, random)
                            : held && options_.redial_at_once ? Duration::zero()
                                                              : backoff_.next(random);
     timer_.start(env_.clock.now() + pause, [this] { dial(); });

@@ -59,6 +59,8 @@ public:
         size_t frame_bytes_max = 0;
         Duration backoff_min = Duration::milliseconds(20);
         Duration backoff_max = Duration::seconds(1);
+        // The pause after the other end has refused the login, or is overloaded.
+        Duration refusal_pause = Duration::seconds(1);
         // If set, the first attempt after a connection that held for a while is made at once. It shows whether the
         // other process is dead.
         bool redial_at_once = false;

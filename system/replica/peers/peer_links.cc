@@ -32,7 +32,7 @@ void PeerLinks::connect(const NodeUuid& uuid) {
         options.secret = options_.keys->current().peer;
         options.software = "quernd";
         options.frame_bytes_max = limits::frame_bytes_max_peer;
-        options.backoff_max = Duration::milliseconds(500);
+        options.backoff_max = options.refusal_pause = Duration::milliseconds(500);
         options.redial_at_once = true;
         // A process that is being killed may accept one more connection before it closes its port.
         options.backoff_min = Duration::milliseconds(2);

@@ -18,7 +18,7 @@ TEST(Backoff, doubles_up_to_its_bound_and_begins_anew_after_a_success) {
 TEST(Backoff, is_longer_by_its_spread_at_most) {
     Backoff backoff(Duration::milliseconds(10), Duration::milliseconds(50), 50);
     EXPECT_EQ(backoff.next(most_random), Duration::milliseconds(15));
-    EXPECT_EQ(backoff.longest(most_random), Duration::milliseconds(75));
+    EXPECT_EQ(backoff.spread(Duration::milliseconds(50), most_random), Duration::milliseconds(75));
 }
 
 }  // namespace

@@ -52,8 +52,10 @@ TEST_F(Failover, a_new_client_does_not_wait_for_a_balancer_that_stands_still) {
 
 TEST_F(Failover, a_client_comes_again_soon_to_a_cluster_that_starts_and_late_to_one_that_is_overloaded) {
     FakeBalancer balancer(w.b1, answer_send);
+    Options options = w.options();
+    options.backoff_max = Duration::milliseconds(50);
     for (const ErrorCode code : {ErrorCode::unavailable, ErrorCode::overloaded}) {
-        Client client(w.host.env(), w.options());
+        Client client(w.host.env(), options);
         balancer.no_login = Error(code);
         w.later(Duration::milliseconds(50), [&] { balancer.no_login = {}; });
         EXPECT_EQ(send_ok(client, Duration::milliseconds(300)), code == ErrorCode::unavailable);
