@@ -42,7 +42,7 @@ public:
 
     // Starts the request. This may answer it at once, and so destroy this object.
     virtual void start() = 0;
-    // Called when the balancer drains. A long poll is answered now, empty, and destroyed. Other requests go on.
+    // Called when the balancer drains. A long poll gets shutting_down, and is destroyed. Other requests go on.
     virtual void end_poll() {}
     // True if the request may take effect even if nobody waits for it any more.
     virtual bool may_take_effect() const { return false; }

@@ -33,7 +33,7 @@ DataRequest::~DataRequest() {
 bool DataRequest::park() {
     if (!poll_ || place_ != 0) return true;
     if (ending_) {
-        answer_empty();
+        send_elsewhere();
         return false;
     }
     Result<uint64_t> place = context_.budget.park(identity_.tenant, *this);
@@ -326,16 +326,11 @@ void DataRequest::refuse_in_doubt(Error error) {
 // again.
 void DataRequest::end_poll() {
     ending_ = true;
-    if (place_ != 0) answer_empty();
+    if (place_ != 0) send_elsewhere();
 }
 
-void DataRequest::answer_empty() {
-    wire::Response response;
-    response.queue = granted_.queue.id;
-    response.group = granted_.queue.group;
-    response.time = context_.catalogue.time();
-    response.body = wire::ReceiveResponse{};
-    finish(response);
-}
+// The leader may be handing out messages at this moment. The client gets them if it asks another balancer with the same
+// token; after an empty answer they would stay leased to nobody.
+void DataRequest::send_elsewhere() { refuse_in_doubt(Error(ErrorCode::shutting_down, "this balancer is stopping")); }
 
 }  // namespace quern::balancer

@@ -58,7 +58,7 @@ private:
     void refuse_in_doubt(Error error);
     bool park();
     void unpark();
-    void answer_empty();
+    void send_elsewhere();
     void yield(const Error& why) override;
 
     State state_ = State::permitting;

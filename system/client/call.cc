@@ -57,6 +57,13 @@ Duration Call::poll_wait() const {
     return Duration::milliseconds(std::min(receive->wait_ms, limits::poll_wait_ms_max));
 }
 
+// Leaves a poll that is sent again only the rest of its wait. Otherwise its answer could come after the deadline.
+void Call::shorten_wait(Instant now) {
+    auto* receive = std::get_if<wire::ReceiveRequest>(&request_.operation);
+    if (receive == nullptr || receive->wait_ms <= 0) return;
+    receive->wait_ms = std::clamp<int64_t>((wait_ends() - now).to_milliseconds() + 1, 0, receive->wait_ms);
+}
+
 // Returns when the call gives up. A poll may wait for messages beyond the timeout, but not for a balancer that takes
 // it.
 Instant Call::last_moment() const { return std::min(deadline_, troubled_since_ + timeout_); }
@@ -113,6 +120,7 @@ void Call::attempt() {
     timer_.cancel();
     if (PLANTED(new_token_for_each_attempt)) context_.tokens().end(std::exchange(request_.token, {}));
     stamp();
+    if (retries_ > 0) shorten_wait(now);
     // What may have been done to one queue of that name must not be sent to another, whose id came since.
     if (!outcome_.in_doubt() && !request_.queue && !request_.queue_name.empty()) {
         request_.queue = context_.queue_ids().find(request_.queue_name);
@@ -188,7 +196,7 @@ bool Call::may_pass(ErrorCode code) const {
     if (error_info(code).retryable) return true;
     const auto* receive = std::get_if<wire::ReceiveRequest>(&request_.operation);
     return code == ErrorCode::over_limit && receive != nullptr && receive->wait_ms > 0 &&
-           context_.env().clock.now() < begun_ + poll_wait();
+           context_.env().clock.now() < wait_ends();
 }
 
 void Call::on_error_response(wire::Response response) {

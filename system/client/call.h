@@ -62,6 +62,8 @@ private:
     void restamp();
     ClusterTime begun() const;
     Duration poll_wait() const;
+    Instant wait_ends() const { return deadline_ - timeout_; }
+    void shorten_wait(Instant now);
     Instant last_moment() const;
     Duration attempt_time(Instant now) const;
     void expect_no_longer();

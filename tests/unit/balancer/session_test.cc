@@ -226,7 +226,7 @@ TEST(Session, a_client_can_withdraw_one_request) {
     EXPECT_TRUE(f.admin->up());
 }
 
-TEST(Drain, polls_end_empty_work_is_finished_and_new_requests_are_refused) {
+TEST(Drain, polls_end_in_doubt_work_is_finished_and_new_requests_are_refused) {
     Fixture f;
     f.hold();
     const uint64_t poll = f.admin->send(f.poll());
@@ -237,8 +237,8 @@ TEST(Drain, polls_end_empty_work_is_finished_and_new_requests_are_refused) {
     f.cluster.balancer->drain(Duration::seconds(10), [&drained] { drained = true; });
     f.cluster.run(Duration::milliseconds(5));
     ASSERT_TRUE(f.admin->answers.contains(poll));
-    EXPECT_EQ(f.admin->answers.at(poll)->error.code, ErrorCode::ok);
-    EXPECT_TRUE(std::get<wire::ReceiveResponse>(f.admin->answers.at(poll)->body).messages.empty());
+    EXPECT_EQ(f.admin->answers.at(poll)->error.code, ErrorCode::shutting_down);
+    EXPECT_EQ(f.admin->answers.at(poll)->error.outcome, Outcome::unknown);
     EXPECT_EQ(f.admin->code(on_queue("a", send_of("y"))), ErrorCode::shutting_down);
     EXPECT_FALSE(f.admin->answers.contains(send));
     EXPECT_FALSE(drained);
