@@ -19,27 +19,19 @@ class Load::Producer {
 public:
     Producer(Load& load, size_t in_flight)
         : load_(load), client_(load.env_, load.options_.client), in_flight_(in_flight), pause_timer_(load.env_.timers) {
-        const double sends = load.options_.sends_per_second;
-        if (sends > 0)
-            pace_ =
-                Duration::nanoseconds(static_cast<int64_t>(1e9 * static_cast<double>(load.options_.producers) / sends));
         const size_t size = load.options_.size_bytes;
         MutableBuffer filler(size);
         if (size > 0) std::memset(filler.data(), 'q', size);
         filler_ = std::move(filler).freeze();
     }
 
+    bool may_send() const { return under_way_ < in_flight_ && load_.may_send() && !pause_timer_.pending(); }
+
+    // Sends all that may be under way, unless Load::keep_pace() says when to send.
     void fill() {
-        while (under_way_ < in_flight_ && load_.may_send() && !pause_timer_.pending()) {
-            if (pace_ > Duration::zero()) {
-                next_ = std::max(next_, load_.env_.clock.now()) + pace_;
-                pause_timer_.start(next_, [this] { fill(); });
-            }
-            send();
-        }
+        while (may_send() && load_.options_.sends_per_second <= 0) send();
     }
 
-private:
     void send() {
         const Instant began = load_.env_.clock.now();
         wire::SendRequest send;
@@ -65,6 +57,7 @@ private:
                      [this, began](Result<wire::Response> response) { on_sent(began, std::move(response)); });
     }
 
+private:
     void on_sent(Instant began, Result<wire::Response> response) {
         --under_way_;
         --load_.sends_under_way_;
@@ -96,8 +89,6 @@ private:
     client::Client client_;
     size_t in_flight_;
     size_t under_way_ = 0;
-    Duration pace_;  // from one send to the next; 0: none
-    Instant next_;   // with a pace
     Buffer filler_;
     OwnedTimer pause_timer_;
 };
@@ -193,7 +184,7 @@ private:
     OwnedTimer retry_timer_;
 };
 
-Load::Load(Env& env, LoadOptions options) : env_(env), options_(std::move(options)) {
+Load::Load(Env& env, LoadOptions options) : env_(env), options_(std::move(options)), pace_timer_(env.timers) {
     // Returns the i-th of `count` shares of `total`. They are as even as possible, and at least one each.
     auto share = [](size_t total, size_t count, size_t i) {
         return std::max<size_t>(1, total / count + (i < total % count ? 1 : 0));
@@ -212,7 +203,19 @@ Load::~Load() = default;
 
 void Load::start_sending() {
     sending_ = true;
+    if (options_.sends_per_second > 0) return keep_pace(env_.clock.now(), 0);
     for (auto& producer : producers_) producer->fill();
+}
+
+// Makes the sends that are due, the next one at `due`. The producers take turns; one that has no room misses its own.
+void Load::keep_pace(Instant due, size_t turn) {
+    if (!sending_) return;
+    const double distance_ns = std::clamp(1e9 / options_.sends_per_second, 1e3, 1e15);
+    for (const Instant now = env_.clock.now(); due <= now; due.ns += static_cast<int64_t>(distance_ns)) {
+        Producer& producer = *producers_[turn++ % producers_.size()];
+        if (producer.may_send()) producer.send();
+    }
+    pace_timer_.start(due, [this, due, turn] { keep_pace(due, turn); });
 }
 
 void Load::start_receiving() {

@@ -64,10 +64,12 @@ private:
 
     void note(LoadOperation operation, uint64_t messages, Duration took);
     void failed(Error error);
+    void keep_pace(Instant due, size_t turn);
     bool may_send() const;
 
     Env& env_;
     LoadOptions options_;
+    OwnedTimer pace_timer_;
     bool sending_ = false;
     bool receiving_ = false;
     bool measuring_ = false;
