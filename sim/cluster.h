@@ -52,7 +52,7 @@ public:
     const ClusterShape& shape() const { return shape_; }
     // `told` is called with `over` false when a machine's node begins to start, and with true when that succeeded or
     // failed.
-    void on_boot(Callback<void(const Machine&, bool over)> told) { told_ = std::move(told); }
+    void on_boot(Callback<void(const Machine&, bool over)> told) { on_boot_ = std::move(told); }
     // Returns where clients connect: at the balancers or, if there are none, at the storage nodes.
     std::vector<Endpoint> client_endpoints() const;
     const std::vector<Machine*>& storage_machines() const { return storage_; }
@@ -97,7 +97,7 @@ private:
     std::vector<std::unique_ptr<Place>> places_;  // by machine index minus the first one's
     std::vector<Machine*> storage_;
     std::vector<Machine*> balancers_;
-    Callback<void(const Machine&, bool over)> told_;
+    Callback<void(const Machine&, bool over)> on_boot_;
     std::vector<StartFailure> start_failures_;
     std::vector<StartFailure> fatal_stops_;
 };

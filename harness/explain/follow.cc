@@ -90,7 +90,7 @@ Follow::~Follow() = default;
 
 void Follow::watch(RunOptions& options) {
     options.asked = [this](const Operation& op) { asked(op); };
-    options.answered = [this](const Operation& op) { answered(op); };
+    options.answered = [this](const Operation& op) { on_answer(op); };
     options.applied = [this](const AppliedCommand& what) { applied(what); };
     if (target_.client == 0) return;
     options.flight = [this](const sim::Flight& flight, const std::string& from, const std::string& to) {
@@ -129,7 +129,7 @@ void Follow::asked(const Operation& op) {
     kind_ = op.kind;
 }
 
-void Follow::answered(const Operation& op) {
+void Follow::on_answer(const Operation& op) {
     if (op.at.queue && !target_.queue.empty() && op.queue == target_.queue) queue_ = op.at.queue;
     if (!about(op)) return;
     say(op.returned_ns, fmt::format("client is told: {}", to_string(op)));

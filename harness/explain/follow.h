@@ -44,7 +44,7 @@ private:
     using TokenName = std::pair<SessionId, uint64_t>;
 
     void asked(const Operation& op);
-    void answered(const Operation& op);
+    void on_answer(const Operation& op);
     void flew(const sim::Flight& flight, const std::string& from, const std::string& to);
     void framed(const wire::Frame& frame, const std::string& path, const std::string& back);
     void applied(const AppliedCommand& what);

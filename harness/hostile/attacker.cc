@@ -56,7 +56,7 @@ uint64_t Attacker::ask(size_t number, const Wish& wish) {
     const uint64_t told = ground_.audience->asked(attack_.role, request);
     return connection(number).ask(
         request, guard_.wrap([this, told, queue = request.queue_name](Result<wire::Response> response) {
-            if (told != 0) ground_.audience->answered(told, response);
+            if (told != 0) ground_.audience->on_answer(told, response);
             if (response) learn(queue, *response);
         }));
 }

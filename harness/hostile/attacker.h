@@ -27,9 +27,9 @@ std::string user_name(Role role);
 class Audience {
 public:
     virtual ~Audience() = default;
-    // Returns the number by which answered() will name the request; 0 if its answer does not matter.
+    // Returns the number by which on_answer() will name the request; 0 if its answer does not matter.
     virtual uint64_t asked(Role role, const wire::Request& request) = 0;
-    virtual void answered(uint64_t number, const Result<wire::Response>& response) = 0;
+    virtual void on_answer(uint64_t number, const Result<wire::Response>& response) = 0;
 };
 
 // What the attackers know of the cluster. It must outlive them.

@@ -38,7 +38,7 @@ StateTracker::Slots* StateTracker::slots_of(uint32_t machine) {
 void StateTracker::begins(ProtocolState state, uint32_t machine) {
     Slots* slots = slots_of(machine);
     if (slots == nullptr) return;
-    if ((*slots)[static_cast<size_t>(state)].active++ == 0 && told_) told_(state, machine);
+    if ((*slots)[static_cast<size_t>(state)].active++ == 0 && on_begin_) on_begin_(state, machine);
 }
 
 void StateTracker::ends(ProtocolState state, uint32_t machine, int64_t now_ns) {

@@ -73,7 +73,7 @@ public:
     // The machine's process has ended, and its states with it.
     void died(uint32_t machine);
     // `told` is called when a state begins that was not there.
-    void on_begin(Callback<void(ProtocolState, uint32_t machine)> told) { told_ = std::move(told); }
+    void on_begin(Callback<void(ProtocolState, uint32_t machine)> told) { on_begin_ = std::move(told); }
 
     // Returns the states that a fault meets if it strikes these machines now (one bit for each index); `quiet` if
     // there is none.
@@ -89,7 +89,7 @@ private:
 
     std::vector<Slots> machines_;
     Slots cluster_{};
-    Callback<void(ProtocolState, uint32_t)> told_;
+    Callback<void(ProtocolState, uint32_t)> on_begin_;
 };
 
 }  // namespace quern::harness

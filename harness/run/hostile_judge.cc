@@ -121,7 +121,7 @@ void HostileJudge::mark_genuine(Operation& op, const wire::Request& request) con
     }
 }
 
-void HostileJudge::answered(uint64_t number, const Result<wire::Response>& response) {
+void HostileJudge::on_answer(uint64_t number, const Result<wire::Response>& response) {
     if (!response) return;
     const auto role = static_cast<Role>(number & 0xff);
     if ((number & must_be_refused) != 0 && response->error.code == ErrorCode::ok) {

@@ -28,7 +28,7 @@ public:
 
 private:
     uint64_t asked(hostile::Role role, const wire::Request& request) override;
-    void answered(uint64_t number, const Result<wire::Response>& response) override;
+    void on_answer(uint64_t number, const Result<wire::Response>& response) override;
     void mark_genuine(Operation& op, const wire::Request& request) const;
     void check_rights(hostile::Role role, const wire::Response& response);
     void check_size(const wire::Response& response) const;

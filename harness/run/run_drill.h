@@ -1,4 +1,4 @@
-// Takes a settled run through its drill: a single trouble, made on purpose, after which some liveness invariants must
+// Takes a settled run through its drill: a single fault, made on purpose, after which some liveness invariants must
 // hold. The plan says which (harness/plan/drill.h).
 #pragma once
 

@@ -1,4 +1,4 @@
-// Brings the cluster to rest after trouble: waits until every call is answered, drains the queues, waits until the
+// Brings the cluster to rest after faults: waits until every call is answered, drains the queues, waits until the
 // replicas agree, and checks that nothing is kept of what is gone (L1 to L3, L6 to L8).
 #pragma once
 

@@ -105,11 +105,11 @@ void WorkClient::perform(Operation op, wire::Request request, Done done) {
     const size_t index = recorder_.invoke(std::move(op));
     ++under_way_;
     client_->call(std::move(request), [this, index, done = std::move(done)](Result<wire::Response> response) mutable {
-        answered(index, std::move(response), std::move(done));
+        on_answer(index, std::move(response), std::move(done));
     });
 }
 
-void WorkClient::answered(size_t index, Result<wire::Response> response, Done done) {
+void WorkClient::on_answer(size_t index, Result<wire::Response> response, Done done) {
     --under_way_;
     const Operation& op = recorder_.complete(index, response);
     last_receipts_.clear();

@@ -85,7 +85,7 @@ private:
     bool build_receipts(const PlannedOperation& planned, Operation& op, wire::Request& request);
     void build_access(Operation& op, wire::Request& request);
     Buffer content(uint32_t ordinal, size_t part, size_t size) const;
-    void answered(size_t index, Result<wire::Response> response, Done done);
+    void on_answer(size_t index, Result<wire::Response> response, Done done);
 
     WorkloadHost& host_;
     const RunPlan& plan_;

@@ -28,8 +28,8 @@ public:
           timer_(env.timers) {}
 
     // Records that a request was answered with `code`. `response` is the head of the answer.
-    void answered(const Identity& identity, const Endpoint& from, const wire::Request& request, ErrorCode code,
-                  const Buffer& response) {
+    void on_answer(const Identity& identity, const Endpoint& from, const wire::Request& request, ErrorCode code,
+                   const Buffer& response) {
         if (is_denial(code) || is_change(request.operation)) record(identity, from, request, code, response);
     }
     // Records that somebody at `from` did not prove to hold this key.

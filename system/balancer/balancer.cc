@@ -256,8 +256,8 @@ void Balancer::Impl::lead_began(NodeId node, const wire::Leading& news) {
         if (const NodeId before = leaders_.began(group, node, term)) doubtful.insert(before);
         leader_wait_.leader_found(group);
     }
-    for (const NodeId before : doubtful) upstreams_.doubt(before);
-    upstreams_.doubt_silent();
+    for (const NodeId before : doubtful) upstreams_.probe(before);
+    upstreams_.probe_silent();
 }
 
 void Balancer::Impl::end_polls() {

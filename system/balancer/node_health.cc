@@ -6,7 +6,7 @@
 
 namespace quern::balancer {
 
-void NodeHealth::answered(bool client, Instant now) {
+void NodeHealth::on_answer(bool client, Instant now) {
     if (client) answered_ = now;
     timeouts_ = 0;
     suspect_until_ = Instant{};

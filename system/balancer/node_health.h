@@ -28,7 +28,7 @@ public:
     bool suspect(Instant now) const { return quiet_ || now < suspect_until_; }
 
     // Notes that the node answered: a client's request, or one of the balancer's own.
-    void answered(bool client, Instant now);
+    void on_answer(bool client, Instant now);
     // Notes that a request sent at `asked` was not answered in time. The last bytes from the node came at `heard`;
     // never() for the storage of this process. If it returns `silent` or `suspect`, the node is suspect from now on.
     Finding timed_out(Instant asked, Instant heard, Instant now);

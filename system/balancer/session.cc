@@ -252,7 +252,7 @@ void Session::answer(uint64_t id, ErrorCode code, wire::Encoded response) {
     count(code);
     if (PLANTED(places_not_given_back) && (code == ErrorCode::outcome_unknown || code == ErrorCode::unavailable))
         ++context_.load.inflight;
-    context_.audit.answered(identity_, connection_->peer(), active_.at(id)->request(), code, response.head);
+    context_.audit.on_answer(identity_, connection_->peer(), active_.at(id)->request(), code, response.head);
     send(id, std::move(response));
     withdraw(id);
     if (state_ == State::open && code == ErrorCode::unauthenticated) return end(Identity::gone());
@@ -264,8 +264,8 @@ void Session::answer(uint64_t id, ErrorCode code, wire::Encoded response) {
 void Session::abandon(uint64_t id) {
     const auto found = active_.find(id);
     if (found != active_.end() && found->second->may_take_effect()) {
-        context_.audit.answered(identity_, connection_->peer(), found->second->request(), ErrorCode::outcome_unknown,
-                                {});
+        context_.audit.on_answer(identity_, connection_->peer(), found->second->request(), ErrorCode::outcome_unknown,
+                                 {});
     }
     withdraw(id);
 }

@@ -184,31 +184,31 @@ void Upstreams::on_link_down(link::Link& link, const Error& reason) {
 void Upstreams::on_link_frame(link::Link& link, wire::Frame frame) {
     for (auto& [id, node] : nodes_) {
         if (node.link.get() != &link) continue;
-        if (frame.kind == wire::FrameKind::forward_reply) return node.health.answered(true, env_.clock.now());
-        if (frame.kind != wire::FrameKind::leading || !leading_told_) return;
+        if (frame.kind == wire::FrameKind::forward_reply) return node.health.on_answer(true, env_.clock.now());
+        if (frame.kind != wire::FrameKind::leading || !on_leading_) return;
         const Result<wire::Leading> news = wire::decode_leading(frame);
-        if (news) leading_told_(id, *news);
+        if (news) on_leading_(id, *news);
         return;
     }
 }
 
 void Upstreams::watch_leading(Callback<void(NodeId, const wire::Leading&)> told) {
-    leading_told_ = std::move(told);
+    on_leading_ = std::move(told);
     if (local_ == nullptr) return;
-    local_->watch_leading(guard_.wrap([this](const wire::Leading& news) { leading_told_(options_.self, news); }));
+    local_->watch_leading(guard_.wrap([this](const wire::Leading& news) { on_leading_(options_.self, news); }));
 }
 
-void Upstreams::doubt(NodeId id) {
+void Upstreams::probe(NodeId id) {
     const auto found = nodes_.find(id);
     if (found == nodes_.end() || found->second.link == nullptr) return;
     link::Link& link = *found->second.link;
-    link.probe(env_.clock.now() + std::max(doubt_patience, link.greeting_took() * 4));
+    link.probe(env_.clock.now() + std::max(probe_patience, link.greeting_took() * 4));
 }
 
-void Upstreams::doubt_silent() {
-    const Instant lately = env_.clock.now() - doubt_patience;
+void Upstreams::probe_silent() {
+    const Instant lately = env_.clock.now() - probe_patience;
     for (const auto& [id, node] : nodes_) {
-        if (node.link != nullptr && node.link->outstanding() > 0 && node.link->heard() < lately) doubt(id);
+        if (node.link != nullptr && node.link->outstanding() > 0 && node.link->heard() < lately) probe(id);
     }
 }
 
@@ -373,7 +373,7 @@ void Upstreams::judge(const Pending& pending, const Error* error) {
     if (found == nodes_.end()) return;
     Node& node = found->second;
     const Instant now = env_.clock.now();
-    if (error == nullptr) return node.health.answered(std::holds_alternative<ForwardDone>(pending.done), now);
+    if (error == nullptr) return node.health.on_answer(std::holds_alternative<ForwardDone>(pending.done), now);
     if (error->code != ErrorCode::timed_out) return;
     const Instant heard = node.link == nullptr ? Instant::never() : node.link->heard();
     const NodeHealth::Finding finding = node.health.timed_out(pending.started, heard, now);

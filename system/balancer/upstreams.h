@@ -39,7 +39,7 @@ public:
 
     static constexpr Duration ping_interval = Duration::milliseconds(500);
     static constexpr Duration pong_patience = Duration::seconds(1);
-    static constexpr Duration doubt_patience = Duration::milliseconds(100);
+    static constexpr Duration probe_patience = Duration::milliseconds(100);
 
     // How many local requests may time out in one turn of the loop.
     static constexpr size_t ended_per_turn = 128;
@@ -52,10 +52,10 @@ public:
     void watch_leading(Callback<void(NodeId, const wire::Leading&)> told);
     // Checks a node whose group another node leads now. If it does not answer at once, its link is closed, and what was
     // asked of it has an unknown outcome.
-    void doubt(NodeId node);
+    void probe(NodeId node);
     // Checks, in the same way, all nodes that owe an answer and have been silent lately. This balancer may not know
     // which of them was the old leader.
-    void doubt_silent();
+    void probe_silent();
     // Sets which storage nodes there are. Links are made, moved and ended accordingly.
     void set_nodes(const std::map<NodeId, metadata::NodeRecord>& nodes);
     // Notes that the cluster's keys have changed. The next handshakes use the new ones. With `fewer` all links are made
@@ -127,7 +127,7 @@ private:
     Deadlines<RequestId> local_deadlines_;
     RequestId last_call_;
     uint64_t links_made_ = 0;
-    Callback<void(NodeId, const wire::Leading&)> leading_told_;
+    Callback<void(NodeId, const wire::Leading&)> on_leading_;
     OwnedTimer local_timer_;
     OwnedTimer ping_timer_;
     LifeGuard guard_;

@@ -108,7 +108,7 @@ void PeerPort::on_session(std::unique_ptr<link::FrameConnection> connection, con
 void PeerPort::tell_leading(const wire::Leading& news) {
     env_.log.write(LogLevel::info, "host", "this node leads " + described(news) + " from now on");
     for (const auto& [id, session] : sessions_) session->tell(news);
-    if (leading_told_) leading_told_(news);
+    if (on_leading_) on_leading_(news);
 }
 
 // Removes an ended session. This is called from inside the session, so it is destroyed later, from the loop.

@@ -44,7 +44,7 @@ public:
     // Notes a group's new status. If this node leads the group from now on, all connected nodes are notified.
     void status_changed(GroupId group, const raft::Status& status) { leading_.status_changed(group, status); }
     // Notifies the balancer in the same process, which has no connection, in the same way.
-    void watch_leading(Callback<void(const wire::Leading&)> told) { leading_told_ = std::move(told); }
+    void watch_leading(Callback<void(const wire::Leading&)> told) { on_leading_ = std::move(told); }
 
 private:
     wire::HelloReply greeting() override;
@@ -64,7 +64,7 @@ private:
     const uint64_t process_;  // HelloReply::process
     std::unique_ptr<link::Acceptor> acceptor_;
     LeadingNotices leading_;
-    Callback<void(const wire::Leading&)> leading_told_;
+    Callback<void(const wire::Leading&)> on_leading_;
     uint64_t next_session_ = 1;
     std::map<uint64_t, std::unique_ptr<PeerSession>> sessions_;
     std::deque<std::unique_ptr<PeerSession>> sessions_ended_;  // they wait for clear_up()

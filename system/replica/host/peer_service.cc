@@ -21,7 +21,7 @@ uint64_t PeerService::relay(wire::Relay relay, Callback<void(Result<wire::Frame>
 void PeerService::receive_raft(std::vector<wire::RaftMessage> messages) {
     for (wire::RaftMessage& message : messages) {
         if (message.message.to != options_.self) {
-            links_.outbox().pass_on(std::move(message));
+            links_.outbox().relay(std::move(message));
             turn_.schedule_flush();
             continue;
         }

@@ -37,7 +37,7 @@ void Relays::displace_newest(UserId user) {
                                         .with_outcome(sent ? Outcome::unknown : Outcome::not_applied));
 }
 
-void Relays::pass_on(uint64_t id, wire::Relay relay, Done done) {
+void Relays::begin(uint64_t id, wire::Relay relay, Done done) {
     link::Link* link = links_.connected(relay.to);
     if (link == nullptr) {
         return post(std::move(done),

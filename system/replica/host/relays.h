@@ -23,7 +23,7 @@ public:
 
     // Passes a request on. `id` is the caller's number for it. `done` runs from the loop, once, unless cancelled. The
     // outcome of an error says whether the request may have been applied. `overloaded`: its user holds too much here.
-    void pass_on(uint64_t id, wire::Relay relay, Done done);
+    void begin(uint64_t id, wire::Relay relay, Done done);
     // Cancels a request. Does nothing if there is none of this number.
     void cancel(uint64_t id);
 

@@ -27,7 +27,7 @@ uint64_t RequestRoutes::forward(QueueService* service, const wire::Forward& requ
 
 uint64_t RequestRoutes::relay(wire::Relay relay, Relays::Done done) {
     const uint64_t id = next_++;
-    relays_.pass_on(id, std::move(relay), std::move(done));
+    relays_.begin(id, std::move(relay), std::move(done));
     return id;
 }
 

@@ -71,7 +71,7 @@ void Outbox::add(const Uuid& incarnation, raft::Message message) {
     way->messages.push_back({incarnation, std::move(message)});
 }
 
-void Outbox::pass_on(wire::RaftMessage message) {
+void Outbox::relay(wire::RaftMessage message) {
     if (Peer* way = up(message.message.to)) way->messages.push_back(std::move(message));
 }
 

@@ -35,7 +35,7 @@ public:
     // nor a relay is connected.
     void add(const Uuid& incarnation, raft::Message message);
     // Passes on a message that another node sent through this one.
-    void pass_on(wire::RaftMessage message);
+    void relay(wire::RaftMessage message);
     void flush();
 
 private:

@@ -24,7 +24,7 @@ TEST(NodeHealth, one_answer_clears_a_node) {
     NodeHealth node;
     for (int i = 0; i < 3; ++i) node.timed_out(at(i * 500), at(i * 500 + 499), at(i * 500 + 500));
     ASSERT_TRUE(node.suspect(at(1'500)));
-    node.answered(true, at(1'600));
+    node.on_answer(true, at(1'600));
     EXPECT_FALSE(node.suspect(at(1'600)));
 }
 

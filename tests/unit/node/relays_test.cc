@@ -11,7 +11,7 @@ struct PassedOn : LeaderFixture {
     static constexpr size_t relays_max = limits::relays_bytes_max / limits::relay_bytes_min;
 
     // Sends a request through a node that does not lead the group.
-    uint64_t pass_on(UserId user, wire::Operation operation) {
+    uint64_t ask_relay(UserId user, wire::Operation operation) {
         const wire::Encoded request = wire::encode(forward_of(std::move(operation), {}, user));
         wire::Relay relay;
         relay.to = leader().groups().at(group)->status().leader;
@@ -24,10 +24,10 @@ struct PassedOn : LeaderFixture {
         return between().requests().relay(
             std::move(relay), [this, user](const Result<wire::Frame>& frame) { ++(frame ? served : refused)[user]; });
     }
-    uint64_t poll(UserId user, int64_t wait_ms) { return pass_on(user, wire::ReceiveRequest{1, wait_ms, 30'000}); }
+    uint64_t poll(UserId user, int64_t wait_ms) { return ask_relay(user, wire::ReceiveRequest{1, wait_ms, 30'000}); }
     uint64_t send(UserId user, size_t bytes) {
         const std::string body(bytes, 'x');
-        return pass_on(user, wire::SendRequest{{{as_bytes(body), static_cast<uint32_t>(bytes), -1}}});
+        return ask_relay(user, wire::SendRequest{{{as_bytes(body), static_cast<uint32_t>(bytes), -1}}});
     }
     replica::ReplicaHost& between() {
         for (const Machine* machine : cluster.storage_machines()) {

@@ -31,7 +31,7 @@ struct RelaysTest : NodeParts {
             EXPECT_TRUE(answers.emplace(id, std::pair(error.code, error.outcome)).second) << "answered twice";
         };
     }
-    void pass_on(uint64_t id, UserId user, uint32_t to = 2) { relays->pass_on(id, relay(user, to), done(id)); }
+    void begin(uint64_t id, UserId user, uint32_t to = 2) { relays->begin(id, relay(user, to), done(id)); }
     void wait() { world.run_for(Duration::milliseconds(100)); }
     Follower& other() { return *followers[2]; }
 
@@ -42,7 +42,7 @@ struct RelaysTest : NodeParts {
 
 TEST_F(RelaysTest, an_answer_comes_back_and_its_place_is_free_again) {
     for (uint64_t id = 1; id <= 5; ++id) {
-        pass_on(id, greedy);
+        begin(id, greedy);
         wait();
         ASSERT_EQ(other().forwards.size(), id);
         other().answer(other().forwards.back(), wire::FrameKind::forward_reply, {});
@@ -52,17 +52,17 @@ TEST_F(RelaysTest, an_answer_comes_back_and_its_place_is_free_again) {
 }
 
 TEST_F(RelaysTest, what_cannot_be_passed_on_is_surely_not_applied) {
-    pass_on(1, greedy, 3);
+    begin(1, greedy, 3);
     EXPECT_TRUE(answers.empty());
     wait();
     EXPECT_EQ(answers, (Answers{{1, {ErrorCode::connection_refused, Outcome::not_applied}}}));
 }
 
 TEST_F(RelaysTest, whoever_holds_most_gives_the_newest_back) {
-    for (const uint64_t id : {1, 2, 3}) pass_on(id, greedy);
+    for (const uint64_t id : {1, 2, 3}) begin(id, greedy);
     wait();
     EXPECT_EQ(answers, (Answers{{3, {ErrorCode::overloaded, Outcome::not_applied}}}));
-    pass_on(4, modest);
+    begin(4, modest);
     wait();
     ASSERT_EQ(answers.size(), 2u);
     EXPECT_EQ(answers.at(2), std::pair(ErrorCode::overloaded, Outcome::unknown));
@@ -73,18 +73,18 @@ TEST_F(RelaysTest, whoever_holds_most_gives_the_newest_back) {
 TEST_F(RelaysTest, large_requests_count_as_their_bytes) {
     wire::Relay large = relay(greedy);
     large.body = Buffer::copy_of(std::string(limits::relay_bytes_min + 1, 'x'));
-    relays->pass_on(1, std::move(large), done(1));
-    pass_on(2, greedy);
+    relays->begin(1, std::move(large), done(1));
+    begin(2, greedy);
     wait();
     EXPECT_EQ(answers, (Answers{{2, {ErrorCode::overloaded, Outcome::not_applied}}}));
 }
 
 TEST_F(RelaysTest, one_that_was_cancelled_is_taken_back_and_not_answered) {
-    for (const uint64_t id : {1, 2}) pass_on(id, greedy);
+    for (const uint64_t id : {1, 2}) begin(id, greedy);
     wait();
     relays->cancel(1);
     relays->cancel(1);
-    pass_on(3, greedy);
+    begin(3, greedy);
     wait();
     EXPECT_EQ(other().taken_back, (std::vector<uint64_t>{other().forwards[0]}));
     other().answer(other().forwards[0], wire::FrameKind::forward_reply, {});
@@ -97,13 +97,13 @@ TEST_F(NodeParts, what_is_displaced_while_its_link_reports_a_loss_is_in_doubt) {
     build(3);
     ping();
     Relays relays(env, parts->links, 2 * limits::relay_bytes_min);
-    relays.pass_on(9, RelaysTest::relay(greedy, 3), [](const Result<wire::Frame>&) {});
+    relays.begin(9, RelaysTest::relay(greedy, 3), [](const Result<wire::Frame>&) {});
     std::optional<Error> told;
-    relays.pass_on(10, RelaysTest::relay(greedy, 2), [&](const Result<wire::Frame>& frame) { told = frame.error(); });
+    relays.begin(10, RelaysTest::relay(greedy, 2), [&](const Result<wire::Frame>& frame) { told = frame.error(); });
     world.run_for(Duration::milliseconds(20));
     ASSERT_EQ(followers[2]->forwards.size(), 1u);  // it may apply the request
     parts->links.link(NodeId(2)).set_secret(keys.current().peer, true);
-    relays.pass_on(11, RelaysTest::relay(modest, 3), [](const Result<wire::Frame>&) {});
+    relays.begin(11, RelaysTest::relay(modest, 3), [](const Result<wire::Frame>&) {});
     world.run_for(Duration::milliseconds(20));
     ASSERT_TRUE(told.has_value());
     EXPECT_EQ(told->outcome, Outcome::unknown) << told->to_string();
