@@ -218,9 +218,10 @@ bool DurableLog::read_batch() {
     const storage::Head& head = decoded->head;
     if (head.sequence <= sequence_ || was_dropped(head.sequence)) return false;
     for (const storage::Record& r : head.records) {
-        if (r.kind != storage::RecordKind::entry || r.size_bytes == 0) continue;
-        const ByteSpan payload = read(offset_ + r.offset_bytes, r.size_bytes);
-        if (payload.empty() || crc32c(payload) != r.payload_crc) return false;
+        const auto* entry = r.as<storage::EntryRecord>();
+        if (entry == nullptr || entry->size_bytes == 0) continue;
+        const ByteSpan payload = read(offset_ + entry->offset_bytes, entry->size_bytes);
+        if (payload.empty() || crc32c(payload) != entry->payload_crc) return false;
     }
     sequence_ = head.sequence;
     owner_ = head.tag;
@@ -234,18 +235,19 @@ bool DurableLog::read_batch() {
 void DurableLog::apply_checkpoint(const storage::Head& head) {
     std::map<GroupId, Group> named;
     for (const storage::Record& r : head.records) {
-        if (r.kind != storage::RecordKind::checkpoint) continue;
+        const auto* checkpoint = r.as<storage::CheckpointRecord>();
+        if (checkpoint == nullptr) continue;
         Group& group = named[r.group];
         if (const auto found = groups_.find(r.group); found != groups_.end()) {
             group = std::move(found->second);
         }
-        group.hard_state = {r.current_term, r.voted_for};
-        set_snapshot(group, r.index, r.term, true);
-        cut(group, r.last_index.next());
-        if (group.last() < r.last_index) {
+        group.hard_state = {checkpoint->current_term, checkpoint->voted_for};
+        set_snapshot(group, checkpoint->snapshot_index, checkpoint->snapshot_term, true);
+        cut(group, checkpoint->last_index.next());
+        if (group.last() < checkpoint->last_index) {
             group.terms.clear();
-            group.base = r.last_index;
-            group.base_term = r.last_term;
+            group.base = checkpoint->last_index;
+            group.base_term = checkpoint->last_term;
         }
     }
     groups_ = std::move(named);
@@ -256,25 +258,19 @@ void DurableLog::apply(const storage::Head& head) {
 }
 
 void DurableLog::apply(const storage::Record& r) {
-    using storage::RecordKind;
-    if (r.kind == RecordKind::segment || r.kind == RecordKind::checkpoint) return;
-    if (r.kind == RecordKind::create) {
+    if (r.is<storage::CreateRecord>()) {
         groups_[r.group] = Group{};
-        return;
-    }
-    if (r.kind == RecordKind::remove) {
+    } else if (r.is<storage::RemoveRecord>()) {
         groups_.erase(r.group);
-        return;
-    }
-    Group& group = groups_[r.group];
-    if (r.kind == RecordKind::truncate) {
-        cut(group, r.index);
-    } else if (r.kind == RecordKind::snapshot) {
-        set_snapshot(group, r.index, r.term, r.keep_suffix);
-    } else if (r.kind == RecordKind::hard_state) {
-        group.hard_state = {r.current_term, r.voted_for};
-    } else if (r.kind == RecordKind::entry && r.index > group.snapshot) {
-        apply_entry(group, r.index, r.term);
+    } else if (const auto* truncate = r.as<storage::TruncateRecord>()) {
+        cut(groups_[r.group], truncate->index);
+    } else if (const auto* hard_state = r.as<storage::HardStateRecord>()) {
+        groups_[r.group].hard_state = {hard_state->current_term, hard_state->voted_for};
+    } else if (const auto* snapshot = r.as<storage::SnapshotRecord>()) {
+        set_snapshot(groups_[r.group], snapshot->index, snapshot->term, snapshot->keep_suffix);
+    } else if (const auto* entry = r.as<storage::EntryRecord>()) {
+        Group& group = groups_[r.group];
+        if (entry->index > group.snapshot) apply_entry(group, entry->index, entry->term);
     }
 }
 

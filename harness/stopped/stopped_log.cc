@@ -32,9 +32,10 @@ std::optional<storage::DecodedHead> read_head(StoppedSegment& segment, uint64_t 
 
 bool whole(const storage::Head& head, ByteSpan batch) {
     return std::all_of(head.records.begin(), head.records.end(), [batch](const storage::Record& r) {
-        if (r.kind != storage::RecordKind::entry) return true;
-        if (r.offset_bytes > batch.size() || r.size_bytes > batch.size() - r.offset_bytes) return false;
-        return crc32c(batch.subspan(r.offset_bytes, r.size_bytes)) == r.payload_crc;
+        const auto* entry = r.as<storage::EntryRecord>();
+        if (entry == nullptr) return true;
+        if (entry->offset_bytes > batch.size() || entry->size_bytes > batch.size() - entry->offset_bytes) return false;
+        return crc32c(batch.subspan(entry->offset_bytes, entry->size_bytes)) == entry->payload_crc;
     });
 }
 
@@ -51,14 +52,14 @@ void cut(Group& group, LogIndex from) {
 }
 
 // Sets the group's snapshot. Entries that it covers stay if they are those that led to it.
-void set_snapshot(Group& group, const storage::Record& r) {
+void set_snapshot(Group& group, const storage::SnapshotRecord& r) {
     if (r.index <= group.snapshot) return;
     const bool led_to_it = group.term_at(r.index) == r.term && !r.distrust_suffix;
     group.snapshot = r.index;
     group.snapshot_term = r.term;
     if (r.index < group.base) return;
     if (!led_to_it) return forget(group, r.index, r.term);
-    if (r.kind == storage::RecordKind::snapshot && !r.keep_suffix) cut(group, r.index.next());
+    if (!r.keep_suffix) cut(group, r.index.next());
 }
 
 // Adds an entry. If it was written again it is the same one; a different entry of its index cuts the old log.
@@ -143,30 +144,34 @@ void StoppedLog::check_follows(const storage::Head& head) {
 void StoppedLog::apply_checkpoint(const storage::Head& head) {
     std::map<GroupId, Group> named;
     for (const storage::Record& r : head.records) {
-        if (r.kind != storage::RecordKind::checkpoint) continue;
+        const auto* checkpoint = r.as<storage::CheckpointRecord>();
+        if (checkpoint == nullptr) continue;
         Group& group = named[r.group];
         if (const auto found = groups_.find(r.group); found != groups_.end()) group = std::move(found->second);
-        group.hard_state = {r.current_term, r.voted_for};
-        if (r.index) set_snapshot(group, r);
-        cut(group, r.last_index.next());
-        if (group.term_at(r.last_index) != r.last_term) forget(group, r.last_index, r.last_term);
+        group.hard_state = {checkpoint->current_term, checkpoint->voted_for};
+        set_snapshot(group,
+                     {.index = checkpoint->snapshot_index, .term = checkpoint->snapshot_term, .keep_suffix = true});
+        cut(group, checkpoint->last_index.next());
+        if (group.term_at(checkpoint->last_index) != checkpoint->last_term)
+            forget(group, checkpoint->last_index, checkpoint->last_term);
     }
     groups_ = std::move(named);
 }
 
 void StoppedLog::apply(const storage::Record& r, const Buffer& batch) {
-    using storage::RecordKind;
-    switch (r.kind) {
-        case RecordKind::segment:
-        case RecordKind::checkpoint: return;
-        case RecordKind::create: groups_[r.group] = Group{}; return;
-        case RecordKind::remove: groups_.erase(r.group); return;
-        case RecordKind::truncate: return cut(groups_[r.group], r.index);
-        case RecordKind::snapshot: return set_snapshot(groups_[r.group], r);
-        case RecordKind::hard_state: groups_[r.group].hard_state = {r.current_term, r.voted_for}; return;
-        case RecordKind::entry:
-            return add_entry(groups_[r.group], {r.index, r.term, static_cast<raft::EntryKind>(r.entry_kind),
-                                                batch.slice(r.offset_bytes, r.size_bytes)});
+    if (r.is<storage::CreateRecord>()) {
+        groups_[r.group] = Group{};
+    } else if (r.is<storage::RemoveRecord>()) {
+        groups_.erase(r.group);
+    } else if (const auto* truncate = r.as<storage::TruncateRecord>()) {
+        cut(groups_[r.group], truncate->index);
+    } else if (const auto* hard_state = r.as<storage::HardStateRecord>()) {
+        groups_[r.group].hard_state = {hard_state->current_term, hard_state->voted_for};
+    } else if (const auto* snapshot = r.as<storage::SnapshotRecord>()) {
+        set_snapshot(groups_[r.group], *snapshot);
+    } else if (const auto* entry = r.as<storage::EntryRecord>()) {
+        add_entry(groups_[r.group], {entry->index, entry->term, static_cast<raft::EntryKind>(entry->entry_kind),
+                                     batch.slice(entry->offset_bytes, entry->size_bytes)});
     }
 }
 

@@ -63,8 +63,9 @@ Batch build_batch(LogCursor& cursor, HeadLedger& ledger, std::vector<Record> rec
     uint64_t at = head.payload_start;
     size_t next_payload = 0;
     for (Record& r : head.records) {
-        if (r.kind != RecordKind::entry) continue;
-        r.offset_bytes = static_cast<uint32_t>(at);
+        auto* entry = r.as<EntryRecord>();
+        if (entry == nullptr) continue;
+        entry->offset_bytes = static_cast<uint32_t>(at);
         at += round_up(payloads[next_payload++].size(), payload_align_bytes);
     }
     QUERN_ASSERT(next_payload == payloads.size());

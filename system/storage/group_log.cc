@@ -6,7 +6,7 @@
 
 namespace quern::storage {
 
-Position Position::make(const Record& entry, uint64_t segment, uint64_t batch_offset, bool damaged) {
+Position Position::make(const EntryRecord& entry, uint64_t segment, uint64_t batch_offset, bool damaged) {
     QUERN_ASSERT(segment > 0 && segment < damaged_bit);
     Position p;
     p.term_and_kind = (entry.term.value << 8) | entry.entry_kind;

@@ -20,7 +20,7 @@ struct Position {
     uint32_t size_bytes = 0;
     uint32_t payload_crc = 0;
 
-    static Position make(const Record& entry, uint64_t segment, uint64_t batch_offset, bool damaged);
+    static Position make(const EntryRecord& entry, uint64_t segment, uint64_t batch_offset, bool damaged);
     static Position missing(Term term);
     Term term() const { return Term(term_and_kind >> 8); }
     uint8_t kind() const { return static_cast<uint8_t>(term_and_kind); }

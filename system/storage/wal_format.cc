@@ -12,116 +12,116 @@ namespace {
 constexpr size_t crc_from = 8;
 
 uint8_t flags_of(const Record& r) {
-    if (r.kind == RecordKind::entry) return r.entry_kind;
-    if (r.kind != RecordKind::snapshot) return 0;
-    return static_cast<uint8_t>((r.keep_suffix ? 1 : 0) | (r.distrust_suffix ? 2 : 0));
+    if (const auto* entry = r.as<EntryRecord>()) return entry->entry_kind;
+    const auto* snapshot = r.as<SnapshotRecord>();
+    if (snapshot == nullptr) return 0;
+    return static_cast<uint8_t>((snapshot->keep_suffix ? 1 : 0) | (snapshot->distrust_suffix ? 2 : 0));
+}
+
+void put_fields(ByteWriter& out, const SegmentRecord& r) {
+    out.u64(r.segment_bytes);
+    out.u64(r.spare_bytes);
+    out.u64(r.node_uuid.high);
+    out.u64(r.node_uuid.low);
+}
+
+void put_fields(ByteWriter& out, const CheckpointRecord& r) {
+    out.u64(r.incarnation.high);
+    out.u64(r.incarnation.low);
+    out.u64(r.current_term.value);
+    out.u64(r.voted_for.value);
+    out.u64(r.snapshot_index.value);
+    out.u64(r.snapshot_term.value);
+    out.u64(r.last_index.value);
+    out.u64(r.last_term.value);
+    out.u64(r.lowest_cut.value);
+}
+
+void put_fields(ByteWriter& out, const CreateRecord& r) {
+    out.u64(r.incarnation.high);
+    out.u64(r.incarnation.low);
+}
+
+void put_fields(ByteWriter&, const RemoveRecord&) {}
+
+void put_fields(ByteWriter& out, const TruncateRecord& r) { out.u64(r.index.value); }
+
+void put_fields(ByteWriter& out, const SnapshotRecord& r) {
+    out.u64(r.index.value);
+    out.u64(r.term.value);
+}
+
+void put_fields(ByteWriter& out, const EntryRecord& r) {
+    out.u64(r.index.value);
+    out.u64(r.term.value);
+    out.u32(r.size_bytes);
+    out.u32(r.payload_crc);
+    out.u64(r.offset_bytes);
+}
+
+void put_fields(ByteWriter& out, const HardStateRecord& r) {
+    out.u64(r.current_term.value);
+    out.u64(r.voted_for.value);
 }
 
 void put_record(ByteWriter& out, const Record& r) {
-    const uint8_t flags = flags_of(r);
-    out.u32(static_cast<uint32_t>(r.kind) | (static_cast<uint32_t>(flags) << 8));
+    out.u32(static_cast<uint32_t>(r.kind()) | (static_cast<uint32_t>(flags_of(r)) << 8));
     out.u32(r.group.value);
-    switch (r.kind) {
+    std::visit([&out](const auto& fields) { put_fields(out, fields); }, r.fields);
+}
+
+// Returns nothing for an unknown kind. The reads within braces happen in the order in which they are written.
+std::optional<Record::Fields> get_fields(ByteReader& in, RecordKind kind, uint8_t flags) {
+    switch (kind) {
         case RecordKind::segment:
-            out.u64(r.segment_bytes);
-            out.u64(r.spare_bytes);
-            out.u64(r.uuid.high);
-            out.u64(r.uuid.low);
-            break;
+            return SegmentRecord{.segment_bytes = in.u64(), .spare_bytes = in.u64(), .node_uuid = {in.u64(), in.u64()}};
         case RecordKind::checkpoint:
-            out.u64(r.uuid.high);
-            out.u64(r.uuid.low);
-            out.u64(r.current_term.value);
-            out.u64(r.voted_for.value);
-            out.u64(r.index.value);
-            out.u64(r.term.value);
-            out.u64(r.last_index.value);
-            out.u64(r.last_term.value);
-            out.u64(r.lowest_cut.value);
-            break;
-        case RecordKind::create:
-            out.u64(r.uuid.high);
-            out.u64(r.uuid.low);
-            break;
-        case RecordKind::remove: break;
-        case RecordKind::truncate: out.u64(r.index.value); break;
+            return CheckpointRecord{.incarnation = {in.u64(), in.u64()},
+                                    .current_term = Term(in.u64()),
+                                    .voted_for = NodeId(static_cast<uint32_t>(in.u64())),
+                                    .snapshot_index = LogIndex(in.u64()),
+                                    .snapshot_term = Term(in.u64()),
+                                    .last_index = LogIndex(in.u64()),
+                                    .last_term = Term(in.u64()),
+                                    .lowest_cut = LogIndex(in.u64())};
+        case RecordKind::create: return CreateRecord{.incarnation = {in.u64(), in.u64()}};
+        case RecordKind::remove: return RemoveRecord{};
+        case RecordKind::truncate: return TruncateRecord{LogIndex(in.u64())};
         case RecordKind::snapshot:
-            out.u64(r.index.value);
-            out.u64(r.term.value);
-            break;
+            return SnapshotRecord{.index = LogIndex(in.u64()),
+                                  .term = Term(in.u64()),
+                                  .keep_suffix = (flags & 1) != 0,
+                                  .distrust_suffix = (flags & 2) != 0};
         case RecordKind::entry:
-            out.u64(r.index.value);
-            out.u64(r.term.value);
-            out.u32(r.size_bytes);
-            out.u32(r.payload_crc);
-            out.u64(r.offset_bytes);
-            break;
-        case RecordKind::hard_state:
-            out.u64(r.current_term.value);
-            out.u64(r.voted_for.value);
-            break;
+            return EntryRecord{.index = LogIndex(in.u64()),
+                               .term = Term(in.u64()),
+                               .entry_kind = flags,
+                               .size_bytes = in.u32(),
+                               .payload_crc = in.u32(),
+                               .offset_bytes = static_cast<uint32_t>(in.u64())};
+        case RecordKind::hard_state: return HardStateRecord{Term(in.u64()), NodeId(static_cast<uint32_t>(in.u64()))};
     }
+    return {};
 }
 
 // Reads one record. Returns false on an unknown kind or a short table.
 bool get_record(ByteReader& in, Record& r) {
     const uint32_t kind_and_flags = in.u32();
-    r.kind = static_cast<RecordKind>(kind_and_flags & 0xff);
-    const uint8_t flags = static_cast<uint8_t>(kind_and_flags >> 8);
     r.group = GroupId(in.u32());
-    switch (r.kind) {
-        case RecordKind::segment:
-            r.segment_bytes = in.u64();
-            r.spare_bytes = in.u64();
-            r.uuid.high = in.u64();
-            r.uuid.low = in.u64();
-            break;
-        case RecordKind::checkpoint:
-            r.uuid.high = in.u64();
-            r.uuid.low = in.u64();
-            r.current_term = Term(in.u64());
-            r.voted_for = NodeId(static_cast<uint32_t>(in.u64()));
-            r.index = LogIndex(in.u64());
-            r.term = Term(in.u64());
-            r.last_index = LogIndex(in.u64());
-            r.last_term = Term(in.u64());
-            r.lowest_cut = LogIndex(in.u64());
-            break;
-        case RecordKind::create:
-            r.uuid.high = in.u64();
-            r.uuid.low = in.u64();
-            break;
-        case RecordKind::remove: break;
-        case RecordKind::truncate: r.index = LogIndex(in.u64()); break;
-        case RecordKind::snapshot:
-            r.index = LogIndex(in.u64());
-            r.term = Term(in.u64());
-            r.keep_suffix = (flags & 1) != 0;
-            r.distrust_suffix = (flags & 2) != 0;
-            break;
-        case RecordKind::entry:
-            r.entry_kind = flags;
-            r.index = LogIndex(in.u64());
-            r.term = Term(in.u64());
-            r.size_bytes = in.u32();
-            r.payload_crc = in.u32();
-            r.offset_bytes = static_cast<uint32_t>(in.u64());
-            break;
-        case RecordKind::hard_state:
-            r.current_term = Term(in.u64());
-            r.voted_for = NodeId(static_cast<uint32_t>(in.u64()));
-            break;
-        default: return false;
-    }
+    const auto fields =
+        get_fields(in, static_cast<RecordKind>(kind_and_flags & 0xff), static_cast<uint8_t>(kind_and_flags >> 8));
+    if (!fields) return false;
+    r.fields = *fields;
     return in.ok();
 }
 
 // True if all payloads lie inside the batch, as the records say.
 bool payloads_fit(const Head& head) {
     for (const Record& r : head.records) {
-        if (r.kind != RecordKind::entry) continue;
-        if (r.offset_bytes < head.payload_start || r.offset_bytes > head.batch_bytes ||
-            r.size_bytes > head.batch_bytes - r.offset_bytes || !r.index || !r.term) {
+        const auto* entry = r.as<EntryRecord>();
+        if (entry == nullptr) continue;
+        if (entry->offset_bytes < head.payload_start || entry->offset_bytes > head.batch_bytes ||
+            entry->size_bytes > head.batch_bytes - entry->offset_bytes || !entry->index || !entry->term) {
             return false;
         }
     }
@@ -129,6 +129,10 @@ bool payloads_fit(const Head& head) {
 }
 
 }  // namespace
+
+RecordKind Record::kind() const {
+    return std::visit([](const auto& each) { return each.kind; }, fields);
+}
 
 uint64_t node_tag(const Uuid& node_uuid) {
     uint8_t bytes[16];
@@ -153,14 +157,24 @@ size_t record_bytes(RecordKind kind) {
 
 size_t head_bytes(const std::vector<Record>& records) {
     size_t bytes = head_fixed_bytes;
-    for (const Record& r : records) bytes += record_bytes(r.kind);
+    for (const Record& r : records) bytes += record_bytes(r.kind());
     return bytes;
+}
+
+LogIndex highest_index(const Record& r) {
+    if (const auto* entry = r.as<EntryRecord>()) return entry->index;
+    if (const auto* truncate = r.as<TruncateRecord>()) return truncate->index;
+    if (const auto* snapshot = r.as<SnapshotRecord>()) return snapshot->index;
+    const auto* checkpoint = r.as<CheckpointRecord>();
+    return checkpoint == nullptr ? LogIndex{} : std::max(checkpoint->snapshot_index, checkpoint->last_index);
 }
 
 uint64_t payload_end(const Head& head) {
     uint64_t end = head_fixed_bytes;
     for (const Record& r : head.records) {
-        if (r.kind == RecordKind::entry) end = std::max(end, uint64_t{r.offset_bytes} + r.size_bytes);
+        if (const auto* entry = r.as<EntryRecord>()) {
+            end = std::max(end, uint64_t{entry->offset_bytes} + entry->size_bytes);
+        }
     }
     return end;
 }

@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <variant>
 #include <vector>
 
 #include "system/base/buffer.h"
@@ -47,32 +48,85 @@ enum class RecordKind : uint8_t {
     hard_state = 8,
 };
 
-// One record of a batch's table. Fields not named for a kind are zero and take no room on disk.
-struct Record {
-    RecordKind kind{};
-    GroupId group;
-    LogIndex index;  // entry; truncate: first index cut; snapshot; checkpoint: snapshot index
-    Term term;       // entry, snapshot; checkpoint: snapshot term
-    // entry
+struct SegmentRecord {
+    static constexpr RecordKind kind = RecordKind::segment;
+    uint64_t segment_bytes = 0;
+    uint64_t spare_bytes = 0;  // the least size of a spare segment from here on
+    Uuid node_uuid;
+};
+
+struct CheckpointRecord {
+    static constexpr RecordKind kind = RecordKind::checkpoint;
+    Uuid incarnation;
+    Term current_term;
+    NodeId voted_for;
+    LogIndex snapshot_index;
+    Term snapshot_term;
+    LogIndex last_index;
+    Term last_term;
+    LogIndex lowest_cut;  // the lowest index cut or overwritten during the segment before; 0: none
+};
+
+struct CreateRecord {
+    static constexpr RecordKind kind = RecordKind::create;
+    Uuid incarnation;
+};
+
+struct RemoveRecord {
+    static constexpr RecordKind kind = RecordKind::remove;
+};
+
+struct TruncateRecord {
+    static constexpr RecordKind kind = RecordKind::truncate;
+    LogIndex index;  // the first that is cut
+};
+
+struct SnapshotRecord {
+    static constexpr RecordKind kind = RecordKind::snapshot;
+    LogIndex index;
+    Term term;
+    bool keep_suffix = false;
+    bool distrust_suffix = false;  // kept as missing: it is not known that they go on from the snapshot
+};
+
+struct EntryRecord {
+    static constexpr RecordKind kind = RecordKind::entry;
+    LogIndex index;
+    Term term;
     uint8_t entry_kind = 0;
     uint32_t size_bytes = 0;
     uint32_t payload_crc = 0;
     uint32_t offset_bytes = 0;  // from the start of the batch
-    // snapshot
-    bool keep_suffix = false;
-    bool distrust_suffix = false;  // kept as missing: it is not known that they go on from the snapshot
-    // hard_state, checkpoint
+};
+
+struct HardStateRecord {
+    static constexpr RecordKind kind = RecordKind::hard_state;
     Term current_term;
     NodeId voted_for;
-    // create, checkpoint; segment: the node's uuid
-    Uuid uuid;
-    // checkpoint
-    LogIndex last_index;
-    Term last_term;
-    LogIndex lowest_cut;  // the lowest index cut or overwritten during the segment before; 0: none
-    // segment
-    uint64_t segment_bytes = 0;
-    uint64_t spare_bytes = 0;  // the least size of a spare segment from here on
+};
+
+// One record of a batch's table.
+struct Record {
+    using Fields = std::variant<SegmentRecord, CheckpointRecord, CreateRecord, RemoveRecord, TruncateRecord,
+                                SnapshotRecord, EntryRecord, HardStateRecord>;
+
+    GroupId group;  // 0 in a segment record
+    Fields fields;
+
+    RecordKind kind() const;
+    template <typename T>
+    bool is() const {
+        return std::holds_alternative<T>(fields);
+    }
+    // Returns the fields, or null if the record is of another kind.
+    template <typename T>
+    const T* as() const {
+        return std::get_if<T>(&fields);
+    }
+    template <typename T>
+    T* as() {
+        return std::get_if<T>(&fields);
+    }
 };
 
 struct Head {
@@ -89,6 +143,9 @@ struct Head {
     uint32_t blank_sectors = 0;
     std::vector<Record> records;
 };
+
+// Returns the highest log index that the record gives to an entry, a snapshot or a truncation; 0 if there is none.
+LogIndex highest_index(const Record& record);
 
 // Returns where the last payload ends, from the start of the batch.
 uint64_t payload_end(const Head& head);

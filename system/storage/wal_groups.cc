@@ -11,33 +11,31 @@ namespace quern::storage {
 
 namespace {
 
-Failure gap_too_large(const Record& r) {
+Failure gap_too_large(LogIndex index) {
     return fail(
-        Error(ErrorCode::corrupt, "the WAL jumps ahead in a group's log", 0, static_cast<int64_t>(r.index.value)));
+        Error(ErrorCode::corrupt, "the WAL jumps ahead in a group's log", 0, static_cast<int64_t>(index.value)));
 }
 
 // The highest index that is accepted. No log gets near it, and the sum of two such numbers does not overflow.
 constexpr LogIndex index_max{UINT64_MAX / 2};
 
 Result<void> check_indices(const Record& r) {
-    const LogIndex highest = std::max(r.index, r.last_index);
-    if (highest <= index_max) return {};
+    if (highest_index(r) <= index_max) return {};
     return fail(ErrorCode::corrupt, "the WAL names an index that no log reaches");
 }
 
-Result<void> reconcile(GroupLog& log, const Record& cp, const Loss& loss) {
-    if (auto sane = check_indices(cp); !sane) return sane;
+Result<void> reconcile(GroupLog& log, const CheckpointRecord& cp, const Loss& loss) {
     // The group was removed and created again, so its log begins anew. Within one life a snapshot never goes back.
-    if (log.incarnation != cp.uuid || log.snapshot_index > cp.index) log = GroupLog{};
-    log.incarnation = cp.uuid;
+    if (log.incarnation != cp.incarnation || log.snapshot_index > cp.snapshot_index) log = GroupLog{};
+    log.incarnation = cp.incarnation;
     log.term = cp.current_term;
     log.voted_for = cp.voted_for;
-    if (cp.index > log.snapshot_index) log.set_snapshot(cp.index, cp.term, true, false);
+    if (cp.snapshot_index > log.snapshot_index) log.set_snapshot(cp.snapshot_index, cp.snapshot_term, true, false);
     if (log.last() > cp.last_index) log.cut(cp.last_index.next());
     if (loss.segment != 0 && cp.lowest_cut) {
         log.distrust(cp.lowest_cut, loss.segment, loss.offset_bytes);
     }
-    if (!log.extend_missing(cp.last_index, cp.last_term)) return gap_too_large(cp);
+    if (!log.extend_missing(cp.last_index, cp.last_term)) return gap_too_large(cp.snapshot_index);
     log.note_last_term(cp.last_term);
     log.lowest_cut = LogIndex{};
     return {};
@@ -47,32 +45,22 @@ Result<void> reconcile(GroupLog& log, const Record& cp, const Loss& loss) {
 
 Result<void> apply_record(GroupLogs& groups, const Record& r, uint64_t segment, uint64_t batch_offset, bool damaged) {
     if (auto sane = check_indices(r); !sane) return sane;
-    switch (r.kind) {
-        case RecordKind::segment:
-        case RecordKind::checkpoint: return {};
-        case RecordKind::create: {
-            GroupLog fresh;
-            fresh.incarnation = r.uuid;
-            groups[r.group] = std::move(fresh);
-            return {};
-        }
-        case RecordKind::remove: groups.erase(r.group); return {};
-        default: break;
-    }
-    GroupLog& log = groups[r.group];
-    switch (r.kind) {
-        case RecordKind::truncate: log.cut(r.index); break;
-        case RecordKind::snapshot: log.set_snapshot(r.index, r.term, r.keep_suffix, r.distrust_suffix); break;
-        case RecordKind::entry:
-            if (!log.put(r.index, Position::make(r, segment, batch_offset, damaged))) {
-                return gap_too_large(r);
-            }
-            break;
-        case RecordKind::hard_state:
-            log.term = r.current_term;
-            log.voted_for = r.voted_for;
-            break;
-        default: break;
+    if (const auto* create = r.as<CreateRecord>()) {
+        groups[r.group] = GroupLog{};
+        groups[r.group].incarnation = create->incarnation;
+    } else if (r.is<RemoveRecord>()) {
+        groups.erase(r.group);
+    } else if (const auto* truncate = r.as<TruncateRecord>()) {
+        groups[r.group].cut(truncate->index);
+    } else if (const auto* snapshot = r.as<SnapshotRecord>()) {
+        groups[r.group].set_snapshot(snapshot->index, snapshot->term, snapshot->keep_suffix, snapshot->distrust_suffix);
+    } else if (const auto* entry = r.as<EntryRecord>()) {
+        const Position position = Position::make(*entry, segment, batch_offset, damaged);
+        if (!groups[r.group].put(entry->index, position)) return gap_too_large(entry->index);
+    } else if (const auto* hard_state = r.as<HardStateRecord>()) {
+        GroupLog& log = groups[r.group];
+        log.term = hard_state->current_term;
+        log.voted_for = hard_state->voted_for;
     }
     return {};
 }
@@ -80,9 +68,12 @@ Result<void> apply_record(GroupLogs& groups, const Record& r, uint64_t segment, 
 Result<void> apply_checkpoint(GroupLogs& groups, const std::vector<Record>& records, const Loss& loss) {
     std::set<GroupId> named;
     for (const Record& r : records) {
-        if (r.kind != RecordKind::checkpoint) continue;
+        const auto* checkpoint = r.as<CheckpointRecord>();
+        if (checkpoint == nullptr) continue;
         named.insert(r.group);
-        if (auto done = reconcile(groups[r.group], r, loss); !done) return done;
+        GroupLog& log = groups[r.group];
+        if (auto sane = check_indices(r); !sane) return sane;
+        if (auto done = reconcile(log, *checkpoint, loss); !done) return done;
     }
     std::erase_if(groups, [&](const auto& entry) { return !named.contains(entry.first); });
     return {};
@@ -90,26 +81,16 @@ Result<void> apply_checkpoint(GroupLogs& groups, const std::vector<Record>& reco
 
 std::vector<Record> make_checkpoint(const GroupLogs& groups, const Uuid& node_uuid, uint64_t segment_bytes,
                                     uint64_t spare_bytes) {
-    std::vector<Record> records;
-    Record first;
-    first.kind = RecordKind::segment;
-    first.uuid = node_uuid;
-    first.segment_bytes = segment_bytes;
-    first.spare_bytes = spare_bytes;
-    records.push_back(first);
+    std::vector<Record> records{{GroupId{}, SegmentRecord{segment_bytes, spare_bytes, node_uuid}}};
     for (const auto& [group, log] : groups) {
-        Record r;
-        r.kind = RecordKind::checkpoint;
-        r.group = group;
-        r.uuid = log.incarnation;
-        r.current_term = log.term;
-        r.voted_for = log.voted_for;
-        r.index = log.snapshot_index;
-        r.term = log.snapshot_term;
-        r.last_index = log.last();
-        r.last_term = log.last_term();
-        r.lowest_cut = log.lowest_cut;
-        records.push_back(r);
+        records.push_back({group, CheckpointRecord{.incarnation = log.incarnation,
+                                                   .current_term = log.term,
+                                                   .voted_for = log.voted_for,
+                                                   .snapshot_index = log.snapshot_index,
+                                                   .snapshot_term = log.snapshot_term,
+                                                   .last_index = log.last(),
+                                                   .last_term = log.last_term(),
+                                                   .lowest_cut = log.lowest_cut}});
     }
     return records;
 }
@@ -119,61 +100,38 @@ std::vector<Record> make_checkpoint(const GroupLogs& groups, const Uuid& node_uu
 void settle_suffixes(const GroupLogs& groups, std::vector<Record>& records) {
     for (size_t i = 0; i < records.size(); ++i) {
         Record& r = records[i];
-        if (r.kind != RecordKind::snapshot || !r.keep_suffix) continue;
+        auto* snapshot = r.as<SnapshotRecord>();
+        if (snapshot == nullptr || !snapshot->keep_suffix) continue;
         const auto log = groups.find(r.group);
-        const Position* replaced = log == groups.end() ? nullptr : log->second.at(r.index);
+        const Position* replaced = log == groups.end() ? nullptr : log->second.at(snapshot->index);
         const bool written_here = std::any_of(records.begin(), records.begin() + i, [&](const Record& w) {
-            return w.kind == RecordKind::entry && w.group == r.group && w.index == r.index;
+            const auto* entry = w.as<EntryRecord>();
+            return entry != nullptr && w.group == r.group && entry->index == snapshot->index;
         });
         if (replaced == nullptr || written_here) continue;
         if (!replaced->term()) {
-            r.distrust_suffix = true;
-        } else if (replaced->term() != r.term) {
-            r.keep_suffix = false;
+            snapshot->distrust_suffix = true;
+        } else if (replaced->term() != snapshot->term) {
+            snapshot->keep_suffix = false;
         }
     }
 }
 
 void append_change(ChangeRecords& into, const GroupChange& change) {
-    Record r;
-    r.group = change.group;
-    if (change.remove) {
-        r.kind = RecordKind::remove;
-        into.records.push_back(r);
-    }
-    if (change.create) {
-        r.kind = RecordKind::create;
-        r.uuid = change.incarnation;
-        into.records.push_back(r);
-    }
-    if (change.truncate_from && !PLANTED(truncation_not_logged)) {
-        r.kind = RecordKind::truncate;
-        r.index = change.truncate_from;
-        into.records.push_back(r);
-    }
-    if (change.snapshot_index) {
-        r.kind = RecordKind::snapshot;
-        r.index = change.snapshot_index;
-        r.term = change.snapshot_term;
-        r.keep_suffix = change.keep_suffix;
-        into.records.push_back(r);
-    }
+    const auto add = [&](const Record::Fields& fields) { into.records.push_back({change.group, fields}); };
+    if (change.remove) add(RemoveRecord{});
+    if (change.create) add(CreateRecord{change.incarnation});
+    if (change.truncate_from && !PLANTED(truncation_not_logged)) add(TruncateRecord{change.truncate_from});
+    if (change.snapshot_index) add(SnapshotRecord{change.snapshot_index, change.snapshot_term, change.keep_suffix});
     for (const WalEntry& entry : change.entries) {
-        r.kind = RecordKind::entry;
-        r.index = entry.index;
-        r.term = entry.term;
-        r.entry_kind = entry.kind;
-        r.size_bytes = static_cast<uint32_t>(entry.payload.size());
-        r.payload_crc = crc32c(entry.payload.span());
-        into.records.push_back(r);
+        add(EntryRecord{.index = entry.index,
+                        .term = entry.term,
+                        .entry_kind = entry.kind,
+                        .size_bytes = static_cast<uint32_t>(entry.payload.size()),
+                        .payload_crc = crc32c(entry.payload.span())});
         into.payloads.push_back(entry.payload);
     }
-    if (change.has_hard_state) {
-        r.kind = RecordKind::hard_state;
-        r.current_term = change.term;
-        r.voted_for = change.voted_for;
-        into.records.push_back(r);
-    }
+    if (change.has_hard_state) add(HardStateRecord{change.term, change.voted_for});
 }
 
 LogEnds log_ends(const GroupLogs& groups, GroupId group) {

@@ -99,12 +99,12 @@ ParsedBatch check_payloads(DecodedHead decoded, ByteSpan segment) {
     batch.hash = decoded.hash;
     batch.damaged.resize(batch.head.records.size());
     for (size_t i = 0; i < batch.head.records.size(); ++i) {
-        const Record& r = batch.head.records[i];
-        if (r.kind != RecordKind::entry) continue;
-        const uint64_t from = batch.head.offset_bytes + r.offset_bytes;
+        const auto* entry = batch.head.records[i].as<EntryRecord>();
+        if (entry == nullptr) continue;
+        const uint64_t from = batch.head.offset_bytes + entry->offset_bytes;
         batch.damaged[i] =
-            from > segment.size() || r.size_bytes > segment.size() - from ||
-            (crc32c(segment.subspan(from, r.size_bytes)) != r.payload_crc && !PLANTED(wal_checksum_ignored));
+            from > segment.size() || entry->size_bytes > segment.size() - from ||
+            (crc32c(segment.subspan(from, entry->size_bytes)) != entry->payload_crc && !PLANTED(wal_checksum_ignored));
     }
     if (!batch.whole()) {
         const uint64_t from = batch.head.offset_bytes;

@@ -126,7 +126,7 @@ void WalRecovery::build_start() {
     for (const Buffer& p : again.payloads) needed += p.size() + payload_align_bytes;
     // The size is part of what is written: ask for more only if it takes more.
     fresh_.bytes = std::max(options_.segment_bytes, round_up(needed, block_bytes));
-    records.front().segment_bytes = fresh_.bytes;
+    std::get<SegmentRecord>(records.front().fields).segment_bytes = fresh_.bytes;
     start_ = build_batch(next_cursor_, next_ledger_, std::move(records), {}, copies).bytes;
     if (again.records.empty()) return;
     const auto repeated = next_ledger_.take(false);

@@ -150,8 +150,9 @@ void WalReplay::drop_torn_tail(Slots& slots) {
     if (!torn && !PLANTED(damage_taken_for_torn_tail)) return;
     // If it begins a segment, that had its full size before: a shorter one was cut, perhaps with acknowledged batches.
     for (const Record& r : slots.back()->head.records) {
-        if (r.kind != RecordKind::segment) continue;
-        last_segment_bytes_recorded_ = r.segment_bytes;
+        const auto* start = r.as<SegmentRecord>();
+        if (start == nullptr) continue;
+        last_segment_bytes_recorded_ = start->segment_bytes;
         last_segment_bytes_found_ = bytes_of(segment).size();
     }
     note(batch_name(slots.back()->head.sequence) + " is a torn tail and was dropped");
@@ -168,9 +169,9 @@ void WalReplay::keep_unproven(const Slots& slots) {
     if (ends_damaged_) return;
     for (const Record& r : head.records) {
         // The new segment has a checkpoint of its own.
-        if (r.kind == RecordKind::segment || r.kind == RecordKind::checkpoint) continue;
+        if (r.is<SegmentRecord>() || r.is<CheckpointRecord>()) continue;
         unproven_.records.push_back(r);
-        if (r.kind == RecordKind::entry) unproven_.payloads.push_back(payload_of(head, r));
+        if (const auto* entry = r.as<EntryRecord>()) unproven_.payloads.push_back(payload_of(head, *entry));
     }
 }
 
@@ -217,12 +218,12 @@ Result<void> WalReplay::settle(const Next& next) {
 }
 
 Result<void> WalReplay::apply_segment_start(const ParsedBatch& batch) {
-    const Record* record = nullptr;
+    const SegmentRecord* record = nullptr;
     for (const Record& r : batch.head.records) {
-        if (r.kind == RecordKind::segment) record = &r;
+        if (r.is<SegmentRecord>()) record = r.as<SegmentRecord>();
     }
     if (record == nullptr) return fail(ErrorCode::corrupt, "a WAL segment has no segment record");
-    if (record->uuid != node_uuid_) {
+    if (record->node_uuid != node_uuid_) {
         return fail(ErrorCode::data_foreign, "a WAL segment belongs to another node");
     }
     last_segment_bytes_recorded_ = record->segment_bytes;
@@ -232,8 +233,8 @@ Result<void> WalReplay::apply_segment_start(const ParsedBatch& batch) {
     return done;
 }
 
-Buffer WalReplay::payload_of(const Head& head, const Record& r) const {
-    return Buffer::copy_of(bytes_of(head.segment).subspan(head.offset_bytes + r.offset_bytes, r.size_bytes));
+Buffer WalReplay::payload_of(const Head& head, const EntryRecord& entry) const {
+    return Buffer::copy_of(bytes_of(head.segment).subspan(head.offset_bytes + entry.offset_bytes, entry.size_bytes));
 }
 
 std::vector<Buffer> WalReplay::recent_heads() const {
@@ -254,15 +255,15 @@ Result<void> WalReplay::apply(const ParsedBatch& batch) {
         const bool damaged = batch.damaged[i];
         auto done = apply_record(groups_, r, head.segment, head.offset_bytes, damaged);
         if (!done) return done;
-        if (r.kind == RecordKind::truncate) cache_.cut(r.group, r.index);
-        if (r.kind == RecordKind::remove || r.kind == RecordKind::create) cache_.forget(r.group);
-        if (r.kind == RecordKind::entry) {
+        if (const auto* truncate = r.as<TruncateRecord>()) cache_.cut(r.group, truncate->index);
+        if (r.is<RemoveRecord>() || r.is<CreateRecord>()) cache_.forget(r.group);
+        if (const auto* entry = r.as<EntryRecord>()) {
             if (damaged) {
-                cache_.put_absent(r.group, r.index);
-                note(batch_name(head.sequence) + ": entry " + std::to_string(r.index.value) + " of group " +
+                cache_.put_absent(r.group, entry->index);
+                note(batch_name(head.sequence) + ": entry " + std::to_string(entry->index.value) + " of group " +
                      std::to_string(r.group.value) + " is damaged");
             } else {
-                cache_.put(r.group, r.index, payload_of(head, r));
+                cache_.put(r.group, entry->index, payload_of(head, *entry));
             }
         }
     }

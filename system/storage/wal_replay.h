@@ -67,7 +67,7 @@ private:
     Result<void> apply_segment_start(const ParsedBatch& batch);
     const DecodedHead* find_copy(uint64_t sequence, std::optional<uint64_t> hash) const;
     ByteSpan bytes_of(uint64_t segment) const;
-    Buffer payload_of(const Head& head, const Record& record) const;
+    Buffer payload_of(const Head& head, const EntryRecord& entry) const;
     void note(std::string finding) { findings_.push_back(std::move(finding)); }
 
     Uuid node_uuid_;

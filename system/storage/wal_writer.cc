@@ -99,19 +99,16 @@ void WalWriter::apply_batch(const Batch& batch, const std::vector<Buffer>& paylo
     for (const Record& r : batch.head.records) {
         const auto applied = apply_record(groups_, r, batch.head.segment, batch.head.offset_bytes, false);
         QUERN_ASSERT(applied.has_value());
-        switch (r.kind) {
-            case RecordKind::entry: cache_.put(r.group, r.index, payloads[next_payload++]); break;
-            case RecordKind::truncate:
-                cache_.cut(r.group, r.index);
-                may_free_ = true;
-                break;
-            case RecordKind::create:
-            case RecordKind::remove:
-                cache_.forget(r.group);
-                may_free_ = true;
-                break;
-            case RecordKind::snapshot: may_free_ = true; break;
-            default: break;
+        if (const auto* entry = r.as<EntryRecord>()) {
+            cache_.put(r.group, entry->index, payloads[next_payload++]);
+        } else if (const auto* truncate = r.as<TruncateRecord>()) {
+            cache_.cut(r.group, truncate->index);
+            may_free_ = true;
+        } else if (r.is<CreateRecord>() || r.is<RemoveRecord>()) {
+            cache_.forget(r.group);
+            may_free_ = true;
+        } else if (r.is<SnapshotRecord>()) {
+            may_free_ = true;
         }
     }
 }

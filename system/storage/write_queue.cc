@@ -6,7 +6,7 @@ namespace quern::storage {
 
 namespace {
 
-bool ends_a_log(RecordKind kind) { return kind == RecordKind::create || kind == RecordKind::remove; }
+bool ends_a_log(const Record& r) { return r.is<CreateRecord>() || r.is<RemoveRecord>(); }
 
 }  // namespace
 
@@ -37,8 +37,7 @@ Result<void> WriteQueue::add(const std::vector<GroupChange>& changes, Durable& d
     }
     for (const auto& [group, end] : ends) ends_[group] = end;
     for (const Buffer& p : write.content.payloads) write.payload_bytes += p.size();
-    for (const Record& r : write.content.records)
-        write.cuts += r.kind == RecordKind::truncate || ends_a_log(r.kind) ? 1 : 0;
+    for (const Record& r : write.content.records) write.cuts += r.is<TruncateRecord>() || ends_a_log(r) ? 1 : 0;
     cuts_ += write.cuts;
     write.durable = std::move(durable);
     writes_.push_back(std::move(write));
@@ -51,12 +50,12 @@ WriteQueue::Entry WriteQueue::entry(GroupId group, LogIndex index) const {
         const std::vector<Buffer>& payloads = write->content.payloads;
         size_t payload = payloads.size();
         for (auto record = records.rbegin(); record != records.rend(); ++record) {
-            const bool entry = record->kind == RecordKind::entry;
+            const auto* entry = record->as<EntryRecord>();
             if (entry) --payload;
             if (record->group != group) continue;
-            if (entry && record->index == index) return {true, &payloads[payload]};
-            const bool cut = record->kind == RecordKind::truncate && record->index <= index;
-            if (cut || ends_a_log(record->kind)) return {true, nullptr};
+            if (entry && entry->index == index) return {true, &payloads[payload]};
+            const auto* truncate = record->as<TruncateRecord>();
+            if ((truncate && truncate->index <= index) || ends_a_log(*record)) return {true, nullptr};
         }
     }
     return {};
@@ -75,7 +74,7 @@ WriteQueue::Choice WriteQueue::choose(uint64_t fixed_bytes, uint64_t bytes_max, 
     choice.bytes = bytes;
     for (const Write& write : writes_) {
         if (choice.count == next.most) break;
-        for (const Record& r : write.content.records) bytes += record_bytes(r.kind);
+        for (const Record& r : write.content.records) bytes += record_bytes(r.kind());
         bytes += write.payload_bytes + write.content.payloads.size() * payload_align_bytes;
         payloads += write.payload_bytes;
         if (bytes > bytes_max || (choice.count >= next.least && payloads > batch_bytes_target)) break;
@@ -148,7 +147,8 @@ bool WriteQueue::is_urgent(const Write& write, const std::set<GroupId>& passed) 
     return records.size() == write.groups.size() &&
            std::all_of(records.begin(), records.end(), [this](const Record& r) {
                const auto log = groups_.find(r.group);
-               return r.kind == RecordKind::snapshot && log != groups_.end() && r.index <= log->second.last();
+               const auto* snapshot = r.as<SnapshotRecord>();
+               return snapshot != nullptr && log != groups_.end() && snapshot->index <= log->second.last();
            });
 }
 

@@ -77,8 +77,11 @@ void repair(std::vector<uint8_t>& segment, size_t at) {
 bool has_long_gap(const std::vector<Record>& records) {
     constexpr uint64_t short_max = 10'000;
     const auto is_long = [](LogIndex index) { return index.value > short_max && index.value <= UINT64_MAX / 2; };
-    return std::any_of(records.begin(), records.end(),
-                       [&](const Record& r) { return is_long(r.index) || is_long(r.last_index); });
+    return std::any_of(records.begin(), records.end(), [&](const Record& r) {
+        const auto* checkpoint = r.as<CheckpointRecord>();
+        if (checkpoint == nullptr) return is_long(highest_index(r));
+        return is_long(checkpoint->snapshot_index) || is_long(checkpoint->last_index);
+    });
 }
 
 void check(const GroupLog& log) {

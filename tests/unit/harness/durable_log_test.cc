@@ -126,8 +126,9 @@ TEST_F(DurableDisk, another_entry_in_place_of_the_last_one_ends_the_old_log) {
     uint64_t payload = 0;
     for (const ParsedBatch& batch : parsed.batches) {
         for (const Record& r : batch.head.records) {
-            if (r.kind != RecordKind::entry || r.index != LogIndex(3)) continue;
-            payload = batch.head.offset_bytes + r.offset_bytes;
+            const auto* entry = r.as<EntryRecord>();
+            if (entry == nullptr || entry->index != LogIndex(3)) continue;
+            payload = batch.head.offset_bytes + entry->offset_bytes;
         }
     }
     ASSERT_NE(payload, 0U);

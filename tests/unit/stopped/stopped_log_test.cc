@@ -90,7 +90,6 @@ TEST_F(StoppedLogs, begin_with_the_oldest_segment_that_is_left) {
 }
 
 using storage::Record;
-using storage::RecordKind;
 
 Buffer batch(uint64_t sequence, uint64_t segment, uint64_t offset, std::vector<Record> records) {
     storage::Head head;
@@ -100,11 +99,6 @@ Buffer batch(uint64_t sequence, uint64_t segment, uint64_t offset, std::vector<R
     head.offset_bytes = offset;
     head.batch_bytes = storage::block_bytes;
     head.payload_start = 1'024;
-    for (Record& r : records) {
-        r.group = GroupId(1);
-        r.payload_crc = r.kind == RecordKind::entry ? crc32c({}) : 0;
-        r.offset_bytes = r.kind == RecordKind::entry ? 1'024 : 0;
-    }
     head.records = std::move(records);
     MutableBuffer bytes(storage::block_bytes);
     std::fill(bytes.span().begin(), bytes.span().end(), uint8_t{0});
@@ -113,19 +107,17 @@ Buffer batch(uint64_t sequence, uint64_t segment, uint64_t offset, std::vector<R
     return std::move(bytes).freeze();
 }
 
-Record record(RecordKind kind, uint64_t index = 0, uint64_t term = 0) {
-    Record r;
-    r.kind = kind;
-    r.index = LogIndex(index);
-    r.term = Term(term);
-    return r;
+Record empty_entry_at(uint64_t index, uint64_t term) {
+    return {GroupId(1),
+            storage::EntryRecord{
+                .index = LogIndex(index), .term = Term(term), .payload_crc = crc32c({}), .offset_bytes = 1'024}};
 }
 
 Record checkpoint_at(uint64_t index, uint64_t term) {
-    Record made = record(RecordKind::checkpoint);
+    storage::CheckpointRecord made;
     made.last_index = LogIndex(index);
     made.last_term = Term(term);
-    return made;
+    return {GroupId(1), made};
 }
 
 harness::StoppedSegment segment_of(uint64_t number, const std::vector<Buffer>& batches) {
@@ -153,15 +145,14 @@ harness::StoppedLog read_segments(const std::vector<std::vector<Buffer>>& files)
 
 class StoppedSegments : public ::testing::Test {
 protected:
-    const Buffer one_ = batch(1, 1, 0, {record(RecordKind::create), record(RecordKind::entry, 1, 1)});
-    const Buffer two_ = batch(2, 1, storage::block_bytes, {record(RecordKind::entry, 2, 1)});
-    const Buffer three_ = batch(3, 1, 2 * storage::block_bytes, {record(RecordKind::entry, 3, 1)});
+    const Buffer one_ = batch(1, 1, 0, {{GroupId(1), storage::CreateRecord{}}, empty_entry_at(1, 1)});
+    const Buffer two_ = batch(2, 1, storage::block_bytes, {empty_entry_at(2, 1)});
+    const Buffer three_ = batch(3, 1, 2 * storage::block_bytes, {empty_entry_at(3, 1)});
 };
 
 // Recovery dropped batch 2 of segment 1, although it can be read, and began segment 2 with that number.
 TEST_F(StoppedSegments, lack_what_recovery_dropped) {
-    const auto log =
-        read_segments({{one_, two_}, {batch(2, 2, 0, {checkpoint_at(1, 1), record(RecordKind::entry, 2, 3)})}});
+    const auto log = read_segments({{one_, two_}, {batch(2, 2, 0, {checkpoint_at(1, 1), empty_entry_at(2, 3)})}});
     ASSERT_NE(log.find(GroupId(1)), nullptr);
     EXPECT_EQ(log.find(GroupId(1))->last(), LogIndex(2));
     EXPECT_EQ(log.find(GroupId(1))->term_at(LogIndex(2)), Term(3));

@@ -63,7 +63,8 @@ struct Damage : ::testing::Test {
     ParsedBatch batch_of(uint64_t index) {
         for (ParsedBatch& batch : parsed().batches) {
             for (const Record& r : batch.head.records) {
-                if (r.kind == RecordKind::entry && r.index.value == index) return batch;
+                const auto* entry = r.as<EntryRecord>();
+                if (entry != nullptr && entry->index.value == index) return batch;
             }
         }
         return {};
@@ -71,8 +72,8 @@ struct Damage : ::testing::Test {
     void flip_payload(uint64_t index) {
         const ParsedBatch batch = batch_of(index);
         for (const Record& r : batch.head.records) {
-            if (r.kind == RecordKind::entry) {
-                world.disk.flip(segment(), batch.head.offset_bytes + r.offset_bytes + 5);
+            if (const auto* entry = r.as<EntryRecord>()) {
+                world.disk.flip(segment(), batch.head.offset_bytes + entry->offset_bytes + 5);
             }
         }
     }

@@ -204,9 +204,10 @@ bool LogMachine::flip_entry(uint32_t group, uint64_t index) {
             // Recovery left this batch out, and nobody reads it any more.
             if (batch.could_be_torn && !batch.whole()) continue;
             for (const Record& r : batch.head.records) {
-                if (r.kind != RecordKind::entry || r.group != GroupId(group) || r.index.value != index) continue;
+                const auto* entry = r.as<EntryRecord>();
+                if (entry == nullptr || r.group != GroupId(group) || entry->index.value != index) continue;
                 where = path;
-                offset = batch.head.offset_bytes + r.offset_bytes;
+                offset = batch.head.offset_bytes + entry->offset_bytes;
             }
         }
     }

@@ -16,42 +16,27 @@ namespace {
 using namespace storage;
 
 std::vector<Record> all_kinds() {
-    std::vector<Record> records(8);
-    records[0].kind = RecordKind::segment;
-    records[0].uuid = {1, 2};
-    records[0].segment_bytes = 1 << 26;
-    records[0].spare_bytes = 1 << 25;
-    records[1].kind = RecordKind::checkpoint;
-    records[1].group = GroupId(3);
-    records[1].uuid = {4, 5};
-    records[1].current_term = Term(6);
-    records[1].voted_for = NodeId(7);
-    records[1].index = LogIndex(8);
-    records[1].term = Term(9);
-    records[1].last_index = LogIndex(10);
-    records[1].last_term = Term(11);
-    records[1].lowest_cut = LogIndex(12);
-    records[2].kind = RecordKind::create;
-    records[2].uuid = {13, 14};
-    records[3].kind = RecordKind::remove;
-    records[3].group = GroupId(15);
-    records[4].kind = RecordKind::truncate;
-    records[4].index = LogIndex(16);
-    records[5].kind = RecordKind::snapshot;
-    records[5].index = LogIndex(17);
-    records[5].term = Term(18);
-    records[5].keep_suffix = true;
-    records[6].kind = RecordKind::entry;
-    records[6].group = GroupId(19);
-    records[6].index = LogIndex(20);
-    records[6].term = Term(21);
-    records[6].entry_kind = 2;
-    records[6].size_bytes = 5;
-    records[6].payload_crc = crc32c(as_bytes("hello"));
-    records[7].kind = RecordKind::hard_state;
-    records[7].current_term = Term(22);
-    records[7].voted_for = NodeId(23);
-    return records;
+    return {
+        {GroupId(0), SegmentRecord{.segment_bytes = 1 << 26, .spare_bytes = 1 << 25, .node_uuid = {1, 2}}},
+        {GroupId(3), CheckpointRecord{.incarnation = {4, 5},
+                                      .current_term = Term(6),
+                                      .voted_for = NodeId(7),
+                                      .snapshot_index = LogIndex(8),
+                                      .snapshot_term = Term(9),
+                                      .last_index = LogIndex(10),
+                                      .last_term = Term(11),
+                                      .lowest_cut = LogIndex(12)}},
+        {GroupId(0), CreateRecord{.incarnation = {13, 14}}},
+        {GroupId(15), RemoveRecord{}},
+        {GroupId(0), TruncateRecord{LogIndex(16)}},
+        {GroupId(0), SnapshotRecord{.index = LogIndex(17), .term = Term(18), .keep_suffix = true}},
+        {GroupId(19), EntryRecord{.index = LogIndex(20),
+                                  .term = Term(21),
+                                  .entry_kind = 2,
+                                  .size_bytes = 5,
+                                  .payload_crc = crc32c(as_bytes("hello"))}},
+        {GroupId(0), HardStateRecord{Term(22), NodeId(23)}},
+    };
 }
 
 Batch sample(HeadLedger& ledger) {
@@ -72,12 +57,12 @@ TEST(WalFormat, every_record_kind_is_read_back) {
     EXPECT_EQ(head.offset_bytes, 27 * block_bytes);
     EXPECT_EQ(head.tag, node_tag({1, 2}));
     ASSERT_EQ(head.records.size(), 8u);
-    EXPECT_EQ(head.records[0].segment_bytes, 1u << 26);
-    EXPECT_EQ(head.records[0].spare_bytes, 1u << 25);
-    EXPECT_EQ(head.records[1].lowest_cut, LogIndex(12));
-    EXPECT_EQ(head.records[1].voted_for, NodeId(7));
-    EXPECT_TRUE(head.records[5].keep_suffix);
-    const Record& entry = head.records[6];
+    EXPECT_EQ(std::get<SegmentRecord>(head.records[0].fields).segment_bytes, 1u << 26);
+    EXPECT_EQ(std::get<SegmentRecord>(head.records[0].fields).spare_bytes, 1u << 25);
+    EXPECT_EQ(std::get<CheckpointRecord>(head.records[1].fields).lowest_cut, LogIndex(12));
+    EXPECT_EQ(std::get<CheckpointRecord>(head.records[1].fields).voted_for, NodeId(7));
+    EXPECT_TRUE(std::get<SnapshotRecord>(head.records[5].fields).keep_suffix);
+    const auto& entry = std::get<EntryRecord>(head.records[6].fields);
     EXPECT_EQ(entry.entry_kind, 2);
     EXPECT_EQ(bytes.slice(entry.offset_bytes, entry.size_bytes).text(), "hello");
     EXPECT_EQ(encode_head(head).text(), bytes.slice(0, decoded->bytes).text());
@@ -126,11 +111,7 @@ TEST(WalFormat, payloads_are_shared_not_copied) {
     const Buffer payload = Buffer::copy_of(std::string(100, 'x'));
     HeadLedger ledger;
     LogCursor cursor{1, 1, 0, 1, 0};
-    Record entry;
-    entry.kind = RecordKind::entry;
-    entry.index = LogIndex(1);
-    entry.term = Term(1);
-    entry.size_bytes = 100;
+    const Record entry{GroupId(0), EntryRecord{.index = LogIndex(1), .term = Term(1), .size_bytes = 100}};
     const Batch batch = build_batch(cursor, ledger, {entry}, {payload}, {});
     bool found = false;
     for (const Buffer& part : batch.bytes.parts()) found = found || part.data() == payload.data();
