@@ -32,6 +32,12 @@ struct ConsumerTest : testing::Test, ConsumerHandler {
         balancer.on_cancel = [this](uint64_t id) {
             std::erase_if(parked, [id](const Seen& seen) { return seen.id == id; });
         };
+        keep_time();
+    }
+    // Polls stay unanswered here, so the client connects again. The greeting must not bring it an old time.
+    void keep_time() {
+        balancer.time = now();
+        w.later(Duration::milliseconds(100), [this] { keep_time(); });
     }
     ClusterTime now() const { return {1'000'000 + w.world.now().ns / 1'000'000}; }
 
