@@ -60,8 +60,9 @@ Duration Call::poll_wait() const {
 // Leaves a poll that is sent again only the rest of its wait. Otherwise its answer could come after the deadline.
 void Call::shorten_wait(Instant now) {
     auto* receive = std::get_if<wire::ReceiveRequest>(&request_.operation);
-    if (receive == nullptr || receive->wait_ms <= 0) return;
-    receive->wait_ms = std::clamp<int64_t>((wait_ends() - now).to_milliseconds() + 1, 0, receive->wait_ms);
+    // The queue's own wait is not known here. It begins again as long as even the longest one would end in time.
+    if (receive == nullptr || (receive->wait_ms < 0 && now + poll_wait() < deadline_)) return;
+    receive->wait_ms = std::clamp<int64_t>((wait_ends() - now).to_milliseconds() + 1, 0, poll_wait().to_milliseconds());
 }
 
 // Returns when the call gives up. A poll may wait for messages beyond the timeout, but not for a balancer that takes

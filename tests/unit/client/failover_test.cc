@@ -230,6 +230,24 @@ TEST_F(Failover, a_call_that_reached_nobody_does_not_say_that_it_may_have_been_d
     EXPECT_EQ(sent.error().to_string().find("may have been done"), std::string::npos) << sent.error().to_string();
 }
 
+TEST_F(Failover, a_poll_with_the_wait_of_its_queue_is_repeated_so_that_it_ends_in_time) {
+    FakeBalancer balancer(w.b1, [](FakeBalancer&, const Seen&) {});
+    Options options = w.options();
+    options.request_timeout = Duration::seconds(5);
+    Client client(w.host.env(), options);
+    wire::ReceiveRequest poll;
+    poll.wait_ms = -1;
+    client.receive("q", poll, [](const auto&) {});
+    const auto next_wait_ms = [&](Duration parked) {
+        w.world.run_for(parked);
+        balancer.drop_connections();
+        w.world.run_for(Duration::milliseconds(100));
+        return std::get<wire::ReceiveRequest>(balancer.seen.back().request.operation).wait_ms;
+    };
+    EXPECT_EQ(next_wait_ms(Duration::seconds(1)), -1);
+    EXPECT_EQ(next_wait_ms(Duration::seconds(14)) / 1000, 4);  // the rest of 20 s
+}
+
 // One balancer is dead and the other has no majority. The error of the second one says more.
 TEST_F(Failover, the_reason_given_is_what_a_balancer_said) {
     FakeBalancer one(w.b1, answer_send);
