@@ -6,15 +6,9 @@
 
 namespace quern::harness {
 
-namespace {
-constexpr size_t rounds_kept = 1'000;  // of a leader; older ones were answered long ago
-}
-
 void ReadRules::asks(Who leader, Term term, uint64_t context) {
     if (context == 0) return;
-    auto& left = confirmed_rounds_[{leader.group, leader.node}][term].left;
-    left.try_emplace(context, ++now_);
-    if (left.size() > rounds_kept) left.erase(left.begin());
+    confirmed_rounds_[{leader.group, leader.node}][term].left.try_emplace(context, ++now_);
 }
 
 void ReadRules::answers(Who peer, NodeId leader, Term term, uint64_t context) {

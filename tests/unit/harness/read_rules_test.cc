@@ -39,6 +39,15 @@ TEST_F(ReadRulesTest, a_read_that_a_later_round_confirms) {
     EXPECT_TRUE(found_.empty());
 }
 
+// Seed 2882: the rules kept only the last thousand rounds.
+TEST_F(ReadRulesTest, a_round_counts_however_many_left_before_its_answer_came) {
+    const uint64_t read = rules_.begins(LogIndex(5));
+    for (uint64_t context = 1; context <= 5'000; ++context) rules_.asks(who(1), Term(1), context);
+    rules_.answers(who(2), NodeId(1), Term(1), 1);
+    end(read, 5);
+    EXPECT_TRUE(found_.empty()) << found_[0];
+}
+
 TEST_F(ReadRulesTest, a_read_of_an_older_state) {
     const uint64_t read = rules_.begins(LogIndex(5));
     round(1, 1);
