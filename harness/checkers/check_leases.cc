@@ -59,7 +59,12 @@ bool certainly_current(const HistoryIndex& index, const MessageStory& story, con
     for (const OpPart& lease : story.leases) {
         if (lease.seen().epoch > epoch) return false;
     }
-    return !hidden_lease_possible(index, lease_of_epoch(story, epoch), use);
+    // So does a peek that counts more receives.
+    const OpPart* own = lease_of_epoch(story, epoch);
+    for (const OpPart& peek : story.peeks) {
+        if (own != nullptr && peek.seen().receive_count > own->seen().receive_count) return false;
+    }
+    return !hidden_lease_possible(index, own, use);
 }
 
 void check_deleted(const HistoryIndex& index, Verdict& verdict) {

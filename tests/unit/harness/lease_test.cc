@@ -57,6 +57,17 @@ TEST(Resurrection, a_peek_shows_a_deleted_message) {
     EXPECT_TRUE(h.fails("Q3"));
 }
 
+// Seed 11927: a copy of the receive came after its answer, and after its lease had ended.
+TEST(Resurrection, a_peek_that_counts_another_receive_shows_that_the_receipt_may_have_been_stale) {
+    WrittenHistory h;
+    h.send(10, "a", 1);
+    SeenMessage seen = h.receive(20, "a", 1, 1).seen[0];
+    h.remove(2'000, 1, 1);
+    ++seen.receive_count;
+    h.add(OpKind::peek, 2'100, 2'101).seen.push_back(seen);
+    EXPECT_FALSE(h.fails("Q3"));
+}
+
 TEST(LeaseExclusion, a_message_is_handed_out_during_its_lease) {
     WrittenHistory h;
     h.send(10, "a", 1);
