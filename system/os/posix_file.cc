@@ -15,7 +15,8 @@ namespace {
 // Up to this size, a read of what is in the page cache is done at once, on the loop. That is quicker than the way to a
 // thread and back, and too short to hold up the loop.
 constexpr size_t cached_read_bytes_max = 256 * 1024;
-constexpr uint64_t allocate_step_bytes = 4 * 1024 * 1024;
+// So many zeros are written and synced at a time. A durable write to another file of the disk may wait for them.
+constexpr uint64_t allocate_step_bytes = 512 * 1024;
 
 struct FileCore {
     FileCore(DiskCore& d, int file) : disk(d), descriptor(file) {}
