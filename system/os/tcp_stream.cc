@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cerrno>
+#include <climits>
 
 #include "system/os/posix_error.h"
 
@@ -12,7 +13,8 @@ namespace quern::os {
 
 namespace {
 
-constexpr size_t stream_gather_parts_max = 64;
+// A frame with a message has several parts, and each call wakes the receiver.
+constexpr size_t stream_gather_parts_max = IOV_MAX;
 constexpr Duration linger_max = Duration::seconds(1);
 constexpr size_t linger_bytes_max = 16 * 1024 * 1024;
 constexpr size_t lingering_max = 128;
