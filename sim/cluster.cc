@@ -50,6 +50,7 @@ void Cluster::add_place(const std::string& name, node::Role role, NodeId id) {
     options.name = name;
     options.clock = shape_.clock;
     options.disk = shape_.disk;
+    options.tuning = &shape_.tuning;
     auto place = std::make_unique<Place>();
     place->machine = &world_.add_machine(std::move(options));
     node::Config& config = place->config;
@@ -124,10 +125,8 @@ std::vector<Machine*> Cluster::machines() const {
 }
 
 node::Node* Cluster::node_on(const Machine& machine) {
-    for (std::unique_ptr<Place>& place : places_) {
-        if (place->machine == &machine && place->started) return place->node.get();
-    }
-    return nullptr;
+    const uint32_t at = machine.index() - places_.front()->machine->index();
+    return at < places_.size() && places_[at]->started ? places_[at]->node.get() : nullptr;
 }
 
 replica::ReplicaHost* Cluster::host_on(const Machine& machine) {

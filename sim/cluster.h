@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/world/world.h"
+#include "system/base/tuning.h"
 #include "system/node/node.h"
 
 namespace quern::sim {
@@ -30,6 +31,7 @@ struct ClusterShape {
     uint64_t client_memory_bytes = limits::client_memory_default;
     uint64_t descriptors_max = 0;
     TableSizes tables{};
+    Tuning tuning{};
     ClockOptions clock{};
     DiskOptions disk{};
     uint16_t admin_port = 0;  // on every node; 0: none

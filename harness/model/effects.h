@@ -19,6 +19,8 @@ struct Effects {
         ClusterTime time;  // of the entry
     };
     std::map<TokenKey, Effect> by_token;
+    // How many sessions a group remembers.
+    size_t sessions_max = SIZE_MAX;
     // Returns when the catalogue created a queue; 0 if nobody knows.
     std::function<ClusterTime(QueueId)> created = [](QueueId) { return ClusterTime{}; };
 };

@@ -104,7 +104,8 @@ bool GroupJudge::check_token(const queue::Command& command, const queue::Reply& 
     uint64_t& acknowledged = acknowledged_[{command.principal, command.token.session}];
     const Error* refusal = std::get_if<Error>(&reply.result);
     const bool forgotten = refusal != nullptr && refusal->code == ErrorCode::session_expired;
-    if (forgotten && known == tokens_.end() && command.token.seq >= acknowledged) {
+    const bool honest_ones_fit = acknowledged_.size() <= effects_.sessions_max;
+    if (forgotten && honest_ones_fit && known == tokens_.end() && command.token.seq >= acknowledged) {
         found("H1", fmt::format("session {:x} number {} was refused as if its reply had been forgotten, which nobody "
                                 "gave",
                                 command.token.session.value, command.token.seq));

@@ -21,6 +21,10 @@ enum class Concern : uint64_t {
     outlast = 1012,  // identity: a fault's
     drill = 1013,
     hostile = 1014,
+    limits = 1015,  // identity: the limit's name
+    roles = 1016,
+    extras = 1017,
+    library = 1018,  // identity: the client
 };
 
 inline uint64_t draw(uint64_t seed, Concern concern, uint64_t identity, uint64_t ordinal) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "harness/plan/concerns.h"
+#include "harness/plan/roles.h"
 #include "harness/plan/run_plan.h"
 #include "sim/faults/plan_generate.h"
 
@@ -216,6 +217,7 @@ void draw_faults(RunPlan& plan, PlanKind kind, const SwarmWeights& towards) {
     // Nodes cannot be replaced yet.
     knobs.forbid(sim::FaultKind::disk_lost);
     knobs.forbid(sim::FaultKind::disks_swapped);
+    knobs.forbid(sim::FaultKind::group_cut);  // it comes with the faults by role
     plan.faults = sim::generate_plan(plan.seed, shape, knobs, atlas);
     if (kind != PlanKind::small) outlast(plan);
     if (plan.faults.faults.empty()) plan.fault_points = 0;
@@ -247,6 +249,25 @@ RunPlan make_plan(uint64_t seed, bool faults, PlanKind kind, const SwarmWeights&
     if (faults) draw_faults(plan, kind, weights);
     if (faults && kind != PlanKind::small) draw_drill(plan);
     return plan;
+}
+
+void add_extras(RunPlan& plan, uint32_t hostile) {
+    add_attacks(plan, hostile);
+    const Swarm w(plan.seed, Concern::extras);
+    plan.probes = 1;
+    std::vector<sim::Fault>& faults = plan.faults.faults;
+    if (!faults.empty()) plan.late_answers = w.one_of(1, {0, 0, 0, 0, 3, 30});
+    if (!faults.empty() && w.one_of(2, {0, 1}) == 1) {
+        const auto more = draw_role_faults(plan.seed, Duration::milliseconds(plan.chaos_ms), plan.data_groups);
+        faults.insert(faults.end(), more.begin(), more.end());
+        plan.faults.sort();
+    }
+    // Attacks and drills judge times and memory by bounds that hold for the usual limits and clients.
+    if (!plan.attacks.empty() || plan.drill != 0) return;
+    if (w.one_of(3, {0, 1}) == 1) plan.limits = draw_small_limits(plan.seed);
+    if (w.between(4, 1, 10) == 1) plan.sessions_max = w.between(5, 1, 3);
+    plan.listings = w.one_of(6, {0, 0, 1});
+    plan.library_clients = w.one_of(7, {0, 0, 0, 0, 0, 0, 1, 3});
 }
 
 }  // namespace quern::harness

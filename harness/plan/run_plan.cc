@@ -8,6 +8,7 @@
 #include "harness/plan/concerns.h"
 #include "harness/plan/drill.h"
 #include "harness/plan/parse_number.h"
+#include "harness/plan/roles.h"
 
 namespace quern::harness {
 
@@ -28,6 +29,8 @@ std::vector<Knob> knobs_of(RunPlan& p) {
         {"payload_cache_kib", &p.payload_cache_kib},
         {"small_tables", &p.small_tables},
         {"fault_points", &p.fault_points},
+        {"late_answers", &p.late_answers},
+        {"sessions_max", &p.sessions_max},
         {"clients", &p.clients},
         {"worker_clients", &p.worker_clients},
         {"hands", &p.hands},
@@ -41,6 +44,9 @@ std::vector<Knob> knobs_of(RunPlan& p) {
         {"by_name", &p.by_name},
         {"plain_queues", &p.plain_queues},
         {"scripted", &p.scripted},
+        {"library_clients", &p.library_clients},
+        {"listings", &p.listings},
+        {"probes", &p.probes},
         {"stale_per_cent", &p.stale_per_cent},
         {"forged_per_cent", &p.forged_per_cent},
         {"request_timeout_ms", &p.request_timeout_ms},
@@ -55,6 +61,8 @@ std::vector<Knob> knobs_of(RunPlan& p) {
     for (size_t i = 0; i < op_kind_count; ++i) {
         knobs.push_back({fmt::format("weight_{}", op_kind_name(static_cast<OpKind>(i))), &p.weights[i]});
     }
+    const std::vector<std::string_view> limits = limit_names();
+    for (size_t i = 0; i < limits.size(); ++i) knobs.push_back({fmt::format("limit_{}", limits[i]), &p.limits[i]});
     return knobs;
 }
 
@@ -67,6 +75,7 @@ std::string text_of(RunPlan plan, const RunPlan* defaults) {
     const std::vector<Knob> knobs = knobs_of(plan);
     for (size_t i = 0; i < knobs.size(); ++i) {
         if (defaults != nullptr && *knobs[i].value == *theirs[i].value) continue;
+        if (*knobs[i].value == 0 && knobs[i].name.starts_with("limit_")) continue;
         text += fmt::format("{} {}\n", knobs[i].name, *knobs[i].value);
     }
     for (const PlannedOperation& op : plan.operations) text += "op " + op.to_string() + "\n";
@@ -144,6 +153,7 @@ Result<RunPlan> RunPlan::parse(const std::string& text) {
         if (name == "fault") {
             Result<sim::Fault> fault = sim::Fault::parse(rest);
             if (!fault) return bad(fault.error().detail);
+            if (const std::string role = unknown_role(*fault); !role.empty()) return bad("there is no role " + role);
             if (!fault_numbers.insert(fault->id).second) return bad("another fault has this number");
             plan.faults.faults.push_back(std::move(*fault));
         } else if (name == "aim") {

@@ -1,7 +1,7 @@
 // A run as data: cluster, knobs, workload and faults. A seed makes a plan; a plan can be printed, parsed, edited and
 // run again. Each line holds one thing, and `#` starts a comment:
 //   `name value`   a knob; those that are not named keep their defaults
-//   `fault …`      a fault (sim/faults/fault_plan.h)
+//   `fault …`      a fault (sim/faults/fault_plan.h), which may name roles (harness/plan/roles.h)
 //   `aim …`        a fault that waits for its moment (harness/plan/aim.h)
 //   `op …`         an operation (harness/plan/planned_operation.h)
 //   `attack …`     a hostile client's habit (harness/hostile/attack.h)
@@ -13,6 +13,7 @@
 #include "harness/hostile/attack.h"
 #include "harness/plan/aim.h"
 #include "harness/plan/planned_operation.h"
+#include "harness/plan/small_limits.h"
 #include "harness/plan/swarm_weights.h"
 #include "sim/faults/fault_plan.h"
 
@@ -36,6 +37,9 @@ struct RunPlan {
     int64_t payload_cache_kib = 0;  // of recent entries in memory; 0: four segments
     int64_t small_tables = 0;       // 1: there is room for few sessions, long polls and connections, and little memory
     int64_t fault_points = 0;       // 1: the product's own rare paths are taken often; 2: many calls end in doubt
+    int64_t late_answers = 0;       // of a hundred answers of leaders, balancers get so many late
+    int64_t sessions_max = 0;       // of each data group; 0: as small_tables says
+    LimitValues limits = LimitValues(limit_names().size());
     // The workload.
     int64_t clients = 8;
     int64_t worker_clients = 1;  // so many of them are a second user, whose permissions come and go
@@ -51,9 +55,12 @@ struct RunPlan {
     int64_t forged_per_cent = 3;
     int64_t request_timeout_ms = 10'000;
     int64_t attempt_timeout_ms = 2'500;
-    int64_t by_name = 0;       // 1: clients name queues instead of remembering their ids
-    int64_t plain_queues = 0;  // 1: all queues have the default attributes
-    int64_t scripted = 0;      // 1: runs the operations below instead of drawn ones
+    int64_t by_name = 0;          // 1: clients name queues instead of remembering their ids
+    int64_t plain_queues = 0;     // 1: all queues have the default attributes
+    int64_t scripted = 0;         // 1: runs the operations below instead of drawn ones
+    int64_t library_clients = 0;  // so many more have a producer and a consumer of the client library
+    int64_t listings = 0;         // 1: one more client lists queues and users in small pages
+    int64_t probes = 0;           // 1: after the heal each client and each balancer must get a send through
     std::array<int64_t, op_kind_count> weights{};
     // Phases.
     int64_t chaos_ms = 20'000;   // operations and faults
@@ -91,6 +98,10 @@ constexpr uint32_t hostile_per_cent = 10;
 // Adds the attacks of the plan's seed, if it is one of the `per_cent` that have any. Faults and operations stay as
 // they were.
 void add_attacks(RunPlan& plan, uint32_t per_cent);
+
+// Adds all that a campaign draws beyond make_plan(): attacks, small limits, faults by role, late answers, listings,
+// producers and consumers. What the plan has stays as it was.
+void add_extras(RunPlan& plan, uint32_t hostile);
 
 // Says what a seed may draw.
 enum class PlanKind : uint8_t {

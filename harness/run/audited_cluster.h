@@ -42,6 +42,7 @@ public:
     bool watching() const { return cluster_ != nullptr; }
 
     sim::World& world() const { return world_; }
+    const sim::ClusterShape& shape() const { return cluster_->shape(); }
     size_t node_count() const { return cluster_->storage_machines().size(); }
     // These return null where no node runs, or the group has not started.
     replica::ReplicaHost* host(NodeId node) const { return cluster_->host_on(machine(node)); }

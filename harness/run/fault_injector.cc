@@ -74,7 +74,26 @@ void FaultInjector::follow_clients() {
     bed_.recorder().watch(&asked_, &answered_);
 }
 
-void FaultInjector::start() {
+// Returns the machines of the group's voters. The leader is first, or else the highest term.
+std::vector<std::string> FaultInjector::replicas_of(GroupId group) {
+    std::map<NodeId, std::pair<bool, Term>> ranks;
+    const std::vector<sim::Machine*>& storage = bed_.cluster().storage_machines();
+    for (const sim::Machine* machine : storage) {
+        const replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
+        if (host == nullptr || !host->groups().contains(group) || !host->groups().at(group)->started()) continue;
+        const replica::GroupReplica& replica = *host->groups().at(group);
+        for (const NodeId voter : replica.configuration().voters) ranks.try_emplace(voter);
+        ranks[host->self()] = {replica.status().leader_ready, replica.status().term};
+    }
+    std::vector<NodeId> nodes;
+    for (const auto& [node, rank] : ranks) nodes.push_back(node);
+    std::stable_sort(nodes.begin(), nodes.end(), [&ranks](NodeId a, NodeId b) { return ranks[a] > ranks[b]; });
+    std::vector<std::string> machines;
+    for (const NodeId node : nodes) machines.push_back(storage[node.value - 1]->name());
+    return machines;
+}
+
+void FaultInjector::start(const std::vector<sim::Machine*>& clients) {
     const RunPlan& plan = bed_.plan();
     sim::World& world = bed_.world();
     std::vector<std::string> storage;
@@ -83,12 +102,22 @@ void FaultInjector::start() {
     atlas_ = std::make_unique<sim::Atlas>(plan.seed, storage, faulty_max, sim::AtlasScope::machines);
     run_ = std::make_unique<sim::FaultRun>(world, *atlas_, plan.faults);
     run_->watch([this](const sim::Fault& fault, const sim::Machine* machine) { fault_strikes(fault, machine); });
+    for (const sim::Machine* machine : clients) roles_.clients.push_back(machine->name());
+    for (const sim::Machine* machine : bed_.cluster().machines()) roles_.cluster.push_back(machine->name());
+    for (const Endpoint& endpoint : bed_.cluster().client_endpoints()) roles_.balancers.push_back(endpoint.host);
+    run_->place_by([this](sim::Fault& fault) {
+        roles_.replicas = replicas_of(GroupId(static_cast<uint32_t>(fault.parameter("group", 0))));
+        place_roles(fault, roles_, bed_.plan().seed);
+    });
+    bed_.auditor().excuse_disks(
+        [this](NodeId node) { return damaged(*bed_.cluster().storage_machines()[node.value - 1]); });
     aims_ = std::make_unique<AimRun>(world, *run_, plan.aims, bed_.cluster().machines(), storage.size());
     if (plan.fault_points != 0) world.fault_points().activate();
     if (plan.fault_points == 2) {
         world.fault_points().set(FaultPoint::answer_lost, 200'000);
         world.fault_points().set(FaultPoint::request_refused, 300'000);
     }
+    world.fault_points().set(FaultPoint::answer_held_back, static_cast<uint32_t>(plan.late_answers) * 10'000);
     run_->start();
 }
 

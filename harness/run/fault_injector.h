@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "harness/plan/roles.h"
 #include "harness/run/aim_run.h"
 #include "harness/run/test_bed.h"
 #include "sim/faults/fault_run.h"
@@ -16,8 +17,8 @@ public:
     // Both must outlive this object, which follows the protocol's states from now on.
     FaultInjector(TestBed& bed, RunOptions& options);
 
-    // Lets the plan's faults begin and its fault points fire.
-    void start();
+    // Lets the plan's faults begin and its fault points fire. `clients` are the machines of the role @clients.
+    void start(const std::vector<sim::Machine*>& clients);
     // Lets no further fault begin, and ends those of these machines. All others stay as broken as they are.
     void heal(const std::vector<sim::Machine*>& machines);
     void heal_all() { run_->heal_all(); }
@@ -33,6 +34,7 @@ public:
     uint64_t aims_met() const { return aims_ ? aims_->met() : 0; }
 
 private:
+    std::vector<std::string> replicas_of(GroupId group);
     void follow_nodes();
     void follow_clients();
     void state_begins(ProtocolState state, uint32_t machine);
@@ -43,6 +45,7 @@ private:
     std::unique_ptr<sim::Atlas> atlas_;
     std::unique_ptr<sim::FaultRun> run_;
     std::unique_ptr<AimRun> aims_;
+    Roles roles_;
     StateTracker states_;
     Coverage coverage_;
     Recorder::Watch asked_;

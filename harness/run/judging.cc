@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "harness/checkers/check_reasons.h"
 #include "harness/model/group_judge.h"
 
 namespace quern::harness {
@@ -10,7 +11,8 @@ namespace quern::harness {
 namespace {
 
 bool damages_disk(const sim::Fault& fault) {
-    return fault.kind >= sim::FaultKind::bit_rot && fault.kind <= sim::FaultKind::disks_swapped;
+    const bool only_delays = fault.kind >= sim::FaultKind::disk_full && fault.kind <= sim::FaultKind::disk_stuck;
+    return fault.kind >= sim::FaultKind::bit_rot && fault.kind <= sim::FaultKind::disks_swapped && !only_delays;
 }
 
 bool is_of_clock(const sim::Fault& fault) {
@@ -27,6 +29,26 @@ bool most_clocks_are_right(const RunPlan& plan, const std::vector<sim::Fault>& f
     return wrong.size() <= static_cast<size_t>(plan.storage_nodes - 1) / 2;
 }
 
+bool undisturbed(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
+    // With a few entries under way at a time and slow disks, busy clients are an overload.
+    const Tuning tuning = tuning_of(plan.limits);
+    const bool throttled = tuning.append_inflight_messages_max < usual_tuning.append_inflight_messages_max ||
+                           tuning.append_inflight_bytes_max < usual_tuning.append_inflight_bytes_max;
+    return !throttled && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 && plan.sessions_max == 0 &&
+           plan.drill == 0 && plan.attacks.empty();
+}
+
+Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
+    const auto has = [&faults](sim::FaultKind kind) {
+        return std::any_of(faults.begin(), faults.end(),
+                           [kind](const sim::Fault& fault) { return fault.kind == kind; });
+    };
+    return {.faults = !undisturbed(plan, faults),
+            .full_disks = has(sim::FaultKind::disk_full) || plan.disk_mib < RunPlan{}.disk_mib ||
+                          plan.drill == static_cast<int64_t>(Drill::full_disks),
+            .corrupt_bytes = has(sim::FaultKind::corrupt_bytes)};
+}
+
 }  // namespace
 
 CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
@@ -34,17 +56,17 @@ CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& f
     // A cache that heard nothing for two seconds is not used any more. A read may have begun a little before that.
     options.revocation_ms = 5'000;
     options.damage = std::any_of(faults.begin(), faults.end(), damages_disk);
-    const bool alone = plan.drill == 0 && plan.attacks.empty();
-    if (faults.empty() && plan.fault_points == 0 && alone) options.prompt_ms = 1'000;
-    options.deletions_told = plan.attacks.empty();
+    if (undisturbed(plan, faults)) options.prompt_ms = 1'000;
+    options.deletions_told = plan.attacks.empty() && plan.library_clients == 0;
     if (most_clocks_are_right(plan, faults)) options.started_wall_ms = sim::world_epoch.ns / 1'000'000;
     return options;
 }
 
-void judge_history(TestBed& bed, const CheckOptions& options) {
+void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults) {
     History& history = bed.history();
     history.ended_ns = bed.now().ns;
-    check_history(history, options, bed.verdict());
+    check_history(history, check_options(bed.plan(), faults), bed.verdict());
+    check_reasons(history, reasons_of(bed.plan(), faults), bed.verdict());
     for (const Operation& op : history.operations) {
         for (uint32_t g = 1; g <= bed.plan().data_groups; ++g) {
             if (const GroupJudge* judge = bed.auditor().judge(GroupId(g))) judge->check_refused(op);

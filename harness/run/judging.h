@@ -13,6 +13,6 @@ CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& f
 
 // Checks the history against all invariants of clients, and each answer against the model of its group. Violations go
 // into the verdict.
-void judge_history(TestBed& bed, const CheckOptions& options);
+void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults);
 
 }  // namespace quern::harness

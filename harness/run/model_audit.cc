@@ -19,7 +19,10 @@ void ModelAudit::begin_entry(Group& group, NodeId feeder, LogIndex index, Cluste
 void ModelAudit::command_applied(NodeId self, GroupId group, LogIndex index, ClusterTime time,
                                  const queue::Command& command, const queue::Reply& reply) {
     Group& g = groups_[group];
-    if (!g.judge) g.judge = std::make_unique<GroupJudge>(group, effects_, verdict_);
+    if (!g.judge) {
+        effects_.sessions_max = cluster_.shape().tables.sessions.sessions_max;
+        g.judge = std::make_unique<GroupJudge>(group, effects_, verdict_);
+    }
     if (index > g.judge->index()) begin_entry(g, self, index, time);
     if (g.entry_open && g.feeder == self && index == g.judge->index()) g.judge->command(command, reply);
 }

@@ -12,7 +12,8 @@ ReplicaAuditor::ReplicaAuditor(sim::World& world, Verdict& verdict, uint64_t dee
       leaders_(cluster_, elections_),
       promises_(cluster_, deep_per_million),
       models_(cluster_, verdict),
-      periodic_(cluster_, leaders_, promises_) {}
+      periodic_(cluster_, leaders_, promises_),
+      bodies_(cluster_) {}
 
 // --- messages -----------------------------------------------------------------------------------------
 
@@ -60,8 +61,8 @@ void ReplicaAuditor::message_arrives(NodeId self, const raft::Message& message) 
 
 void ReplicaAuditor::command_applied(NodeId self, GroupId group, LogIndex index, ClusterTime time,
                                      const queue::Command& command, const queue::Reply& reply) {
-    if (on_command_ != nullptr) {
-        (*on_command_)({self, group, index, time, cluster_.world().now().ns, command, reply});
+    for (auto* watcher : on_command_) {
+        (*watcher)({self, group, index, time, cluster_.world().now().ns, command, reply});
     }
     models_.command_applied(self, group, index, time, command, reply);
 }
@@ -70,7 +71,11 @@ void ReplicaAuditor::applied(NodeId self, GroupId group, const raft::Entry& entr
     if (!cluster_.watching()) return;
     cluster_.record(self, group);
     cluster_.rules().applied({self, group}, {entry.index, entry.term, hash64(entry.payload.span()), rolling_hash});
-    if (group == metadata_group) return;
+    if (group == metadata_group) {
+        if (on_catalogue_ && cluster_.host(self) != nullptr) on_catalogue_(cluster_.host(self)->catalogue());
+        return;
+    }
+    bodies_.applied(self, group, entry.index);
     const replica::QueueService* data = cluster_.data(self, group);
     if (data == nullptr) return;
     if (cluster_.core(self, group)->role() == raft::Role::leader) periodic_.leader_applied(self, group);
@@ -94,6 +99,7 @@ void ReplicaAuditor::restored(NodeId self, GroupId group, LogIndex index, uint64
     if (!cluster_.watching()) return;
     cluster_.record(self, group);
     cluster_.rules().restored({self, group}, index, rolling_hash);
+    bodies_.restored(self, group, index);
 }
 
 void ReplicaAuditor::known_committed(NodeId self, GroupId group, LogIndex index, Term term) {

@@ -1,17 +1,19 @@
 // Watches every storage node from the inside (replica/observer.h) and checks each of its actions at once against the
-// invariants of Raft and storage: R1–R11, R13–R16. It knows all nodes and their disks, and changes nothing.
+// invariants of Raft and storage: R1–R11, R13–R17. It knows all nodes and their disks, and changes nothing.
 //
 // It only passes on what it observes. Its parts do the checks:
 //   cluster     what all parts share                             audited_cluster.h
 //   elections   who stands, and who votes for whom               election_audit.h
 //   leaders     what leaders do with their logs                  leader_audit.h
 //   promises    what is durable when it is promised              promise_audit.h
+//   bodies      whether a snapshot has its bodies beside it      body_audit.h
 //   models      what commands do to queues                       model_audit.h
 //   periodic    costly checks, now and then                      periodic_audit.h
 //   reads       what a leader answers without a log entry        invariants/read_rules.h
 #pragma once
 
 #include "harness/invariants/read_rules.h"
+#include "harness/run/body_audit.h"
 #include "harness/run/model_audit.h"
 #include "harness/run/periodic_audit.h"
 #include "harness/run/runner.h"
@@ -25,8 +27,12 @@ public:
     ReplicaAuditor(sim::World& world, Verdict& verdict, uint64_t deep_per_million);
     // Begins to watch. To be called before the first event; the cluster must outlive this object's use.
     void watch(sim::Cluster& cluster) { cluster_.watch(cluster); }
-    // Sets a callback for each command that a data group's replica applies.
-    void watch_commands(Callback<void(const AppliedCommand&)>* applied) { on_command_ = applied; }
+    // Adds a callback for each command that a data group's replica applies.
+    void watch_commands(Callback<void(const AppliedCommand&)>* applied) { on_command_.push_back(applied); }
+    // Sets a callback for each entry that a replica of the catalogue applies.
+    void watch_catalogue(Callback<void(const metadata::Catalogue&)> applied) { on_catalogue_ = std::move(applied); }
+    // See BodyAudit::excuse.
+    void excuse_disks(Callback<bool(NodeId)> damaged) { bodies_.excuse(std::move(damaged)); }
     // Sets a callback for the activities that replicas begin and end.
     using ActivityWatch = Callback<void(NodeId, replica::Activity, bool on)>;
     void watch_activities(ActivityWatch told) { on_activity_ = std::move(told); }
@@ -66,7 +72,9 @@ private:
     PromiseAudit promises_;
     ModelAudit models_;
     PeriodicAudit periodic_;
-    Callback<void(const AppliedCommand&)>* on_command_ = nullptr;
+    BodyAudit bodies_;
+    std::vector<Callback<void(const AppliedCommand&)>*> on_command_;
+    Callback<void(const metadata::Catalogue&)> on_catalogue_;
     ActivityWatch on_activity_;
 };
 

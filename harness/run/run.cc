@@ -27,7 +27,7 @@ Run::Run(const RunPlan& plan, RunOptions options)
 
 RunResult Run::execute() {
     const bool whole = come_up() && prepare() && work_under_faults() && (plan_.stop_ms > 0 || (settle() && drill()));
-    if (whole) judge_history(bed_, check_options(plan_, faults_.faults()));
+    if (whole) judge_history(bed_, faults_.faults());
     bed_.history().ended_ns = bed_.now().ns;
     if (options_.state) options_.state(describe_state(bed_.world(), bed_.cluster()));
     CheckOptions outside = check_options(plan_, faults_.faults());
@@ -46,6 +46,10 @@ bool Run::come_up() {
 
 bool Run::prepare() {
     bool good = crew_.create_queues() && crew_.create_worker();
+    Administrator administrator(bed_, supervisor_, crew_);
+    if (plan_.library_clients > 0) library_ = std::make_unique<LibraryRun>(bed_, faults_, supervisor_);
+    if (plan_.listings != 0 && plan_.attacks.empty()) listing_ = std::make_unique<ListingRun>(bed_);
+    good = good && (!library_ || library_->prepare(administrator)) && (!listing_ || listing_->prepare(administrator));
     if (!good && bed_.clock().time_left()) {
         bed_.found("L2", "queues and users could not be created, without any fault");
     }
@@ -60,24 +64,39 @@ bool Run::prepare() {
 
 bool Run::work_under_faults() {
     bed_.tell("phase", "clients begin, and faults");
-    faults_.start();
+    faults_.start(client_machines());
     begun_ns_ = bed_.now().ns;
     crew_.start(options_.written);
+    if (library_) library_->start();
+    if (listing_) listing_->start();
     if (hostile_) hostile_->begin();
     supervisor_.wait(Duration::milliseconds(plan_.stop_ms > 0 ? plan_.stop_ms : plan_.chaos_ms));
     return bed_.clock().time_left();
 }
 
+// Returns the machines of all honest clients.
+std::vector<sim::Machine*> Run::client_machines() {
+    std::vector<sim::Machine*> machines;
+    for (const auto& client : crew_.all()) machines.push_back(&bed_.host().machine(client->number()));
+    for (uint32_t i = 0; i < plan_.library_clients; ++i) {
+        machines.push_back(&bed_.host().machine(LibraryRun::first_client + i));
+    }
+    if (listing_) machines.push_back(&bed_.host().machine(ListingRun::client_number));
+    return machines;
+}
+
 // Heals the core. The machines of clients heal as well, and clients ask nothing new.
 void Run::heal() {
     crew_.stop();
+    if (library_) library_->finish();
+    if (listing_) listing_->stop();
     if (hostile_) hostile_->rest();
     std::vector<sim::Machine*> machines = choose_core(bed_, faults_);
     supervisor_.keep_up(machines);
     std::string names;
     for (const sim::Machine* machine : machines) names += " " + machine->name();
     bed_.tell("phase", "the core heals:" + names);
-    for (const auto& client : crew_.all()) machines.push_back(&bed_.host().machine(client->number()));
+    for (sim::Machine* machine : client_machines()) machines.push_back(machine);
     faults_.heal(machines);
 }
 
@@ -86,9 +105,12 @@ bool Run::settle() {
     settling_.leaders().await_leaders();
     if (hostile_ && bed_.clock().time_left()) hostile_->evict();
     settling_.await_answers();
+    if (plan_.probes != 0) settling_.probe();
     settling_.drain(plan_.queues);
     if (!bed_.clock().time_left()) return false;
     settling_.leaders().check_stability();
+    Administrator administrator(bed_, supervisor_, crew_);
+    if (library_) library_->settle(administrator);
     settling_.converge();
     return bed_.clock().time_left();
 }

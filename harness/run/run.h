@@ -5,6 +5,8 @@
 //   faults      which faults strike, and what they meet                              fault_injector.h
 //   supervisor  restarts nodes that have stopped, and knows the core                 supervisor.h
 //   crew        honest clients                                                       client_crew.h
+//   library     producers and consumers of the client library                        library_run.h
+//   listing     a client that lists queues and users                                 listing_run.h
 //   hostile     hostile clients                                                      hostile_run.h
 //   settling    answers, the drain, equal replicas                                   settling.h
 //
@@ -15,6 +17,8 @@
 
 #include "harness/run/fault_injector.h"
 #include "harness/run/hostile_run.h"
+#include "harness/run/library_run.h"
+#include "harness/run/listing_run.h"
 #include "harness/run/settling.h"
 #include "harness/run/supervisor.h"
 #include "harness/run/world_watch.h"
@@ -36,6 +40,7 @@ private:
     bool settle();
     bool drill();
 
+    std::vector<sim::Machine*> client_machines();
     void heal();
     RunResult result();
     void count_events(RunResult& result);
@@ -49,6 +54,8 @@ private:
     Supervisor supervisor_;
     ClientCrew crew_;
     std::unique_ptr<HostileRun> hostile_;  // null: the plan has no attack
+    std::unique_ptr<LibraryRun> library_;  // null: the plan has none
+    std::unique_ptr<ListingRun> listing_;  // likewise
     Settling settling_;
     int64_t begun_ns_ = 0;
     uint64_t drills_begun_ = 0;

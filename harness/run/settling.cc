@@ -1,5 +1,7 @@
 #include "harness/run/settling.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "harness/run/core.h"
@@ -12,6 +14,8 @@ namespace {
 
 constexpr Duration converge_within = Duration::seconds(30);
 constexpr Duration answer_grace = Duration::seconds(5);
+constexpr Duration probe_timeout = Duration::seconds(20);
+constexpr uint32_t first_probe_ordinal = 1'000'000;
 constexpr Duration slice = Duration::milliseconds(100);
 
 }  // namespace
@@ -29,6 +33,32 @@ void Settling::await_answers() {
     if (recorder.open_count() > 0 && bed_.clock().time_left()) {
         bed_.found("L2", fmt::format("{} calls were never answered", recorder.open_count()));
     }
+}
+
+void Settling::probe() {
+    uint32_t count = 0;
+    const auto send = [&](WorkClient& client, std::optional<size_t> endpoint) {
+        PlannedOperation planned;
+        planned.kind = OpKind::send;
+        planned.ordinal = first_probe_ordinal + count;
+        planned.queue = count++ % static_cast<uint64_t>(bed_.plan().queues);
+        planned.bodies.emplace_back().size_bytes = 32;
+        auto judge = [this](const Operation& op) {
+            // Other judges know whether these are true.
+            const bool decided = op.error == ErrorCode::queue_does_not_exist || op.error == ErrorCode::access_denied ||
+                                 (op.error == ErrorCode::session_expired && op.outcome == OpOutcome::info);
+            if (!op.ok() && !decided) bed_.found("L15", "a call failed that began after the heal: " + to_string(op));
+        };
+        client.ask(planned, judge, {probe_timeout, endpoint});
+    };
+    for (const auto& client : crew_.all()) send(*client, std::nullopt);
+    const std::vector<Endpoint> endpoints = bed_.cluster().client_endpoints();
+    for (sim::Machine* machine : supervisor_.core()) {
+        for (size_t i = 0; i < endpoints.size(); ++i) {
+            if (endpoints[i].host == machine->name() && !faults_.damaged(*machine)) send(crew_.first(), i);
+        }
+    }
+    await_answers();
 }
 
 void Settling::drain(int64_t queues) {
@@ -60,6 +90,12 @@ void Settling::converge() {
         bed_.found("L6", "replicas do not converge: " + difference);
     }
     if (!drain_->done() || !difference.empty()) return;
+    // A send that its client gave up may have arrived after its queue was drained.
+    const bool arrived = std::any_of(core.begin(), core.end(), [this](const sim::Machine* machine) {
+        const replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
+        return host != nullptr && host->messages() > 0;
+    });
+    if (arrived) drain(bed_.plan().queues);
     check_bodies(bed_, storage_of(core, bed_, faults_));
     if (bed_.clock().time_left()) check_given_back(bed_, core);
 }

@@ -1,5 +1,5 @@
 // Brings the cluster to rest after faults: waits until every call is answered, drains the queues, waits until the
-// replicas agree, and checks that nothing is kept of what is gone (L1 to L3, L6 to L8).
+// replicas agree, and checks that nothing is kept of what is gone (L1 to L3, L6 to L8, L15).
 #pragma once
 
 #include <memory>
@@ -19,6 +19,8 @@ public:
     LeaderWatch& leaders() { return leaders_; }
     // Waits until no call of an honest client is open (L2). Meanwhile it watches who leads.
     void await_answers();
+    // Sends a message by each client, and one through each balancer of the core. All must succeed (L15).
+    void probe();
     // Empties the first so many queues (L3).
     void drain(int64_t queues);
     // Waits until the core's replicas have the same state (L6). If the queues are empty, also checks that nothing

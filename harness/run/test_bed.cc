@@ -38,6 +38,8 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
     shape.segment_bytes = static_cast<uint64_t>(plan.segment_kib) * 1024;
     shape.payload_cache_bytes = static_cast<uint64_t>(plan.payload_cache_kib) * 1024;
     if (plan.small_tables != 0) make_tables_small(shape);
+    if (plan.sessions_max > 0) shape.tables.sessions.sessions_max = static_cast<size_t>(plan.sessions_max);
+    shape.tuning = tuning_of(plan.limits);
     shape.disk.sync.least = Duration::microseconds(plan.sync_us);
     shape.disk.quota_bytes = static_cast<uint64_t>(plan.disk_mib) << 20;
     shape.observer = &observer;

@@ -41,6 +41,7 @@ void move_client(RunPlan& plan, uint32_t from, uint32_t to) {
 // Takes machines that the cluster no longer has out of the faults.
 void forget_machines(RunPlan& plan) {
     auto exists = [&](const std::string& name) {
+        if (name[0] != 's' && name[0] != 'b') return true;  // a role or a client
         const int64_t number = std::stoll(name.substr(1));
         return number <= (name[0] == 's' ? plan.storage_nodes : plan.balancers);
     };

@@ -7,7 +7,7 @@ namespace quern::harness {
 namespace {
 
 constexpr size_t receipts_kept_max = 64;
-constexpr int64_t receive_wait_ms_max = 20'000;  // of any receive
+constexpr int64_t receive_wait_ms_max = 20'000;  // of any queue; a client does not know that of its own
 
 }  // namespace
 
@@ -31,6 +31,18 @@ QueueAttributes queue_attributes(const RunPlan& plan, uint64_t number) {
     return a;
 }
 
+client::Options client_options(const RunPlan& plan, std::vector<Endpoint> endpoints, std::string key_id,
+                               std::string secret) {
+    client::Options options;
+    options.endpoints = std::move(endpoints);
+    options.key_id = std::move(key_id);
+    options.secret = std::move(secret);
+    options.request_timeout = Duration::milliseconds(plan.request_timeout_ms);
+    options.attempt_timeout = Duration::milliseconds(plan.attempt_timeout_ms);
+    if (plan.by_name != 0) options.queue_ids_max = 0;
+    return options;
+}
+
 WorkClient::WorkClient(WorkloadHost& host, const RunPlan& plan, Recorder& recorder,
                        const std::vector<Endpoint>& endpoints, Identity identity)
     : host_(host),
@@ -38,14 +50,8 @@ WorkClient::WorkClient(WorkloadHost& host, const RunPlan& plan, Recorder& record
       recorder_(recorder),
       identity_(std::move(identity)),
       env_(host.client_env(identity_.number)) {
-    client::Options options;
-    options.endpoints = endpoints;
-    options.key_id = identity_.key_id;
-    options.secret = identity_.secret;
-    options.request_timeout = Duration::milliseconds(plan.request_timeout_ms);
-    options.attempt_timeout = Duration::milliseconds(plan.attempt_timeout_ms);
-    if (plan.by_name != 0) options.queue_ids_max = 0;
-    client_ = std::make_unique<client::Client>(env_, std::move(options));
+    client_ =
+        std::make_unique<client::Client>(env_, client_options(plan, endpoints, identity_.key_id, identity_.secret));
     for (int64_t slot = 0; slot < plan.hands; ++slot) {
         slots_.push_back(std::make_unique<OwnedTimer>(env_.timers));
     }
@@ -79,11 +85,11 @@ void WorkClient::act_planned(const PlannedOperation& planned) {
     if (working_) (void)ask(planned, [](const Operation&) {});
 }
 
-bool WorkClient::ask(const PlannedOperation& planned, Done done) {
+bool WorkClient::ask(const PlannedOperation& planned, Done done, client::CallOptions options) {
     Operation op;
     wire::Request request;
     if (!build(planned, op, request)) return false;
-    perform(std::move(op), std::move(request), std::move(done));
+    perform(std::move(op), std::move(request), std::move(done), options);
     contents_.clear();
     return true;
 }
@@ -96,17 +102,22 @@ void WorkClient::schedule(uint32_t slot) {
     slots_[slot]->start(env_.clock.now() + Duration::microseconds(pause), [this, slot] { act(slot); });
 }
 
-void WorkClient::perform(Operation op, wire::Request request, Done done) {
+void WorkClient::perform(Operation op, wire::Request request, Done done, client::CallOptions options) {
     op.client = identity_.number;
     op.user = identity_.user;
     op.queue = request.queue_name;
-    const int64_t wait_ms = op.kind == OpKind::receive ? receive_wait_ms_max : 0;
-    op.deadline_ns = host_.now_ns() + Duration::milliseconds(plan_.request_timeout_ms + wait_ms).ns;
+    const auto* receive = std::get_if<wire::ReceiveRequest>(&request.operation);
+    const int64_t wait_ms = receive == nullptr ? 0 : receive->wait_ms < 0 ? receive_wait_ms_max : receive->wait_ms;
+    const Duration timeout = std::max(options.timeout, Duration::milliseconds(plan_.request_timeout_ms));
+    op.deadline_ns = host_.now_ns() + (timeout + Duration::milliseconds(wait_ms)).ns;
     const size_t index = recorder_.invoke(std::move(op));
     ++under_way_;
-    client_->call(std::move(request), [this, index, done = std::move(done)](Result<wire::Response> response) mutable {
-        on_answer(index, std::move(response), std::move(done));
-    });
+    client_->call(
+        std::move(request),
+        [this, index, done = std::move(done)](Result<wire::Response> response) mutable {
+            on_answer(index, std::move(response), std::move(done));
+        },
+        options);
 }
 
 void WorkClient::on_answer(size_t index, Result<wire::Response> response, Done done) {

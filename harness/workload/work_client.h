@@ -20,6 +20,10 @@ std::string queue_name(uint64_t number);
 // agrees.
 QueueAttributes queue_attributes(const RunPlan& plan, uint64_t number);
 
+// Returns the options of a client with that key that behaves as the plan says.
+client::Options client_options(const RunPlan& plan, std::vector<Endpoint> endpoints, std::string key_id,
+                               std::string secret);
+
 class WorkClient {
 public:
     struct Identity {
@@ -44,10 +48,10 @@ public:
 
     // Makes one call outside of the workload, for example for the drain.
     using Done = Callback<void(const Operation&)>;
-    void perform(Operation operation, wire::Request request, Done done);
+    void perform(Operation operation, wire::Request request, Done done, client::CallOptions options = {});
     // Makes the call of a planned operation. Returns false if it needs a receipt that does not exist; then `done` is
     // not called.
-    bool ask(const PlannedOperation& planned, Done done);
+    bool ask(const PlannedOperation& planned, Done done, client::CallOptions options = {});
     // True for clients of the administrator, whose permissions never change.
     bool of_administrator() const { return identity_.user.empty(); }
     uint32_t number() const { return identity_.number; }

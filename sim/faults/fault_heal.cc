@@ -75,6 +75,8 @@ void FaultRun::heal_core(const std::vector<Machine*>& core) {
         end_swap(fault);
         active_.erase(index);
     }
+    // A real node that answers pings does not lose the messages of one group for ever. So these cuts end everywhere.
+    for (uint32_t i = 0; i < world_.machine_count(); ++i) world_.machine(i).fault_points().set_cut_groups({});
     world_.fabric().heal(inside);
     for (uint32_t from = 0; from < links_.size(); ++from) {
         for (uint32_t to = 0; to < links_.size(); ++to) {

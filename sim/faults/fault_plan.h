@@ -22,7 +22,7 @@ namespace quern::sim {
 //   slow_link factor | corrupt_bytes per_million | short_reads bytes | short_writes pieces
 //   back_pressure bytes | reset, half_open percent | partition, partition_one_way reset_percent
 //   bit_rot, latent_error, lost_write count | write_error, sync_error count | disk_slow factor
-//   clock_jump ms | clock_drift ppb
+//   clock_jump ms | clock_drift ppb | group_cut group
 //   bit_rot, latent_error newest_bytes: strikes only among the last so many bytes that were written
 //   latent_error lost_sectors: so many sectors in a row become unreadable at each place
 //   kill, power_loss write_pending_ms: strikes at the first write within that time, else at its end

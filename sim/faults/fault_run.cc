@@ -96,7 +96,18 @@ int64_t FaultRun::strongest(FaultKind kind, const std::string& machine, const st
     return most;
 }
 
+std::set<GroupId> FaultRun::cut_groups(const std::string& machine) const {
+    std::set<GroupId> groups;
+    for (const size_t index : active_) {
+        const Fault& fault = plan_.faults[index];
+        if (fault.kind != FaultKind::group_cut || std::count(fault.a.begin(), fault.a.end(), machine) == 0) continue;
+        groups.emplace(static_cast<uint32_t>(fault.parameter("group", 0)));
+    }
+    return groups;
+}
+
 void FaultRun::begin(size_t index) {
+    if (place_) place_(plan_.faults[index]);
     const Fault& fault = plan_.faults[index];
     active_.insert(index);
     ++begun_;
@@ -155,7 +166,7 @@ void FaultRun::begin_network(const Fault& fault) {
             }
         }
     }
-    if (fault.kind == FaultKind::slow_link) ++struck;
+    if (fault.kind == FaultKind::slow_link || fault.kind == FaultKind::group_cut) ++struck;
     if (fault.kind == FaultKind::slow_link || fault.kind == FaultKind::corrupt_bytes) settle_links();
     if (struck > 0) world_.counters().struck(fault.kind, struck);
 }
@@ -309,6 +320,7 @@ void FaultRun::settle_machine(Machine& machine) {
     fabric.set_read_bytes_max(host, static_cast<size_t>(strongest(FaultKind::short_reads, name, "bytes", 1)));
     fabric.set_write_pieces(host, static_cast<uint32_t>(strongest(FaultKind::short_writes, name, "pieces", 4)));
     fabric.set_window(host, static_cast<size_t>(strongest(FaultKind::back_pressure, name, "bytes", 512)));
+    machine.fault_points().set_cut_groups(cut_groups(name));
     SimDisk& disk = machine.disk();
     disk.set_slow_factor(
         static_cast<uint32_t>(std::max<int64_t>(1, strongest(FaultKind::disk_slow, name, "factor", 10))));

@@ -29,6 +29,8 @@ public:
     // the one machine that was struck; null means all that the fault names.
     using Watch = Callback<void(const Fault&, const Machine*)>;
     void watch(Watch watch) { watch_ = std::move(watch); }
+    // `place` is called when a fault is about to begin, and may change the machines that it names.
+    void place_by(Callback<void(Fault&)> place) { place_ = std::move(place); }
     // Reserves memory for so many faults that add() will bring. To be called before start().
     void make_room(size_t faults);
     // Schedules every fault of the plan, relative to now.
@@ -72,6 +74,7 @@ private:
     void settle_links();
     int64_t strongest(FaultKind kind, const std::string& machine, const std::string& parameter,
                       int64_t otherwise) const;
+    std::set<GroupId> cut_groups(const std::string& machine) const;
     bool suffers(FaultKind kind, const std::string& machine) const;
     void schedule(Duration delay, uint64_t identity, Callback<void()> what);
     void cancel_all();
@@ -95,6 +98,7 @@ private:
     SimTime started_;
     bool open_ = false;  // faults may begin
     Watch watch_;
+    Callback<void(Fault&)> place_;
 };
 
 }  // namespace quern::sim

@@ -107,6 +107,7 @@ void parameters_network(Fault& fault, Dice& dice) {
         case FaultKind::half_open: p["percent"] = dice.one_of({20, 50, 100}); break;
         case FaultKind::partition:
         case FaultKind::partition_one_way: p["reset_percent"] = dice.one_of({0, 0, 30, 100}); break;
+        case FaultKind::group_cut: p["group"] = dice.between(0, 1); break;
         case FaultKind::short_reads: p["bytes"] = dice.one_of({1, 2, 7, 100}); break;
         case FaultKind::short_writes: p["pieces"] = dice.one_of({2, 4, 16}); break;
         case FaultKind::back_pressure: p["bytes"] = dice.one_of({1, 512, 16'384}); break;

@@ -40,7 +40,8 @@ namespace quern::sim {
     X(clock_freeze)      /* the wall clock stands still */                               \
     X(kill)              /* the process dies; written data stays in the page cache */    \
     X(power_loss)        /* un-synced data is lost in any subset of sectors */           \
-    X(pause)             /* the process stands still, the clock goes on */
+    X(pause)             /* the process stands still, the clock goes on */               \
+    X(group_cut)         /* nothing that a sends reaches the replicas of `group` */
 
 enum class FaultKind : uint8_t {
 #define X(name) name,

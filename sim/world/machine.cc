@@ -19,7 +19,7 @@ Machine::Machine(World& world, uint32_t index, MachineOptions options)
             options_.disk),
       log_(world.trace(), options_.name),
       faults_(world.fault_points(), identity_),
-      env_{clock_, timers_, network_, disk_, entropy_, loop_, log_, metrics_, faults_} {
+      env_{clock_, timers_, network_, disk_, entropy_, loop_, log_, metrics_, faults_, *options_.tuning} {
     clock_.boot(Instant{static_cast<int64_t>(
         1 + bounded(draw(world.seed(), Concern::boot_clock, identity_, life_), 1'000'000'000'000))});
 }

@@ -25,6 +25,7 @@ struct MachineOptions {
     std::string zone{};  // machines of one zone may fail together
     ClockOptions clock{};
     DiskOptions disk{};
+    const Tuning* tuning = &usual_tuning;  // outlives the machine's processes
 };
 
 class Machine {
@@ -69,6 +70,7 @@ public:
     void resume();
 
     SimClock& clock() { return clock_; }
+    SimFaultPoints& fault_points() { return faults_; }
     SimDisk& disk() { return disk_; }
     const SimDisk& disk() const { return disk_; }
 

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <set>
 
 #include "sim/world/draws.h"
 #include "system/base/fault_point.h"
@@ -40,11 +41,14 @@ class SimFaultPoints final : public FaultPoints {
 public:
     SimFaultPoints(FaultPointBoard& board, uint64_t machine) : board_(board), machine_(machine) {}
     bool fire(FaultPoint point) override;
+    bool cut_off_from(GroupId group) const override { return cut_groups_.contains(group); }
+    void set_cut_groups(std::set<GroupId> groups) { cut_groups_ = std::move(groups); }
 
 private:
     FaultPointBoard& board_;
     uint64_t machine_;
     std::array<uint64_t, FaultPointBoard::points> ordinals_{};
+    std::set<GroupId> cut_groups_;
 };
 
 }  // namespace quern::sim

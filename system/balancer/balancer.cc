@@ -12,6 +12,7 @@
 #include "system/balancer/resealer.h"
 #include "system/balancer/session.h"
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 #include "system/link/acceptor.h"
 #include "system/metadata/secret_box.h"
 
@@ -20,15 +21,6 @@ namespace quern::balancer {
 namespace {
 
 using SecretDone = Callback<void(Result<link::Secrets>)>;
-
-// How long the look-up of a key may take. It must not outlast the handshake.
-constexpr Duration secret_patience = Duration::seconds(3);
-// How often the progress of clients is checked. A client that takes no byte from one check to the next is disconnected.
-constexpr Duration progress_interval = Duration::seconds(15);
-// How many requests of clients that have gone are withdrawn in one turn of the loop, and how many polls are answered
-// when the balancer stops.
-constexpr size_t withdrawn_per_turn = 256;
-constexpr size_t polls_ended_per_turn = 128;
 
 Budget::Sizes sizes(const Options& options) {
     return {options.memory_bytes, options.connections_max, options.polls_max, options.catalogue_requests_per_second_max,
@@ -126,7 +118,7 @@ Result<void> Balancer::Impl::start() {
     catalogue_.start();
     janitor_.start();
     resealer_.start();
-    progress_timer_.start(env_.clock.now() + progress_interval, [this] { check_progress(0); });
+    progress_timer_.start(env_.clock.now() + env_.tuning.progress_interval, [this] { check_progress(0); });
     return {};
 }
 
@@ -159,7 +151,7 @@ void Balancer::Impl::find_secret(const std::string& name, const std::string& add
                          "too many logins with keys that are new to this balancer come from this address"));
     }
     catalogue_.fetch_user(
-        Asker(address), name, now + secret_patience,
+        Asker(address), name, now + env_.tuning.secret_patience,
         [this, name, run = std::move(done)](Result<FoundUser> found) mutable {
             if (!found) return run(fail(std::move(found.error())));
             // A catalogue without users cannot prove that a key is wrong.
@@ -210,7 +202,8 @@ void Balancer::Impl::session_ended(Session& session) {
 // Withdraws the requests of ended sessions, some in each turn of the loop. Many clients may go at once, and each may
 // have thousands of requests under way.
 void Balancer::Impl::clear_up() {
-    for (size_t n = 0; (n < withdrawn_per_turn || PLANTED(leavers_cleared_in_one_turn)) && !sessions_ended_.empty();
+    for (size_t n = 0; (n < env_.tuning.requests_withdrawn_per_turn || PLANTED(leavers_cleared_in_one_turn)) &&
+                       !sessions_ended_.empty();
          ++n) {
         if (!sessions_ended_.front()->withdraw_one()) sessions_ended_.pop_front();
     }
@@ -219,11 +212,10 @@ void Balancer::Impl::clear_up() {
 
 // Checks the sessions after `last`, some in each turn of the loop: there may be thousands, and ending one is work.
 void Balancer::Impl::check_progress(uint64_t last) {
-    constexpr size_t checked_per_turn = 128;
-    for (size_t n = 0; n < checked_per_turn; ++n) {
+    for (size_t n = 0; n < env_.tuning.sessions_checked_per_turn; ++n) {
         const auto next = sessions_.upper_bound(last);
         if (next == sessions_.end()) {
-            progress_timer_.start(env_.clock.now() + progress_interval, [this] { check_progress(0); });
+            progress_timer_.start(env_.clock.now() + env_.tuning.progress_interval, [this] { check_progress(0); });
             return;
         }
         last = next->first;
@@ -262,7 +254,7 @@ void Balancer::Impl::lead_began(NodeId node, const wire::Leading& news) {
 
 void Balancer::Impl::end_polls() {
     QUERN_ASSERT(draining_);
-    for (size_t n = 0; n < polls_ended_per_turn; ++n) {
+    for (size_t n = 0; n < env_.tuning.polls_ended_per_turn; ++n) {
         const auto next = sessions_.upper_bound(polls_ended_);
         if (next == sessions_.end()) return;
         const uint64_t number = next->first;

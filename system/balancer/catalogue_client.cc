@@ -3,12 +3,11 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::balancer {
 
 namespace {
-
-constexpr Duration fetch_attempt_timeout = Duration::seconds(1);
 
 template <typename... F>
 struct Overloaded : F... {
@@ -44,7 +43,8 @@ Error late() { return Error(ErrorCode::unavailable, "the catalogue could not be 
 
 CatalogueClient::CatalogueClient(const Context& context)
     : context_(context),
-      cache_(metadata::MetadataCache::Options{}),
+      cache_(metadata::MetadataCache::Options{.queues_max = context.env.tuning.cached_queues_max,
+                                              .users_max = context.env.tuning.cached_users_max}),
       watch_(context),
       renewals_(context.env),
       watch_timer_(context.env.timers),
@@ -110,7 +110,7 @@ void CatalogueClient::begin_fetch(const Key& key, Fetch& fetch, Instant deadline
     GroupCall::Options options;
     options.group = metadata_group;
     options.deadline = deadline;
-    options.attempt_timeout = fetch_attempt_timeout;
+    options.attempt_timeout = context_.env.tuning.fetch_attempt_timeout;
     options.payer = payer;
     fetch.call.query(options, query_for(key),
                      [this, key](Result<GroupReply> result) { fetched(key, std::move(result)); });
@@ -159,7 +159,8 @@ void CatalogueClient::tell_some(const std::shared_ptr<Telling>& telling) {
     QUERN_ASSERT(telling->next <= telling->waiters.size());
     Instant now = context_.env.clock.now();
     const Instant until = now + time_per_turn;
-    for (size_t n = 0; PLANTED(readers_told_in_one_turn) || (n < told_per_turn && now <= until); ++n) {
+    for (size_t n = 0;
+         PLANTED(readers_told_in_one_turn) || (n < context_.env.tuning.readers_told_per_turn && now <= until); ++n) {
         if (telling->next == telling->waiters.size()) {
             if (telling->then) telling->then();
             return;
@@ -326,7 +327,7 @@ void CatalogueClient::on_deadlines_due() {
     const Instant now = context_.env.clock.now();
     std::vector<Waiter> due;
     for (const auto& [deadline, waiter] : deadlines_) {
-        if (deadline > now || due.size() == told_per_turn) break;
+        if (deadline > now || due.size() == context_.env.tuning.readers_told_per_turn) break;
         due.push_back(waiter);
     }
     for (const Waiter waiter : due) refuse(waiter, late());
@@ -346,7 +347,7 @@ void CatalogueClient::learned_deletion(const metadata::QueueRecord& record, Cata
 
 void CatalogueClient::remember_deleted(QueueId queue) {
     deleted_queues_.insert(queue);
-    if (deleted_queues_.size() > deleted_queues_max) deleted_queues_.erase(deleted_queues_.begin());
+    if (deleted_queues_.size() > context_.env.tuning.deleted_queues_max) deleted_queues_.erase(deleted_queues_.begin());
 }
 
 }  // namespace quern::balancer

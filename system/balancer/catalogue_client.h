@@ -58,11 +58,9 @@ public:
     // How many may wait. A request that finds no place is refused as overloaded.
     static constexpr size_t users_waiting_max = 16 * 1024;
     static constexpr size_t strangers_waiting_max = 2 * limits::greetings_max;
-    static constexpr size_t told_per_turn = 128;
     // How long one turn of the loop may run callbacks of waiters. What they do may take time, such as refusing a
     // thousand messages.
     static constexpr Duration time_per_turn = Duration::microseconds(100);
-    static constexpr size_t deleted_queues_max = 4096;  // beyond it the oldest ids are forgotten
 
     explicit CatalogueClient(const Context& context);
     ~CatalogueClient();

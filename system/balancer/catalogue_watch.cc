@@ -3,12 +3,9 @@
 
 #include "system/balancer/catalogue_client.h"
 #include "system/balancer/leader_table.h"
+#include "system/base/tuning.h"
 
 namespace quern::balancer {
-
-namespace {
-constexpr Duration retry_pause = Duration::milliseconds(10);
-}
 
 CatalogueClient::Waiter CatalogueClient::refresh(const Asker& asker, Instant deadline, RefreshDone done) {
     const Waiter waiter = add_waiter(asker, std::nullopt, deadline, std::move(done));
@@ -47,7 +44,7 @@ void CatalogueClient::on_watch_reply(Result<GroupReply> result) {
     for (const Waiter waiter : refreshed) refreshing_.erase(waiter);
     // An empty catalogue belongs to a new cluster, whose first command is under way.
     const bool may_rest = refreshing_.empty() && !hurried_ && (ok || held_back) && cache_.version();
-    const Duration pause = may_rest ? context_.options.watch_interval : retry_pause;
+    const Duration pause = may_rest ? context_.options.watch_interval : context_.env.tuning.watch_retry_pause;
     watch_timer_.start(context_.env.clock.now() + pause, [this] { poll(); });
     tell(std::move(refreshed), [this](Waiter waiter) {
         std::optional<Done> done = remove(waiter);

@@ -7,6 +7,7 @@
 #include "system/balancer/budget.h"
 #include "system/balancer/leader_table.h"
 #include "system/base/prng.h"
+#include "system/base/tuning.h"
 
 namespace quern::balancer {
 
@@ -88,7 +89,7 @@ void GroupCall::ask_next(Instant now) {
     if (!node || !context_.upstreams.connected(node)) {
         node = context_.leaders.pick(options_.group, tried_);
     }
-    if (!node || now >= last_moment()) return wait_then_ask();
+    if (!node || now >= last_moment() || context_.env.faults.cut_off_from(options_.group)) return wait_then_ask();
     ask(node == context_.leaders.leader(options_.group) ? route_to(node, now) : Route{node}, now);
 }
 
@@ -191,6 +192,7 @@ void GroupCall::judge(const AttemptEnd& ended, NodeId hint, const Error* error, 
     if (no_room && next != NextStep::give_up) next = NextStep::ask_later;
     if (next == NextStep::deliver) {
         if (ended.code == ErrorCode::ok) context_.leaders.learned(options_.group, asked_.node);
+        if (context_.env.faults.fire(FaultPoint::answer_held_back)) return hold_back(std::move(reply));
         return end(std::move(reply));
     }
     if (ended.code == ErrorCode::timed_out) {
@@ -207,6 +209,13 @@ void GroupCall::judge(const AttemptEnd& ended, NodeId hint, const Error* error, 
     next_attempt(next, hint);
 }
 
+// Delivers the answer up to a second later, as if it had come a slow way.
+void GroupCall::hold_back(GroupReply reply) {
+    const Duration delay = Duration::milliseconds(int64_t{1} << bounded(context_.env.entropy.next(), 11));
+    timer_.start(std::min(options_.deadline, context_.env.clock.now() + delay),
+                 [this, late = std::move(reply)]() mutable { end(std::move(late)); });
+}
+
 void GroupCall::next_attempt(NextStep next, NodeId hint) {
     if (next == NextStep::give_up) return give_up();
     if (next == NextStep::ask_later) return wait_then_ask();
@@ -215,7 +224,7 @@ void GroupCall::next_attempt(NextStep next, NodeId hint) {
     leaders.not_leader(options_.group, asked_.node);
     if (next == NextStep::ask_leader && hint && hint != asked_.node && leaders.may_lead(options_.group, hint)) {
         leaders.learned(options_.group, hint);
-        if (hops_++ >= hops_max) return wait_then_ask();
+        if (hops_++ >= context_.env.tuning.hops_max) return wait_then_ask();
         // This balancer may not reach the leader, while the node that named it does. That node may be the relay itself.
         const NodeId between = asked_.relay ? asked_.relay : asked_.node;
         if (!reaches(hint, now) && hint != between) return ask({hint, between}, now);
@@ -266,12 +275,13 @@ void GroupCall::wait_then_ask() {
 // Begins the next round if its user can pay for it. Otherwise the call keeps its place among those who wait for a
 // leader. To ask one that was found is free, since it is no guess.
 void GroupCall::on_pause_over() {
-    constexpr Duration unpaid = Duration::seconds(1);
     const Instant now = context_.env.clock.now();
     const bool free = !options_.payer || now >= last_moment();
     if (free || context_.budget.retries(options_.payer).take(rounds_, context_.load.inflight, now)) return ask_again();
-    const auto spread = bounded(context_.env.entropy.next(), static_cast<uint64_t>(unpaid.ns));
-    const Instant due = now + unpaid + Duration::nanoseconds(static_cast<int64_t>(spread));
+    const auto spread =
+        bounded(context_.env.entropy.next(), static_cast<uint64_t>(context_.env.tuning.unpaid_retry_pause.ns));
+    const Instant due =
+        now + context_.env.tuning.unpaid_retry_pause + Duration::nanoseconds(static_cast<int64_t>(spread));
     timer_.start(std::min(last_moment(), due), [this] { on_pause_over(); });
 }
 

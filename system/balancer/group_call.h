@@ -2,7 +2,7 @@
 // (attempt_policy.h has the rules). Forwards and queries may go to any group.
 //
 // States: idle → asking (an attempt is at a node) ⇄ waiting (backoff) → idle, with `done` called.
-// A round asks each replica at most once, and follows at most `hops_max` hints. A leader that this balancer does not
+// A round asks each replica at most once, and follows a few hints. A leader that this balancer does not
 // reach is asked through the node that named it. Between rounds there is a pause of 5 to 200 ms, doubling, with jitter
 // (faults.md S113). It ends early when a node reports that it leads the group.
 //
@@ -29,7 +29,6 @@ struct GroupReply {
 
 class GroupCall {
 public:
-    static constexpr unsigned hops_max = 3;
     static constexpr Duration backoff_min = Duration::milliseconds(5);
     static constexpr Duration backoff_max = Duration::milliseconds(100);
     static constexpr Duration attempt_timeout_default = Duration::seconds(2);
@@ -101,6 +100,7 @@ private:
     void on_query_reply(Result<wire::QueryReply> reply);
     // Decides what follows after an attempt. `error` is null if the node's answer says why it ended.
     void judge(const AttemptEnd& ended, NodeId hint, const Error* error, GroupReply reply);
+    void hold_back(GroupReply reply);
     void next_attempt(NextStep next, NodeId hint);
     bool reaches(NodeId node, Instant now) const;
     Route route_to(NodeId node, Instant now) const;

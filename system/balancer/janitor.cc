@@ -4,20 +4,17 @@
 
 #include "system/balancer/catalogue_client.h"
 #include "system/base/prng.h"
+#include "system/base/tuning.h"
 
 namespace quern::balancer {
-
-namespace {
-
-constexpr Duration deletion_step_timeout = Duration::seconds(5);
-
-}  // namespace
 
 Janitor::Janitor(const Context& context) : context_(context), call_(context), timer_(context.env.timers) {}
 
 void Janitor::rest() {
-    const auto jitter = static_cast<int64_t>(bounded(context_.env.entropy.next(), static_cast<uint64_t>(rest_min.ns)));
-    timer_.start(context_.env.clock.now() + rest_min + Duration::nanoseconds(jitter), [this] { list(); });
+    const auto jitter = static_cast<int64_t>(
+        bounded(context_.env.entropy.next(), static_cast<uint64_t>(context_.env.tuning.janitor_rest_min.ns)));
+    timer_.start(context_.env.clock.now() + context_.env.tuning.janitor_rest_min + Duration::nanoseconds(jitter),
+                 [this] { list(); });
 }
 
 void Janitor::list() {
@@ -25,7 +22,7 @@ void Janitor::list() {
     if (!context_.catalogue.fresh()) return rest();
     GroupCall::Options options;
     options.group = metadata_group;
-    options.deadline = context_.env.clock.now() + deletion_step_timeout;
+    options.deadline = context_.env.clock.now() + context_.env.tuning.janitor_step_timeout;
     call_.query(options, wire::ListDeleting{listed_last_},
                 [this](Result<GroupReply> result) { listed(std::move(result)); });
 }
@@ -49,10 +46,10 @@ void Janitor::take_some(wire::QueueListAnswer& page) {
     if (listed == 0) return;
     if (page.more) listed_last_ = page.records.back().id;
     const size_t first = bounded(context_.env.entropy.next(), listed);
-    for (size_t i = 0; i < std::min(listed, queues_per_round_max); ++i) {
+    for (size_t i = 0; i < std::min(listed, context_.env.tuning.janitor_queues_per_round); ++i) {
         deleting_.push_back(std::move(page.records[(first + i) % listed]));
     }
-    left_some_ = page.more || listed > queues_per_round_max;
+    left_some_ = page.more || listed > context_.env.tuning.janitor_queues_per_round;
 }
 
 void Janitor::end_round() {
@@ -71,7 +68,7 @@ void Janitor::drop_next() {
     forward.header.kind = wire::ForwardHeader::Kind::drop_queue;
     GroupCall::Options options;
     options.group = record.group;
-    options.deadline = context_.env.clock.now() + deletion_step_timeout;
+    options.deadline = context_.env.clock.now() + context_.env.tuning.janitor_step_timeout;
     options.mutates = true;
     call_.forward(options, std::move(forward), [this](Result<GroupReply> reply) { dropped(std::move(reply)); });
 }
@@ -87,7 +84,7 @@ void Janitor::dropped(Result<GroupReply> result) {
     command.operation = metadata::ForgetQueue{queue};
     GroupCall::Options options;
     options.group = metadata_group;
-    options.deadline = context_.env.clock.now() + deletion_step_timeout;
+    options.deadline = context_.env.clock.now() + context_.env.tuning.janitor_step_timeout;
     options.mutates = true;
     call_.query(options, wire::Change{std::move(command)}, [this](Result<GroupReply>) { drop_next(); });
 }

@@ -16,9 +16,6 @@ namespace quern::balancer {
 
 class Janitor {
 public:
-    static constexpr Duration rest_min = Duration::seconds(4);
-    static constexpr size_t queues_per_round_max = 256;
-
     explicit Janitor(const Context& context);
     void start() { rest(); }
 

@@ -1,5 +1,7 @@
 #include "system/balancer/permit_renewals.h"
 
+#include "system/base/tuning.h"
+
 namespace quern::balancer {
 
 uint64_t PermitRenewals::join(PermitHolder& holder) {
@@ -20,7 +22,7 @@ void PermitRenewals::schedule() {
 }
 
 void PermitRenewals::renew_some() {
-    for (size_t n = 0; n < holders_per_turn; ++n) {
+    for (size_t n = 0; n < env_.tuning.permits_renewed_per_turn; ++n) {
         const auto next = holders_.upper_bound(renewed_);
         if (next == holders_.end()) {
             renewing_ = false;

@@ -22,8 +22,6 @@ public:
 
 class PermitRenewals {
 public:
-    static constexpr size_t holders_per_turn = 128;
-
     explicit PermitRenewals(Env& env) : env_(env) {}
 
     // Adds a holder. Returns a number for leave(), never 0. The holder has to leave before it is destroyed.

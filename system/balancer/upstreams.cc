@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "system/base/limits.h"
+#include "system/base/tuning.h"
 #include "system/link/node_name.h"
 
 namespace quern::balancer {
@@ -148,10 +149,10 @@ void Upstreams::ping_nodes() {
     const Instant now = env_.clock.now();
     for (auto& [id, node] : nodes_) {
         if (node.link == nullptr || !node.link->up()) continue;
-        node.link->request(wire::FrameKind::ping, wire::encode(wire::Ping{now}), now + pong_patience,
+        node.link->request(wire::FrameKind::ping, wire::encode(wire::Ping{now}), now + env_.tuning.pong_patience,
                            guard_.wrap([this, id = id, now](Result<wire::Frame> frame) { pinged(id, now, frame); }));
     }
-    ping_timer_.start(now + ping_interval, [this] { ping_nodes(); });
+    ping_timer_.start(now + env_.tuning.balancer_ping_interval, [this] { ping_nodes(); });
 }
 
 void Upstreams::pinged(NodeId id, Instant asked, const Result<wire::Frame>& frame) {
@@ -410,7 +411,7 @@ void Upstreams::arm_local_timer() {
 // its turn comes.
 void Upstreams::on_local_deadlines_due() {
     const Instant now = env_.clock.now();
-    for (size_t n = 0; n < ended_per_turn; ++n) {
+    for (size_t n = 0; n < env_.tuning.local_requests_ended_per_turn; ++n) {
         const std::optional<RequestId> due = local_deadlines_.first_due(now);
         if (!due) break;
         std::optional<Pending> pending = take(*due);

@@ -37,12 +37,7 @@ public:
     using ForwardDone = Callback<void(Result<Answer>)>;
     using QueryDone = Callback<void(Result<wire::QueryReply>)>;
 
-    static constexpr Duration ping_interval = Duration::milliseconds(500);
-    static constexpr Duration pong_patience = Duration::seconds(1);
     static constexpr Duration probe_patience = Duration::milliseconds(100);
-
-    // How many local requests may time out in one turn of the loop.
-    static constexpr size_t ended_per_turn = 128;
 
     // `local` may be null. Both must outlive this object.
     Upstreams(Env& env, const Options& options, LocalStorage* local);

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "system/base/ids.h"
+
 namespace quern {
 
 #define QUERN_FAULT_POINTS(X)                                                                      \
@@ -22,7 +24,8 @@ namespace quern {
     X(answer_lost)        /* wire: a connection is lost just before an answer leaves */            \
     X(frame_repeated)     /* replica: a raft frame is sent once more, after later ones */          \
     X(changes_forgotten)  /* metadata: a replica forgets the latest changes, as after a restart */ \
-    X(request_refused)    /* replica: a leader refuses a request as one too many */
+    X(request_refused)    /* replica: a leader refuses a request as one too many */                \
+    X(answer_held_back)   /* balancer: a leader's answer waits while later ones pass */
 
 enum class FaultPoint : uint8_t {
 #define X(name) name,
@@ -44,6 +47,9 @@ class FaultPoints {
 public:
     virtual ~FaultPoints() = default;
     virtual bool fire(FaultPoint point) = 0;
+    // True while this process cannot reach the replicas of one group, though it reaches their nodes. So a few nodes
+    // show what happens where groups lie on different ones.
+    virtual bool cut_off_from(GroupId) const { return false; }
 };
 
 class NoFaults final : public FaultPoints {

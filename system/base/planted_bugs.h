@@ -322,5 +322,18 @@
     X(lost_connection_is_refusal, "wire", \
       "requests on a lost connection count as never sent") \
     X(entries_share_a_term, "wire", \
-      "all entries of an append are read with the first one's term")
+      "all entries of an append are read with the first one's term") \
+    /* behind a limit, or in a listing, a producer or a consumer */ \
+    X(rest_of_entries_forgotten, "replica", \
+      "entries that one turn does not apply wait for the next event") \
+    X(rest_of_changes_skipped, "replica", \
+      "a balancer that gets some of the changes is told that it has all") \
+    X(first_bodies_carried_alone, "replica", \
+      "a snapshot copies only its first list of bodies out of the log") \
+    X(last_page_not_announced, "replica", \
+      "a full page of users says that no more follow") \
+    X(results_of_a_batch_alike, "client", \
+      "a producer reports the first message's result for all of its batch") \
+    X(failed_extension_believed, "client", \
+      "a consumer counts on a lease whose extension got no answer")
 // clang-format on

@@ -16,6 +16,10 @@
 
 namespace quern {
 
+// See system/base/tuning.h, which changes too often to be included here.
+struct Tuning;
+extern const Tuning usual_tuning;
+
 struct Env {
     Clock& clock;
     Timers& timers;
@@ -26,6 +30,7 @@ struct Env {
     Log& log;
     Metrics& metrics;
     FaultPoints& faults;
+    const Tuning& tuning = usual_tuning;
 };
 
 // For operations that cannot be cancelled (connect, post, disk calls on a Disk): the owner holds a

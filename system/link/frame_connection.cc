@@ -4,15 +4,9 @@
 
 #include "system/base/limits.h"
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::link {
-
-namespace {
-
-// After close() the peer gets this long to take what is queued (frame_connection.h); then the rest is dropped.
-constexpr Duration linger = Duration::seconds(1);
-
-}  // namespace
 
 // The FrameConnection keeps this object alive; after its close() only the linger timer does. Completions of the
 // Connection hold weak references, since the Connection is a member.
@@ -164,7 +158,7 @@ void FrameConnection::Impl::deliver() {
     const Instant until = many ? env_.clock.now() + delivery_per_turn : Instant::never();
     size_t delivered = 0;
     while (open() && owner_ != nullptr && !paused_ && !arrived_.empty()) {
-        if (many && (delivered == frames_per_turn || env_.clock.now() >= until)) break;
+        if (many && (delivered == env_.tuning.frames_per_turn || env_.clock.now() >= until)) break;
         wire::Frame frame = std::move(arrived_.front());
         arrived_.pop_front();
         arrived_bytes_ -= frame.body.size();
@@ -279,8 +273,8 @@ void FrameConnection::Impl::close() {
     state_ = State::closing;
     forget_arrived();
     if (queued_bytes_ == 0 && !writing_) return finish_closing();
-    linger_timer_ =
-        env_.timers.start(env_.clock.now() + linger, [self = shared_from_this()] { self->finish_closing(); });
+    linger_timer_ = env_.timers.start(env_.clock.now() + env_.tuning.linger,
+                                      [self = shared_from_this()] { self->finish_closing(); });
     flush();
 }
 

@@ -37,8 +37,7 @@ class FrameConnection {
 public:
     // One write holds whole frames, and not many more bytes than this.
     static constexpr size_t write_bytes_target = 1024 * 1024;
-    // How much is delivered in one turn of the loop: so many frames, or for so long.
-    static constexpr size_t frames_per_turn = 128;
+    // How long frames are delivered in one turn of the loop, up to Tuning::frames_per_turn of them.
     static constexpr Duration delivery_per_turn = Duration::milliseconds(2);
 
     struct Options {

@@ -6,6 +6,7 @@
 
 #include "system/base/client_limits.h"
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 #include "system/link/node_name.h"
 #include "system/wire/peer_messages.h"
 
@@ -164,9 +165,12 @@ void Link::fail_pending(const Error& reason) {
 }
 
 void Link::on_answer_lost() {
-    for (size_t n = 0; (n < ended_per_turn || PLANTED(requests_end_in_one_turn)) && !lost_.empty(); ++n) {
+    for (size_t n = 0;
+         (n < env_.tuning.link_requests_ended_per_turn || PLANTED(requests_end_in_one_turn)) && !lost_.empty(); ++n) {
         Lost& lost = lost_.front();
-        if (!line_up(lost)) break;
+        size_t left = env_.tuning.link_requests_lined_up_per_turn;
+        while (left > 0 && line_up(lost)) --left;
+        if (left == 0) break;
         if (!lost.line.empty()) {
             std::optional<PendingRequests::Request> request = lost.requests.take(lost.line.pop());
             if (request) post_error(std::move(*request), lost.reason);
@@ -176,15 +180,13 @@ void Link::on_answer_lost() {
     if (!lost_.empty()) env_.loop.post(guard_.wrap([this] { on_answer_lost(); }));
 }
 
-// Puts requests in line by user. Returns false if more are left than one turn has time for.
+// Puts the next request in its user's line. Returns false if all are there.
 bool Link::line_up(Lost& lost) {
-    for (size_t n = 0; n < lined_up_per_turn; ++n) {
-        const auto* next = lost.requests.after(lost.last);
-        if (next == nullptr) return true;
-        lost.last = next->first;
-        lost.line.push(next->second.user, 1, next->first);
-    }
-    return false;
+    const auto* next = lost.requests.after(lost.last);
+    if (next == nullptr) return false;
+    lost.last = next->first;
+    lost.line.push(next->second.user, 1, next->first);
+    return true;
 }
 
 // Posts the error: the owner may be inside request() on another link, and must not be called there.
@@ -270,7 +272,7 @@ void Link::on_deadlines_due() {
     const Instant now = env_.clock.now();
     const Error reason = late();
     bool gone = false;
-    for (size_t n = 0; n < ended_per_turn || PLANTED(requests_end_in_one_turn); ++n) {
+    for (size_t n = 0; n < env_.tuning.link_requests_ended_per_turn || PLANTED(requests_end_in_one_turn); ++n) {
         const std::optional<uint64_t> due = pending_.first_due(now);
         if (!due) break;
         PendingRequests::Request request = *pending_.take(*due);

@@ -42,11 +42,6 @@ public:
 
 class Link final : public FrameHandler {
 public:
-    // How many requests without an answer end in one turn of the loop.
-    static constexpr size_t ended_per_turn = 128;
-    // How many requests of a lost connection are put in order in one turn before that. They take a millisecond.
-    static constexpr size_t lined_up_per_turn = 4096;
-
     struct Options {
         Endpoint endpoint;
         wire::Port port = wire::Port::client;

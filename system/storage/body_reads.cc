@@ -5,17 +5,14 @@
 #include <span>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 #include "system/io/user_turns.h"
 
 namespace quern::storage {
 
 namespace {
-// The most bytes of entries that one request reads at a time; one entry may be larger.
-constexpr uint64_t entries_at_once_bytes = 1024 * 1024;
 // What a read costs, however short it is.
 constexpr uint64_t read_overhead_bytes = 4096;
-// The most reads that one request has under way: each costs the loop some time, and a request may want a thousand.
-constexpr size_t reads_at_once = 8;
 }  // namespace
 
 class BodyReads::Request : public std::enable_shared_from_this<Request> {
@@ -88,7 +85,7 @@ uint64_t BodyReads::Request::prepare() {
         }
     }
     order_ = std::move(left);
-    entries_bytes_max_ = std::max(largest, std::min(entries, entries_at_once_bytes));
+    entries_bytes_max_ = std::max(largest, std::min(entries, reads_.env_.tuning.entry_read_bytes_at_once));
     turn_bytes_ += entries_bytes_max_;
     return turn_bytes_;
 }
@@ -167,7 +164,7 @@ void BodyReads::Request::hand_out() {
 
 void BodyReads::Request::step() {
     if (reader_.gone && reader_.gone()) next_ = order_.size();
-    while (next_ < order_.size() && under_way_ < reads_at_once) {
+    while (next_ < order_.size() && under_way_ < reads_.env_.tuning.body_reads_at_once) {
         const size_t to = end_of_entry(next_);
         const uint64_t bytes = entry_bytes(next_, to);
         if (entries_bytes_ > 0 && entries_bytes_ + bytes > entries_bytes_max_) return;

@@ -22,6 +22,11 @@ GroupBodies& BodyStore::of(GroupId group) {
     return *bodies;
 }
 
+bool BodyStore::holds(GroupId group, const BodyRef& body) const {
+    const auto at = bodies_.find(group);
+    return at != bodies_.end() && at->second->holds(body);
+}
+
 void BodyStore::end(GroupId group, const Uuid& incarnation) {
     const auto at = bodies_.find(group);
     if (at != bodies_.end() && at->second->incarnation() == incarnation) at->second->restart(Uuid{});

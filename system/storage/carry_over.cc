@@ -1,15 +1,10 @@
 // BodyStore::carry_over: live bodies go from the WAL into the group's segments, payload by payload.
 #include <algorithm>
 
+#include "system/base/tuning.h"
 #include "system/storage/body_store.h"
 
 namespace quern::storage {
-
-namespace {
-// The most bytes of entries that are read, and so kept in memory, before their bodies are handed to the disk. One entry
-// may be larger.
-constexpr uint64_t step_bytes = 1024 * 1024;
-}  // namespace
 
 class BodyStore::CarryOver : public std::enable_shared_from_this<CarryOver> {
 public:
@@ -20,7 +15,7 @@ public:
 
     void step() {
         // An entry may be larger than a step: then its first body makes one.
-        while (next_ < live_.size() && (items_.empty() || bytes_ < step_bytes)) {
+        while (next_ < live_.size() && (items_.empty() || bytes_ < store_.env_.tuning.carry_step_bytes)) {
             const BodyRef& body = live_[next_];
             if (body.size_bytes == 0 || bodies_.holds(body)) {
                 ++next_;

@@ -2,14 +2,11 @@
 // time (the store runs one rewrite at a time), and it is copied in steps.
 #include <algorithm>
 
+#include "system/base/tuning.h"
 #include "system/storage/file_read.h"
 #include "system/storage/group_bodies.h"
 
 namespace quern::storage {
-
-namespace {
-constexpr uint64_t step_bytes_max = 1024 * 1024;
-}
 
 struct GroupBodies::Rewrite {
     uint32_t number = 0;
@@ -75,7 +72,7 @@ void GroupBodies::rewrite_step(const std::shared_ptr<Rewrite>& rewrite) {
     Job job;
     job.moved_from = rewrite->number;
     uint64_t bytes = 0;
-    const uint64_t step_bytes = std::min(step_bytes_max, segment_bytes_);
+    const uint64_t step_bytes = std::min(env_.tuning.rewrite_step_bytes, segment_bytes_);
     while (rewrite->next < rewrite->lines.size() && bytes < step_bytes) {
         const BodyLine& line = rewrite->lines[rewrite->next++];
         const BodySlot* slot = index_.find(line.body);

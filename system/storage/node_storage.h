@@ -82,6 +82,8 @@ public:
     // into the group's body segments. Durable when done. Refs already carried over are skipped.
     void carry_over(GroupId group, std::vector<BodyRef> live, Callback<void(Result<void>)> done);
     void store_body(GroupId group, const BodyRef& body, Buffer bytes, Callback<void(Result<void>)> done);
+    // True if the body lies in the group's body segments. It is not read, so it may be damaged.
+    bool stores_body(GroupId group, const BodyRef& body) const { return bodies_.holds(group, body); }
     // Makes stored bodies durable.
     void sync_bodies(GroupId group, Callback<void(Result<void>)> done);
     // Marks a stored body as garbage, since its message is gone. Segments with little live data are rewritten in the

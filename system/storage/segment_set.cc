@@ -4,14 +4,11 @@
 #include <cstdio>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::storage {
 
 namespace {
-constexpr Duration retry_interval = Duration::milliseconds(500);
-// How many bytes are filled with zeros at a time. A durable write never waits for more, unless there is no other spare.
-constexpr uint64_t blank_step_bytes = 512 * 1024;
-constexpr uint64_t hurried_step_bytes = 8 * 1024 * 1024;
 
 BufferChain zeros(uint64_t bytes) {
     BufferChain chain;
@@ -82,7 +79,8 @@ void SegmentSet::make_spare() {
 void SegmentSet::blank_next(Result<void> done) {
     if (!done || blanked_bytes_ == segment_bytes_) return on_synced(std::move(done));
     const uint64_t from = blanked_bytes_;
-    blanked_bytes_ += std::min(spares_.empty() ? hurried_step_bytes : blank_step_bytes, segment_bytes_ - from);
+    blanked_bytes_ += std::min(spares_.empty() ? env_.tuning.hurried_blank_step_bytes : env_.tuning.blank_step_bytes,
+                               segment_bytes_ - from);
     in_making_.file->write_at(from, zeros(blanked_bytes_ - from), guard_.wrap([this](Result<void> written) {
         if (!written) return give_up(written.error());
         in_making_.file->sync(guard_.wrap([this](Result<void> synced) { blank_next(std::move(synced)); }));
@@ -128,7 +126,7 @@ void SegmentSet::give_up(Error error) {
         // Give back what was allocated so far.
         in_making_.file.reset();
         env_.disk.remove(path_in_making_, [](const Result<void>&) {});
-        retry_.start(env_.clock.now() + retry_interval, [this] { fill_reserve(); });
+        retry_.start(env_.clock.now() + env_.tuning.spare_retry_interval, [this] { fill_reserve(); });
     }
     listener_.on_spare(fail(std::move(error)));
 }

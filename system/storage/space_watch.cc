@@ -3,12 +3,11 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::storage {
 
 namespace {
-constexpr Duration interval_ok = Duration::seconds(5);
-constexpr Duration interval_low = Duration::milliseconds(500);
 // The least growth of the log after which it is worth looking again.
 constexpr uint64_t grown_least = 1 << 20;
 }  // namespace
@@ -53,7 +52,8 @@ void SpaceWatch::on_space(const Result<DiskSpace>& space) {
         state_ = now;
         room_bytes_ = space->free_bytes - std::min(space->free_bytes, hard_);
     }
-    const Duration interval = state_ == SpaceState::ok ? interval_ok : interval_low;
+    const Duration interval =
+        state_ == SpaceState::ok ? env_.tuning.space_look_interval : env_.tuning.low_space_look_interval;
     timer_.start(env_.clock.now() + interval, [this] { look(); });
 }
 

@@ -1,14 +1,11 @@
 // WalWriter: going over to the next segment, and what to do when there is none.
 #include <algorithm>
 
+#include "system/base/tuning.h"
 #include "system/storage/bytes.h"
 #include "system/storage/wal_writer.h"
 
 namespace quern::storage {
-
-namespace {
-constexpr Duration room_interval = Duration::milliseconds(500);
-}
 
 void WalWriter::begin_roll(const WriteQueue::Choice& next) {
     if (!segments_.has_spare()) {
@@ -77,7 +74,7 @@ void WalWriter::hold_for_space() {
     state_ = State::idle;
     if (!holds_) env_.log.write(LogLevel::warning, "wal", "no space: writes wait for room on the disk");
     holds_ = true;
-    room_timer_.start(env_.clock.now() + room_interval, [this] { pump(); });
+    room_timer_.start(env_.clock.now() + env_.tuning.roll_retry_interval, [this] { pump(); });
     const WriteQueue::Eligible urgent = queue_.let_urgent_pass();
     if (const size_t count = choose_batch(room_bytes(), urgent).count; count > 0) return write_batch(count);
     if (urgent.most == 0 || !segments_.has_spare()) return;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::storage {
 
@@ -132,7 +133,7 @@ void WalWriter::on_written(Result<void> done) {
         holds_ = false;
         queue_.all_durable();
         if (!closed_) {
-            closing_timer_.start(env_.clock.now() + closing_delay, [this] { on_closing_timer(); });
+            closing_timer_.start(env_.clock.now() + env_.tuning.wal_closing_delay, [this] { on_closing_timer(); });
         }
     }
     listener_.on_batch_durable();

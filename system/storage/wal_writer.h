@@ -21,8 +21,6 @@
 
 namespace quern::storage {
 
-constexpr Duration closing_delay = Duration::milliseconds(20);
-
 class WalWriter final : public SegmentSet::Listener {
 public:
     class Listener {

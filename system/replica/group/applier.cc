@@ -2,12 +2,11 @@
 
 #include <iterator>
 
+#include "system/base/tuning.h"
+
 namespace quern::replica {
 
 namespace {
-
-constexpr size_t entries_per_turn = 256;
-constexpr size_t load_bytes_max = 8u << 20;
 
 bool payload_missing(const raft::Entry& entry) { return entry.kind != raft::EntryKind::noop && entry.payload.empty(); }
 
@@ -21,7 +20,7 @@ void Applier::add(std::vector<raft::Entry> committed) {
 }
 
 bool Applier::apply(Instant until) {
-    for (size_t n = 0; n < entries_per_turn && !entries_.empty(); ++n) {
+    for (size_t n = 0; n < host_.env().tuning.applied_per_turn && !entries_.empty(); ++n) {
         if (n > 0 && host_.env().clock.now() >= until) break;
         if (payload_missing(entries_.front())) {
             load_payloads();
@@ -52,7 +51,7 @@ void Applier::load_payloads() {
     while (last != entries_.end() && payload_missing(*last)) ++last;
     const LogIndex from = entries_.front().index;
     host_.storage().load_entries(
-        group_, from, std::prev(last)->index, load_bytes_max,
+        group_, from, std::prev(last)->index, host_.env().tuning.apply_load_bytes,
         guard_.wrap([this](Result<std::vector<storage::WalEntry>> loaded) {
             loading_ = false;
             // The entry is committed and was read by recovery or written by this process.

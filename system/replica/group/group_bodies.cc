@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "system/base/tuning.h"
 #include "system/replica/group/merge_runs.h"
 #include "system/replica/group/peer_repair.h"
 
@@ -25,12 +26,11 @@ void GroupBodies::retain_live(LogIndex through) {
 }
 
 std::vector<BodyRef> GroupBodies::live() const {
-    constexpr size_t listed_at_once = 4096;
     const std::unique_ptr<SnapshotSource> source = machine_.freeze();
     std::vector<BodyRef> live;
     std::vector<size_t> runs{0};  // where each begins; those of one queue come in order
     for (;;) {
-        const std::vector<BodyRef> some = source->next_bodies(listed_at_once);
+        const std::vector<BodyRef> some = source->next_bodies(host_.env().tuning.bodies_listed_at_once);
         if (some.empty()) break;
         for (const BodyRef& body : some) {
             if (body.size_bytes == 0) continue;  // nothing of it is stored

@@ -3,17 +3,11 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 #include "system/replica/group/local_snapshot.h"
 #include "system/replica/group/wal_entry.h"
 
 namespace quern::replica {
-
-namespace {
-
-constexpr size_t reads_per_turn = 128;
-constexpr size_t cached_payload_bytes_max = 32u << 20;
-
-}  // namespace
 
 GroupReplica::GroupReplica(GroupHost& host, Options options, StateMachine& machine)
     : host_(host),
@@ -233,13 +227,13 @@ void GroupReplica::apply_some(Instant until) {
     const LogIndex applied = applier_.applied();
     raft_->applied(applied);
     // Followers far behind are served from the WAL.
-    if (raft_->cached_bytes() > cached_payload_bytes_max) raft_->drop_payloads(applied);
+    if (raft_->cached_bytes() > host_.env().tuning.raft_payload_bytes_max) raft_->drop_payloads(applied);
     run_reads(until);
     note_status();
     QUERN_ASSERT(applied >= snapshots_.index());
     const bool early = applied > snapshots_.index() && host_.env().faults.fire(FaultPoint::snapshot_early);
     if (early || applied.value - snapshots_.index().value >= options_.snapshot_entries) take_snapshot();
-    if (applier_.waits() || raft_->has_output()) mark_dirty();
+    if ((applier_.waits() && !PLANTED(rest_of_entries_forgotten)) || raft_->has_output()) mark_dirty();
 }
 
 void GroupReplica::serve_load(const raft::LoadRequest& load) {
@@ -264,7 +258,7 @@ void GroupReplica::serve_load(const raft::LoadRequest& load) {
 // queues.
 void GroupReplica::run_reads(Instant until) {
     for (size_t n = 0; reads_.any_ready(applier_.applied()); ++n) {
-        if (n >= reads_per_turn || (n > 0 && now() >= until)) return mark_dirty();
+        if (n >= host_.env().tuning.reads_per_turn || (n > 0 && now() >= until)) return mark_dirty();
         reads_.run_next();
     }
 }

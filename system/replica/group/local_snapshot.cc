@@ -3,13 +3,11 @@
 #include <cstring>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::replica {
 
 namespace {
-
-constexpr size_t chunk_bytes = 1u << 20;
-constexpr size_t bodies_per_step = 1024;
 
 uint64_t load_le64(const uint8_t* p) {
     uint64_t value = 0;
@@ -78,10 +76,11 @@ void read_local_snapshot(storage::NodeStorage& storage, GroupId group, Callback<
     });
 }
 
-LocalSnapshotTask::LocalSnapshotTask(storage::NodeStorage& storage, GroupId group, raft::SnapshotMeta meta,
-                                     std::unique_ptr<SnapshotSource> source, Repair repair,
+LocalSnapshotTask::LocalSnapshotTask(storage::NodeStorage& storage, const Tuning& tuning, GroupId group,
+                                     raft::SnapshotMeta meta, std::unique_ptr<SnapshotSource> source, Repair repair,
                                      Callback<void(Result<raft::SnapshotMeta>)> done)
     : storage_(storage),
+      tuning_(tuning),
       group_(group),
       meta_(std::move(meta)),
       source_(std::move(source)),
@@ -98,7 +97,7 @@ void LocalSnapshotTask::start() {
 }
 
 void LocalSnapshotTask::append_next() {
-    Buffer chunk = source_->next_chunk(chunk_bytes);
+    Buffer chunk = source_->next_chunk(tuning_.written_chunk_bytes);
     if (chunk.empty()) return carry_next();
     writer_->append(std::move(chunk), guard_.wrap([this](Result<void> written) {
         if (!written) return end(fail(std::move(written.error())));
@@ -107,13 +106,14 @@ void LocalSnapshotTask::append_next() {
 }
 
 void LocalSnapshotTask::carry_next() {
-    live_ = source_->next_bodies(bodies_per_step);
+    live_ = source_->next_bodies(tuning_.bodies_carried_at_once);
     if (live_.empty()) return sync_bodies();
     carry(false);
 }
 
 void LocalSnapshotTask::carry(bool repaired) {
     storage_.carry_over(group_, live_, guard_.wrap([this, repaired](Result<void> carried) {
+        if (carried && PLANTED(first_bodies_carried_alone)) source_->next_bodies(SIZE_MAX);
         if (carried) return carry_next();
         const ErrorCode code = carried.error().code;
         if (repaired || (code != ErrorCode::corrupt && code != ErrorCode::not_found)) {

@@ -27,7 +27,7 @@ class LocalSnapshotTask {
 public:
     // Gets bodies that are damaged here from peers, and stores them here again. Some may remain damaged.
     using Repair = Callback<void(std::vector<BodyRef>, Callback<void()>)>;
-    LocalSnapshotTask(storage::NodeStorage& storage, GroupId group, raft::SnapshotMeta meta,
+    LocalSnapshotTask(storage::NodeStorage& storage, const Tuning& tuning, GroupId group, raft::SnapshotMeta meta,
                       std::unique_ptr<SnapshotSource> source, Repair repair,
                       Callback<void(Result<raft::SnapshotMeta>)> done);
     void start();
@@ -43,6 +43,7 @@ private:
     void end(Result<raft::SnapshotMeta> result);
 
     storage::NodeStorage& storage_;
+    const Tuning& tuning_;
     GroupId group_;
     raft::SnapshotMeta meta_;
     std::unique_ptr<SnapshotSource> source_;

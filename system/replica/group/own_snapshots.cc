@@ -1,5 +1,6 @@
 #include "system/replica/group/own_snapshots.h"
 
+#include "system/base/tuning.h"
 #include "system/replica/group/peer_repair.h"
 
 namespace quern::replica {
@@ -15,7 +16,7 @@ void OwnSnapshots::take(const raft::SnapshotMeta& meta, StateMachine& machine) {
     QUERN_ASSERT(dropped_meanwhile_.empty());
     activities_.set(Activity::writing_snapshot, true);
     task_ = std::make_unique<LocalSnapshotTask>(
-        host_.storage(), group_, meta, machine.freeze(),
+        host_.storage(), host_.env().tuning, group_, meta, machine.freeze(),
         [this](std::vector<BodyRef> bodies, Callback<void()> repaired) {
             repair_.fetch(std::move(bodies), true,
                           [repaired = std::move(repaired)](PeerRepair::Bodies) mutable { repaired(); });
@@ -25,7 +26,6 @@ void OwnSnapshots::take(const raft::SnapshotMeta& meta, StateMachine& machine) {
 }
 
 void OwnSnapshots::ended(const Result<raft::SnapshotMeta>& result) {
-    constexpr Duration pause = Duration::milliseconds(500);  // after one that failed
     task_.reset();
     activities_.set(Activity::writing_snapshot, false);
     // Bodies that were dropped after the state was frozen were copied all the same.
@@ -33,7 +33,7 @@ void OwnSnapshots::ended(const Result<raft::SnapshotMeta>& result) {
     // So were bodies that a received snapshot no longer refers to.
     if (std::exchange(restored_meanwhile_, false)) bodies_.retain_live(index_);
     if (!result) {
-        not_before_ = host_.env().clock.now() + pause;
+        not_before_ = host_.env().clock.now() + host_.env().tuning.snapshot_retry_pause;
         host_.env().log.write(LogLevel::warning, "replica", "snapshot failed: " + result.error().to_string());
         if (host_.storage().failed()) host_.storage_failed(result.error());
         return;

@@ -2,15 +2,10 @@
 
 #include <memory>
 
+#include "system/base/tuning.h"
 #include "system/replica/group/group_replica.h"
 
 namespace quern::replica {
-
-namespace {
-constexpr size_t entries_at_once = 1024;
-constexpr Duration pause = Duration::milliseconds(200);
-constexpr Duration snapshot_pause = Duration::seconds(2);  // between two chunks, at most
-}  // namespace
 
 // A search for bodies that are damaged here. The first few of `missing` are asked for at a time.
 struct PeerRepair::Fetch {
@@ -36,11 +31,11 @@ void PeerRepair::start() {
 }
 
 void PeerRepair::rest() {
-    timer_.start(host_.env().clock.now() + pause, [this] { ask(); });
+    timer_.start(host_.env().clock.now() + host_.env().tuning.repair_pause, [this] { ask(); });
 }
 
 void PeerRepair::wait() {
-    timer_.start(host_.env().clock.now() + snapshot_pause, [this] { ask(); });
+    timer_.start(host_.env().clock.now() + host_.env().tuning.next_chunk_timeout, [this] { ask(); });
 }
 
 void PeerRepair::ask() {
@@ -55,7 +50,7 @@ void PeerRepair::ask() {
         request.lost_term = term;
     } else {
         if (!group_.log_damaged()) return;
-        run_ = host_.storage().lost_entries(group_.group(), entries_at_once);
+        run_ = host_.storage().lost_entries(group_.group(), host_.env().tuning.repaired_entries_at_once);
         if (run_.empty()) return group_.log_repaired();
         for (const auto& lost : run_) {
             if (!lost.term) return;

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "system/base/tuning.h"
+
 namespace quern::replica {
 
 namespace {
@@ -144,13 +146,12 @@ void ReplicaHost::status_changed(GroupReplica& group) {
 
 void ReplicaHost::ask_peer(NodeId peer, const wire::RepairRequest& request,
                            Callback<void(Result<wire::RepairReply>)> done) {
-    constexpr Duration answer_timeout = Duration::seconds(2);
     link::Link* link = links_.connected(peer);
     if (link == nullptr) {
         return env_.loop.post(guard_.wrap(
             [done = std::move(done)]() mutable { done(fail(ErrorCode::unavailable, "the peer is not connected")); }));
     }
-    link->request(wire::FrameKind::repair, wire::encode(request), env_.clock.now() + answer_timeout,
+    link->request(wire::FrameKind::repair, wire::encode(request), env_.clock.now() + env_.tuning.repair_answer_timeout,
                   guard_.wrap([done = std::move(done)](Result<wire::Frame> frame) mutable {
                       if (!frame) return done(fail(std::move(frame.error())));
                       done(wire::decode_repair_reply(*frame));

@@ -4,13 +4,11 @@
 
 #include "system/base/prng.h"
 #include "system/base/secret_fingerprints.h"
+#include "system/base/tuning.h"
 
 namespace quern::replica {
 
 namespace {
-
-// How many WAL segments may exist beside the reserve before the oldest one is worth a snapshot.
-constexpr uint64_t wal_segments_kept = 6;
 
 // Returns the incarnation of group 0. It follows from the cluster's id, since no record can hold it before the group
 // runs.
@@ -94,6 +92,10 @@ GroupReplica::Options HostedGroups::group_options(GroupId group, const Uuid& inc
     options.raft.heartbeat_interval = options_.heartbeat_interval;
     options.raft.seed = host_.env().entropy.next();
     options.raft.hibernate_after = options_.election_timeout * 4;
+    const Tuning& tuning = host_.env().tuning;
+    options.raft.append_bytes_max = tuning.append_bytes_max;
+    options.raft.inflight_messages_max = tuning.append_inflight_messages_max;
+    options.raft.inflight_bytes_max = tuning.append_inflight_bytes_max;
     options.raft.faults = &host_.env().faults;
     options.incarnation = incarnation;
     options.initial.voters = voters;
@@ -118,7 +120,7 @@ void HostedGroups::place(const std::function<void(GroupReplica&)>& started) {
 
 void HostedGroups::free_log_space() {
     storage::NodeStorage& storage = host_.storage();
-    if (storage.wal_bytes() <= wal_segments_kept * options_.storage.segment_bytes) return;
+    if (storage.wal_bytes() <= host_.env().tuning.wal_segments_kept * options_.storage.segment_bytes) return;
     for (const GroupId group : storage.groups_pinning_oldest_segment()) {
         GroupReplica* found = replica(group);
         if (found != nullptr && found->started()) found->take_snapshot();

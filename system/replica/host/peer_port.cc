@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 #include "system/link/node_name.h"
 #include "system/replica/host/peer_session.h"
 
@@ -125,9 +126,8 @@ void PeerPort::session_ended(uint64_t session) {
 // Cancels the requests of ended sessions, some in each turn of the loop: all clients of a balancer may have had some
 // under way.
 void PeerPort::clear_up() {
-    constexpr size_t withdrawn_per_turn = 128;
     for (size_t n = 0; !sessions_ended_.empty(); ++n) {
-        if (n >= withdrawn_per_turn && !PLANTED(link_cleared_in_one_turn)) break;
+        if (n >= env_.tuning.peer_requests_withdrawn_per_turn && !PLANTED(link_cleared_in_one_turn)) break;
         if (!sessions_ended_.front()->withdraw_one()) sessions_ended_.pop_front();
     }
     if (!sessions_ended_.empty()) env_.loop.post(guard_.wrap([this] { clear_up(); }));

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "system/base/tuning.h"
+
 namespace quern::replica {
 
 namespace {
@@ -84,8 +86,8 @@ void Turn::write(Write write) {
 }
 
 bool Turn::disk_is_stuck() {
-    constexpr Duration patience = Duration::seconds(3);
-    const bool stuck = !writes_begun_.empty() && env_.clock.now() - writes_begun_.front() > patience;
+    const bool stuck =
+        !writes_begun_.empty() && env_.clock.now() - writes_begun_.front() > env_.tuning.stuck_disk_patience;
     if (std::exchange(was_stuck_, stuck) != stuck) {
         env_.log.write(LogLevel::warning, "host",
                        stuck ? "the disk has not finished a write for 3 s; this node cannot acknowledge anything"

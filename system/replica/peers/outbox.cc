@@ -66,7 +66,7 @@ void Outbox::add(const Uuid& incarnation, raft::Message message) {
         way = up(choose_relay_(message.to));
         message.relayed = true;
     }
-    if (way == nullptr) return;
+    if (way == nullptr || env_.faults.cut_off_from(message.group)) return;
     if (observer_ != nullptr) observer_->message_leaves(self_, message);
     way->messages.push_back({incarnation, std::move(message)});
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "system/base/secret_fingerprints.h"
+#include "system/base/tuning.h"
 #include "system/link/node_name.h"
 #include "system/wire/relay_messages.h"
 
@@ -12,7 +13,8 @@ PeerLinks::PeerLinks(Env& env, Options options, PeerLinksHandler& handler)
     : env_(env),
       options_(std::move(options)),
       handler_(handler),
-      clock_(ClusterClock::Options{}, options_.self, options_.nodes.size()),
+      clock_({.sample_age_max = env.tuning.clock_sample_age_max, .holdover_max = env.tuning.clock_holdover_max},
+             options_.self, options_.nodes.size()),
       outbox_(env, options_.self, options_.observer,
               [this](NodeId to) { return reachability_.relay_to(to, env_.clock.now()); }),
       reachability_(options_.self, ping_patience()) {}

@@ -4,25 +4,17 @@
 
 #include "system/base/planted_bug.h"
 #include "system/base/token_check.h"
+#include "system/base/tuning.h"
 #include "system/metadata/frozen_catalogue.h"
 
 namespace quern::replica {
 
 namespace {
 
-constexpr size_t commands_per_entry_max = 64;
-// An entry is applied in one turn of the loop. This much takes about two milliseconds.
-constexpr size_t entry_bytes_target = 64 * 1024;
 // Ten times the largest useful command, a queue's creation with all its tags.
 constexpr size_t command_bytes_max = 256 * 1024;
-constexpr size_t pending_max = 4096;  // beyond it, the user who has most loses his newest command
-constexpr uint64_t pending_unit = 8;  // users with fewer count as equal
-constexpr size_t changes_per_answer_max = 1000;
-// How many queues one answer lists. Even with the largest records it fits into a frame between nodes. So do the
-// changes.
-constexpr size_t list_count_max = limits::listed_queues_max;
-constexpr size_t users_count_max = limits::listed_users_max;
-constexpr size_t snapshot_chunk_bytes = 1u << 20;
+constexpr size_t pending_max = 4096;       // beyond it, the user who has most loses his newest command
+constexpr uint64_t pending_unit = 8;       // users with fewer count as equal
 constexpr size_t lists_waiting_max = 256;  // of one user; some tenths of a second of work
 
 class CatalogueSource final : public SnapshotSource {
@@ -88,7 +80,8 @@ void CatalogueService::flush() {
     std::vector<metadata::Command> commands;
     std::vector<Applied> applied;
     size_t bytes = 0;
-    while (!pending_.empty() && commands.size() < commands_per_entry_max && bytes < entry_bytes_target) {
+    while (!pending_.empty() && commands.size() < host_.env().tuning.catalogue_entry_commands_max &&
+           bytes < host_.env().tuning.catalogue_entry_bytes_target) {
         Pending next = pending_.pop();
         pending_shares_.remove(next.command.principal, 1);
         bytes += next.bytes;
@@ -132,7 +125,7 @@ void CatalogueService::apply(const raft::Entry& entry) {
 }
 
 std::unique_ptr<SnapshotSource> CatalogueService::freeze() {
-    return std::make_unique<CatalogueSource>(catalogue_.freeze(snapshot_chunk_bytes));
+    return std::make_unique<CatalogueSource>(catalogue_.freeze(host_.env().tuning.catalogue_chunk_bytes));
 }
 
 Result<void> CatalogueService::restore(const std::vector<Buffer>& chunks) {
@@ -247,16 +240,17 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
         reply.answer = wire::UserAnswer{copy(catalogue_.find_user_by_key(user->key_id))};
     } else if (auto* watch = std::get_if<wire::Watch>(&query)) {
         wire::WatchAnswer answer;
-        auto changes = catalogue_.changes_since(watch->since, changes_per_answer_max);
+        auto changes = catalogue_.changes_since(watch->since, host_.env().tuning.changes_per_answer_max);
         answer.reset = !changes || !watch->since;
         if (changes && watch->since) {
-            answer.more = changes->size() >= changes_per_answer_max && changes->back().version < catalogue_.version();
-            if (answer.more) reply.version = changes->back().version;
+            answer.more = changes->size() >= host_.env().tuning.changes_per_answer_max &&
+                          changes->back().version < catalogue_.version();
+            if (answer.more && !PLANTED(rest_of_changes_skipped)) reply.version = changes->back().version;
             answer.changes = std::move(*changes);
         } else {
             answer.nodes = catalogue_.nodes();
             answer.groups = catalogue_.groups();
-            metadata::FreedNames freed = catalogue_.freed_names(changes_per_answer_max);
+            metadata::FreedNames freed = catalogue_.freed_names(host_.env().tuning.changes_per_answer_max);
             answer.changes = std::move(freed.names);
             answer.names_kept_since = freed.since;
             answer.names_freed_until = freed.until;
@@ -264,7 +258,8 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
         reply.answer = std::move(answer);
     } else if (auto* list = std::get_if<wire::ListQueues>(&query)) {
         wire::QueueListAnswer answer;
-        const size_t count = std::min<size_t>(std::max<uint32_t>(list->count_max, 1), list_count_max);
+        const size_t count =
+            std::min<size_t>(std::max<uint32_t>(list->count_max, 1), host_.env().tuning.queues_per_answer_max);
         for (const metadata::QueueRecord* record :
              catalogue_.list_queues(list->account, list->prefix, list->after, count + 1)) {
             // Only names and owners are sent: tags may be long, and balancers share their link with all their clients.
@@ -278,8 +273,10 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
         reply.answer = std::move(answer);
     } else if (auto* users = std::get_if<wire::ListUsers>(&query)) {
         wire::UserListAnswer answer;
-        const size_t count = std::min<size_t>(std::max<uint32_t>(users->count_max, 1), users_count_max);
-        for (const metadata::UserRecord* record : catalogue_.list_users(users->after, count + 1)) {
+        const size_t count =
+            std::min<size_t>(std::max<uint32_t>(users->count_max, 1), host_.env().tuning.users_per_answer_max);
+        for (const metadata::UserRecord* record :
+             catalogue_.list_users(users->after, count + (PLANTED(last_page_not_announced) ? 0 : 1))) {
             answer.records.push_back(*record);
         }
         answer.more = answer.records.size() > count;
@@ -289,7 +286,7 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
         wire::QueueListAnswer answer;
         const std::vector<QueueId> ids = catalogue_.deleting_queues();
         for (auto id = std::upper_bound(ids.begin(), ids.end(), deletions->after); id != ids.end(); ++id) {
-            answer.more = answer.records.size() == list_count_max;
+            answer.more = answer.records.size() == host_.env().tuning.queues_per_answer_max;
             if (answer.more) break;
             const metadata::QueueRecord& record = *catalogue_.find_queue(*id);
             metadata::QueueRecord& told = answer.records.emplace_back();

@@ -1,6 +1,7 @@
 #include "system/replica/service/catch_up.h"
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::replica {
 
@@ -51,7 +52,7 @@ bool CatchUp::still_behind(const Ticked& one) const {
 
 // Lets receives go on after their tick, some in each turn of the loop. Users take turns.
 void CatchUp::go_on() {
-    for (size_t n = 0; n < LongPolls::polls_per_turn && !ticked_.empty(); ++n) {
+    for (size_t n = 0; n < env_.tuning.polls_per_turn && !ticked_.empty(); ++n) {
         Ticked next = std::move(ticked_.front());
         ticked_.pop_front();
         const uint64_t request = next.poll->request;

@@ -1,6 +1,7 @@
 #include "system/replica/service/long_polls.h"
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::replica {
 
@@ -131,7 +132,7 @@ void LongPolls::propose(PollPtr poll, bool reserved) {
     asked_[poll->command.queue] += poll->receive().messages_max;
     poll->reserved = reserved;
     if (reserved) ++woken_;
-    QUERN_ASSERT(woken_ <= woken_max);
+    QUERN_ASSERT(woken_ <= env_.tuning.woken_polls_max);
     queue::Command command = poll->command;
     host_.propose_receive(std::move(command), reserved,
                           [this, poll = std::move(poll)](Result<queue::Reply> reply) mutable {
@@ -146,7 +147,7 @@ void LongPolls::applied(PollPtr poll, Result<queue::Reply> reply) {
     asked->second -= poll->receive().messages_max;
     if (asked->second == 0) asked_.erase(asked);
     QUERN_ASSERT(!poll->reserved || woken_ > 0);
-    if (poll->reserved && woken_-- == woken_max) schedule();
+    if (poll->reserved && woken_-- == env_.tuning.woken_polls_max) schedule();
     if (!reply) {
         refused(std::move(poll), std::move(reply.error()));
         if (PLANTED(refused_poll_sleeps)) return;
@@ -173,7 +174,7 @@ void LongPolls::note_repetitions(const Poll& poll) {
 void LongPolls::refused(PollPtr poll, Error error) {
     if (poll->reserved) {
         if (!pause_timer_.pending()) {
-            pause_timer_.start(now() + refusal_pause, [this] { schedule(); });
+            pause_timer_.start(now() + env_.tuning.poll_refusal_pause, [this] { schedule(); });
         }
         if (error.outcome == Outcome::not_applied && poll->deadline > now()) return park(std::move(poll));
     }
@@ -224,7 +225,7 @@ void LongPolls::work() {
 }
 
 bool LongPolls::send_back() {
-    for (size_t n = 0; outdated_.any_left() && n < polls_per_turn; ++n) {
+    for (size_t n = 0; outdated_.any_left() && n < env_.tuning.polls_per_turn; ++n) {
         const Poll* poll = outdated_.next(polls_);
         if (poll == nullptr) break;
         std::optional<Error> error = outdated_.why(*poll);
@@ -237,7 +238,7 @@ bool LongPolls::send_back() {
 }
 
 bool LongPolls::end_dropped() {
-    for (size_t n = 0; !dropped_.empty() && n < polls_per_turn; ++n) {
+    for (size_t n = 0; !dropped_.empty() && n < env_.tuning.polls_per_turn; ++n) {
         const QueueId queue = *dropped_.begin();
         if (const uint64_t request = polls_.first_of(queue)) {
             const PollPtr poll = take(request);
@@ -251,7 +252,7 @@ bool LongPolls::end_dropped() {
 }
 
 bool LongPolls::expire() {
-    for (size_t n = 0; n < polls_per_turn; ++n) {
+    for (size_t n = 0; n < env_.tuning.polls_per_turn; ++n) {
         const uint64_t request = polls_.first_due(now());
         if (request == 0) return false;
         confirm_empty(take(request));
@@ -269,7 +270,7 @@ void LongPolls::ask_barrier() {
 }
 
 bool LongPolls::answer_confirmed() {
-    for (size_t n = 0; !confirmed_.empty() && n < polls_per_turn; ++n) {
+    for (size_t n = 0; !confirmed_.empty() && n < env_.tuning.polls_per_turn; ++n) {
         Confirmed next = std::move(confirmed_.front());
         confirmed_.pop_front();
         const uint64_t request = next.poll->request;
@@ -288,8 +289,8 @@ bool LongPolls::answer_confirmed() {
 }
 
 bool LongPolls::wake_repetitions() {
-    for (size_t n = 0; !repeated_.empty() && n < polls_per_turn; ++n) {
-        if (woken_ >= woken_max || pause_timer_.pending()) return false;
+    for (size_t n = 0; !repeated_.empty() && n < env_.tuning.polls_per_turn; ++n) {
+        if (woken_ >= env_.tuning.woken_polls_max || pause_timer_.pending()) return false;
         const auto [principal, session, seq] = *repeated_.begin();
         if (const uint64_t request = polls_.first_with(principal, session, seq)) {
             propose(take(request), true);
@@ -302,8 +303,8 @@ bool LongPolls::wake_repetitions() {
 
 // Wakes parked polls, as many as there are messages for; more would only write empty receives. Queues take turns.
 bool LongPolls::wake_some() {
-    for (size_t n = 0; !to_wake_.empty() && n < polls_per_turn; ++n) {
-        if (woken_ >= woken_max || pause_timer_.pending()) return false;
+    for (size_t n = 0; !to_wake_.empty() && n < env_.tuning.polls_per_turn; ++n) {
+        if (woken_ >= env_.tuning.woken_polls_max || pause_timer_.pending()) return false;
         const QueueId queue = to_wake_.next();
         const uint64_t request = polls_.first_of(queue);
         if (request != 0 && unasked(queue)) {

@@ -53,14 +53,6 @@ public:
 
 class LongPolls {
 public:
-    // How many polls one turn of the loop may end or wake for one reason.
-    static constexpr size_t polls_per_turn = 128;
-    // How many commands of parked polls may be under way at the same time. Other polls stay parked until these are
-    // applied.
-    static constexpr size_t woken_max = 4 * limits::entry_commands_max;
-    // How long no poll is woken after the group has refused the command of a parked one.
-    static constexpr Duration refusal_pause = Duration::milliseconds(20);
-
     LongPolls(Env& env, LongPollsHost& host, size_t parked_max = limits::waiters_max);
 
     // Answers the receive with messages. If none is ready, it waits for them until the poll's deadline.

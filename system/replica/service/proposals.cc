@@ -3,20 +3,12 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 #include "system/wire/command_codec.h"
 
 namespace quern::replica {
 
 namespace {
-
-// How many more short entries may leave while users wait for each other. Each user has a part in them, so a user who
-// asks for little need not wait for another's large commands.
-constexpr size_t entries_extra_max = 4;
-constexpr size_t extra_commands_max = 32;
-// How many messages the commands of one entry should touch. An entry is applied in one turn of the loop; this many
-// messages take about two milliseconds. A quarter of it would slow down consumers that receive and delete a hundred at
-// a time.
-constexpr size_t entry_messages_target = 8 * 1024;
 
 size_t messages_of(const queue::Command& command) {
     if (auto* send = std::get_if<queue::Send>(&command.operation)) return send->entries.size();
@@ -83,7 +75,7 @@ void Proposals::gather(Batch& batch, size_t commands_max) {
     const bool short_batch = env_.faults.fire(FaultPoint::batch_short) || PLANTED(one_command_at_a_time);
     for (size_t taken = 0; !pending_.empty() && taken < commands_max; ++taken) {
         const bool full = batch.load.bytes >= PendingCommands::entry_bytes_target ||
-                          batch.load.messages >= entry_messages_target || next_is_too_large(batch);
+                          batch.load.messages >= env_.tuning.entry_messages_target || next_is_too_large(batch);
         if (full || (short_batch && !batch.commands.empty())) break;
         put(batch, pending_.take());
     }
@@ -108,8 +100,8 @@ void Proposals::fill(Batch& batch) {
     const bool due = next <= batch.begun;
     const bool too_large = next_is_too_large(batch);
     if (due && !too_large && !pace_.only_light()) return gather(batch, PendingCommands::entry_commands_target);
-    const bool extra = pace_.under_way() < EntryPace::at_once_max + entries_extra_max;
-    if (extra && !too_large && pending_.users_wait()) return gather(batch, extra_commands_max);
+    const bool extra = pace_.under_way() < EntryPace::at_once_max + env_.tuning.entries_extra_max;
+    if (extra && !too_large && pending_.users_wait()) return gather(batch, env_.tuning.extra_commands_max);
     // A user who asks for little need not wait until the entries of others are written. On a slow disk he would miss
     // the next write as well.
     if (due) return gather_light(batch);

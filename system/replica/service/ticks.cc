@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::replica {
 
@@ -38,9 +39,8 @@ void Ticks::due() {
 // Tries again soon. The tick was refused, for example while leadership is being handed over, and there may be no other
 // command that lets time pass.
 void Ticks::failed() {
-    constexpr Duration pause = Duration::milliseconds(20);
     under_way_ = false;
-    if (proposals_.leading()) timer_.start(env_.clock.now() + pause, [this] { due(); });
+    if (proposals_.leading()) timer_.start(env_.clock.now() + env_.tuning.tick_retry_pause, [this] { due(); });
 }
 
 }  // namespace quern::replica

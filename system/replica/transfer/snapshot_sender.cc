@@ -3,22 +3,9 @@
 #include <algorithm>
 #include <iterator>
 
+#include "system/base/tuning.h"
+
 namespace quern::replica {
-
-namespace {
-
-constexpr size_t chunk_bytes = 1u << 20;
-// How many bodies go into one chunk. Each chunk takes a round trip, and a queue may hold a million messages of one
-// byte.
-constexpr size_t bodies_per_chunk = 1024;
-// How many lists of `bodies_per_chunk` messages are searched for bodies in one turn of the loop.
-constexpr size_t lists_per_turn = 16;
-// How many bytes of bodies go into one chunk, unless a single body is larger. A peer takes no frame of more than
-// limits::frame_bytes_max_peer.
-constexpr uint64_t body_bytes_per_chunk = 4u << 20;
-constexpr Duration answer_timeout = Duration::seconds(10);
-
-}  // namespace
 
 SnapshotSender::SnapshotSender(Env& env, GroupReplica& group, NodeId self, Ask ask, Callback<void(LogIndex, bool)> done)
     : env_(env), group_(group), self_(self), ask_(std::move(ask)), done_(std::move(done)) {}
@@ -37,7 +24,7 @@ void SnapshotSender::start() {
 }
 
 void SnapshotSender::send(wire::FrameKind kind, wire::Encoded message) {
-    ask_(kind, std::move(message), env_.clock.now() + answer_timeout,
+    ask_(kind, std::move(message), env_.clock.now() + env_.tuning.chunk_answer_timeout,
          guard_.wrap([this](Result<wire::Frame> frame) { on_answer(std::move(frame)); }));
 }
 
@@ -56,7 +43,7 @@ void SnapshotSender::send_next() {
         wire::SnapshotChunk chunk;
         chunk.group = group_.group();
         chunk.snapshot_index = meta_.index;
-        chunk.bytes = source_->next_chunk(chunk_bytes);
+        chunk.bytes = source_->next_chunk(env_.tuning.sent_chunk_bytes);
         if (!chunk.bytes.empty()) {
             chunk.ordinal = ordinal_++;
             return send(wire::FrameKind::snapshot_chunk, wire::encode(chunk));
@@ -70,8 +57,9 @@ void SnapshotSender::send_next() {
 
 // Lists the next bodies to send. Empty ones are left out: nothing is stored of them, and there may be a million.
 void SnapshotSender::list_bodies() {
-    for (size_t n = 0; n < lists_per_turn && !all_listed_ && listed_.size() < bodies_per_chunk; ++n) {
-        const std::vector<BodyRef> more = source_->next_bodies(bodies_per_chunk);
+    for (size_t n = 0;
+         n < env_.tuning.body_lists_per_turn && !all_listed_ && listed_.size() < env_.tuning.bodies_per_chunk; ++n) {
+        const std::vector<BodyRef> more = source_->next_bodies(env_.tuning.bodies_per_chunk);
         all_listed_ = more.empty();
         std::copy_if(more.begin(), more.end(), std::back_inserter(listed_),
                      [](const BodyRef& body) { return body.size_bytes > 0; });
@@ -81,9 +69,9 @@ void SnapshotSender::list_bodies() {
 std::vector<BodyRef> SnapshotSender::bodies_of_a_chunk() {
     std::vector<BodyRef> bodies;
     uint64_t bytes = 0;
-    while (bodies.size() < bodies_per_chunk && !listed_.empty()) {
+    while (bodies.size() < env_.tuning.bodies_per_chunk && !listed_.empty()) {
         bytes += listed_.front().size_bytes;
-        if (!bodies.empty() && bytes > body_bytes_per_chunk) break;
+        if (!bodies.empty() && bytes > env_.tuning.body_bytes_per_chunk) break;
         bodies.push_back(listed_.front());
         listed_.pop_front();
     }

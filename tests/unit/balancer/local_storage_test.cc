@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "system/balancer/upstreams.h"
+#include "system/base/tuning.h"
 #include "tests/turn_meter.h"
 #include "tests/unit/balancer/fake_cluster.h"
 
@@ -124,7 +125,7 @@ TEST(LocalStorage, requests_that_time_out_together_do_so_a_slice_each_turn) {
     const auto clients = f.wait_at_storage(2, Duration::seconds(5));
     f.cluster.run(Duration::seconds(6));
     EXPECT_EQ(f.local.cancelled.size(), 2 * f.each);
-    EXPECT_LE(f.local.cancelled_meter.most(), Upstreams::ended_per_turn);
+    EXPECT_LE(f.local.cancelled_meter.most(), Tuning{}.local_requests_ended_per_turn);
 }
 
 TEST(LocalStorage, clients_that_leave_together_are_told_to_it_a_slice_each_turn) {

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "system/balancer/permit_renewals.h"
+#include "system/base/tuning.h"
 #include "tests/unit/balancer/fake_cluster.h"
 
 namespace quern::balancer {
@@ -180,7 +181,7 @@ TEST_F(Renewal, very_many_polls_are_judged_a_slice_a_turn) {
     renewals.followed(CatalogueVersion(5));
     for (size_t before = 0; holder.renewed < 100'000; before = holder.renewed) {
         ASSERT_TRUE(cluster.world.scheduler().step());
-        ASSERT_LE(holder.renewed, before + PermitRenewals::holders_per_turn);
+        ASSERT_LE(holder.renewed, before + Tuning{}.permits_renewed_per_turn);
     }
     renewals.followed(CatalogueVersion(5));  // nothing new
     cluster.run(Duration::milliseconds(1));
@@ -213,7 +214,7 @@ TEST_F(Renewal, a_change_while_polls_are_judged_has_all_judged_again) {
         CatalogueVersion seen;
     };
     PermitRenewals renewals(cluster.client_machine->env());
-    std::vector<Holder> holders(10 * PermitRenewals::holders_per_turn);
+    std::vector<Holder> holders(10 * Tuning{}.permits_renewed_per_turn);
     for (Holder& holder : holders) {
         holder.renewals = &renewals;
         renewals.join(holder);

@@ -49,6 +49,13 @@ TEST(Run, the_same_seed_gives_the_same_run) {
     EXPECT_GT(lines, 0u);
 }
 
+TEST(Probes, fail_where_the_heal_leaves_no_majority) {
+    const std::string plan =
+        "probes 1\nchaos_ms 1000\nsettle_ms 5000\nfault 1 kill at=0.5 for=9 a=s1,s2,s3\ncore_size ";
+    EXPECT_EQ(words(run(*RunPlan::parse(plan + "2"))), "");
+    EXPECT_NE(words(run(*RunPlan::parse(plan + "1"))).find("L15"), std::string::npos);
+}
+
 // The files `tests/seeds/*.txt` have a seed in each line, followed by its story.
 TEST(Run, seeds_that_once_failed_pass) {
     const auto folder = std::filesystem::path(tests::source_folder()) / "tests/seeds";

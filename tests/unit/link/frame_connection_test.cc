@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "sim/world/world.h"
+#include "system/base/tuning.h"
 #include "tests/turn_meter.h"
 
 namespace quern::link {
@@ -88,7 +89,7 @@ TEST_F(FrameConnectionTest, thousands_of_frames_in_one_segment_take_several_turn
     for (uint64_t id = 1; id <= many; ++id) all.append(wire::encode_frame(wire::FrameKind::cancel, id, Buffer()));
     raw->write(std::move(all), [](Result<void>) {});
     ASSERT_TRUE(wait([&] { return server.frames.size() == many; }));
-    EXPECT_LE(meter.most(), FrameConnection::frames_per_turn);
+    EXPECT_LE(meter.most(), Tuning{}.frames_per_turn);
     for (uint64_t id = 1; id <= many; ++id) ASSERT_EQ(server.frames[id - 1].request_id, id);
 }
 

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/world/world.h"
+#include "system/base/tuning.h"
 #include "system/link/acceptor.h"
 #include "system/link/link.h"
 #include "tests/turn_meter.h"
@@ -69,7 +70,7 @@ TEST_F(ManyRequests, time_out_a_slice_each_turn) {
     const Instant deadline = a.env().clock.now() + Duration::seconds(2);
     for (size_t i = 0; i < many; ++i) ask(deadline);
     wait_for_all();
-    EXPECT_LE(meter.most(), Link::ended_per_turn);
+    EXPECT_LE(meter.most(), Tuning{}.link_requests_ended_per_turn);
     EXPECT_EQ(count(ErrorCode::timed_out), many);
     EXPECT_TRUE(link.up());
 }
@@ -80,7 +81,7 @@ TEST_F(ManyRequests, hear_of_a_lost_connection_a_slice_each_turn) {
     link.stop();
     EXPECT_EQ(link.outstanding(), many);  // they are put in order first
     wait_for_all();
-    EXPECT_LE(meter.most(), Link::ended_per_turn);
+    EXPECT_LE(meter.most(), Tuning{}.link_requests_ended_per_turn);
     EXPECT_EQ(count(ErrorCode::connection_closed), many);
     EXPECT_EQ(link.outstanding(), 0u);
 }
@@ -99,9 +100,9 @@ TEST_F(ManyRequests, that_are_cancelled_hear_nothing_though_the_connection_was_l
     for (size_t i = 0; i < many; ++i) requests.push_back(ask());
     session.reset();
     ASSERT_TRUE(world.run_until([&] { return !link.up(); }, Duration::seconds(5)));
-    for (size_t i = Link::ended_per_turn; i < many; ++i) link.cancel(requests[i]);
+    for (size_t i = Tuning{}.link_requests_ended_per_turn; i < many; ++i) link.cancel(requests[i]);
     world.run_for(Duration::milliseconds(1));
-    EXPECT_EQ(codes.size(), Link::ended_per_turn);
+    EXPECT_EQ(codes.size(), Tuning{}.link_requests_ended_per_turn);
     EXPECT_EQ(link.outstanding(), 0u);
 }
 

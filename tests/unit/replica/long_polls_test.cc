@@ -9,6 +9,7 @@
 
 #include "sim/world/world.h"
 #include "system/base/prng.h"
+#include "system/base/tuning.h"
 #include "system/replica/service/long_polls.h"
 
 namespace quern::replica {
@@ -143,7 +144,7 @@ TEST_F(Desk, sends_everyone_on_in_slices_when_leadership_is_lost) {
     park(many);
     desk.leadership_lost();
     EXPECT_EQ(group.answers.size(), 0u);
-    EXPECT_LE(most_in_a_turn(Duration::seconds(1)), LongPolls::polls_per_turn);
+    EXPECT_LE(most_in_a_turn(Duration::seconds(1)), Tuning{}.polls_per_turn);
     EXPECT_EQ(answered(ErrorCode::not_leader), many);
     EXPECT_FALSE(group.parked);
 }
@@ -157,7 +158,7 @@ TEST_F(Desk, ends_the_polls_of_a_dropped_queue_in_slices_and_no_others) {
     drop.operation = queue::DropQueue{};
     group.apply(drop);
     desk.queue_dropped(orders);
-    EXPECT_LE(most_in_a_turn(Duration::seconds(1)), LongPolls::polls_per_turn);
+    EXPECT_LE(most_in_a_turn(Duration::seconds(1)), Tuning{}.polls_per_turn);
     EXPECT_EQ(answered(ErrorCode::queue_does_not_exist), many);
     EXPECT_EQ(desk.parked(), 1u);
 }
@@ -166,14 +167,14 @@ TEST_F(Desk, has_polls_judged_anew_in_slices_when_a_permission_was_taken_away) {
     park(many);
     poll(others, bob, Duration::seconds(600), {}, CatalogueVersion(11));
     desk.permissions_changed(CatalogueVersion(11));
-    EXPECT_LE(most_in_a_turn(Duration::seconds(1)), LongPolls::polls_per_turn);
+    EXPECT_LE(most_in_a_turn(Duration::seconds(1)), Tuning{}.polls_per_turn);
     EXPECT_EQ(answered(ErrorCode::stale_catalogue), many);
     EXPECT_EQ(desk.parked(), 1u);  // this one was checked after the change
 }
 
 TEST_F(Desk, ends_polls_in_slices_whose_time_is_up_together) {
     park(many, Duration::seconds(2));
-    EXPECT_LE(most_in_a_turn(Duration::seconds(5)), LongPolls::polls_per_turn);
+    EXPECT_LE(most_in_a_turn(Duration::seconds(5)), Tuning{}.polls_per_turn);
     EXPECT_EQ(answered(ErrorCode::ok), many);
     EXPECT_LT(group.barriers, many / 10);  // one barrier serves many polls
 }
@@ -197,7 +198,7 @@ TEST_F(Desk, wakes_as_many_as_there_are_messages_in_slices) {
     park(many);
     for (int i = 0; i < 50; ++i) group.send(orders, 1000);
     desk.wake(orders);
-    EXPECT_LE(most_in_a_turn(Duration::seconds(1)), LongPolls::polls_per_turn);
+    EXPECT_LE(most_in_a_turn(Duration::seconds(1)), Tuning{}.polls_per_turn);
     EXPECT_EQ(group.served, 50'000u);
     EXPECT_EQ(group.proposed, 50'000u);
     EXPECT_EQ(desk.parked(), many - 50'000);
@@ -208,7 +209,7 @@ TEST_F(Desk, answers_all_repetitions_of_a_receive_with_its_first_answer) {
     for (size_t i = 0; i < many; ++i) poll(orders, alice, Duration::seconds(600), token);
     group.send(orders, 1);
     desk.wake(orders);
-    EXPECT_LE(most_in_a_turn(Duration::seconds(1)), LongPolls::polls_per_turn);
+    EXPECT_LE(most_in_a_turn(Duration::seconds(1)), Tuning{}.polls_per_turn);
     EXPECT_EQ(group.served, many);
 }
 
@@ -222,7 +223,7 @@ TEST_F(Desk, keeps_polls_while_the_group_takes_no_commands) {
     world.run_for(Duration::seconds(1));
     EXPECT_EQ(group.answers.size(), 0u);
     // It tries now and then with a few polls.
-    EXPECT_LT(group.proposed, 60 * 2 * LongPolls::polls_per_turn);
+    EXPECT_LT(group.proposed, 60 * 2 * Tuning{}.polls_per_turn);
     group.refusal = ErrorCode::ok;
     world.run_for(Duration::seconds(1));
     EXPECT_EQ(group.served, 1000u);
@@ -282,7 +283,7 @@ TEST_F(Desk, ends_a_poll_whose_command_is_refused_after_its_queue_was_dropped) {
 }
 
 TEST_F(Desk, begins_anew_when_another_permission_is_taken_away_meanwhile) {
-    for (size_t i = 0; i < 4 * LongPolls::polls_per_turn; ++i) {
+    for (size_t i = 0; i < 4 * Tuning{}.polls_per_turn; ++i) {
         poll(orders, i % 2 == 0 ? alice : bob, Duration::seconds(600), {}, CatalogueVersion(i % 2 == 0 ? 10 : 11));
     }
     desk.permissions_changed(CatalogueVersion(11));
@@ -294,13 +295,13 @@ TEST_F(Desk, begins_anew_when_another_permission_is_taken_away_meanwhile) {
 }
 
 TEST_F(Desk, goes_on_with_other_queues_when_as_many_commands_as_may_were_under_way) {
-    park(LongPolls::woken_max);
+    park(Tuning{}.woken_polls_max);
     const uint64_t waits = poll(others, bob, Duration::seconds(600));
-    for (size_t i = 0; i < LongPolls::woken_max / 512; ++i) group.send(orders, 512);
+    for (size_t i = 0; i < Tuning{}.woken_polls_max / 512; ++i) group.send(orders, 512);
     group.held = true;
     desk.wake(orders);
     world.run_for(Duration::milliseconds(100));
-    ASSERT_EQ(group.proposed, LongPolls::woken_max);
+    ASSERT_EQ(group.proposed, Tuning{}.woken_polls_max);
     group.send(others, 1);
     desk.wake(others);
     world.run_for(Duration::milliseconds(100));
@@ -313,7 +314,7 @@ TEST_F(Desk, goes_on_with_other_queues_when_as_many_commands_as_may_were_under_w
 // --- permissions
 
 TEST_F(Desk, hands_nothing_to_a_poll_that_was_authorised_before_the_change) {
-    park(2 * LongPolls::polls_per_turn);
+    park(2 * Tuning{}.polls_per_turn);
     const uint64_t newer = poll(orders, bob, Duration::seconds(600), {}, CatalogueVersion(11));
     group.send(orders, 1);
     desk.permissions_changed(CatalogueVersion(11));

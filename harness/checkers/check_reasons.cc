@@ -1,0 +1,46 @@
+#include "harness/checkers/check_reasons.h"
+
+namespace quern::harness {
+
+namespace {
+
+constexpr int64_t undisturbed_call_ms_max = 1'000;
+
+bool has_reason(const Operation& op, const Reasons& reasons) {
+    switch (op.error) {
+        case ErrorCode::ok:
+        case ErrorCode::queue_does_not_exist: return true;  // check_existence judges it
+        case ErrorCode::queue_already_exists: return op.kind == OpKind::create_queue;
+        case ErrorCode::invalid_attribute: return op.kind == OpKind::set_attributes;
+        case ErrorCode::over_limit: return op.kind == OpKind::receive || op.kind == OpKind::create_queue;
+        case ErrorCode::access_denied: return !op.user.empty();
+        case ErrorCode::insufficient_storage: return reasons.full_disks;
+        case ErrorCode::protocol_error: return reasons.corrupt_bytes;
+        case ErrorCode::connection_refused:
+        case ErrorCode::connection_reset:
+        case ErrorCode::connection_closed:
+        case ErrorCode::session_expired:
+        case ErrorCode::timed_out:
+        case ErrorCode::unavailable:
+        case ErrorCode::overloaded:
+        case ErrorCode::deadline_exceeded:
+        case ErrorCode::outcome_unknown: return reasons.faults;
+        default: return false;
+    }
+}
+
+}  // namespace
+
+void check_reasons(const History& history, const Reasons& reasons, Verdict& verdict) {
+    for (const Operation& op : history.operations) {
+        if (op.hostile || !op.returned()) continue;
+        const int64_t took_ms = (op.returned_ns - op.invoked_ns) / 1'000'000;
+        if (!has_reason(op, reasons)) {
+            verdict.add("Q21", "a call was refused for a reason that was not there: " + to_string(op), op.returned_ns);
+        } else if (!reasons.faults && took_ms > op.wait_ms + undisturbed_call_ms_max) {
+            verdict.add("L2", "a call was slow though nothing was in its way: " + to_string(op), op.returned_ns);
+        }
+    }
+}
+
+}  // namespace quern::harness

@@ -1,0 +1,23 @@
+// Makes the limits of a node (system/base/tuning.h) knobs of a plan. The line `limit_applied_per_turn 2` sets one;
+// times are in milliseconds. No run is large enough to reach most of the usual values.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+namespace quern {
+struct Tuning;
+}
+
+namespace quern::harness {
+
+// Holds a value for each limit, in the order of limit_names(). 0 stands for the usual one.
+using LimitValues = std::vector<int64_t>;
+
+std::vector<std::string_view> limit_names();
+Tuning tuning_of(const LimitValues& values);
+// Draws a few, half or all of the limits small: once, twice or three times the least that makes sense.
+LimitValues draw_small_limits(uint64_t seed);
+
+}  // namespace quern::harness

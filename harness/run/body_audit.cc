@@ -1,0 +1,40 @@
+#include "harness/run/body_audit.h"
+
+#include <fmt/format.h>
+
+#include "harness/run/turn_steps.h"
+
+namespace quern::harness {
+
+void BodyAudit::restored(NodeId self, GroupId group, LogIndex index) {
+    if (group != metadata_group) due_[{self, group}] = {index, cluster_.rules().last(group)};
+}
+
+void BodyAudit::applied(NodeId self, GroupId group, LogIndex index) {
+    const auto due = due_.find({self, group});
+    if (due == due_.end()) return;
+    // After a crash the replica may be back in front of a snapshot that it had not finished installing.
+    const bool given_up = index <= due->second.snapshot;
+    replica::ReplicaHost* host = cluster_.host(self);
+    if (!given_up && (index < due->second.from || host == nullptr)) return;
+    const uint64_t steps = turn_steps;  // the audit is not the node's work
+    if (!given_up && !(damaged_ && damaged_(self))) check(*host, group, due->second.snapshot);
+    turn_steps = steps;
+    due_.erase(due);
+}
+
+void BodyAudit::check(replica::ReplicaHost& host, GroupId group, LogIndex snapshot) {
+    constexpr size_t at_once = 1024;
+    const auto state = host.groups().at(group)->machine().freeze();
+    for (auto bodies = state->next_bodies(at_once); !bodies.empty(); bodies = state->next_bodies(at_once)) {
+        for (const BodyRef& body : bodies) {
+            if (body.size_bytes == 0 || body.index > snapshot || host.node_storage()->stores_body(group, body))
+                continue;
+            return cluster_.found("R17",
+                                  fmt::format("{} has the snapshot {}, but not a live body of the entry {}",
+                                              replica_name(host.self(), group), snapshot.value, body.index.value));
+        }
+    }
+}
+
+}  // namespace quern::harness

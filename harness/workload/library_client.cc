@@ -1,0 +1,128 @@
+#include "harness/workload/library_client.h"
+
+#include <fmt/format.h>
+
+#include "harness/history/history.h"
+#include "system/base/checksum.h"
+
+namespace quern::harness {
+
+namespace {
+
+uint32_t any_of(Prng& random, std::initializer_list<uint32_t> values) {
+    return values.begin()[random.below(values.size())];
+}
+
+client::ProducerOptions draw_producer(Prng& random) {
+    client::ProducerOptions options;
+    options.queue = LibraryClient::queue;
+    options.messages_max = any_of(random, {1, 5, 100});
+    options.bytes_max = any_of(random, {2'000, 100'000});
+    options.batch_entries_max = any_of(random, {1, 3, 500});
+    options.batch_bytes_max = any_of(random, {300, 1'500, 50'000});
+    options.linger = Duration::milliseconds(any_of(random, {0, 0, 5, 300}));
+    options.batches_under_way_max = any_of(random, {1, 2, 8});
+    return options;
+}
+
+client::ConsumerOptions draw_consumer(Prng& random) {
+    client::ConsumerOptions options;
+    options.queue = LibraryClient::queue;
+    options.messages_held_max = any_of(random, {1, 4, 100});
+    options.receive_messages_max = any_of(random, {1, 3, 100});
+    options.polls_max = any_of(random, {1, 1, 3});
+    options.wait = Duration::seconds(any_of(random, {1, 20}));
+    options.visibility_ms = any_of(random, {500, 2'000, 5'000});
+    options.extend_leases = random.below(3) > 0;
+    options.delete_linger = Duration::milliseconds(any_of(random, {0, 5, 200}));
+    options.delete_batch_max = any_of(random, {1, 2, 100});
+    return options;
+}
+
+}  // namespace
+
+LibraryClient::LibraryClient(Env& env, client::Options options, uint64_t seed, Judges& judges)
+    : judges_(judges),
+      random_(seed),
+      client_(env, std::move(options)),
+      producing_(draw_producer(random_)),
+      consuming_(draw_consumer(random_)),
+      producer_(client_, producing_),
+      consumer_(client_, consuming_, *this) {}
+
+void LibraryClient::start() {
+    consumer_.start();
+    send_burst();
+}
+
+std::string LibraryClient::owed() const {
+    if (sends_open_ > 0) return fmt::format("a producer has not said what became of {} messages", sends_open_);
+    if (deletes_open_ > 0) return fmt::format("a consumer has not said what became of {} deletes", deletes_open_);
+    return awaits_room_ ? "a producer has not said that it has room again" : "";
+}
+
+void LibraryClient::later(uint64_t ms_max, Callback<void()> what) {
+    const Duration delay = Duration::microseconds(static_cast<int64_t>(random_.below(ms_max * 1'000)));
+    client_.env().timers.start(client_.env().clock.now() + delay, guard_.wrap(std::move(what)));
+}
+
+void LibraryClient::send_burst() {
+    if (finishing_) return;
+    for (uint32_t left = any_of(random_, {1, 2, 8}); left > 0; --left) {
+        std::string content = fmt::format("{:016x}", random_.next());
+        content.resize(any_of(random_, {16, 16, 200, 200, 1'024, 1'025}), '.');
+        Buffer body = Buffer::copy_of(content);
+        auto done = [this, hash = hash64(body.span())](const Result<queue::MessageId>& result) {
+            --sends_open_;
+            judges_.rules.sent(hash, result);
+        };
+        awaits_room_ = !producer_.send(client::OutgoingMessage::of(std::move(body)), done);
+        if (awaits_room_) break;
+        if (++sends_open_ > producing_.messages_max) judges_.found("C4", "a producer takes more messages than it may");
+    }
+    auto go_on = [this] {
+        awaits_room_ = false;
+        later(1'500, [this] { send_burst(); });
+    };
+    if (awaits_room_) return producer_.on_room(go_on);
+    go_on();
+}
+
+void LibraryClient::on_message(client::Consumer&, const wire::ReceivedMessage& message) {
+    const BeliefRules::Lease lease{message.seq, peek_receipt(message.receipt).epoch};
+    judges_.rules.received(lease, hash64(message.content.span()));
+    if (held_.contains(message.seq) && held_[message.seq] >= lease.second) {
+        judges_.found("C2",
+                      fmt::format("a consumer gives up a lease of message {} for an older one", message.seq.value));
+    }
+    let_go(message.seq);
+    held_.insert(lease);
+    if (consumer_.held() > consuming_.messages_held_max)
+        judges_.found("C4", "a consumer holds more messages than it may");
+    if (finishing_) return end_work(lease);
+    later(any_of(random_, {5, 5, 500, 8'000}), [this, lease] { end_work(lease); });
+}
+
+void LibraryClient::end_work(const BeliefRules::Lease& lease) {
+    const auto [seq, epoch] = lease;
+    if (!held_.contains(seq) || held_[seq] != epoch) return;
+    let_go(seq);
+    if (!finishing_ && random_.below(6) == 0) return consumer_.give_back(seq);
+    judges_.rules.finished(lease);
+    const size_t before = consumer_.held();
+    consumer_.done(seq);
+    deletes_open_ += before - consumer_.held();  // the news that the lease has ended may be on its way
+}
+
+// Ends the belief that the message is held.
+void LibraryClient::let_go(MessageSeq seq) {
+    const auto held = held_.extract(seq);
+    if (held) judges_.rules.held({seq, held.mapped()}, judges_.true_time());
+}
+
+void LibraryClient::on_deleted(client::Consumer&, MessageSeq seq, const Result<void>& result) {
+    --deletes_open_;
+    if (result) judges_.rules.deleted(seq);
+}
+
+}  // namespace quern::harness

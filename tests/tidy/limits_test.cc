@@ -1,0 +1,60 @@
+// Checks that the simulator can make each limit of a node small, or that fixed_limits.txt says why it cannot.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <set>
+#include <sstream>
+
+#include "tests/tidy/source_text.h"
+#include "tests/tidy/source_tree.h"
+
+namespace quern::tidy {
+namespace {
+
+const std::string list_path = "tests/tidy/fixed_limits.txt";
+
+bool has_any(const std::string& text, std::initializer_list<const char*> parts) {
+    return std::any_of(parts.begin(), parts.end(), [&](const char* part) { return text.find(part) != text.npos; });
+}
+
+// Returns the constants that are a time, or whose name is that of a bound or a portion.
+std::vector<std::string> find_limits(std::string_view text) {
+    std::vector<std::string> names;
+    std::istringstream words(strip_comments_and_literals(text));
+    for (std::string word, type, name, sign; words >> word;) {
+        if (word != "constexpr" || !(words >> type >> name >> sign) || sign != "=") continue;
+        const bool bound = has_any(name, {"_max", "_per_", "at_once", "_target", "step", "chunk", "page", "kept"});
+        if (bound || type == "Duration") names.push_back(name);
+    }
+    return names;
+}
+
+TEST(Limits, are_found_by_type_or_name) {
+    EXPECT_EQ(find_limits("constexpr Duration rest = a;\nstatic constexpr int sent_per_turn = 1; constexpr int two = 2;"
+                          "// constexpr int old_max = 3;\nconstexpr Duration zero() { return {}; }"),
+              (std::vector<std::string>{"rest", "sent_per_turn"}));
+}
+
+TEST(Limits, can_be_drawn_small_or_are_listed) {
+    std::set<std::string> found, listed;
+    for (const SourceFile& file : source_tree()) {
+        for (const std::string_view line : split_lines(file.path == list_path ? file.text : std::string_view())) {
+            if (line.starts_with("system/")) listed.emplace(line);
+        }
+        const bool of_node = file.is_code() && file.path.starts_with("system/") &&
+                             !has_any(file.path, {"/cli/", "/client/", "/daemon/", "/os/", "/sdk/"});
+        if (!of_node) continue;
+        for (const std::string& name : find_limits(file.text)) found.insert(file.path + " " + name);
+    }
+    EXPECT_FALSE(listed.empty());
+    for (const std::string& limit : found) {
+        EXPECT_TRUE(listed.contains(limit)) << limit << " is a constant that no simulated run may reach: make it a "
+                                            << "member of system/base/tuning.h, or say in " << list_path << " why not";
+    }
+    for (const std::string& limit : listed) {
+        EXPECT_TRUE(found.contains(limit)) << limit << " is gone: take it out of " << list_path;
+    }
+}
+
+}  // namespace
+}  // namespace quern::tidy

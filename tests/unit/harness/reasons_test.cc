@@ -1,0 +1,44 @@
+#include <gtest/gtest.h>
+
+#include "harness/checkers/check_reasons.h"
+#include "tests/unit/harness/written_history.h"
+
+namespace quern::harness {
+namespace {
+
+bool passes(const WrittenHistory& written, const Reasons& reasons) {
+    Verdict verdict;
+    check_reasons(written.history, reasons, verdict);
+    return verdict.good();
+}
+
+bool may_refuse(ErrorCode error, const Reasons& reasons, const char* user = "") {
+    WrittenHistory written;
+    Operation& send = written.send(10, "a", 1);
+    send.user = user;
+    WrittenHistory::fail(send, error);
+    return passes(written, reasons);
+}
+
+TEST(Reasons, a_refusal_needs_its_own) {
+    EXPECT_TRUE(may_refuse(ErrorCode::unavailable, {.faults = true}));
+    EXPECT_FALSE(may_refuse(ErrorCode::unavailable, {}));
+    EXPECT_TRUE(may_refuse(ErrorCode::insufficient_storage, {.full_disks = true}));
+    EXPECT_FALSE(may_refuse(ErrorCode::insufficient_storage, {.faults = true}));
+    EXPECT_TRUE(may_refuse(ErrorCode::access_denied, {}, "worker"));
+    EXPECT_FALSE(may_refuse(ErrorCode::access_denied, {.faults = true}));
+    EXPECT_FALSE(may_refuse(ErrorCode::needs_attributes, {true, true, true}));
+}
+
+TEST(Reasons, a_poll_ends_with_its_wait) {
+    WrittenHistory written;
+    Operation& poll = written.add(OpKind::receive, 10, 5'010);
+    poll.wait_ms = 4'000;
+    EXPECT_TRUE(passes(written, {}));
+    poll.wait_ms = 3'999;
+    EXPECT_FALSE(passes(written, {}));
+    EXPECT_TRUE(passes(written, {.faults = true}));
+}
+
+}  // namespace
+}  // namespace quern::harness

@@ -1,0 +1,49 @@
+#include "harness/plan/small_limits.h"
+
+#include <gtest/gtest.h>
+
+#include <bit>
+
+#include "harness/plan/run_plan.h"
+#include "system/base/tuning.h"
+
+namespace quern::harness {
+namespace {
+
+auto members_of(const Tuning& tuning) {
+    return std::bit_cast<std::array<int64_t, sizeof(Tuning) / sizeof(int64_t)>>(tuning);
+}
+
+TEST(SmallLimits, each_is_drawn_small_by_some_seed_and_large_by_none) {
+    const auto usual = members_of(usual_tuning);
+    auto least = usual;
+    for (uint64_t seed = 1; seed <= 50; ++seed) {
+        const auto drawn = members_of(tuning_of(draw_small_limits(seed)));
+        for (size_t i = 0; i < usual.size(); ++i) {
+            EXPECT_LE(drawn[i], usual[i]) << limit_names()[i];
+            least[i] = std::min(least[i], drawn[i]);
+        }
+    }
+    for (size_t i = 0; i < usual.size(); ++i) EXPECT_LT(least[i], usual[i]) << limit_names()[i];
+}
+
+TEST(SmallLimits, are_lines_of_a_plan) {
+    const std::string text = "seed 1\nlimit_applied_per_turn 2\nlimit_linger 30\n";
+    const RunPlan plan = *RunPlan::parse(text);
+    EXPECT_EQ(plan.to_short_string(), text);
+    EXPECT_EQ(members_of(tuning_of(plan.limits)),
+              members_of({.applied_per_turn = 2, .linger = Duration::milliseconds(30)}));
+}
+
+TEST(Extras, are_read_back_as_they_were_printed) {
+    for (uint64_t seed = 1; seed <= 100; ++seed) {
+        RunPlan plan = make_plan(seed, true);
+        add_extras(plan, hostile_per_cent);
+        const Result<RunPlan> read = RunPlan::parse(plan.to_string());
+        ASSERT_TRUE(read.has_value()) << read.error().to_string();
+        EXPECT_EQ(read->to_string(), plan.to_string());
+    }
+}
+
+}  // namespace
+}  // namespace quern::harness
