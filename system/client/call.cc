@@ -11,6 +11,10 @@ namespace quern::client {
 
 namespace {
 
+// A group that forgets a token guards against its copies only up to the horizon. Our estimate of the time may be ahead
+// of the group's, so tokens end well before that.
+constexpr int64_t token_ms_max = limits::request_horizon_ms_max - 10'000;
+
 // True if the operation may take effect as soon as a connection has it. After that nobody may claim "not applied".
 bool has_effect(const wire::Operation& operation) {
     return wire::mutates(operation) || std::holds_alternative<wire::TransferLeaderRequest>(operation);
@@ -87,9 +91,9 @@ void Call::stamp() {
     ClusterTime expires = ClusterTime::never();
     stamped_ = {};
     if (context_.cluster_time().known()) {
-        const int64_t left_ms = (deadline_ - now).to_milliseconds();
+        const int64_t left_ms = context_.tokens().must_outlast(now) ? INT64_MAX : (deadline_ - now).to_milliseconds();
         stamped_ = context_.cluster_time().at(now);
-        expires = stamped_.plus_ms(std::min(left_ms, limits::request_horizon_ms_max));
+        expires = stamped_.plus_ms(std::min(left_ms, token_ms_max));
     }
     request_.token = context_.tokens().begin(expires);
     stamped_at_ = now;
@@ -207,7 +211,13 @@ void Call::on_error_response(wire::Response response) {
     const bool kept = now - attempted_ > Duration::milliseconds(request_.deadline_ms);
     if (kept || error.code == ErrorCode::over_limit)
         troubled_since_ = now;  // a balancer takes it, or will when there is room
-    if (error.code == ErrorCode::session_expired && !outcome_.in_doubt() && request_.token.session) {
+    if (error.code == ErrorCode::session_expired && request_.token.session) {
+        context_.tokens().forgotten(now);
+        if (outcome_.in_doubt()) {
+            // The group will never know again what became of an earlier attempt.
+            response.error.outcome = Outcome::unknown;
+            return finish(std::move(response));
+        }
         // The session was gone when this token was first asked about. So the call starts again with another session.
         context_.tokens().retire(request_.token);
         restamp();

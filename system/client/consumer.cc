@@ -65,8 +65,8 @@ void Consumer::received(uint64_t poll, Result<wire::ReceiveResponse> response) {
 }
 
 void Consumer::deliver(std::vector<wire::ReceivedMessage> messages) {
-    // If a message is received again, its old lease had ended, and its old receipt cannot delete it any more.
-    for (const wire::ReceivedMessage& message : messages) to_delete_.erase(message.seq);
+    const size_t late =
+        std::erase_if(messages, [this](const wire::ReceivedMessage& message) { return leases_.outdated(message); });
     leases_.hold(messages);
     poll_more();
     // The handler may destroy this object; each message is handed over in a turn of its own.
@@ -75,6 +75,11 @@ void Consumer::deliver(std::vector<wire::ReceivedMessage> messages) {
             if (leases_.holds(message.seq)) handler_.on_message(*this, message);
         }));
     }
+    if (late == 0) return;
+    Error error(ErrorCode::timed_out,
+                "messages arrived after their leases had ended; if that happens often, ask for longer leases");
+    error.advises = true;
+    handler_.on_error(*this, error);
 }
 
 void Consumer::lease_lost(MessageSeq seq) {
@@ -87,7 +92,7 @@ void Consumer::lease_lost(MessageSeq seq) {
 void Consumer::done(MessageSeq seq) {
     const std::optional<wire::ReceiptBytes> receipt = leases_.release(seq);
     if (!receipt) return;
-    to_delete_[seq] = *receipt;
+    to_delete_.emplace(seq, *receipt);
     if (to_delete_.size() >= options_.delete_batch_max) {
         send_deletes();
     } else if (!delete_timer_.pending()) {

@@ -3,6 +3,7 @@
 //
 // Each message is held until one of three things happens. done() deletes it. give_back() makes it ready again at once.
 // Or its lease ends, and it is forgotten here: another receive may have it, and done() then changes nothing.
+// The handler does not get a message whose answer was so late that its lease is long over.
 #pragma once
 
 #include <map>
@@ -40,7 +41,7 @@ public:
     virtual void on_lease_lost(Consumer&, MessageSeq) {}
     // Reports that a message was deleted (ok), or that its delete failed. Then the message may come again.
     virtual void on_deleted(Consumer&, MessageSeq, const Result<void>&) {}
-    // Reports that a receive failed. It is repeated after a pause.
+    // Reports that a receive failed. It is repeated after a pause. Also reports messages that came too late.
     virtual void on_error(Consumer&, const Error&) {}
 };
 
@@ -78,10 +79,10 @@ private:
         uint32_t asked = 0;
     };
     uint64_t next_poll_ = 1;
-    std::map<uint64_t, Poll> polls_;  // under way
-    size_t asked_ = 0;                // how many messages the polls may bring
-    Leases leases_;                   // of the messages that are held
-    std::map<MessageSeq, wire::ReceiptBytes> to_delete_;
+    std::map<uint64_t, Poll> polls_;                           // under way
+    size_t asked_ = 0;                                         // how many messages the polls may bring
+    Leases leases_;                                            // of the messages that are held
+    std::multimap<MessageSeq, wire::ReceiptBytes> to_delete_;  // a message may have come again meanwhile
     OwnedTimer pause_timer_;
     OwnedTimer delete_timer_;
     LifeGuard guard_;

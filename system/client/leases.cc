@@ -2,9 +2,14 @@
 
 #include <algorithm>
 
+#include "system/base/planted_bug.h"
+
 namespace quern::client {
 
 namespace {
+
+// A lease may be so short that it always ends on the way here. Such a message can still be finished, if that is quick.
+constexpr int64_t way_ms_max = 250;
 
 ClusterTime middle(ClusterTime from, ClusterTime until) { return from.plus_ms((until.ms - from.ms) / 2); }
 
@@ -13,12 +18,21 @@ ClusterTime middle(ClusterTime from, ClusterTime until) { return from.plus_ms((u
 Leases::Leases(Client& client, std::string queue, bool extend, Lost lost)
     : client_(client), queue_(std::move(queue)), extend_(extend), lost_(std::move(lost)), timer_(client.env().timers) {}
 
+bool Leases::outdated(const wire::ReceivedMessage& message) const {
+    if (message.leased_until.plus_ms(way_ms_max) < client_.cluster_time()) return true;
+    const auto held = held_.find(message.seq);
+    return held != held_.end() && held->second.receive_count > message.receive_count &&
+           held->second.until >= message.leased_until;
+}
+
 void Leases::hold(const std::vector<wire::ReceivedMessage>& messages) {
     const ClusterTime now = client_.cluster_time();
     for (const wire::ReceivedMessage& message : messages) {
+        if (holds(message.seq) && outdated(message)) continue;
         const ClusterTime until = message.leased_until;
         const ClusterTime from = std::min(now, until);
-        held_[message.seq] = {message.receipt, std::max<int64_t>(1, until.ms - from.ms), middle(from, until), until};
+        held_[message.seq] = {message.receipt, std::max<int64_t>(1, until.ms - from.ms), middle(from, until), until,
+                              message.receive_count};
     }
     arm_timer();
 }
@@ -98,7 +112,7 @@ void Leases::extended(const std::vector<MessageSeq>& seqs, ClusterTime asked_at,
 
 void Leases::take(Held& held, ClusterTime asked_at, ErrorCode result) const {
     held.refused = result;
-    if (result == ErrorCode::ok) {
+    if (result == ErrorCode::ok || (PLANTED(failed_extension_believed) && result != ErrorCode::receipt_stale)) {
         // The extension was applied when it was asked for or later, so the lease lasts at least until then.
         held.until = asked_at.plus_ms(held.length_ms);
         held.extend_at = middle(asked_at, held.until);

@@ -21,6 +21,9 @@ public:
     // `lost` runs from the loop, and may destroy this object. `client` outlives it.
     Leases(Client& client, std::string queue, bool extend, Lost lost);
 
+    // True if the message came so late that its lease is long over, or that a later one is held already.
+    bool outdated(const wire::ReceivedMessage& message) const;
+    // Begins to keep the leases, but for outdated ones that would replace another.
     void hold(const std::vector<wire::ReceivedMessage>& messages);
     // Stops keeping the lease, and returns its receipt. Returns nothing if the message is not held, or its lease was
     // lost.
@@ -36,6 +39,7 @@ private:
         int64_t length_ms = 0;  // by how much to extend it
         ClusterTime extend_at;
         ClusterTime until;
+        uint32_t receive_count = 0;
         bool extending = false;
         ErrorCode refused = ErrorCode::ok;  // why the last extension was refused
     };

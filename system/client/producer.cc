@@ -1,5 +1,7 @@
 #include "system/client/producer.h"
 
+#include "system/base/planted_bug.h"
+
 namespace quern::client {
 
 Producer::Producer(Client& client, ProducerOptions options)
@@ -88,7 +90,7 @@ void Producer::on_answer(Batch batch, Result<Client::BatchSent> sent) {
             batch.done[i](fail(sent.error()));
             continue;
         }
-        const queue::SendResult& result = sent->results[i];
+        const queue::SendResult& result = sent->results[PLANTED(results_of_a_batch_alike) ? 0 : i];
         if (result.error == ErrorCode::ok) {
             batch.done[i](queue::MessageId{sent->queue, result.seq});
         } else {

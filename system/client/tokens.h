@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 
+#include "system/base/limits.h"
 #include "system/base/token.h"
 #include "system/io/entropy.h"
 
@@ -23,6 +24,11 @@ public:
     void end(const Token& token);
     // Takes no new numbers from this token's session any more.
     void retire(const Token& token);
+    // Notes that a group may have forgotten a session of this user. It refuses tokens of new sessions that expire no
+    // later than the forgotten ones, which may be those of long polls.
+    void forgotten(Instant now) { outlast_until_ = now + Duration::milliseconds(limits::request_horizon_ms_max); }
+    // True if a new token should therefore expire as late as any can.
+    bool must_outlast(Instant now) const { return now < outlast_until_; }
 
 private:
     struct Session {
@@ -34,6 +40,7 @@ private:
     Entropy& entropy_;
     std::map<SessionId, Session> sessions_;
     SessionId current_;  // 0: none
+    Instant outlast_until_;
 };
 
 }  // namespace quern::client

@@ -332,6 +332,38 @@ TEST(Client, a_definite_refusal_by_the_state_machine_gets_a_new_token) {
     EXPECT_NE(b.session, c.session);
 }
 
+TEST(Client, gets_past_the_forgotten_token_of_a_long_poll) {
+    ClientWorld w;
+    FakeBalancer balancer(w.b1, [](FakeBalancer& b, const Seen& seen) {
+        if (seen.request.token.expires > b.time.plus_ms(100'000)) return b.answer_send(seen);
+        b.answer_error(seen, Error(ErrorCode::session_expired));
+    });
+    Client client(w.host.env(), w.options());
+    for (const size_t attempts : {2, 3}) {
+        Answer<queue::MessageId> sent;
+        client.send("q", OutgoingMessage::of(Buffer::copy_of("x")), sent.callback());
+        ASSERT_TRUE(w.wait([&] { return sent.done(); }));
+        EXPECT_TRUE(*sent.result);
+        EXPECT_EQ(balancer.seen.size(), attempts);
+        EXPECT_LT(balancer.seen.back().request.token.expires,
+                  balancer.time.plus_ms(limits::request_horizon_ms_max - 5'000));
+    }
+}
+
+TEST(Client, does_not_ask_again_for_a_reply_that_is_forgotten) {
+    ClientWorld w;
+    FakeBalancer balancer(w.b1, [](FakeBalancer& b, const Seen& seen) {
+        b.answer_error(seen, Error(b.seen.size() == 1 ? ErrorCode::outcome_unknown : ErrorCode::session_expired));
+    });
+    Client client(w.host.env(), w.options());
+    Answer<queue::MessageId> sent;
+    client.send("q", OutgoingMessage::of(Buffer::copy_of("x")), sent.callback());
+    ASSERT_TRUE(w.wait([&] { return sent.done(); }));
+    EXPECT_EQ(balancer.seen.size(), 2u);
+    EXPECT_EQ(sent.error().code, ErrorCode::session_expired);
+    EXPECT_EQ(sent.error().outcome, Outcome::unknown);
+}
+
 TEST(Client, calls_under_way_are_bounded) {
     ClientWorld w;
     FakeBalancer balancer(w.b1, answer_send);

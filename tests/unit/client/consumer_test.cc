@@ -18,6 +18,7 @@ struct ConsumerTest : testing::Test, ConsumerHandler {
     size_t receives = 0;
     uint32_t asked_max = 0;
     int64_t lease_ms = 30'000;
+    uint32_t receive_count = 1;
     ErrorCode extend_result = ErrorCode::ok;
     FakeBalancer balancer{w.b1, [this](FakeBalancer&, const Seen& seen) { serve(seen); }};
     Client client{w.host.env(), w.options()};
@@ -74,6 +75,7 @@ struct ConsumerTest : testing::Test, ConsumerHandler {
             message.leased_until = now().plus_ms(lease_ms);
             message.content = Buffer::copy_of("body");
             message.body_bytes = 4;
+            message.receive_count = receive_count;
             body.messages.push_back(message);
             ready.pop_front();
         }
@@ -195,6 +197,42 @@ TEST_F(ConsumerTest, a_lease_that_is_not_extended_stands_until_its_end) {
     EXPECT_TRUE(lost.empty());
     EXPECT_LE(extended.size(), 5u);
     ASSERT_TRUE(w.wait([&] { return lost.size() == 1; }, Duration::seconds(2)));
+}
+
+TEST_F(ConsumerTest, reports_each_delete_of_a_message_that_came_twice) {
+    ConsumerOptions o = options();
+    o.receive_messages_max = 1;
+    o.delete_linger = Duration::seconds(1);
+    ready = {1, 1};
+    Consumer consumer(client, o, *this);
+    consumer.start();
+    w.world.run_for(Duration::seconds(2));
+    EXPECT_EQ(got.size(), 2u);
+    EXPECT_EQ(on_deleted_ok, 2u);
+}
+
+TEST_F(ConsumerTest, ignores_an_answer_whose_lease_is_long_over) {
+    Consumer consumer(client, options(), *this);
+    consumer.start();
+    for (const uint64_t ago_ms : {300, 200}) {
+        lease_ms = -static_cast<int64_t>(ago_ms);
+        add(ago_ms, ago_ms);
+        w.world.run_for(Duration::milliseconds(100));
+    }
+    EXPECT_EQ(got, std::vector<uint64_t>{200});
+    EXPECT_EQ(errors.size(), 1u);
+}
+
+TEST_F(ConsumerTest, keeps_a_lease_when_the_answer_with_an_older_one_comes_later) {
+    handle = [](Consumer&, uint64_t) {};
+    Consumer consumer(client, options(), *this);
+    consumer.start();
+    for (receive_count = 2; receive_count > 0; --receive_count, lease_ms = -100) {
+        add(1, 1);
+        w.world.run_for(Duration::milliseconds(100));
+    }
+    EXPECT_EQ(got.size(), 1u);
+    EXPECT_EQ(consumer.held(), 1u);
 }
 
 TEST_F(ConsumerTest, pauses_after_an_error) {
