@@ -21,8 +21,8 @@ bool has_any(const std::string& text, std::initializer_list<const char*> parts) 
 std::vector<std::string> find_limits(std::string_view text) {
     std::vector<std::string> names;
     std::istringstream words(strip_comments_and_literals(text));
-    for (std::string word, type, name, sign; words >> word;) {
-        if (word != "constexpr" || !(words >> type >> name >> sign) || sign != "=") continue;
+    for (std::string word, type, name, sign; words >> sign; word = type, type = name, name = sign) {
+        if (word != "constexpr" || sign != "=") continue;
         const bool bound = has_any(name, {"_max", "_per_", "at_once", "_target", "step", "chunk", "page", "kept"});
         if (bound || type == "Duration") names.push_back(name);
     }

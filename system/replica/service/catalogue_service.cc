@@ -227,7 +227,32 @@ void CatalogueService::answer_now(const wire::Query& query, QueryDone& done) con
     done(std::move(reply));
 }
 
+namespace {
+
+void answer_watch(const metadata::Catalogue& catalogue, const Tuning& tuning, const wire::Watch& watch,
+                  wire::QueryReply& reply) {
+    wire::WatchAnswer answer;
+    auto changes = catalogue.changes_since(watch.since, tuning.changes_per_answer_max);
+    answer.reset = !changes || !watch.since;
+    if (changes && watch.since) {
+        answer.more = changes->size() >= tuning.changes_per_answer_max && changes->back().version < catalogue.version();
+        if (answer.more && !PLANTED(rest_of_changes_skipped)) reply.version = changes->back().version;
+        answer.changes = std::move(*changes);
+    } else {
+        answer.nodes = catalogue.nodes();
+        answer.groups = catalogue.groups();
+        metadata::FreedNames freed = catalogue.freed_names(tuning.changes_per_answer_max);
+        answer.changes = std::move(freed.names);
+        answer.names_kept_since = freed.since;
+        answer.names_freed_until = freed.until;
+    }
+    reply.answer = std::move(answer);
+}
+
+}  // namespace
+
 void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply) const {
+    const Tuning& tuning = host_.env().tuning;
     auto copy = [](const auto* record) {
         using Record = std::remove_cvref_t<decltype(*record)>;
         return record != nullptr ? std::optional<Record>(*record) : std::nullopt;
@@ -239,27 +264,10 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
     } else if (auto* user = std::get_if<wire::FindUser>(&query)) {
         reply.answer = wire::UserAnswer{copy(catalogue_.find_user_by_key(user->key_id))};
     } else if (auto* watch = std::get_if<wire::Watch>(&query)) {
-        wire::WatchAnswer answer;
-        auto changes = catalogue_.changes_since(watch->since, host_.env().tuning.changes_per_answer_max);
-        answer.reset = !changes || !watch->since;
-        if (changes && watch->since) {
-            answer.more = changes->size() >= host_.env().tuning.changes_per_answer_max &&
-                          changes->back().version < catalogue_.version();
-            if (answer.more && !PLANTED(rest_of_changes_skipped)) reply.version = changes->back().version;
-            answer.changes = std::move(*changes);
-        } else {
-            answer.nodes = catalogue_.nodes();
-            answer.groups = catalogue_.groups();
-            metadata::FreedNames freed = catalogue_.freed_names(host_.env().tuning.changes_per_answer_max);
-            answer.changes = std::move(freed.names);
-            answer.names_kept_since = freed.since;
-            answer.names_freed_until = freed.until;
-        }
-        reply.answer = std::move(answer);
+        answer_watch(catalogue_, tuning, *watch, reply);
     } else if (auto* list = std::get_if<wire::ListQueues>(&query)) {
         wire::QueueListAnswer answer;
-        const size_t count =
-            std::min<size_t>(std::max<uint32_t>(list->count_max, 1), host_.env().tuning.queues_per_answer_max);
+        const size_t count = std::min<size_t>(std::max<uint32_t>(list->count_max, 1), tuning.queues_per_answer_max);
         for (const metadata::QueueRecord* record :
              catalogue_.list_queues(list->account, list->prefix, list->after, count + 1)) {
             // Only names and owners are sent: tags may be long, and balancers share their link with all their clients.
@@ -273,8 +281,7 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
         reply.answer = std::move(answer);
     } else if (auto* users = std::get_if<wire::ListUsers>(&query)) {
         wire::UserListAnswer answer;
-        const size_t count =
-            std::min<size_t>(std::max<uint32_t>(users->count_max, 1), host_.env().tuning.users_per_answer_max);
+        const size_t count = std::min<size_t>(std::max<uint32_t>(users->count_max, 1), tuning.users_per_answer_max);
         for (const metadata::UserRecord* record :
              catalogue_.list_users(users->after, count + (PLANTED(last_page_not_announced) ? 0 : 1))) {
             answer.records.push_back(*record);
@@ -286,7 +293,7 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
         wire::QueueListAnswer answer;
         const std::vector<QueueId> ids = catalogue_.deleting_queues();
         for (auto id = std::upper_bound(ids.begin(), ids.end(), deletions->after); id != ids.end(); ++id) {
-            answer.more = answer.records.size() == host_.env().tuning.queues_per_answer_max;
+            answer.more = answer.records.size() == tuning.queues_per_answer_max;
             if (answer.more) break;
             const metadata::QueueRecord& record = *catalogue_.find_queue(*id);
             metadata::QueueRecord& told = answer.records.emplace_back();
