@@ -5,12 +5,6 @@
 
 namespace quern {
 
-namespace {
-
-constexpr int64_t clocks_differ_ms_max = 2000;
-
-}  // namespace
-
 std::optional<Error> check_token(const Token& token, ClusterTime now) {
     if (!token.session) return std::nullopt;
     if (token.acked_below > token.seq && !PLANTED(sessions_without_bound)) {
@@ -20,7 +14,7 @@ std::optional<Error> check_token(const Token& token, ClusterTime now) {
                      static_cast<int64_t>(token.acked_below), static_cast<int64_t>(token.seq))
             .with_outcome(Outcome::unknown);
     }
-    const ClusterTime latest = now.plus_ms(limits::request_horizon_ms_max + clocks_differ_ms_max);
+    const ClusterTime latest = now.plus_ms(limits::request_horizon_ms_max);
     if (token.expires == ClusterTime::never() || token.expires <= latest) return std::nullopt;
     if (PLANTED(expiry_beyond_horizon)) return std::nullopt;
     return Error(ErrorCode::invalid_argument, "the token expires too far ahead, in milliseconds of cluster time",

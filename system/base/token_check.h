@@ -10,7 +10,8 @@
 namespace quern {
 
 // Returns invalid_argument if the token acknowledges itself, or expires later than the horizon allows from `now` on (a
-// token may also never expire). Clocks may differ by two seconds.
+// token may also never expire). There is no allowance for clocks that differ, since the table of sessions guards against
+// copies of a token only up to the horizon. Clients leave that room themselves.
 std::optional<Error> check_token(const Token& token, ClusterTime now);
 
 }  // namespace quern
