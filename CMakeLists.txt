@@ -14,8 +14,7 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
 set(QUERN_SANITIZE "" CACHE STRING "sanitizers to build with, e.g. address,undefined")
 option(QUERN_FUZZ "libFuzzer programs of tests/fuzz (clang)" OFF)
-# A first build takes half the time, each later one longer. quern-sim-planted cannot be built so.
-option(QUERN_UNITY "compile the files of a room together" OFF)
+option(QUERN_UNITY "compile the files of a room together (docs/adr/0006)" ON)
 set(QUERN_PROFILE "" CACHE STRING "generate: count what the programs do; recount: by the counts, and count again; use: by all counts (bench/tuned.sh)")
 
 # Paths below the checkout count as relative, so that checkouts share a cache; the two kinds of
@@ -64,6 +63,7 @@ elseif(QUERN_PROFILE)
 endif()
 
 include(cmake/hardening.cmake)
+include(cmake/link_time.cmake)
 
 find_package(Threads REQUIRED)
 find_package(GTest REQUIRED)
@@ -85,9 +85,12 @@ include(cmake/embed.cmake)
 function(quern_unity target)
     if(QUERN_UNITY)
         set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)
-        target_compile_options(${target} PRIVATE -Wno-shadow $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+        target_compile_options(${target} PRIVATE -Wno-shadow
+                               "$<$<CXX_COMPILER_ID:GNU>:-Wshadow=local;-Wno-subobject-linkage>")
     endif()
 endfunction()
+# Programs with a clock that can be put wrong replace these two, so they keep objects of their own.
+set_source_files_properties(system/os/clock.cc system/os/clock_offset.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # One library a room: every .cc below its folder. Arrows are those of docs/ARCHITECTURE.md.
 function(quern_room name path)
@@ -97,6 +100,7 @@ function(quern_room name path)
         add_library(quern_${name} STATIC ${sources})
         quern_precompiled(quern_${name} product)
         quern_unity(quern_${name})
+        target_compile_options(quern_${name} PRIVATE ${link_time_objects})
         set(scope PUBLIC)
     else()
         add_library(quern_${name} INTERFACE)
@@ -190,6 +194,7 @@ function(quern_program name path)
     endif()
 endfunction()
 quern_program(quernd system/daemon quern_node quern_os)
+quern_optimise_whole(quernd)
 quern_room(cli_job system/cli/job DEPS client)
 quern_program(quern system/cli quern_cli_job quern_sdk)
 # Real nodes under faults. Their program is quernd with a clock that can be put wrong.
@@ -213,32 +218,27 @@ set_source_files_properties(harness/main/fast_malloc.cc PROPERTIES
 target_link_libraries(quern_sim_main PUBLIC quern_shrink quern_explain)
 add_executable(quern-sim harness/main/planted_switch.cc)
 target_link_libraries(quern-sim PRIVATE quern_sim_main)
+quern_optimise_whole(quern-sim)
 
-# The simulator once more, its nodes and clients built with the planted bugs (system/base/planted_bug.h):
-# the files that have some are compiled again. Their objects come before the rooms' libraries, which then
-# add the others. A new bug changes the list, so the files are looked through again.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
-             ${CMAKE_SOURCE_DIR}/system/base/planted_bugs.h)
-set(planted_sources system/base/planted_bug.cc)
-foreach(room base raft queue metadata storage wire link replica/peers replica/group replica/service replica/transfer
-             replica/host balancer client node)
+# The simulator once more, its nodes and clients built with the planted bugs (system/base/planted_bug.h). Their rooms
+# are compiled again, and these objects come before the rooms' libraries.
+set(simulated_rooms base raft queue metadata storage wire link replica/peers replica/group replica/service
+                    replica/transfer replica/host balancer client node)
+foreach(room ${simulated_rooms})
+    string(REPLACE "/" "_" target quern_planted_${room})
     file(GLOB sources CONFIGURE_DEPENDS system/${room}/*.cc)
-    foreach(source ${sources})
-        file(STRINGS ${source} bugs REGEX "PLANTED\\(" LIMIT_COUNT 1)
-        if(bugs)
-            list(APPEND planted_sources ${source})
-        endif()
-    endforeach()
+    add_library(${target} OBJECT ${sources})
+    quern_precompiled(${target} product)
+    quern_unity(${target})
+    target_compile_definitions(${target} PRIVATE QUERN_PLANTED_BUGS)
+    # So that the length of a turn can be judged (harness/run/turn_steps.h).
+    target_compile_options(${target} PRIVATE -fsanitize-coverage=trace-pc)
+    target_include_directories(${target} SYSTEM PRIVATE ${CMAKE_BINARY_DIR}/generated)
+    target_link_libraries(${target} PRIVATE fmt::fmt)
+    add_dependencies(${target} quern_proto)
+    list(APPEND planted_objects $<TARGET_OBJECTS:${target}>)
 endforeach()
-add_library(quern_planted OBJECT ${planted_sources})
-quern_precompiled(quern_planted product)
-target_compile_definitions(quern_planted PUBLIC QUERN_PLANTED_BUGS)
-# So that the length of a turn can be judged (harness/run/turn_steps.h).
-target_compile_options(quern_planted PRIVATE -fsanitize-coverage=trace-pc)
-target_include_directories(quern_planted SYSTEM PRIVATE ${CMAKE_BINARY_DIR}/generated)
-target_link_libraries(quern_planted PRIVATE fmt::fmt)
-add_dependencies(quern_planted quern_proto)
-add_executable(quern-sim-planted harness/main/planted_switch.cc $<TARGET_OBJECTS:quern_planted>)
+add_executable(quern-sim-planted harness/main/planted_switch.cc ${planted_objects})
 target_compile_definitions(quern-sim-planted PRIVATE QUERN_PLANTED_BUGS)
 target_link_libraries(quern-sim-planted PRIVATE quern_sim_main)
 # A fast subset for every test run, of every room; the whole table is regenerated by the target `hunt_planted_bugs`.

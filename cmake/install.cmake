@@ -11,6 +11,7 @@ endforeach()
 add_library(quern_client_archive STATIC ${client_objects})
 set_target_properties(quern_client_archive PROPERTIES LINKER_LANGUAGE CXX EXPORT_NAME client OUTPUT_NAME quern_client
                       ARCHIVE_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/archive)  # a room's library has the same name
+quern_machine_code_alone(quern_client_archive)
 target_include_directories(quern_client_archive INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 target_compile_features(quern_client_archive INTERFACE cxx_std_17)
 target_link_libraries(quern_client_archive PRIVATE spdlog::spdlog fmt::fmt OpenSSL::SSL OpenSSL::Crypto Threads::Threads

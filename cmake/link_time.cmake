@@ -1,0 +1,23 @@
+# Link-time optimisation, for the two programs whose speed matters most (docs/adr/0006). Objects of rooms carry both
+# machine code and the compiler's own form, so all other programs link as quickly as without it.
+option(QUERN_LTO "optimise quernd and quern-sim as a whole when they are linked" ON)
+if(QUERN_LTO AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL Release
+   AND NOT QUERN_SANITIZE AND NOT QUERN_PROFILE)
+    set(link_time_objects -flto -ffat-lto-objects)
+    add_link_options($<IF:$<BOOL:$<TARGET_PROPERTY:QUERN_WHOLE>>,-flto=auto,-fno-lto>)
+endif()
+
+function(quern_optimise_whole program)
+    if(link_time_objects)
+        set_target_properties(${program} PROPERTIES QUERN_WHOLE ON)
+        target_link_options(${program} PRIVATE -fuse-ld=bfd)
+    endif()
+endfunction()
+
+# Takes the compiler's own form out of a library that is installed: another version of the compiler would refuse it.
+function(quern_machine_code_alone library)
+    if(link_time_objects)
+        add_custom_command(TARGET ${library} POST_BUILD VERBATIM
+                           COMMAND ${CMAKE_OBJCOPY} -R .gnu.lto_* -R .gnu.debuglto_* $<TARGET_FILE:${library}>)
+    endif()
+endfunction()
