@@ -95,7 +95,7 @@ void Leadership::inject_transfer() {
 // Returns how long a group should wait for a silent leader. It depends on how long answers took lately.
 Duration Leadership::patience_with_leaders() const {
     constexpr int64_t answers = 4;
-    return heartbeat_interval_ * 3 + links_.slowest_answer() * answers;
+    return heartbeat_interval_ * 3 + links_.slowest_answer(election_timeout_) * answers;
 }
 
 void Leadership::adapt_elections() {

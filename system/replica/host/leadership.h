@@ -17,6 +17,7 @@ public:
     Leadership(GroupHost& host, const HostOptions& options, HostedGroups& groups, PeerLinks& links)
         : host_(host),
           heartbeat_interval_(options.heartbeat_interval),
+          election_timeout_(options.election_timeout),
           groups_(groups),
           links_(links),
           moves_(options.ping_interval, links.ping_patience()),
@@ -53,6 +54,7 @@ private:
 
     GroupHost& host_;
     Duration heartbeat_interval_;
+    Duration election_timeout_;
     HostedGroups& groups_;
     PeerLinks& links_;
     LeaderMoves moves_;

@@ -21,9 +21,14 @@ public:
         latest = together ? std::max(latest, took) : took;
     }
     // Returns the fourth longest of the latest 32 answer times, or of as many as there are; zero if there are fewer
-    // than four.
-    Duration usual_worst() const {
+    // than four. Nobody waits longer than `patience_max` anyway, so a single answer that took longer does not count,
+    // however often that happens: the machine stood still, and waiting longer for it would not have helped.
+    Duration usual_worst(Duration patience_max) const {
+        const auto too_late = [&](size_t i) { return latest_[i % latest_.size()] > patience_max; };
         std::array<Duration, 32> sorted = latest_;
+        for (size_t i = 0; i < sorted.size(); ++i) {
+            if (too_late(i) && !too_late(i + 1) && !too_late(i + sorted.size() - 1)) sorted[i] = Duration::zero();
+        }
         std::nth_element(sorted.begin(), sorted.begin() + left_out, sorted.end(), std::greater<>());
         return sorted[left_out];
     }

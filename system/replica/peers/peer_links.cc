@@ -94,10 +94,10 @@ std::vector<NodeId> PeerLinks::silent_since(Instant since) const {
     return silent;
 }
 
-Duration PeerLinks::slowest_answer() const {
+Duration PeerLinks::slowest_answer(Duration patience_max) const {
     Duration slowest{};
     for (const auto& [id, peer] : peers_) {
-        if (peer.link->up()) slowest = std::max(slowest, peer.answers.usual_worst());
+        if (peer.link->up()) slowest = std::max(slowest, peer.answers.usual_worst(patience_max));
     }
     return slowest;
 }

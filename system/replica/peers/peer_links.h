@@ -63,7 +63,8 @@ public:
     // Returns the connected peers from which nothing has come since then.
     std::vector<NodeId> silent_since(Instant since) const;
     // Returns how long answers to pings take at worst, over all connected peers. A busy machine is late for everybody.
-    Duration slowest_answer() const;
+    // For `patience_max` see AnswerTimes.
+    Duration slowest_answer(Duration patience_max) const;
     // Notes that a node has connected to this one. If it is a peer whose link is down, it is dialled at once.
     void session_began(NodeId node);
     // Notes that a connection which the peer had made to this node has ended.

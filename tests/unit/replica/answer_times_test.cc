@@ -8,7 +8,7 @@ namespace {
 struct AnswerTimesTest : testing::Test {
     // Adds an answer that took so long, a second after the one before.
     void answer(int64_t took_ms) { times.add(Duration::milliseconds(took_ms), now = now + Duration::seconds(1)); }
-    void expect(int64_t ms) const { EXPECT_EQ(times.usual_worst().to_milliseconds(), ms); }
+    void expect(int64_t ms) const { EXPECT_EQ(times.usual_worst(Duration::seconds(1)).to_milliseconds(), ms); }
     AnswerTimes times;
     Instant now;
 };
@@ -22,6 +22,20 @@ TEST_F(AnswerTimesTest, leave_out_what_came_late_now_and_then) {
     expect(500);  // a node that is late again and again is slow
     for (int i = 0; i < 32; ++i) answer(3);
     expect(3);
+}
+
+// A leader that had stood still four times was waited for as long as can be, and the next standstill took over a second.
+TEST_F(AnswerTimesTest, leave_out_standstills_that_no_patience_would_cover) {
+    for (int i = 0; i < 8; ++i) {
+        answer(1'001);
+        answer(2);
+    }
+    expect(2);
+    for (int i = 0; i < 4; ++i) {
+        answer(1'000);
+        answer(2);
+    }
+    expect(1'000);
 }
 
 TEST_F(AnswerTimesTest, count_those_of_one_standstill_once) {
