@@ -78,15 +78,19 @@ void Janitor::dropped(Result<GroupReply> result) {
     const QueueId queue = deleting_.front().id;
     deleting_.pop_front();
     if (!result || result->answer.summary.error.code != ErrorCode::ok) return drop_next();
-    finished_some_ = true;
-    context_.env.metrics.counter("balancer_deletions_finished").add();
     metadata::Command command;
     command.operation = metadata::ForgetQueue{queue};
     GroupCall::Options options;
     options.group = metadata_group;
     options.deadline = context_.env.clock.now() + context_.env.tuning.janitor_step_timeout;
     options.mutates = true;
-    call_.query(options, wire::Change{std::move(command)}, [this](Result<GroupReply>) { drop_next(); });
+    call_.query(options, wire::Change{std::move(command)}, [this](Result<GroupReply> forgot) {
+        if (forgot && forgot->reply->error.code == ErrorCode::ok) {
+            finished_some_ = true;
+            context_.env.metrics.counter("balancer_deletions_finished").add();
+        }
+        drop_next();
+    });
 }
 
 }  // namespace quern::balancer

@@ -44,6 +44,23 @@ TEST(Janitor, deletions_that_cannot_be_finished_do_not_hold_up_others) {
     EXPECT_EQ(cluster.catalogue.deleting_queues().size(), stuck);
 }
 
+// It took a queue for finished once its group had dropped it, and went through a long list again and again without a rest.
+TEST(Janitor, rests_while_the_catalogue_refuses_to_forget) {
+    FakeCluster cluster;
+    leave_deletions(cluster, 300);
+    for (auto& [id, node] : cluster.nodes) {
+        node->on_query = [&cluster](NodeId at, const wire::Query& query) -> std::optional<wire::QueryReply> {
+            if (!std::holds_alternative<wire::Change>(query)) return cluster.answer_query(at, query);
+            wire::QueryReply refused;
+            refused.error = Error(ErrorCode::insufficient_storage);
+            return refused;
+        };
+    }
+    cluster.run(Duration::seconds(20));
+    EXPECT_GE(cluster.count_queries<wire::ListDeleting>(), 1u);
+    EXPECT_LE(cluster.count_queries<wire::ListDeleting>(), 5u);
+}
+
 TEST(Janitor, each_begins_at_another_place) {
     std::set<QueueId> first;
     for (uint64_t seed = 1; seed <= 4; ++seed) {
