@@ -11,13 +11,16 @@ struct Limit {
     std::string_view name;
     int64_t least;
     void (*set)(Tuning&, int64_t);
+    bool throttles;  // see throttles()
 };
 
 void set_limit(size_t& limit, int64_t value) { limit = static_cast<size_t>(value); }
 void set_limit(Duration& limit, int64_t value) { limit = Duration::milliseconds(value); }
 
 // clang-format off
-#define QUERN_LIMIT(name, least) {#name, least, [](Tuning& tuning, int64_t value) { set_limit(tuning.name, value); }}
+#define QUERN_SETTER(name) [](Tuning& tuning, int64_t value) { set_limit(tuning.name, value); }
+#define QUERN_LIMIT(name, least) {#name, least, QUERN_SETTER(name), false}
+#define QUERN_THROTTLE(name, least) {#name, least, QUERN_SETTER(name), true}
 // clang-format on
 
 constexpr Limit all_limits[] = {
@@ -34,8 +37,8 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(wal_closing_delay, 1),
     QUERN_LIMIT(wal_segments_kept, 1),
     QUERN_LIMIT(append_bytes_max, 1),
-    QUERN_LIMIT(append_inflight_messages_max, 1),
-    QUERN_LIMIT(append_inflight_bytes_max, 4096),
+    QUERN_THROTTLE(append_inflight_messages_max, 1),
+    QUERN_THROTTLE(append_inflight_bytes_max, 4096),
     QUERN_LIMIT(applied_per_turn, 1),
     QUERN_LIMIT(apply_load_bytes, 1),
     QUERN_LIMIT(reads_per_turn, 1),
@@ -94,6 +97,42 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(linger, 10),
     QUERN_LIMIT(link_requests_ended_per_turn, 1),
     QUERN_LIMIT(link_requests_lined_up_per_turn, 1),
+    QUERN_LIMIT(wal_batch_bytes_target, 1),
+    QUERN_LIMIT(light_write_bytes_max, 128),
+    QUERN_LIMIT(read_entries_kept, 1),
+    QUERN_THROTTLE(uncommitted_bytes_max, 4096),
+    QUERN_LIMIT(committed_entries_max, 1),
+    QUERN_LIMIT(load_entries_max, 1),
+    QUERN_LIMIT(raft_frame_bytes_target, 1),
+    QUERN_THROTTLE(raft_queued_bytes_max, 4096),
+    QUERN_LIMIT(repaired_bodies_at_once, 1),
+    QUERN_LIMIT(snapshots_sent_at_once, 1),
+    QUERN_LIMIT(entry_bytes_target, 256),
+    QUERN_LIMIT(entry_commands_target, 1),
+    QUERN_LIMIT(entries_at_once, 1),
+    QUERN_LIMIT(entry_distance, 1),
+    QUERN_LIMIT(entries_under_way_max, 2),
+    QUERN_LIMIT(busy_entry_bytes, 1024),
+    QUERN_LIMIT(busy_entry_messages, 8),
+    QUERN_LIMIT(large_command_bytes, 256),
+    QUERN_LIMIT(large_commands_bytes_max, 4096),
+    QUERN_LIMIT(shared_group_time, 10),
+    QUERN_THROTTLE(pending_command_bytes_max, 16384),
+    QUERN_LIMIT(refusals_per_turn, 1),
+    QUERN_THROTTLE(catalogue_commands_waiting_max, 2),
+    QUERN_THROTTLE(listings_waiting_max, 1),
+    QUERN_LIMIT(cached_absences_max, 1),
+    QUERN_LIMIT(cache_tombstones_max, 1),
+    QUERN_LIMIT(freed_names_max, 1),
+    QUERN_LIMIT(attempt_timeout, 100),
+    QUERN_LIMIT(attempt_timeout_max, 2000),
+    QUERN_LIMIT(call_backoff_min, 1),
+    QUERN_LIMIT(call_backoff_max, 10),
+    QUERN_LIMIT(calls_resumed_per_turn, 1),
+    QUERN_LIMIT(node_answer_patience, 100),
+    QUERN_LIMIT(reseal_rest, 50),
+    QUERN_LIMIT(reseal_step_timeout, 200),
+    QUERN_LIMIT(write_bytes_target, 256),
 };
 static_assert(sizeof(Tuning) == std::size(all_limits) * sizeof(int64_t), "each member of Tuning needs a line above");
 
@@ -113,14 +152,22 @@ Tuning tuning_of(const LimitValues& values) {
     return tuning;
 }
 
+bool throttles(const LimitValues& values) {
+    for (size_t i = 0; i < std::size(all_limits); ++i) {
+        if (values[i] > 0 && all_limits[i].throttles) return true;
+    }
+    return false;
+}
+
 LimitValues draw_small_limits(uint64_t seed) {
     constexpr uint64_t shares[] = {15, 50, 50, 100};
     const uint64_t per_cent = shares[bounded(draw(seed, Concern::limits, 0, 0), std::size(shares))];
+    const bool may_throttle = bounded(draw(seed, Concern::limits, 0, 1), 2) == 0;
     LimitValues values;
     for (const Limit& limit : all_limits) {
         constexpr int64_t factors[] = {1, 1, 2, 3};
         Prng random(draw(seed, Concern::limits, sim::name_identity(limit.name), 0));
-        const bool small = random.below(100) < per_cent;
+        const bool small = random.below(100) < per_cent && (may_throttle || !limit.throttles);
         values.push_back(small ? limit.least * factors[random.below(std::size(factors))] : 0);
     }
     return values;

@@ -17,7 +17,10 @@ using LimitValues = std::vector<int64_t>;
 
 std::vector<std::string_view> limit_names();
 Tuning tuning_of(const LimitValues& values);
-// Draws a few, half or all of the limits small: once, twice or three times the least that makes sense.
+// True if a limit is small that makes busy clients an overload, so that calls may be slow or refused without any fault.
+bool throttles(const LimitValues& values);
+// Draws a few, half or all of the limits small: once, twice or three times the least that makes sense. Half of the
+// seeds leave those alone that throttle.
 LimitValues draw_small_limits(uint64_t seed);
 
 }  // namespace quern::harness

@@ -30,12 +30,8 @@ bool most_clocks_are_right(const RunPlan& plan, const std::vector<sim::Fault>& f
 }
 
 bool undisturbed(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
-    // With a few entries under way at a time and slow disks, busy clients are an overload.
-    const Tuning tuning = tuning_of(plan.limits);
-    const bool throttled = tuning.append_inflight_messages_max < usual_tuning.append_inflight_messages_max ||
-                           tuning.append_inflight_bytes_max < usual_tuning.append_inflight_bytes_max;
-    return !throttled && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 && plan.sessions_max == 0 &&
-           plan.drill == 0 && plan.attacks.empty();
+    return !throttles(plan.limits) && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 &&
+           plan.sessions_max == 0 && plan.drill == 0 && plan.attacks.empty();
 }
 
 Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults) {

@@ -36,7 +36,7 @@ public:
           options_(std::move(options)),
           upstreams_(env, options_, local),
           leaders_(upstreams_),
-          leader_wait_(env.loop),
+          leader_wait_(env),
           budget_(sizes(options_)),
           turns_(env, options_.users ? *options_.users : own_users_),
           context_{env,        options_, upstreams_, leaders_, leader_wait_,

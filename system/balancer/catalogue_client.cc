@@ -44,7 +44,10 @@ Error late() { return Error(ErrorCode::unavailable, "the catalogue could not be 
 CatalogueClient::CatalogueClient(const Context& context)
     : context_(context),
       cache_(metadata::MetadataCache::Options{.queues_max = context.env.tuning.cached_queues_max,
-                                              .users_max = context.env.tuning.cached_users_max}),
+                                              .users_max = context.env.tuning.cached_users_max,
+                                              .absences_max = context.env.tuning.cached_absences_max,
+                                              .tombstones_max = context.env.tuning.cache_tombstones_max}),
+      freed_names_(context.env.tuning.freed_names_max),
       watch_(context),
       renewals_(context.env),
       watch_timer_(context.env.timers),

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::balancer {
 
@@ -15,13 +16,13 @@ public:
     ~ClusterStatus() override {
         for (const auto& [node, call] : calls_) context_.upstreams.cancel(call);
     }
-    static constexpr Duration patience = Duration::seconds(1);
 
     void start() override { PLANTED(anybody_sees_the_cluster) ? permitted() : authorise(Target::none); }
 
 private:
     void permitted() override {
-        const Instant deadline = std::min(arrived_.deadline, context_.env.clock.now() + patience);
+        const Instant deadline =
+            std::min(arrived_.deadline, context_.env.clock.now() + context_.env.tuning.node_answer_patience);
         for (const NodeId node : context_.upstreams.nodes()) {
             calls_[node] =
                 context_.upstreams.ask({node}, wire::GroupStatus{}, deadline,

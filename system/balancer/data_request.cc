@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::balancer {
 
@@ -283,7 +284,7 @@ bool DataRequest::count_correction(const Error& cause) {
 
 void DataRequest::pause_then(void (DataRequest::*next)()) {
     state_ = State::pausing;
-    const Duration pause = GroupCall::backoff_min * (2 << std::min(corrections_, 4u));
+    const Duration pause = context_.env.tuning.call_backoff_min * (2 << std::min(corrections_, 4u));
     pause_timer_.start(context_.env.clock.now() + pause, [this, next] { (this->*next)(); });
 }
 

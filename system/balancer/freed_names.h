@@ -15,7 +15,8 @@ namespace quern::balancer {
 
 class FreedNames {
 public:
-    static constexpr size_t names_max = 100'000;  // beyond it the oldest is forgotten
+    // Beyond `names_max` the oldest name is forgotten.
+    explicit FreedNames(size_t names_max) : names_max_(names_max) {}
 
     // Begins anew, since the catalogue is followed from now on. The names freed since `known_since` will be added.
     void begin(ClusterTime known_since) {
@@ -26,7 +27,7 @@ public:
     void add(const metadata::QueueName& name, ClusterTime now) {
         last_[name] = now;
         by_age_.emplace_back(now, name);
-        while (by_age_.size() > names_max || by_age_.front().first.plus_ms(kept_ms) < now) forget_oldest();
+        while (by_age_.size() > names_max_ || by_age_.front().first.plus_ms(kept_ms) < now) forget_oldest();
     }
     // True if the name may have lost a queue at `time` or later.
     bool since(const metadata::QueueName& name, ClusterTime time) const {
@@ -48,6 +49,7 @@ private:
         by_age_.pop_front();
     }
 
+    size_t names_max_;
     std::map<metadata::QueueName, ClusterTime> last_;
     std::deque<std::pair<ClusterTime, metadata::QueueName>> by_age_;
     ClusterTime known_since_ = ClusterTime::never();

@@ -11,7 +11,10 @@
 
 namespace quern::balancer {
 
-GroupCall::GroupCall(const Context& context) : context_(context), timer_(context.env.timers) {}
+GroupCall::GroupCall(const Context& context)
+    : context_(context),
+      backoff_(context.env.tuning.call_backoff_min, context.env.tuning.call_backoff_max, 100),
+      timer_(context.env.timers) {}
 
 GroupCall::~GroupCall() { cancel(); }
 
@@ -135,8 +138,9 @@ void GroupCall::leader_changed() {
 
 Instant GroupCall::attempt_deadline(Instant now) const {
     if (!options_.repeatable) return options_.deadline;
-    Duration timeout = options_.attempt_timeout;
-    for (unsigned i = 0; i < timeouts_ && timeout < attempt_timeout_max; ++i) timeout = timeout * 2;
+    const Tuning& tuning = context_.env.tuning;
+    Duration timeout = options_.attempt_timeout > Duration::zero() ? options_.attempt_timeout : tuning.attempt_timeout;
+    for (unsigned i = 0; i < timeouts_ && timeout < tuning.attempt_timeout_max; ++i) timeout = timeout * 2;
     const Instant parked = std::max(now, options_.poll_until);
     return std::min(options_.deadline, parked + timeout);
 }

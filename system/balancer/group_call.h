@@ -29,17 +29,12 @@ struct GroupReply {
 
 class GroupCall {
 public:
-    static constexpr Duration backoff_min = Duration::milliseconds(5);
-    static constexpr Duration backoff_max = Duration::milliseconds(100);
-    static constexpr Duration attempt_timeout_default = Duration::seconds(2);
-    static constexpr Duration attempt_timeout_max = Duration::seconds(10);
-
     struct Options {
         GroupId group;
         Instant deadline;
         // How long one attempt may take. It doubles with each attempt that times out. A request that is not repeatable
         // has only one attempt under way, which may take all its time.
-        Duration attempt_timeout = attempt_timeout_default;
+        Duration attempt_timeout;  // zero: Tuning::attempt_timeout
         bool mutates = false;
         bool repeatable = true;
         // The user whose retry budget pays for rounds after the second, so that clients' requests cannot make an
@@ -122,7 +117,7 @@ private:
     unsigned attempts_ = 0;  // in all rounds
     unsigned timeouts_ = 0;
     unsigned rounds_ = 0;  // begun after the first
-    Backoff backoff_{backoff_min, backoff_max, 100};
+    Backoff backoff_;
     Instant attempt_started_;
     Instant seeking_since_;  // since then no leader has kept the request
     Error last_error_;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "system/base/tuning.h"
+
 namespace quern::balancer {
 
 LeaderWait::Place LeaderWait::wait(GroupId group, UserId user, Callback<void()> go_on) {
@@ -24,17 +26,17 @@ void LeaderWait::leave(GroupId group, const Place& place) {
 
 void LeaderWait::leader_found(GroupId group) {
     if (!lines_.contains(group)) return;
-    if (news_.empty()) loop_.post(guard_.wrap([this] { tell(); }));
+    if (news_.empty()) env_.loop.post(guard_.wrap([this] { tell(); }));
     news_.push_back({group, last_number_, {}});
 }
 
 void LeaderWait::tell() {
-    for (size_t n = 0; n < calls_per_turn && !news_.empty(); ++n) {
+    for (size_t n = 0; n < env_.tuning.calls_resumed_per_turn && !news_.empty(); ++n) {
         // The groups take turns.
         if (tell_one()) news_.push_back(news_.front());
         news_.pop_front();
     }
-    if (!news_.empty()) loop_.post(guard_.wrap([this] { tell(); }));
+    if (!news_.empty()) env_.loop.post(guard_.wrap([this] { tell(); }));
 }
 
 // Looks at the next call for the first news, and lets it go on if it waited for them. Returns false if there is none.

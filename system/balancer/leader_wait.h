@@ -13,9 +13,7 @@ namespace quern::balancer {
 
 class LeaderWait {
 public:
-    static constexpr size_t calls_per_turn = 128;
-
-    explicit LeaderWait(Loop& loop) : loop_(loop) {}
+    explicit LeaderWait(Env& env) : env_(env) {}
 
     // A call's place in the line of its group. The first calls of all users come before their second ones, and so on.
     struct Place {
@@ -47,7 +45,7 @@ private:
     void tell();
     bool tell_one();
 
-    Loop& loop_;
+    Env& env_;
     std::map<GroupId, Line> lines_;  // none is empty
     std::deque<News> news_;
     uint64_t last_number_ = 0;

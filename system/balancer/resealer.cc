@@ -6,19 +6,17 @@
 
 #include "system/balancer/catalogue_client.h"
 #include "system/base/secret_fingerprints.h"
+#include "system/base/tuning.h"
 #include "system/metadata/secret_box.h"
 
 namespace quern::balancer {
 
 namespace {
 
-constexpr Duration reseal_step_timeout = Duration::seconds(5);
-constexpr Duration node_patience = Duration::seconds(1);
-
 GroupCall::Options step_options(const Context& context, bool mutates) {
     GroupCall::Options options;
     options.group = metadata_group;
-    options.deadline = context.env.clock.now() + reseal_step_timeout;
+    options.deadline = context.env.clock.now() + context.env.tuning.reseal_step_timeout;
     options.mutates = mutates;
     return options;
 }
@@ -33,13 +31,13 @@ Resealer::~Resealer() {
 
 void Resealer::begin_later() {
     if (context_.options.keys->all().size() < 2) return timer_.cancel();  // there is only one secret
-    timer_.start(context_.env.clock.now() + rest, [this] { ask_nodes(); });
+    timer_.start(context_.env.clock.now() + context_.env.tuning.reseal_rest, [this] { ask_nodes(); });
 }
 
 void Resealer::ask_nodes() {
     for (const auto& [node, call] : std::exchange(asked_, {})) context_.upstreams.cancel(call);
     lacking_.reset();
-    const Instant deadline = context_.env.clock.now() + node_patience;
+    const Instant deadline = context_.env.clock.now() + context_.env.tuning.node_answer_patience;
     for (const NodeId node : context_.upstreams.nodes()) {
         asked_[node] =
             context_.upstreams.ask({node}, wire::GroupStatus{}, deadline,

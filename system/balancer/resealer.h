@@ -18,8 +18,6 @@ namespace quern::balancer {
 
 class Resealer {
 public:
-    static constexpr Duration rest = Duration::seconds(1);
-
     explicit Resealer(const Context& context);
     ~Resealer();
     // Called at the start, and whenever the cluster's keys have changed.

@@ -6,6 +6,7 @@
 #include "system/base/client_limits.h"
 #include "system/base/limits.h"
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::balancer {
 
@@ -350,7 +351,7 @@ void Session::end_if_drained() {
 // Says goodbye and ends. What is still queued is sent after the session has given back its memory. If that is much, it
 // is sent only when the balancer stops, to clients that have to find another one.
 void Session::end(const Error& reason) {
-    const bool much = connection_->queued_bytes() > link::FrameConnection::write_bytes_target;
+    const bool much = connection_->queued_bytes() > context_.env.tuning.write_bytes_target;
     if (much && reason.code != ErrorCode::shutting_down) return yield(reason);
     if (state_ == State::ended) return;
     connection_->send(wire::encode_goodbye(reason));

@@ -35,8 +35,6 @@ constexpr size_t host_bytes_max = 253;
 // What watchers can catch up on; a cache further behind starts anew.
 constexpr size_t change_log_entries_max = 65'536;
 constexpr size_t change_log_bytes_max = 32 * 1024 * 1024;
-// Versions a cache remembers of records it does not hold; beyond it old answers are refused wholesale.
-constexpr size_t cache_tombstones_max = 4096;
 
 // Messages (body + attributes).
 constexpr uint64_t message_bytes_min_of_max = 1024;
@@ -56,11 +54,13 @@ constexpr size_t raft_frame_bytes_target = 8 * 1024 * 1024;
 constexpr unsigned flatbuffer_depth_max = 16;
 constexpr unsigned flatbuffer_tables_max = 20'000;
 
-// A log entry: the leader closes its batch at whichever comes first.
+// The most that a log entry may hold.
 constexpr size_t entry_commands_max = 1024;
-constexpr size_t entry_bytes_target = 1024 * 1024;
 constexpr size_t entry_bytes_max = 16 * 1024 * 1024;
 
+// Committed entries in one output of the Raft core, and positions that it asks to have loaded at a time.
+constexpr size_t committed_entries_max = 4096;
+constexpr size_t load_entries_max = 1024;
 // The uncommitted tail of one group's log; beyond it proposals are refused with overloaded.
 constexpr size_t uncommitted_bytes_max = 64 * 1024 * 1024;
 constexpr size_t proposals_pending_max = 16 * 1024;

@@ -216,7 +216,7 @@ bool FrameConnection::Impl::send(BufferChain frame, bool first) {
 
 void FrameConnection::Impl::queue(BufferChain frame) {
     queued_bytes_ += frame.size();
-    if (queued_.empty() || queued_.back().size() >= write_bytes_target) {
+    if (queued_.empty() || queued_.back().size() >= env_.tuning.write_bytes_target) {
         queued_.push_back(std::move(frame));
     } else {
         queued_.back().append(std::move(frame));

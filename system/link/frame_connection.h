@@ -35,8 +35,6 @@ public:
 
 class FrameConnection {
 public:
-    // One write holds whole frames, and not many more bytes than this.
-    static constexpr size_t write_bytes_target = 1024 * 1024;
     // How long frames are delivered in one turn of the loop, up to Tuning::frames_per_turn of them.
     static constexpr Duration delivery_per_turn = Duration::milliseconds(2);
 
@@ -65,7 +63,7 @@ public:
     // written, for at most a second.
     void close();
     // Closes without writing the whole queue, for a peer that does not read. Only `last_frame` and what is being
-    // written still leave (at most write_bytes_target and one frame).
+    // written still leave (at most Tuning::write_bytes_target and one frame).
     void cut_short(BufferChain last_frame);
     void set_body_bytes_max(size_t bytes);
     // Bounds the bytes that may be queued to send, from now on.

@@ -41,8 +41,6 @@ struct UserIndex {
     }
 };
 
-constexpr size_t absences_max = 4096;
-
 bool has_key(const UserRecord& record, const std::string& key_id) {
     for (const AccessKey& key : record.keys) {
         if (key.id == key_id) return true;
@@ -56,9 +54,9 @@ class MetadataCache::Impl {
 public:
     explicit Impl(const Options& o)
         : options(o),
-          queues({o.queues_max, o.bytes_max, limits::cache_tombstones_max}, queue_index),
-          absences({absences_max, o.bytes_max, limits::cache_tombstones_max}, queue_index),
-          users({o.users_max, o.bytes_max, limits::cache_tombstones_max}, user_index) {}
+          queues({o.queues_max, o.bytes_max, o.tombstones_max}, queue_index),
+          absences({o.absences_max, o.bytes_max, o.tombstones_max}, queue_index),
+          users({o.users_max, o.bytes_max, o.tombstones_max}, user_index) {}
 
     bool fresh(Instant now) const { return following && now - heard <= options.lease; }
 

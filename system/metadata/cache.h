@@ -25,6 +25,9 @@ public:
         size_t queues_max = 100'000;  // least recently used records are dropped beyond
         size_t users_max = 10'000;
         size_t bytes_max = 64 * 1024 * 1024;  // of queues' records, and as much of users'
+        size_t absences_max = 4096;           // names of which it is known that they have no queue
+        // Versions that are remembered of records that are not held; beyond it all old answers are refused.
+        size_t tombstones_max = 4096;
         // A cache that heard nothing of the watch for so long answers `unknown` to everything: bounds
         // the life of a revoked permission (Q19).
         Duration lease = Duration::seconds(2);

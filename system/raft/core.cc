@@ -7,9 +7,6 @@
 namespace quern::raft {
 
 namespace {
-// The most committed entries in one Output; the rest comes with the next.
-constexpr size_t committed_entries_max = 4096;
-
 Options with_limits(Options options) {
     auto fill = [](size_t& value, size_t standard) {
         if (value == 0) value = standard;
@@ -18,6 +15,8 @@ Options with_limits(Options options) {
     fill(options.inflight_messages_max, limits::append_inflight_messages_max);
     fill(options.inflight_bytes_max, limits::append_inflight_bytes_max);
     fill(options.uncommitted_bytes_max, limits::uncommitted_bytes_max);
+    fill(options.committed_entries_max, limits::committed_entries_max);
+    fill(options.load_entries_max, limits::load_entries_max);
     QUERN_ASSERT(options.self);
     QUERN_ASSERT(options.election_timeout > options.heartbeat_interval);
     QUERN_ASSERT(options.heartbeat_interval > Duration::zero());
@@ -197,7 +196,7 @@ void Raft::take_persistent(Output& output) {
 
 void Raft::take_committed(Output& output) {
     QUERN_ASSERT(commit_ <= log_.last());
-    const uint64_t count = std::min<uint64_t>(commit_.value - emitted_.value, committed_entries_max);
+    const uint64_t count = std::min<uint64_t>(commit_.value - emitted_.value, options_.committed_entries_max);
     if (count == 0) return;
     output.committed.reserve(count);
     for (uint64_t i = 0; i < count; ++i) {

@@ -50,6 +50,8 @@ struct Options {
     size_t inflight_messages_max = 0;  // 0: limits.h
     size_t inflight_bytes_max = 0;     // 0: limits.h
     size_t uncommitted_bytes_max = 0;  // 0: limits.h
+    size_t committed_entries_max = 0;  // 0: limits.h
+    size_t load_entries_max = 0;       // 0: limits.h
     FaultPoints* faults = nullptr;     // outlives this object; null: none
 };
 

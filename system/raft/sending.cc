@@ -10,8 +10,6 @@ namespace quern::raft {
 namespace {
 // What an entry costs on the wire beside its payload.
 constexpr size_t entry_overhead_bytes = 64;
-// Positions in one LoadRequest; the driver may answer with fewer entries.
-constexpr uint64_t load_entries_max = 1024;
 }  // namespace
 
 void Raft::send_appends() {
@@ -74,7 +72,7 @@ void Raft::emit_append(Progress& peer, std::vector<Entry> entries) {
 
 void Raft::want_entries(Progress& peer) {
     LogIndex to = peer.next;
-    while (to < log_.last() && !log_.cached(to.next()) && to.value - peer.next.value + 1 < load_entries_max) {
+    while (to < log_.last() && !log_.cached(to.next()) && to.value - peer.next.value + 1 < options_.load_entries_max) {
         to = to.next();
     }
     peer.loading = true;

@@ -2,6 +2,7 @@
 
 #include "system/base/checksum.h"
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::storage {
 
@@ -45,7 +46,7 @@ void EntryReads::keep(const Place& place, const Buffer& payload) {
     if (payload.size() > kept_bytes_max_) return;
     kept_.push_back({place, payload});
     kept_bytes_ += payload.size();
-    while (kept_bytes_ > kept_bytes_max_ || kept_.size() > kept_max) {
+    while (kept_bytes_ > kept_bytes_max_ || kept_.size() > env_.tuning.read_entries_kept) {
         kept_bytes_ -= kept_.front().payload.size();
         kept_.pop_front();
     }

@@ -32,8 +32,6 @@ private:
     void keep(const Place& place, const Buffer& payload);
     void answer(Callback<void(Result<Buffer>)> done, Result<Buffer> payload);
 
-    static constexpr size_t kept_max = 16;
-
     Env& env_;
     uint64_t kept_bytes_max_;
     std::map<Place, std::vector<Callback<void(Result<Buffer>)>>> under_way_;

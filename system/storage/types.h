@@ -27,9 +27,6 @@ struct WalEntry {
     Buffer payload;  // bytes of the command batch; shared, never copied
 };
 
-// A write with larger payloads lets others pass, unless they change the same groups.
-constexpr uint64_t light_write_bytes_max = 256 * 1024;
-
 // Changes that become durable together or not at all as far as one group is concerned. Applied in
 // the order: remove/create, truncate, snapshot, entries, hard state.
 struct GroupChange {

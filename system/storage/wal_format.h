@@ -29,9 +29,8 @@ constexpr uint64_t payload_align_bytes = 16;
 constexpr uint32_t head_magic = 0x31425751;  // "QWB1"
 constexpr size_t head_fixed_bytes = 80;
 // Bounds a decoder trusts before it allocates. A head never comes near it: the writer closes a
-// batch at batch_bytes_target, and a checkpoint takes 80 bytes a group.
+// batch at Tuning::wal_batch_bytes_target, and a checkpoint takes 80 bytes a group.
 constexpr size_t head_bytes_max = 16 * 1024 * 1024;
-constexpr uint64_t batch_bytes_target = 4 * 1024 * 1024;
 // The most bytes of a segment that are read. Positions in it fit into 32 bits, in units of payload_align_bytes.
 constexpr uint64_t segment_bytes_max = uint64_t{4} << 30;
 // Heads are repeated a second time, this far away or farther (see HeadLedger).

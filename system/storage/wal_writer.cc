@@ -15,7 +15,7 @@ WalWriter::WalWriter(Env& env, GroupLogs& groups, PayloadCache& cache, const Uui
       node_uuid_(node_uuid),
       listener_(listener),
       segments_(env, segment_bytes, reserve_segments, *this),
-      queue_(groups),
+      queue_(groups, env.tuning),
       closing_timer_(env.timers),
       room_timer_(env.timers),
       batches_(env.metrics.counter("wal_batches_total")),

@@ -14,10 +14,8 @@ bool WriteQueue::Write::has_any_of(const std::set<GroupId>& some) const {
     return std::any_of(groups.begin(), groups.end(), [&some](GroupId group) { return some.contains(group); });
 }
 
-bool WriteQueue::Write::is_heavy() const { return payload_bytes > light_write_bytes_max; }
-
 bool WriteQueue::any_heavy() const {
-    return std::any_of(writes_.begin(), writes_.end(), [](const Write& write) { return write.is_heavy(); });
+    return std::any_of(writes_.begin(), writes_.end(), [](const Write& write) { return write.heavy; });
 }
 
 Result<void> WriteQueue::add(const std::vector<GroupChange>& changes, Durable& durable) {
@@ -37,6 +35,7 @@ Result<void> WriteQueue::add(const std::vector<GroupChange>& changes, Durable& d
     }
     for (const auto& [group, end] : ends) ends_[group] = end;
     for (const Buffer& p : write.content.payloads) write.payload_bytes += p.size();
+    write.heavy = write.payload_bytes > tuning_.light_write_bytes_max;
     for (const Record& r : write.content.records) write.cuts += r.is<TruncateRecord>() || ends_a_log(r) ? 1 : 0;
     cuts_ += write.cuts;
     write.durable = std::move(durable);
@@ -77,7 +76,7 @@ WriteQueue::Choice WriteQueue::choose(uint64_t fixed_bytes, uint64_t bytes_max, 
         for (const Record& r : write.content.records) bytes += record_bytes(r.kind());
         bytes += write.payload_bytes + write.content.payloads.size() * payload_align_bytes;
         payloads += write.payload_bytes;
-        if (bytes > bytes_max || (choice.count >= next.least && payloads > batch_bytes_target)) break;
+        if (bytes > bytes_max || (choice.count >= next.least && payloads > tuning_.wal_batch_bytes_target)) break;
         choice.bytes = bytes;
         ++choice.count;
     }
@@ -89,7 +88,7 @@ WriteQueue::Taken WriteQueue::take(size_t count) {
     bool takes_heavy = false;
     for (size_t i = 0; i < count; ++i) {
         Write& write = writes_.front();
-        takes_heavy = takes_heavy || write.is_heavy();
+        takes_heavy = takes_heavy || write.heavy;
         ChangeRecords& all = taken.content;
         all.records.insert(all.records.end(), write.content.records.begin(), write.content.records.end());
         std::move(write.content.payloads.begin(), write.content.payloads.end(), std::back_inserter(all.payloads));
@@ -121,16 +120,16 @@ size_t WriteQueue::move_forward(const MayPass& may_pass) {
 
 WriteQueue::Eligible WriteQueue::let_light_pass() {
     if (!any_heavy()) return all();
-    uint64_t room = batch_bytes_target;
+    uint64_t room = tuning_.wal_batch_bytes_target;
     const size_t light = move_forward([&room](const Write& write, const std::set<GroupId>& passed) {
-        const bool passes = !write.is_heavy() && write.payload_bytes <= room && !write.has_any_of(passed);
+        const bool passes = !write.heavy && write.payload_bytes <= room && !write.has_any_of(passed);
         if (passes) room -= write.payload_bytes;
         return passes;
     });
     if (light == 0) return all();
     if (!heavy_waited_) return {1, light};
     // Before the heavy one there may be more light ones than a batch takes.
-    return {writes_[light].is_heavy() ? light + 1 : 1, writes_.size()};
+    return {writes_[light].heavy ? light + 1 : 1, writes_.size()};
 }
 
 WriteQueue::Eligible WriteQueue::let_urgent_pass() {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "system/base/callback.h"
+#include "system/base/tuning.h"
 #include "system/storage/wal_groups.h"
 
 namespace quern::storage {
@@ -20,8 +21,8 @@ class WriteQueue {
 public:
     using Durable = Callback<void(Result<void>)>;
 
-    // `groups`: the logs as written so far. They must outlive this object.
-    explicit WriteQueue(const GroupLogs& groups) : groups_(groups) {}
+    // `groups`: the logs as written so far. Both arguments must outlive this object.
+    WriteQueue(const GroupLogs& groups, const Tuning& tuning) : groups_(groups), tuning_(tuning) {}
 
     // Queues the changes as one write. Returns invalid_argument, and queues nothing, if one of them does not follow on
     // the log with all that waits.
@@ -59,7 +60,7 @@ public:
         size_t count = 0;
         uint64_t bytes = 0;  // of the batch, at most; 0: not even an empty one fits
     };
-    // Chooses as many of the first writes as fit into `bytes_max` and, beyond the least, into batch_bytes_target.
+    // Chooses as many of the first writes as fit into `bytes_max` and, beyond the least, into the usual size of a batch.
     // `fixed_bytes`: of an empty batch.
     Choice choose(uint64_t fixed_bytes, uint64_t bytes_max, const Eligible& next) const;
 
@@ -75,12 +76,12 @@ private:
         size_t cuts = 0;  // records that end entries of a log
         ChangeRecords content;
         uint64_t payload_bytes = 0;
+        bool heavy = false;  // it lets others pass, unless they change the same groups
         bool has_entries = false;
         std::vector<GroupId> groups;  // of its changes; one without records waits for those before it
         Durable durable;
 
         bool has_any_of(const std::set<GroupId>& some) const;
-        bool is_heavy() const;
     };
     // Says whether a write may go first. `passed`: the groups of those that stay behind and stood before it.
     using MayPass = std::function<bool(const Write&, const std::set<GroupId>& passed)>;
@@ -91,6 +92,7 @@ private:
     bool is_urgent(const Write& write, const std::set<GroupId>& passed) const;
 
     const GroupLogs& groups_;
+    const Tuning& tuning_;
     std::deque<Write> writes_;
     // The ends of the logs with everything applied that is queued or on its way, of groups that have any.
     std::map<GroupId, LogEnds> ends_;

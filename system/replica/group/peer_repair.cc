@@ -112,10 +112,11 @@ void PeerRepair::fetch_from(const std::shared_ptr<Fetch>& fetch) {
     wire::RepairRequest request;
     request.group = group_.group();
     request.incarnation = group_.incarnation();
+    const size_t bodies_max = std::min(host_.env().tuning.repaired_bodies_at_once, wire::repair_bodies_max);
     uint64_t bytes = 0;
     fetch->asked.clear();
     for (size_t i : fetch->missing) {
-        if (fetch->asked.size() == wire::repair_bodies_max || bytes > limits::append_bytes_max) break;
+        if (fetch->asked.size() == bodies_max || bytes > limits::append_bytes_max) break;
         fetch->asked.push_back(i);
         request.bodies.push_back(fetch->bodies[i]);
         bytes += fetch->bodies[i].size_bytes;

@@ -96,6 +96,9 @@ GroupReplica::Options HostedGroups::group_options(GroupId group, const Uuid& inc
     options.raft.append_bytes_max = tuning.append_bytes_max;
     options.raft.inflight_messages_max = tuning.append_inflight_messages_max;
     options.raft.inflight_bytes_max = tuning.append_inflight_bytes_max;
+    options.raft.uncommitted_bytes_max = tuning.uncommitted_bytes_max;
+    options.raft.committed_entries_max = tuning.committed_entries_max;
+    options.raft.load_entries_max = tuning.load_entries_max;
     options.raft.faults = &host_.env().faults;
     options.incarnation = incarnation;
     options.initial.voters = voters;

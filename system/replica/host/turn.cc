@@ -34,11 +34,11 @@ void Turn::flush() {
         group->clear_dirty();
         if (!group->started()) continue;
         Write own = collect(*group);
-        if (own.payload_bytes > storage::light_write_bytes_max) {
+        if (own.payload_bytes > env_.tuning.light_write_bytes_max) {
             heavy.push_back(std::move(own));
             continue;
         }
-        if (light.back().payload_bytes + own.payload_bytes > storage::light_write_bytes_max) light.emplace_back();
+        if (light.back().payload_bytes + own.payload_bytes > env_.tuning.light_write_bytes_max) light.emplace_back();
         light.back().add(std::move(own));
     }
     // Followers get the entries while this node's own disk is still writing (thesis 10.2.1).

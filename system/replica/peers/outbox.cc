@@ -3,13 +3,12 @@
 #include <iterator>
 
 #include "system/base/limits.h"
+#include "system/base/tuning.h"
 
 namespace quern::replica {
 
 namespace {
 
-// How many bytes may wait on a link before messages with entries are dropped.
-constexpr size_t queued_bytes_max = limits::connection_out_bytes_max / 2;
 // What an entry takes on the wire beside its payload.
 constexpr size_t entry_overhead_bytes = 32;
 
@@ -35,13 +34,13 @@ BufferChain raft_frame(wire::Encoded messages) {
 
 }  // namespace
 
-size_t messages_of_a_frame(std::span<const wire::RaftMessage> messages) {
+size_t messages_of_a_frame(std::span<const wire::RaftMessage> messages, size_t bytes_target) {
     size_t count = 0;
     for (size_t bytes = 0; count < messages.size(); ++count) {
         for (const raft::Entry& entry : messages[count].message.entries) {
             bytes += entry.payload.size() + entry_overhead_bytes;
         }
-        if (count > 0 && bytes > limits::raft_frame_bytes_target) break;
+        if (count > 0 && bytes > bytes_target) break;
     }
     return count;
 }
@@ -110,9 +109,9 @@ void Outbox::repeat_earlier(Peer& peer) {
 
 void Outbox::send(link::Link& link, std::span<const wire::RaftMessage> messages) {
     while (!messages.empty()) {
-        const auto frame = messages.first(messages_of_a_frame(messages));
+        const auto frame = messages.first(messages_of_a_frame(messages, env_.tuning.raft_frame_bytes_target));
         messages = messages.subspan(frame.size());
-        if (link.queued_bytes() > link::FrameConnection::write_bytes_target) {
+        if (link.queued_bytes() > env_.tuning.write_bytes_target) {
             send_on_full(link, frame);
         } else {
             link.send(raft_frame(wire::encode_raft(frame)));
@@ -129,7 +128,7 @@ void Outbox::send_on_full(link::Link& link, std::span<const wire::RaftMessage> m
     const std::vector<wire::RaftMessage> large = those_with_entries(messages, true);
     if (large.empty()) return;
     wire::Encoded encoded = wire::encode_raft(large);
-    if (link.queued_bytes() + encoded.attachments.size() > queued_bytes_max) return;
+    if (link.queued_bytes() + encoded.attachments.size() > env_.tuning.raft_queued_bytes_max) return;
     link.send(raft_frame(std::move(encoded)));
 }
 

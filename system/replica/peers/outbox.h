@@ -20,7 +20,7 @@ namespace quern::replica {
 
 // Returns how many of these messages, one or more, go into the next frame. So no frame grows with the number of groups
 // that send much in one turn.
-size_t messages_of_a_frame(std::span<const wire::RaftMessage> messages);
+size_t messages_of_a_frame(std::span<const wire::RaftMessage> messages, size_t bytes_target);
 
 class Outbox {
 public:

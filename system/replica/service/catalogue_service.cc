@@ -13,9 +13,7 @@ namespace {
 
 // Ten times the largest useful command, a queue's creation with all its tags.
 constexpr size_t command_bytes_max = 256 * 1024;
-constexpr size_t pending_max = 4096;       // beyond it, the user who has most loses his newest command
-constexpr uint64_t pending_unit = 8;       // users with fewer count as equal
-constexpr size_t lists_waiting_max = 256;  // of one user; some tenths of a second of work
+constexpr uint64_t pending_unit = 8;  // users with fewer commands waiting count as equal
 
 class CatalogueSource final : public SnapshotSource {
 public:
@@ -43,8 +41,8 @@ CatalogueService::CatalogueService(GroupHost& host, ClusterClock& clock, NodeId 
       turns_(turns),
       queues_max_(queues_max),
       changed_(std::move(changed)),
-      pending_shares_(pending_max, pending_unit),
-      refusals_(host.env().loop) {}
+      pending_shares_(host.env().tuning.catalogue_commands_waiting_max, pending_unit),
+      refusals_(host.env()) {}
 
 void CatalogueService::submit(metadata::Command command, Applied applied) {
     if (!status_.leader_ready) {
@@ -58,7 +56,7 @@ void CatalogueService::submit(metadata::Command command, Applied applied) {
                                    command_bytes_max, static_cast<int64_t>(bytes)));
     }
     const UserId user = command.principal;
-    const bool full = pending_shares_.total() >= pending_max;
+    const bool full = pending_shares_.total() >= pending_shares_.total_max();
     pending_shares_.add(user, 1);
     pending_.push(user, bytes, {std::move(command), bytes, std::move(applied)});
     if (full) refuse_newest(PLANTED(room_goes_to_the_first) ? user : *pending_shares_.heaviest());
@@ -66,8 +64,8 @@ void CatalogueService::submit(metadata::Command command, Applied applied) {
 }
 
 void CatalogueService::refuse_newest(UserId user) {
-    Error error(ErrorCode::overloaded, "too many changes wait for the catalogue, and most are this user's", pending_max,
-                static_cast<int64_t>(pending_shares_.held(user)));
+    Error error(ErrorCode::overloaded, "too many changes wait for the catalogue, and most are this user's",
+                static_cast<int64_t>(pending_shares_.total_max()), static_cast<int64_t>(pending_shares_.held(user)));
     pending_shares_.remove(user, 1);
     std::optional<Pending> newest = pending_.take_last(user);
     QUERN_ASSERT(newest.has_value());
@@ -210,9 +208,11 @@ void CatalogueService::read(wire::Query query, QueryDone done) {
     const UserId user = lister(query);
     if (!user || turns_.step(user) || PLANTED(listings_first_come)) return answer_now(query, done);
     size_t& waiting = lists_waiting_[user];
+    const size_t lists_waiting_max = host_.env().tuning.listings_waiting_max;
     if (waiting >= lists_waiting_max) {
-        return finish(std::move(done), Error(ErrorCode::overloaded, "too many lists of this user are waiting",
-                                             lists_waiting_max, static_cast<int64_t>(waiting) + 1));
+        return finish(std::move(done),
+                      Error(ErrorCode::overloaded, "too many lists of this user are waiting",
+                            static_cast<int64_t>(lists_waiting_max), static_cast<int64_t>(waiting) + 1));
     }
     ++waiting;
     turns_.wait(user, guard_.wrap([this, user, query = std::move(query), done = std::move(done)]() mutable {

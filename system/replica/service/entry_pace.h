@@ -4,36 +4,34 @@
 // otherwise a few small commands, each in an entry of its own, would hold up everything behind them. Pure.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <deque>
 
 #include "system/base/assert.h"
 #include "system/base/time.h"
+#include "system/base/tuning.h"
 
 namespace quern::replica {
 
 class EntryPace {
 public:
-    static constexpr size_t at_once_max = 4;
-    static constexpr size_t under_way_max = 32;
-    // With this much under way, the entries themselves keep the disk or the loop busy. More of them would only hold up
-    // others.
-    static constexpr size_t bytes_max = 256u << 10;
-    static constexpr size_t messages_max = 8 * 1024;
-    // How far apart entries leave beyond `at_once_max`. A quick disk writes four entries in this time. A shorter
-    // distance costs throughput, since it makes more entries with less in each.
-    static constexpr Duration distance = Duration::milliseconds(4);
-
     struct Load {
         size_t bytes = 0;
         size_t messages = 0;
     };
+    // `tuning` must outlive this object.
+    explicit EntryPace(const Tuning& tuning = usual_tuning) : tuning_(tuning) {}
+
     // An entry of at most this size may leave all the same. All such entries under way together cost no more than one
     // that is held back.
-    static constexpr Load light{bytes_max / under_way_max, messages_max / under_way_max};
+    Load light() const {
+        return {tuning_.busy_entry_bytes / tuning_.entries_under_way_max,
+                tuning_.busy_entry_messages / tuning_.entries_under_way_max};
+    }
 
     void left(Instant now, const Load& entry) {
-        QUERN_ASSERT(entries_.size() < under_way_max);
+        QUERN_ASSERT(entries_.size() < under_way_max());
         last_ = now;
         entries_.push_back(entry);
         load_.bytes += entry.bytes;
@@ -56,15 +54,22 @@ public:
     const Load& load() const { return load_; }
     // Returns when the next entry may leave. never(): only when one of those under way has ended.
     Instant next() const {
-        if (entries_.size() < at_once_max) return Instant{};
-        return entries_.size() < under_way_max ? last_ + distance : Instant::never();
+        if (entries_.size() < tuning_.entries_at_once) return Instant{};
+        return entries_.size() < under_way_max() ? last_ + tuning_.entry_distance : Instant::never();
     }
     // True if only a light entry may leave before one of those under way has ended.
     bool only_light() const {
-        return entries_.size() >= at_once_max && (load_.bytes >= bytes_max || load_.messages >= messages_max);
+        return entries_.size() >= tuning_.entries_at_once &&
+               (load_.bytes >= tuning_.busy_entry_bytes || load_.messages >= tuning_.busy_entry_messages);
     }
 
 private:
+    // Entries that leave early while users wait for each other have room, too.
+    size_t under_way_max() const {
+        return std::max(tuning_.entries_under_way_max, tuning_.entries_at_once + tuning_.entries_extra_max);
+    }
+
+    const Tuning& tuning_;
     Instant last_;
     std::deque<Load> entries_;
     Load load_;

@@ -7,34 +7,33 @@
 
 #include "system/base/ids.h"
 #include "system/base/time.h"
+#include "system/base/tuning.h"
 
 namespace quern::replica {
 
 class LargeCommands {
 public:
-    static constexpr size_t large_bytes = 64u << 10;
-    // How many bytes one group's entries under way may hold before large commands wait.
-    static constexpr size_t under_way_max = 6u << 20;
-    // For how long a small command counts as a sign that its user is still there.
-    static constexpr Duration shared_time = Duration::seconds(1);
+    // `tuning` must outlive this object.
+    explicit LargeCommands(const Tuning& tuning = usual_tuning) : tuning_(tuning) {}
 
     // Notes that a client's command came.
     void came(UserId user, size_t bytes, Instant now) {
-        if (bytes >= large_bytes) {
+        if (bytes >= tuning_.large_command_bytes) {
             sender_ = user;
         } else if (user != sender_) {
-            shared_until_ = now + shared_time;
+            shared_until_ = now + tuning_.shared_group_time;
         }
     }
     // True if a command of `bytes` must wait until some of the `under_way` bytes are applied. In a shared group those
     // and the command together count.
     bool must_wait(size_t bytes, size_t under_way, Instant now) const {
-        if (bytes < large_bytes || under_way == 0) return false;
+        if (bytes < tuning_.large_command_bytes || under_way == 0) return false;
         const bool shared = now < shared_until_;
-        return under_way + (shared ? bytes : 0) >= under_way_max;
+        return under_way + (shared ? bytes : 0) >= tuning_.large_commands_bytes_max;
     }
 
 private:
+    const Tuning& tuning_;
     UserId sender_;  // of the last large command
     Instant shared_until_;
 };

@@ -9,7 +9,8 @@ namespace quern::replica {
 uint64_t PendingCommands::cost(const PendingCommand& command) { return std::max<uint64_t>(command.bytes, least_bytes); }
 
 bool PendingCommands::fits_next_entry() const {
-    return backlog_.empty() && first_.size() < entry_commands_target && first_bytes_ < entry_bytes_target;
+    return backlog_.empty() && first_.size() < tuning_.entry_commands_target &&
+           first_bytes_ < tuning_.entry_bytes_target;
 }
 
 std::vector<PendingCommand> PendingCommands::add(PendingCommand next) {
@@ -83,7 +84,7 @@ void PendingCommands::check_invariants() const {
     QUERN_ASSERT(!first_.empty() || first_bytes_ == 0);
     QUERN_ASSERT(backlog_.empty() == (backlog_count_ == 0));
     QUERN_ASSERT(!backlog_.empty() || shares_.total() == 0);
-    QUERN_ASSERT(shares_.total() <= bytes_max);
+    QUERN_ASSERT(shares_.total() <= tuning_.pending_command_bytes_max);
 }
 
 }  // namespace quern::replica

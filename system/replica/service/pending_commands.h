@@ -14,6 +14,7 @@
 #include "system/base/callback.h"
 #include "system/base/fair_queue.h"
 #include "system/base/shares.h"
+#include "system/base/tuning.h"
 #include "system/queue/command.h"
 
 namespace quern::replica {
@@ -28,15 +29,11 @@ struct PendingCommand {
 
 class PendingCommands {
 public:
-    // How much may wait beyond the next entry. A command counts with its bytes, but at least with `least_bytes`, so
-    // that no more than proposals_pending_max wait.
-    static constexpr uint64_t bytes_max = 64u << 20;
-    static constexpr uint64_t least_bytes = bytes_max / limits::proposals_pending_max;
-    // How many bytes one entry should hold. While a disk writes large entries, every later command waits for all that
-    // are under way.
-    static constexpr size_t entry_bytes_target = 256u << 10;
-    // How many commands one entry should hold. More would save little, and every later command waits for all of them.
-    static constexpr size_t entry_commands_target = 256;
+    // A command counts with its bytes, but at least with so many. That bounds how many wait.
+    static constexpr uint64_t least_bytes = Tuning{}.pending_command_bytes_max / limits::proposals_pending_max;
+
+    // `tuning` must outlive this object.
+    explicit PendingCommands(const Tuning& tuning = usual_tuning) : tuning_(tuning) {}
 
     // Adds a command. Returns those that have to be refused for it: the command itself, or the newest ones of a user
     // who has more waiting.
@@ -73,11 +70,12 @@ private:
     void wait(PendingCommand next, bool reserved);
     void check_invariants() const;
 
+    const Tuning& tuning_;
     std::deque<PendingCommand> first_;
     size_t first_bytes_ = 0;
     FairQueue<Line, PendingCommand> backlog_;
     size_t backlog_count_ = 0;
-    Shares<UserId> shares_{bytes_max, least_bytes};
+    Shares<UserId> shares_{tuning_.pending_command_bytes_max, least_bytes};
 };
 
 template <typename Chosen>

@@ -74,7 +74,7 @@ void Proposals::put(Batch& batch, PendingCommand next) {
 void Proposals::gather(Batch& batch, size_t commands_max) {
     const bool short_batch = env_.faults.fire(FaultPoint::batch_short) || PLANTED(one_command_at_a_time);
     for (size_t taken = 0; !pending_.empty() && taken < commands_max; ++taken) {
-        const bool full = batch.load.bytes >= PendingCommands::entry_bytes_target ||
+        const bool full = batch.load.bytes >= env_.tuning.entry_bytes_target ||
                           batch.load.messages >= env_.tuning.entry_messages_target || next_is_too_large(batch);
         if (full || (short_batch && !batch.commands.empty())) break;
         put(batch, pending_.take());
@@ -82,7 +82,7 @@ void Proposals::gather(Batch& batch, size_t commands_max) {
 }
 
 void Proposals::gather_light(Batch& batch) {
-    EntryPace::Load room = EntryPace::light;
+    EntryPace::Load room = pace_.light();
     std::vector<PendingCommand> light = pending_.take_if([&room](const PendingCommand& next) {
         const size_t messages = messages_of(next.command);
         if (next.bytes > room.bytes || messages > room.messages) return false;
@@ -99,8 +99,8 @@ void Proposals::fill(Batch& batch) {
     const Instant next = pace_.next();
     const bool due = next <= batch.begun;
     const bool too_large = next_is_too_large(batch);
-    if (due && !too_large && !pace_.only_light()) return gather(batch, PendingCommands::entry_commands_target);
-    const bool extra = pace_.under_way() < EntryPace::at_once_max + env_.tuning.entries_extra_max;
+    if (due && !too_large && !pace_.only_light()) return gather(batch, env_.tuning.entry_commands_target);
+    const bool extra = pace_.under_way() < env_.tuning.entries_at_once + env_.tuning.entries_extra_max;
     if (extra && !too_large && pending_.users_wait()) return gather(batch, env_.tuning.extra_commands_max);
     // A user who asks for little need not wait until the entries of others are written. On a slow disk he would miss
     // the next write as well.

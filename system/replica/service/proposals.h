@@ -19,7 +19,14 @@ class Proposals {
 public:
     using Applied = Callback<void(Result<queue::Reply>)>;
 
-    Proposals(Env& env, ClusterClock& clock) : env_(env), clock_(clock), pace_timer_(env.timers), refusals_(env.loop) {}
+    Proposals(Env& env, ClusterClock& clock)
+        : env_(env),
+          clock_(clock),
+          pending_(env.tuning),
+          pace_(env.tuning),
+          large_(env.tuning),
+          pace_timer_(env.timers),
+          refusals_(env) {}
     // Must be called before the first command.
     void set_replica(GroupReplica& replica) { replica_ = &replica; }
 

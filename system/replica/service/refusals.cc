@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::replica {
 
 namespace {
 
-// How many are answered in one turn of the loop. If more wait, a sixteenth of them is.
-constexpr size_t refusals_per_turn = 256;
+// If very many wait, a sixteenth of them is answered in each turn.
 constexpr size_t refusals_share = 16;
 
 }  // namespace
@@ -21,12 +21,12 @@ void Refusals::add(Callback<void()> tell) {
 }
 
 void Refusals::answer_later() {
-    loop_.post(guard_.wrap([this] { answer_some(); }));
+    env_.loop.post(guard_.wrap([this] { answer_some(); }));
 }
 
 void Refusals::answer_some() {
     QUERN_ASSERT(!refused_.empty());
-    const size_t count = std::max(refusals_per_turn, refused_.size() / refusals_share);
+    const size_t count = std::max(env_.tuning.refusals_per_turn, refused_.size() / refusals_share);
     for (size_t n = 0; n < count && !refused_.empty(); ++n) {
         Callback<void()> tell = std::move(refused_.front());
         // The last one stays in line until it was answered, so that requests refused meanwhile join the line.

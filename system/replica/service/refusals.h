@@ -12,7 +12,7 @@ namespace quern::replica {
 
 class Refusals {
 public:
-    explicit Refusals(Loop& loop) : loop_(loop) {}
+    explicit Refusals(Env& env) : env_(env) {}
 
     // Refuses a request. `applied` gets the error from the loop, never inside the call.
     template <typename Reply>
@@ -25,7 +25,7 @@ private:
     void answer_later();
     void answer_some();
 
-    Loop& loop_;
+    Env& env_;
     std::deque<Callback<void()>> refused_;
     LifeGuard guard_;
 };

@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "system/base/tuning.h"
 #include "system/replica/peers/peer_links.h"
 #include "system/replica/transfer/snapshot_receiver.h"
 #include "system/replica/transfer/snapshot_sender.h"
@@ -18,7 +19,7 @@ public:
     using Answer = Callback<void(wire::SnapshotReply)>;
     // A group that was refused and has not asked again for `patience` loses its turn to send.
     SnapshotExchange(Env& env, PeerLinks& links, NodeId self, Duration patience)
-        : env_(env), links_(links), self_(self), turns_(patience) {}
+        : env_(env), links_(links), self_(self), turns_(env.tuning.snapshots_sent_at_once, patience) {}
 
     // Sends the group's present state to `peer`. GroupReplica::snapshot_sent() reports the end, from the loop.
     void send(GroupReplica& group, NodeId peer);

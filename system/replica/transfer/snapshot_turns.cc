@@ -10,7 +10,7 @@ bool SnapshotTurns::admit(NodeId peer, GroupId group, size_t under_way, Instant 
     auto mine = std::find_if(waiting.begin(), waiting.end(), [group](const Turn& turn) { return turn.group == group; });
     if (mine == waiting.end()) mine = waiting.insert(waiting.end(), Turn{group, now});
     mine->asked = now;
-    if (under_way + static_cast<size_t>(mine - waiting.begin()) >= at_once_max) return false;
+    if (under_way + static_cast<size_t>(mine - waiting.begin()) >= at_once_max_) return false;
     waiting.erase(mine);
     return true;
 }

@@ -13,10 +13,8 @@ namespace quern::replica {
 
 class SnapshotTurns {
 public:
-    static constexpr size_t at_once_max = 4;  // to one peer
-
     // A group that is refused asks again. If it has not for `patience`, it loses its turn.
-    explicit SnapshotTurns(Duration patience) : patience_(patience) {}
+    SnapshotTurns(size_t at_once_max, Duration patience) : at_once_max_(at_once_max), patience_(patience) {}
     // Returns true if `group` may begin now, while `under_way` snapshots go to the peer.
     bool admit(NodeId peer, GroupId group, size_t under_way, Instant now);
 
@@ -25,6 +23,7 @@ private:
         GroupId group;
         Instant asked;
     };
+    size_t at_once_max_;  // to one peer
     Duration patience_;
     std::map<NodeId, std::vector<Turn>> waiting_;  // for each peer, in the order in which the groups first asked
 };

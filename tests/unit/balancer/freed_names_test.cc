@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "system/base/tuning.h"
 #include "tests/unit/balancer/fake_cluster.h"
 
 namespace quern::balancer {
@@ -95,7 +96,7 @@ TEST_F(FreedNamesTest, a_queue_that_is_being_deleted_may_be_reached_by_its_name_
 
 TEST(FreedNames, what_was_before_the_last_deletion_is_not_known) {
     const metadata::QueueName name{"account", "name"};
-    FreedNames names;
+    FreedNames names(usual_tuning.freed_names_max);
     EXPECT_TRUE(names.since(name, ClusterTime{1'000}));
     // No name was ever freed. A client that never heard the cluster's time asks for time 0 (seed 899).
     names.begin(ClusterTime{});

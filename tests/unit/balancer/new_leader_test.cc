@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "system/balancer/leader_wait.h"
+#include "system/base/tuning.h"
 #include "tests/turn_meter.h"
 #include "tests/unit/balancer/fake_cluster.h"
 
@@ -202,7 +203,7 @@ TEST_F(NewLeader, of_the_catalogue_is_not_flooded_with_look_ups) {
 struct Waiting : testing::Test {
     sim::World world{{.seed = 1}};
     sim::Machine& machine = world.add_machine({.name = "a"});
-    LeaderWait wait{machine.env().loop};
+    LeaderWait wait{machine.env()};
     static constexpr GroupId group{1};
 };
 
@@ -223,7 +224,7 @@ TEST_F(Waiting, ends_for_some_in_each_turn) {
     EXPECT_EQ(woken, 0u);
     world.run_for(Duration::seconds(1));
     EXPECT_EQ(woken, 1'000u);
-    EXPECT_LE(meter.most(), LeaderWait::calls_per_turn);
+    EXPECT_LE(meter.most(), usual_tuning.calls_resumed_per_turn);
 }
 
 TEST_F(Waiting, ends_for_each_user_in_turn) {

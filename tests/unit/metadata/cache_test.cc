@@ -216,7 +216,7 @@ TEST_F(Cache, users_are_bounded_too) {
 
 TEST_F(Cache, forgotten_tombstones_refuse_old_answers_wholesale) {
     std::vector<Change> changes;
-    const uint64_t last = 20 + limits::cache_tombstones_max;
+    const uint64_t last = 20 + MetadataCache::Options{}.tombstones_max;
     for (uint64_t version = 20; version <= last; ++version) {
         changes.push_back(change(version, queue("q" + std::to_string(version), version, version)));
     }

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "system/base/tuning.h"
+
 namespace quern::replica {
 namespace {
 
@@ -13,7 +15,7 @@ void leave(EntryPace& pace, size_t entries, Instant now = begun) {
 
 TEST(EntryPace, a_few_entries_leave_at_once) {
     EntryPace pace;
-    for (size_t under_way = 0; under_way < EntryPace::at_once_max; ++under_way) {
+    for (size_t under_way = 0; under_way < usual_tuning.entries_at_once; ++under_way) {
         EXPECT_LE(pace.next(), begun);
         pace.left(begun, {});
     }
@@ -23,11 +25,11 @@ TEST(EntryPace, a_few_entries_leave_at_once) {
 // A write takes 8 ms. An entry that comes in the middle of one leaves before the next.
 TEST(EntryPace, others_follow_while_the_disk_writes) {
     EntryPace pace;
-    leave(pace, EntryPace::at_once_max);
-    EXPECT_EQ(pace.next(), begun + EntryPace::distance);
-    leave(pace, 1, begun + EntryPace::distance);
-    EXPECT_EQ(pace.next(), begun + EntryPace::distance + EntryPace::distance);
-    leave(pace, EntryPace::under_way_max - pace.under_way() - 1);
+    leave(pace, usual_tuning.entries_at_once);
+    EXPECT_EQ(pace.next(), begun + usual_tuning.entry_distance);
+    leave(pace, 1, begun + usual_tuning.entry_distance);
+    EXPECT_EQ(pace.next(), begun + usual_tuning.entry_distance + usual_tuning.entry_distance);
+    leave(pace, usual_tuning.entries_under_way_max - pace.under_way() - 1);
     EXPECT_NE(pace.next(), Instant::never());
     leave(pace, 1);
     EXPECT_EQ(pace.next(), Instant::never());
@@ -35,13 +37,13 @@ TEST(EntryPace, others_follow_while_the_disk_writes) {
 
 TEST(EntryPace, much_under_way_lets_only_little_go_until_it_is_applied) {
     for (const EntryPace::Load much :
-         {EntryPace::Load{EntryPace::bytes_max, 0}, EntryPace::Load{0, EntryPace::messages_max}}) {
+         {EntryPace::Load{usual_tuning.busy_entry_bytes, 0}, EntryPace::Load{0, usual_tuning.busy_entry_messages}}) {
         EntryPace pace;
         pace.left(begun, much);
         EXPECT_FALSE(pace.only_light());
-        leave(pace, EntryPace::at_once_max);
+        leave(pace, usual_tuning.entries_at_once);
         EXPECT_TRUE(pace.only_light());
-        EXPECT_EQ(pace.next(), begun + EntryPace::distance);
+        EXPECT_EQ(pace.next(), begun + usual_tuning.entry_distance);
         pace.ended();
         EXPECT_FALSE(pace.only_light());
     }

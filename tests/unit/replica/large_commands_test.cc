@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "system/base/tuning.h"
+
 namespace quern::replica {
 namespace {
 
@@ -14,8 +16,8 @@ TEST(LargeCommands, wait_behind_six_megabytes) {
     LargeCommands large;
     EXPECT_FALSE(large.must_wait(4 * mib, 6 * mib - 1, start));
     EXPECT_TRUE(large.must_wait(4 * mib, 6 * mib, start));
-    EXPECT_TRUE(large.must_wait(LargeCommands::large_bytes, 6 * mib, start));
-    EXPECT_FALSE(large.must_wait(LargeCommands::large_bytes - 1, 6 * mib, start));
+    EXPECT_TRUE(large.must_wait(usual_tuning.large_command_bytes, 6 * mib, start));
+    EXPECT_FALSE(large.must_wait(usual_tuning.large_command_bytes - 1, 6 * mib, start));
 }
 
 TEST(LargeCommands, leave_one_by_one_while_another_user_sends_small_ones) {
@@ -25,7 +27,7 @@ TEST(LargeCommands, leave_one_by_one_while_another_user_sends_small_ones) {
     EXPECT_FALSE(large.must_wait(4 * mib, 2 * mib - 1, start));
     EXPECT_TRUE(large.must_wait(4 * mib, 2 * mib, start));
     EXPECT_FALSE(large.must_wait(8 * mib, 0, start)) << "one must be able to leave, however large";
-    EXPECT_FALSE(large.must_wait(4 * mib, 4 * mib, start + LargeCommands::shared_time)) << "the neighbour has left";
+    EXPECT_FALSE(large.must_wait(4 * mib, 4 * mib, start + usual_tuning.shared_group_time)) << "the neighbour has left";
 }
 
 TEST(LargeCommands, do_not_wait_for_small_ones_of_the_same_user) {

@@ -30,18 +30,18 @@ wire::RaftMessage append(size_t entries, size_t payload_bytes) {
 
 TEST(Outbox, little_goes_in_one_frame) {
     const std::vector<wire::RaftMessage> heartbeats(4096);
-    EXPECT_EQ(messages_of_a_frame(heartbeats), heartbeats.size());
-    EXPECT_EQ(messages_of_a_frame(std::vector(3, append(2, mib))), 3u);
+    EXPECT_EQ(messages_of_a_frame(heartbeats, limits::raft_frame_bytes_target), heartbeats.size());
+    EXPECT_EQ(messages_of_a_frame(std::vector(3, append(2, mib)), limits::raft_frame_bytes_target), 3u);
 }
 
 // A node was away while many groups went on. What they all send it in one turn must not become a single frame, which
 // the node would refuse again and again.
 TEST(Outbox, much_goes_in_several_frames_each_of_which_the_peer_takes) {
     const std::vector<wire::RaftMessage> messages(40, append(2, mib - 64));
-    EXPECT_EQ(messages_of_a_frame(messages), 4u);
+    EXPECT_EQ(messages_of_a_frame(messages, limits::raft_frame_bytes_target), 4u);
     std::span<const wire::RaftMessage> left = messages;
     while (!left.empty()) {
-        const size_t count = messages_of_a_frame(left);
+        const size_t count = messages_of_a_frame(left, limits::raft_frame_bytes_target);
         ASSERT_GT(count, 0u);
         const wire::Encoded encoded = wire::encode_raft(left.first(count));
         EXPECT_LE(encoded.head.size() + encoded.attachments.size(), limits::frame_bytes_max_peer);
@@ -51,7 +51,7 @@ TEST(Outbox, much_goes_in_several_frames_each_of_which_the_peer_takes) {
 
 TEST(Outbox, a_message_that_is_large_alone_goes_alone) {
     const std::vector<wire::RaftMessage> messages(2, append(1, limits::entry_bytes_max));
-    EXPECT_EQ(messages_of_a_frame(messages), 1u);
+    EXPECT_EQ(messages_of_a_frame(messages, limits::raft_frame_bytes_target), 1u);
     const wire::Encoded encoded = wire::encode_raft(std::span(messages).first(1));
     EXPECT_LE(encoded.head.size() + encoded.attachments.size(), limits::frame_bytes_max_peer);
 }

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "system/base/tuning.h"
 #include "system/replica/service/pending_commands.h"
 
 namespace quern::replica {
@@ -18,10 +19,10 @@ PendingCommand of(UserId user, uint64_t number = 0, size_t bytes = 100) {
 
 TEST(PendingCommands, leave_in_their_order_while_they_fit_into_one_entry) {
     PendingCommands pending;
-    for (uint64_t i = 0; i < PendingCommands::entry_commands_target; ++i) {
+    for (uint64_t i = 0; i < usual_tuning.entry_commands_target; ++i) {
         EXPECT_TRUE(pending.add(of(UserId(i % 3), i)).empty());
     }
-    for (uint64_t i = 0; i < PendingCommands::entry_commands_target; ++i) {
+    for (uint64_t i = 0; i < usual_tuning.entry_commands_target; ++i) {
         EXPECT_EQ(pending.take().command.queue, QueueId(i));
     }
     EXPECT_TRUE(pending.empty());
@@ -49,7 +50,7 @@ TEST(PendingCommands, of_a_flood_delay_the_others_by_one_each) {
     PendingCommands pending;
     for (uint64_t i = 0; i < 10'000; ++i) EXPECT_TRUE(pending.add(of(alice, i)).empty());
     for (uint64_t i = 0; i < 100; ++i) EXPECT_TRUE(pending.add(of(bob, i)).empty());
-    for (uint64_t i = 0; i < PendingCommands::entry_commands_target; ++i) pending.take();  // these were there before
+    for (uint64_t i = 0; i < usual_tuning.entry_commands_target; ++i) pending.take();  // these were there before
     for (uint64_t i = 0; i < 100; ++i) {
         const PendingCommand first = pending.take();
         const PendingCommand second = pending.take();
@@ -73,7 +74,7 @@ TEST(PendingCommands, of_little_go_before_large_ones) {
 TEST(PendingCommands, that_are_too_many_are_refused_to_whoever_sent_most) {
     PendingCommands pending;
     size_t refused = 0;
-    const size_t room = PendingCommands::entry_commands_target + limits::proposals_pending_max;
+    const size_t room = usual_tuning.entry_commands_target + limits::proposals_pending_max;
     for (uint64_t i = 0; i < room + 50; ++i) refused += pending.add(of(alice, i)).size();
     EXPECT_EQ(refused, 50u);
     EXPECT_EQ(pending.size(), room);
@@ -91,7 +92,7 @@ TEST(PendingCommands, are_bounded_in_bytes) {
     PendingCommands pending;
     constexpr size_t large = 4u << 20;
     for (int i = 0; i < 100; ++i) pending.add(of(alice, 0, large));
-    EXPECT_EQ(pending.size(), 1 + PendingCommands::bytes_max / large);
+    EXPECT_EQ(pending.size(), 1 + usual_tuning.pending_command_bytes_max / large);
     EXPECT_TRUE(pending.add(of(bob, 0, large)).at(0).command.principal == alice);
 }
 
@@ -99,7 +100,7 @@ TEST(PendingCommands, are_bounded_in_bytes) {
 TEST(PendingCommands, with_a_place_reserved_do_not_wait_behind_large_ones_of_their_user) {
     PendingCommands pending;
     for (uint64_t i = 0; i < 30; ++i) EXPECT_TRUE(pending.add(of(alice, 0, 1'000'000)).empty());
-    for (uint64_t i = 0; i < PendingCommands::entry_commands_target + 100; ++i) pending.add_reserved(of(alice, 1));
+    for (uint64_t i = 0; i < usual_tuning.entry_commands_target + 100; ++i) pending.add_reserved(of(alice, 1));
     size_t large = 0;
     for (size_t small = 0; small < 100;) ++(pending.take().command.queue == QueueId(1) ? small : large);
     EXPECT_LE(large, 10u);

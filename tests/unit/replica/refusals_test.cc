@@ -29,7 +29,7 @@ struct RefusalsTest : testing::Test {
     sim::World world{{.seed = 3}};
     Env& env = world.add_machine({.name = "n1"}).env();
     TurnMeter meter{env};
-    std::optional<Refusals> refusals{std::in_place, env.loop};
+    std::optional<Refusals> refusals{std::in_place, env};
     uint64_t last = 0;
     std::vector<uint64_t> told;  // the numbers of answered requests
     Callback<void()> then;       // what each of them does next

@@ -8,14 +8,15 @@ namespace {
 constexpr NodeId peer(2);
 constexpr Duration patience = Duration::seconds(1);
 
+constexpr size_t most = 4;
+
 struct SnapshotTurnsTest : testing::Test {
     bool ask(uint32_t group, size_t under_way) { return turns.admit(peer, GroupId(group), under_way, now); }
-    SnapshotTurns turns{patience};
+    SnapshotTurns turns{most, patience};
     Instant now{1'000'000'000};
 };
 
 TEST_F(SnapshotTurnsTest, so_many_go_at_once) {
-    constexpr size_t most = SnapshotTurns::at_once_max;
     EXPECT_TRUE(ask(1, most - 1));
     EXPECT_FALSE(ask(2, most));
     EXPECT_TRUE(turns.admit(NodeId(3), GroupId(2), 0, now));  // this one goes to another peer
@@ -24,7 +25,6 @@ TEST_F(SnapshotTurnsTest, so_many_go_at_once) {
 
 // The group has the lowest number and so is always the first to ask.
 TEST_F(SnapshotTurnsTest, a_group_that_needs_one_again_and_again_lets_others_pass) {
-    constexpr size_t most = SnapshotTurns::at_once_max;
     EXPECT_FALSE(ask(8, most));
     EXPECT_FALSE(ask(9, most));
     EXPECT_FALSE(ask(1, most - 1));  // its turn has just ended, and it asks again
@@ -36,7 +36,6 @@ TEST_F(SnapshotTurnsTest, a_group_that_needs_one_again_and_again_lets_others_pas
 }
 
 TEST_F(SnapshotTurnsTest, who_asks_no_more_loses_its_turn) {
-    constexpr size_t most = SnapshotTurns::at_once_max;
     EXPECT_FALSE(ask(8, most));
     now = now + patience;
     EXPECT_FALSE(ask(1, most - 1));

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 
+#include "system/base/tuning.h"
 #include "system/storage/wal_parse.h"
 #include "tests/unit/storage/mem_world.h"
 
@@ -74,7 +75,7 @@ TEST_F(LightWrites, that_have_gathered_do_not_all_leave_at_once) {
         for (const ParsedBatch& batch : segment.batches) largest = std::max(largest, batch.head.batch_bytes);
     }
     EXPECT_GT(largest, heavy);
-    EXPECT_LT(largest, 3 * batch_bytes_target);
+    EXPECT_LT(largest, 3 * usual_tuning.wal_batch_bytes_target);
 }
 
 }  // namespace

@@ -3,10 +3,12 @@
 
 #include <gtest/gtest.h>
 
+#include "system/base/tuning.h"
+
 namespace quern::storage {
 namespace {
 
-constexpr size_t heavy = light_write_bytes_max + 1;
+constexpr size_t heavy = Tuning{}.light_write_bytes_max + 1;
 
 class WriteQueueTest : public testing::Test {
 protected:
@@ -48,7 +50,7 @@ protected:
     std::string take_all() { return take(queue.all().most); }
 
     GroupLogs logs;
-    WriteQueue queue{logs};
+    WriteQueue queue{logs, usual_tuning};
     std::string done;
     std::map<uint32_t, uint64_t> last;
 };
@@ -79,7 +81,7 @@ TEST_F(WriteQueueTest, a_batch_is_bounded_by_the_room_and_by_its_target) {
     for (char name = 'a'; name < 'k'; ++name) write(name, 1, 1'000'000);
     EXPECT_EQ(queue.choose(1'000, 999, queue.all()).bytes, 0u);
     EXPECT_EQ(queue.choose(1'000, 3'500'000, queue.all()).count, 3u);
-    EXPECT_EQ(queue.choose(1'000, UINT64_MAX, queue.all()).count, batch_bytes_target / 1'000'000);
+    EXPECT_EQ(queue.choose(1'000, UINT64_MAX, queue.all()).count, usual_tuning.wal_batch_bytes_target / 1'000'000);
     EXPECT_EQ(queue.choose(1'000, UINT64_MAX, {6, 10}).count, 6u);
 }
 
