@@ -40,6 +40,9 @@ std::optional<RunPlan> find_plan(const PlanSource& source);
 std::optional<std::string> read_text_file(const std::string& path);
 // Writes the file. If that fails, says so on stderr and returns false.
 bool write_text_file(const std::string& path, const std::string& text);
+// Puts the text between the marks `<!-- NAME begin -->` and `<!-- NAME end -->` of the file. If that fails, says so on
+// stderr and returns false.
+bool write_between_marks(const std::string& path, const std::string& name, const std::string& text);
 
 void add_replay_command(CLI::App& app, Command& chosen);
 void add_shrink_command(CLI::App& app, Command& chosen);

@@ -1,10 +1,6 @@
 #include "harness/main/hunt_command.h"
 
-#include <unistd.h>
-
 #include <cstdio>
-#include <fstream>
-#include <iterator>
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -15,44 +11,21 @@
 
 namespace quern::harness {
 
-namespace {
-
-// Starts the program with the planted bugs in place of this one. Returns only if that fails.
-void hand_over(char** argv) {
-    const std::string planted = planted_program();
-    execv(planted.c_str(), argv);
-    std::fprintf(stderr, "%s cannot be started; build it\n", planted.c_str());
-}
-
-constexpr std::string_view table_begins = "<!-- planted bugs begin -->\n";
-constexpr std::string_view table_ends = "<!-- planted bugs end -->";
-
-// Puts the table between its marks in the file. Returns false if the file or its marks are missing.
-bool write_table(const std::string& path, const std::string& table) {
-    std::ifstream in(path);
-    std::string text((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
-    const size_t begin = text.find(table_begins);
-    const size_t end = text.find(table_ends);
-    if (begin == std::string::npos || end == std::string::npos || end < begin) return false;
-    const size_t from = begin + table_begins.size();
-    text.replace(from, end - from, "\n" + table + "\n");
-    return static_cast<bool>(std::ofstream(path) << text);
-}
-
-}  // namespace
-
 HuntCommand::HuntCommand(CLI::App& app)
-    : command_(app.add_subcommand("hunt", "Hunt planted bugs: which are caught, how fast")) {
-    command_->footer("Example: quern-sim hunt --bugs ack_before_sync,commit_of_old_term --jobs 2");
+    : command_(app.add_subcommand("hunt", "Hunt planted or drawn bugs: which are caught, how fast")->alias("mutants")),
+      drawn_(*command_) {
+    command_->footer(
+        "Example: quern-sim hunt --bugs ack_before_sync,commit_of_old_term --jobs 2\n         quern-sim hunt --drawn "
+        "600 --jobs 2");
     command_->add_option("--bugs", names_, "which; all if not given")->delimiter(',');
     command_->add_option("--campaigns", options_.campaigns, "for each bug")->capture_default_str();
-    command_->add_option("--seeds-max", options_.seeds_max, "of a campaign")->capture_default_str();
+    command_->add_option("--seeds-max", options_.seeds_max, "of a campaign; 1000, or 600 with --drawn");
     command_->add_option("--first-seed", options_.first_seed, "of the first campaign")->capture_default_str();
     command_->add_option("--shrink", options_.shrink_seconds,
                          "look for the smallest plan of a failing seed, so many seconds for each bug");
     add_hostile_option(*command_, options_.hostile);
     command_->add_option("--jobs", options_.jobs, "processes")->capture_default_str();
-    command_->add_flag("--json", json_, "one JSON object");
+    command_->add_flag("--json", json_, "one JSON object; with --drawn, one for each bug");
     command_->add_flag("--markdown", markdown_, "a table for docs/testing.md");
     command_->add_option("--into", into_, "write the table between its marks in this file");
     command_->add_flag("--list", list_, "only tell which bugs there are");
@@ -67,10 +40,13 @@ int HuntCommand::run(char** argv) {
         }
         return 0;
     }
-    if (!planted_bugs_built()) {
-        hand_over(argv);
-        return exit_failed;
+    if (drawn_.wanted()) {
+        // Drawn bugs are a measure of ordinary campaigns.
+        if (command_->count("--hostile") == 0) options_.hostile = hostile_per_cent;
+        if (command_->count("--seeds-max") == 0) options_.seeds_max = 600;
+        return drawn_.run(argv, options_, names_, json_, into_);
     }
+    if (!planted_bugs_built()) return hand_over(planted_program(), argv);
     for (const std::string& name : names_) {
         const PlantedBug bug = planted_bug_named(name);
         if (bug == PlantedBug::none) {
@@ -86,10 +62,7 @@ int HuntCommand::run(char** argv) {
     options_.plant = plant;
     const std::vector<BugHuntResult> results = hunt_bugs(options_);
     fmt::print("{}\n", json_ ? hunt_to_json(results) : markdown_ ? hunt_to_markdown(results) : hunt_to_text(results));
-    if (!into_.empty() && !write_table(into_, hunt_to_markdown(results))) {
-        std::fprintf(stderr, "%s lacks the marks between which the table goes\n", into_.c_str());
-        return exit_usage;
-    }
+    if (!into_.empty() && !write_between_marks(into_, "planted bugs", hunt_to_markdown(results))) return exit_usage;
     for (const BugHuntResult& result : results) {
         if (!result.found()) return exit_failed;
     }
@@ -97,6 +70,7 @@ int HuntCommand::run(char** argv) {
 }
 
 bool plant_named(const std::string& name) {
+    if (is_drawn_program()) return switch_on_drawn(name);
     const PlantedBug bug = planted_bug_named(name);
     if (bug == PlantedBug::none || !planted_bugs_built()) {
         std::fprintf(

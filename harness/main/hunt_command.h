@@ -1,4 +1,4 @@
-// The command `quern-sim hunt`, which hunts planted bugs. A program without these bugs starts the one that has
+// The command `quern-sim hunt`, which hunts planted or drawn bugs. A program without these bugs starts the one that has
 // them, which lies beside it.
 #pragma once
 
@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "harness/main/bug_hunt.h"
+#include "harness/main/drawn_command.h"
 
 namespace CLI {
 class App;
@@ -22,6 +23,7 @@ public:
 
 private:
     CLI::App* command_;
+    DrawnCommand drawn_;
     BugHuntOptions options_;
     std::vector<std::string> names_;
     std::string into_;

@@ -26,6 +26,19 @@ bool write_text_file(const std::string& path, const std::string& text) {
     return false;
 }
 
+bool write_between_marks(const std::string& path, const std::string& name, const std::string& text) {
+    const std::string begins = "<!-- " + name + " begin -->\n";
+    std::string whole = read_text_file(path).value_or("");
+    const size_t begin = whole.find(begins);
+    const size_t end = whole.find("<!-- " + name + " end -->", begin);
+    if (end == std::string::npos) {
+        std::fprintf(stderr, "%s lacks the marks between which the table of %s goes\n", path.c_str(), name.c_str());
+        return false;
+    }
+    const size_t from = begin + begins.size();
+    return write_text_file(path, whole.replace(from, end - from, "\n" + text + "\n"));
+}
+
 void add_shape_option(CLI::App& command, PlanKind& kind) {
     const std::map<std::string, PlanKind> kinds{{"swarm", PlanKind::swarm}, {"small", PlanKind::small}};
     command

@@ -2,15 +2,29 @@
 
 #include <unistd.h>
 
-#include <climits>
+#include <cstdio>
+#include <filesystem>
+
+#include "harness/main/commands.h"
 
 namespace quern::harness {
 
-std::string planted_program() {
-    char self[PATH_MAX];
-    const ssize_t size = readlink("/proc/self/exe", self, sizeof self);
-    if (size <= 0 || size == static_cast<ssize_t>(sizeof self)) return "quern-sim-planted";
-    return std::string(self, static_cast<size_t>(size)) + "-planted";
+std::string this_program() {
+    std::error_code error;
+    const std::string self = std::filesystem::read_symlink("/proc/self/exe", error);
+    return error ? "quern-sim" : self;
+}
+
+std::string planted_program() { return this_program() + "-planted"; }
+
+std::string drawn_program() { return std::filesystem::path(this_program()).replace_filename("quern-sim-drawn"); }
+
+bool is_drawn_program() { return this_program() == drawn_program(); }
+
+int hand_over(const std::string& program, char** argv) {
+    execv(program.c_str(), argv);
+    std::fprintf(stderr, "%s cannot be started; build it\n", program.c_str());
+    return exit_failed;
 }
 
 }  // namespace quern::harness

@@ -15,6 +15,7 @@
 #include "harness/main/canary.h"
 #include "harness/main/commands.h"
 #include "harness/main/hunt_command.h"
+#include "harness/main/program_beside.h"
 
 namespace quern::harness {
 
@@ -149,7 +150,8 @@ int main(int argc, char** argv) {
     add_merge_command(app, chosen);
     std::string bug;
     for (const char* command : {"run", "replay", "shrink", "view", "causality"}) {
-        app.get_subcommand(command)->add_option("--bug", bug, "with a planted bug (quern-sim-planted only)");
+        app.get_subcommand(command)->add_option("--bug", bug,
+                                                "with this bug (quern-sim-planted and quern-sim-drawn only)");
     }
     HuntCommand hunt(app);
     try {
@@ -160,7 +162,7 @@ int main(int argc, char** argv) {
     if (hunt.parsed()) return hunt.run(argv);
     if (!bug.empty() && !plant_named(bug)) return exit_usage;
     campaign.faults = !no_faults;
-    running.canary = !no_canary && !planted_bugs_built();
+    running.canary = !no_canary && !planted_bugs_built() && !is_drawn_program();
     if (run->parsed()) return running.run();
     if (chosen) return chosen();
     const std::optional<RunPlan> plan = find_plan(source);

@@ -28,7 +28,8 @@ bool RunClock::stopped() {
     }
     if (ended_at_instant_) return true;
     if (until_word_seen_ || world_.scheduler().executed() >= options_.until_event) return true;
-    return !options_.stop_at.empty() && !verdict_.good() && verdict_.names(options_.stop_at);
+    if (options_.stop_at.empty() || verdict_.good()) return false;
+    return options_.stop_at == any_invariant || verdict_.names(options_.stop_at);
 }
 
 }  // namespace quern::harness

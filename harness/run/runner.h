@@ -60,6 +60,9 @@ struct AppliedCommand {
     const queue::Reply& reply;
 };
 
+// As RunOptions::stop_at, this stops a run at its first violation.
+constexpr char any_invariant[] = "*";
+
 struct RunOptions {
     // Called with each line of the story; none: no story is told.
     Callback<void(const std::string&)> story{};

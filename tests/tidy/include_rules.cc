@@ -152,6 +152,7 @@ const std::vector<Room>& test_bed_rooms() {
          {},
          {"nlohmann/", "posix"}},
         {"harness/shrink", {"system/base", "harness/plan", "harness/campaign"}, {}, {}},
+        {"harness/drawn", {"system/base", "harness/campaign"}, {}, {"nlohmann/", "posix"}},
         {"harness/explain",
          {"system/base", "sim/world", "harness/plan", "harness/run", "harness/campaign"},
          // For the messages between machines.
@@ -159,7 +160,7 @@ const std::vector<Room>& test_bed_rooms() {
          {"nlohmann/", "posix"}},
         {"harness/main",
          {"system/base", "harness/history", "harness/checkers", "harness/plan", "harness/run", "harness/campaign",
-          "harness/shrink", "harness/explain"},
+          "harness/shrink", "harness/explain", "harness/drawn"},
          {},
          {"nlohmann/", "CLI/", "posix"}},
         // Judges of stopped nodes must apply their logs first.
