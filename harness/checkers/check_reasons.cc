@@ -11,7 +11,6 @@ bool has_reason(const Operation& op, const Reasons& reasons) {
         case ErrorCode::ok:
         case ErrorCode::queue_does_not_exist: return true;  // check_existence judges it
         case ErrorCode::queue_already_exists: return op.kind == OpKind::create_queue;
-        case ErrorCode::invalid_attribute: return op.kind == OpKind::set_attributes;
         case ErrorCode::over_limit: return op.kind == OpKind::receive || op.kind == OpKind::create_queue;
         case ErrorCode::access_denied: return !op.user.empty();
         case ErrorCode::insufficient_storage: return reasons.full_disks;

@@ -227,7 +227,7 @@ void draw_faults(RunPlan& plan, PlanKind kind, const SwarmWeights& towards) {
 void draw_drill(RunPlan& plan) {
     const Swarm w(plan.seed, Concern::drill);
     const int64_t point = w.between(10, 1, 64);
-    constexpr std::array<int64_t, 12> drills = {1, 2, 3, 3, 4, 4, 4, 4, 5, 5, 7, 7};
+    constexpr std::array<int64_t, 15> drills = {1, 2, 3, 3, 4, 4, 4, 4, 5, 5, 7, 7, 7, 7, 7};
     if (point > static_cast<int64_t>(drills.size())) return;
     plan.drill = drills[static_cast<size_t>(point - 1)];
     const bool soon_cut = plan.segment_kib <= 256 && plan.snapshot_entries <= 2'000;

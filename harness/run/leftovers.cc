@@ -55,6 +55,15 @@ std::string held_for_clients(sim::Cluster& cluster, const std::vector<sim::Machi
     return {};
 }
 
+std::string deletions_left(sim::Cluster& cluster, const std::vector<sim::Machine*>& storage) {
+    for (const sim::Machine* machine : storage) {
+        const replica::ReplicaHost* host = cluster.host_on(*machine);
+        const size_t count = host == nullptr ? 0 : host->catalogue().deleting_queues().size();
+        if (count > 0) return fmt::format("the catalogue of {} has {} queues half deleted", machine->name(), count);
+    }
+    return {};
+}
+
 // Calls `what`, which describes what is left, until nothing is. Returns its last answer, or an empty one if the run
 // is over.
 template <typename What>
@@ -73,6 +82,11 @@ std::string left_after(TestBed& bed, Duration within, What what) {
 void check_bodies(TestBed& bed, const std::vector<sim::Machine*>& storage) {
     const std::string kept = left_after(bed, bodies_go_within, [&] { return bodies_kept(storage); });
     if (!kept.empty()) bed.found("L7", "the queues are empty: " + kept);
+}
+
+void check_deletions(TestBed& bed, const std::vector<sim::Machine*>& storage) {
+    const std::string left = left_after(bed, give_back_within, [&] { return deletions_left(bed.cluster(), storage); });
+    if (!left.empty()) bed.found("L8", "no client asks for anything: " + left);
 }
 
 void check_given_back(TestBed& bed, const std::vector<sim::Machine*>& machines) {

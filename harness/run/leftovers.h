@@ -10,6 +10,9 @@ namespace quern::harness {
 // L7: checks that none of these machines keeps a file of bodies for longer than ten seconds.
 void check_bodies(TestBed& bed, const std::vector<sim::Machine*>& storage);
 
+// L8: checks that deletions of queues which their balancers have left are finished within a minute.
+void check_deletions(TestBed& bed, const std::vector<sim::Machine*>& storage);
+
 // L8: checks that none of them keeps a place, a request or memory for clients for longer than a minute.
 void check_given_back(TestBed& bed, const std::vector<sim::Machine*>& machines);
 

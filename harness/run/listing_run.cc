@@ -78,6 +78,7 @@ void ListingRun::on_page(const Result<wire::Response>& response) {
             return;
         return bed_.found("Q21", "a listing failed without any fault: " + error.to_string());
     }
+    if (response->time.ms <= 0) bed_.found("Q15", "the answer to a listing has no cluster time");
     if (lists_users_) {
         const auto& listed = std::get<wire::ListUsersResponse>(response->body);
         page_.names.clear();

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/run/catalogue_audit.h"
 #include "harness/run/core.h"
 #include "harness/run/leftovers.h"
 #include "harness/run/replica_difference.h"
@@ -97,6 +98,8 @@ void Settling::converge() {
     });
     if (arrived) drain(bed_.plan().queues);
     check_bodies(bed_, storage_of(core, bed_, faults_));
+    check_catalogues(bed_, storage_of(core, bed_, faults_));
+    if (bed_.clock().time_left()) check_deletions(bed_, storage_of(core, bed_, faults_));
     if (bed_.clock().time_left()) check_given_back(bed_, core);
 }
 

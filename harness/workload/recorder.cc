@@ -58,6 +58,20 @@ void take(Operation& op, const wire::QueueResponse& body) { op.at.queue = body.r
 template <typename Other>
 void take(Operation&, const Other&) {}
 
+// So that a run differs from another one if only the contents of an answer do.
+uint64_t hash_of_answer(const Operation& op) {
+    uint64_t hash = 0;
+    const auto add = [&hash](auto... values) { ((hash = hash * 0x100000001b3 + static_cast<uint64_t>(values)), ...); };
+    add(op.at.queue.value, op.at.time.ms, op.purged, op.counters.ready, op.counters.leased, op.counters.delayed);
+    for (const SentMessage& sent : op.sent) add(sent.error, sent.seq.value, sent.limit, sent.actual);
+    for (const SeenMessage& seen : op.seen) {
+        add(seen.seq.value, seen.hash, seen.receive_count, seen.sent.ms, seen.first_received.ms, seen.leased_until.ms,
+            seen.state);
+    }
+    for (const auto& receipt : op.receipts) add(receipt.result);
+    return hash;
+}
+
 }  // namespace
 
 size_t Recorder::invoke(Operation operation) {
@@ -87,6 +101,7 @@ const Operation& Recorder::complete(size_t index, const Result<wire::Response>& 
     }
     host_.note(static_cast<uint64_t>(op.outcome) << 32 | static_cast<uint64_t>(op.error));
     host_.note(op.at.index.value);
+    host_.note(hash_of_answer(op));
     if (telling()) tell("client", "op", to_string(op));
     if (answered_ != nullptr) (*answered_)(op);
     return op;

@@ -5,6 +5,7 @@
 
 #include "harness/workload/work_client.h"
 #include "system/base/checksum.h"
+#include "system/base/limits.h"
 #include "system/metadata/validate.h"
 
 namespace quern::harness {
@@ -116,6 +117,7 @@ void WorkClient::draw_bodies(PlannedOperation& planned, Dice& dice) const {
 
 void WorkClient::draw_receive(PlannedOperation& planned, Dice& dice) const {
     planned.messages_max = static_cast<uint32_t>(dice.one_of<uint64_t>({1, 1, 2, 10, 1 + dice.below(30)}));
+    if (planned.messages_max > 28) planned.messages_max = limits::receive_entries_max;
     planned.wait_ms = dice.one_of<int64_t>({-1, 0, 0, dice.up_to(plan_.wait_ms_max)});
     planned.visibility_ms =
         dice.one_of<int64_t>({-1, -1, dice.up_to(plan_.visibility_ms_max), dice.up_to(200), plan_.visibility_ms_max});

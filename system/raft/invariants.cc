@@ -2,6 +2,16 @@
 
 namespace quern::raft {
 
+namespace {
+
+size_t payload_bytes_held(const Log& log) {
+    size_t bytes = 0;
+    for (LogIndex index = log.last(); index > log.base(); index = index.prev()) bytes += log.payload_bytes(index);
+    return bytes;
+}
+
+}  // namespace
+
 void Raft::check_invariants() const {
     // Now.
     QUERN_ASSERT_MSG(log_.base() <= commit_, "the snapshot is ahead of what is committed");
@@ -9,6 +19,8 @@ void Raft::check_invariants() const {
     QUERN_ASSERT_MSG(emitted_ <= commit_, "what is not committed was given out");
     QUERN_ASSERT_MSG(commit_ <= log_.last(), "more is committed than there is");
     QUERN_ASSERT_MSG(persisted_ <= log_.last(), "more is durable than there is");
+    QUERN_ASSERT_MSG(persisted_ >= log_.base(), "the snapshot is ahead of what is durable");
+    QUERN_ASSERT_MSG(log_.cached_bytes() == payload_bytes_held(log_), "the payloads in memory are miscounted");
     QUERN_ASSERT(unwritten_ > log_.base() && unwritten_ <= log_.last().next());
     QUERN_ASSERT_MSG(log_.last_term() <= hard_.term, "an entry of a later term");
     QUERN_ASSERT(configurations_.latest_index() <= log_.last());
@@ -27,9 +39,11 @@ void Raft::check_invariants() const {
             QUERN_ASSERT_MSG(peer.match < peer.next, "a peer has what it is yet to get");
             QUERN_ASSERT_MSG(peer.match <= log_.last(), "a peer has more than its leader");
             QUERN_ASSERT(peer.next <= log_.last().next());
+            QUERN_ASSERT_MSG(!peer.window.empty() || peer.window.bytes() == 0, "the bytes in flight are miscounted");
             QUERN_ASSERT(peer.read_round <= reads_.newest());
         }
     }
+    QUERN_ASSERT_MSG(role_ == Role::leader || role_ == Role::follower || !leader_, "who asks for votes has no leader");
     if (role_ == Role::candidate) {
         QUERN_ASSERT_MSG(hard_.voted_for == options_.self, "a candidate votes for itself");
     }

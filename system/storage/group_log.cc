@@ -77,6 +77,12 @@ void GroupLog::clear_entries() {
 
 void GroupLog::set_snapshot(LogIndex index, Term snapshot_term_, bool keep_suffix, bool distrust_suffix) {
     if (index < snapshot_index) return;
+    // Segments are freed by these counts: one too few loses entries, one too many keeps a segment for ever.
+    uint64_t counted = 0;
+    for (const auto& [segment, entries] : uses_) counted += entries;
+    const auto stored =
+        std::count_if(positions_.begin(), positions_.end(), [](const Position& p) { return p.segment != 0; });
+    QUERN_ASSERT(counted == static_cast<uint64_t>(stored));
     if (!keep_suffix) cut(index.next());
     if (index >= last()) {
         clear_entries();

@@ -57,6 +57,7 @@ Buffer encode_superblock(const PickedSuperblock& picked) {
     for (uint32_t i = 0; i < superblock_copies; ++i) {
         encode_copy(picked, i, file.data() + i * superblock_stride_bytes);
     }
+    QUERN_ASSERT(agree(*decode_copy(file.span(), 0), picked));
     return std::move(file).freeze();
 }
 

@@ -70,7 +70,7 @@ for preset in "$@"; do
         [ $preset = debug ] && echo 'no clang here (apt-get install clang): gcc -O0 stands in for it'
     fi
     log=$root/build/$preset.log
-    # Files compiled together: it is quicker, and shows what depends on the order in which they are linked.
+    # Files compiled together, since that is quicker.
     (cd "$root" && cmake --preset "$preset" -DQUERN_UNITY=ON && ninja -C "build/$preset" quern-sim) >"$log" 2>&1 || {
         grep -E 'FAILED|error:|CMake Error' "$log" | head
         echo "$preset does not build; the log is $log"

@@ -67,6 +67,10 @@ void LongPolls::permissions_changed(CatalogueVersion policy_version) {
 }
 
 const char* LongPolls::violated() const {
+    const bool may_wake = woken_ < env_.tuning.woken_polls_max && !pause_timer_.pending();
+    const bool work_left = !dropped_.empty() || !unconfirmed_.empty() || !confirmed_.empty() ||
+                           (may_wake && (!repeated_.empty() || !to_wake_.empty()));
+    if (work_left && !work_posted_) return "polls wait for a turn that is not going to come";
     for (QueueId queue = polls_.next_queue({}); queue; queue = polls_.next_queue(queue)) {
         if (dropped_.contains(queue)) continue;
         if (!state().has_queue(queue)) return "a poll is parked for a queue that is gone";

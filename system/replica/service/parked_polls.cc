@@ -42,7 +42,8 @@ PollPtr ParkedPolls::take(uint64_t request) {
     by_user_.erase({principal, request});
     deadlines_.remove(poll->deadline, request);
     const Token& token = poll->command.token;
-    if (token.session) by_token_.erase({principal, token.session, token.seq, request});
+    const size_t tokens = by_token_.erase({principal, token.session, token.seq, request});
+    QUERN_ASSERT(tokens == (token.session ? 1 : 0));
     shares_.remove(principal, 1);
     check_invariants();
     return poll;
