@@ -1,6 +1,6 @@
 // Measures how much a node computes in one turn of its loop. Real time would differ from run to run, so the compiler
-// counts steps: for `quern-sim-planted`, the rooms of nodes and clients are built with a call before each basic
-// block. In all other programs the count stays zero.
+// counts steps: for `quern-sim-planted`, the product's files that hold planted bugs are built with a call before each
+// basic block. In all other programs the count stays zero.
 #pragma once
 
 #include <cstdint>

@@ -17,6 +17,7 @@ constexpr uint64_t turn_steps_max = 4'000'000;
 }  // namespace
 
 WorldWatch::WorldWatch(TestBed& bed, RunOptions& options) : bed_(bed), options_(options) {
+    turn_steps = 0;  // the end of this process's previous run has counted, too
     sim::World& world = bed_.world();
     if (options_.applied) bed_.auditor().watch_commands(&options_.applied);
     if (options_.flight) {
