@@ -250,7 +250,7 @@ foreach(room ${simulated_rooms})
         target_include_directories(${target} SYSTEM PRIVATE ${CMAKE_BINARY_DIR}/generated)
         target_link_libraries(${target} PRIVATE fmt::fmt)
         add_dependencies(${target} quern_proto)
-        if(part STREQUAL counted)
+        if(part STREQUAL "counted")
             target_compile_options(${target} PRIVATE -fsanitize-coverage=trace-pc)
         endif()
         list(APPEND planted_${part} $<TARGET_OBJECTS:${target}>)
@@ -269,6 +269,9 @@ add_test(NAME planted_bugs.a_campaign_has_its_canary
          COMMAND quern-sim run --seeds 1..3)
 set_tests_properties(planted_bugs.a_campaign_has_its_canary PROPERTIES
                      PASS_REGULAR_EXPRESSION "canary: the planted bug")
+add_test(NAME planted_bugs.steps_of_turns_are_counted
+         COMMAND quern-sim-planted run --seeds 1..1 --json)
+set_tests_properties(planted_bugs.steps_of_turns_are_counted PROPERTIES PASS_REGULAR_EXPRESSION "\"longest_turn\": *[1-9]")
 add_test(NAME sim.hostile_clients
          COMMAND quern-sim run --seeds 1..40 --hostile 100 --no-canary)
 add_test(NAME planted_bugs.a_campaign_without_canary_is_void
