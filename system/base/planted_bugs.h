@@ -172,6 +172,8 @@
       "the id of the newest queue is given again once it is gone") \
     X(catalogue_forgets_tokens, "metadata", \
       "a repeated change of the catalogue is made again") \
+    X(floor_hides_changes, "metadata", \
+      "a cache that has dropped tombstones ignores changes that are older than those") \
     X(revoked_key_honoured, "metadata", \
       "a cached user is not told of changes") \
     X(watch_gap_ignored, "metadata", \
@@ -256,6 +258,8 @@
       "the deletion of a queue is answered before its group knows") \
     X(catalogue_change_without_token, "balancer", \
       "changes of the catalogue are passed on without their token") \
+    X(refusal_from_old_read, "balancer", \
+      "a permission is refused by a read of the catalogue that began before the request came") \
     X(refusal_from_cache, "balancer", \
       "a permission is refused by what the cache holds") \
     X(retry_follows_the_name, "balancer", \
@@ -319,6 +323,8 @@
       "memory is taken for as many bytes as a frame announces") \
     X(frame_checksum_ignored, "wire", \
       "frames are taken without checking their bytes") \
+    X(welcome_without_time, "wire", \
+      "a client of a balancer that has just started learns no time, so its first tokens never expire") \
     X(lost_connection_is_refusal, "wire", \
       "requests on a lost connection count as never sent") \
     X(entries_share_a_term, "wire", \

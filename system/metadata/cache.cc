@@ -84,6 +84,7 @@ public:
 };
 
 void MetadataCache::Impl::change(const QueueRecord& record, CatalogueVersion at) {
+    if (PLANTED(floor_hides_changes) && at < std::max(queues.floor(), absences.floor())) return;
     absences.invalidate(record.name, at);
     queues.invalidate(record.name, at);
 }
@@ -96,8 +97,8 @@ void MetadataCache::Impl::change(const QueueRemoved& removed, CatalogueVersion a
     }
 }
 
-// Users change seldom: every answer read before the last change of any user is refused, so that no
-// answer on its way can bring back a key or a permission.
+// Users change seldom. So for a key that is not held, every answer read before the last change of any user is refused:
+// no answer on its way can bring back a key or a permission.
 void MetadataCache::Impl::change(const UserRecord& record, CatalogueVersion at) {
     if (PLANTED(revoked_key_honoured)) return;
     std::set<std::string> keys = user_index.keys_of(record.id);

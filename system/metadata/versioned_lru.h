@@ -1,8 +1,8 @@
 // A bounded map of versioned answers ("this record" or "no such record", as of a version) that never takes an answer
 // older than what it has seen. Least recently used answers are dropped beyond the bounds in number and in bytes; their
 // versions, and those of changes to keys that it does not hold, are remembered in a bounded table of tombstones. When
-// that overflows, all answers below the version of the oldest tombstone are refused (a refused answer is asked for
-// again). Order of use alone decides what is dropped.
+// that overflows, answers for keys that are not held are refused below the version of the oldest tombstone (a refused
+// answer is asked for again). Order of use alone decides what is dropped.
 #pragma once
 
 #include <deque>
@@ -46,11 +46,10 @@ public:
         return found == entries_.end() ? nullptr : &found->second.value;
     }
 
-    // Returns the newest version of `key` that was ever seen, or a bound above it.
+    // Returns the newest version of `key` that was ever seen, or a bound above it. The floor does not count for a key
+    // that is held: it may be ahead of the changes that are still to come, and the held answer must follow those.
     CatalogueVersion seen(const Key& key) const {
-        if (const auto found = entries_.find(key); found != entries_.end()) {
-            return std::max(found->second.as_of, floor_);
-        }
+        if (const auto found = entries_.find(key); found != entries_.end()) return found->second.as_of;
         const auto tombstone = tombstones_.find(key);
         return tombstone == tombstones_.end() ? floor_ : std::max(tombstone->second, floor_);
     }
@@ -86,8 +85,9 @@ public:
         remove(key);
         remember(key, as_of);
     }
-    // Takes no answer below `floor` any more.
+    // Takes no answer below `floor` any more, except for keys that are held.
     void raise_floor(CatalogueVersion floor) { floor_ = std::max(floor_, floor); }
+    CatalogueVersion floor() const { return floor_; }
     // Drops everything held.
     void clear() {
         while (!order_.empty()) remove(Key(order_.back()));

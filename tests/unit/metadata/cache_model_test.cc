@@ -28,7 +28,8 @@ struct UserAnswer {
 
 class CacheRun {
 public:
-    CacheRun() : cache_(MetadataCache::Options{.queues_max = queues_max, .users_max = 2}) {
+    explicit CacheRun(size_t tombstones_max)
+        : cache_({.queues_max = queues_max, .users_max = 2, .absences_max = 2, .tombstones_max = tombstones_max}) {
         apply(make_bootstrap());
         cache_.reset(catalogue_.nodes(), catalogue_.groups(), catalogue_.version(), Instant{0});
     }
@@ -155,7 +156,7 @@ private:
 RC_GTEST_PROP(CacheModel, never_serves_what_it_knows_to_be_old, ()) {
     const auto steps = *rc::gen::container<std::vector<std::pair<int, int>>>(
         rc::gen::pair(rc::gen::inRange(0, 11), rc::gen::inRange(0, name_count)));
-    CacheRun run;
+    CacheRun run(*rc::gen::element<size_t>(1, 2, 4096));
     for (const auto& [what, number] : steps) run.step(what, number);
     run.settle();
 }

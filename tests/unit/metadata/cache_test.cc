@@ -229,6 +229,28 @@ TEST_F(Cache, forgotten_tombstones_refuse_old_answers_wholesale) {
     EXPECT_EQ(look("other"), Lookup::unknown);
 }
 
+// Answers may be ahead of the watch, and so may the tombstones that they leave.
+TEST_F(Cache, what_is_held_follows_the_watch_though_newer_tombstones_were_forgotten) {
+    start({.queues_max = 2, .users_max = 2, .absences_max = 2, .tombstones_max = 1});
+    fetched(queue("changed", 5, 5), 10);
+    fetched_absent("made", 10);
+    cache->fetched_user("QKA", user(1, {"QKA", "QKB"}, 5), CatalogueVersion(10));
+    for (uint64_t other = 21; other <= 24; ++other) {
+        const std::string name = std::to_string(other);
+        ASSERT_EQ(look("changed"), Lookup::found);
+        ASSERT_EQ(look("made"), Lookup::absent);
+        ASSERT_EQ(look_user("QKA"), Lookup::found);
+        fetched(queue(name, other, other), other);
+        fetched_absent("no" + name, other);
+        cache->fetched_user(name, user(other, {name}, other), CatalogueVersion(other));
+    }
+    watched({change(11, queue("changed", 5, 11)), change(12, queue("made", 12, 12)), change(13, user(1, {"QKB"}, 13))},
+            24);
+    EXPECT_EQ(look("changed"), Lookup::unknown);
+    EXPECT_EQ(look("made"), Lookup::unknown);
+    EXPECT_EQ(look_user("QKA"), Lookup::absent);
+}
+
 TEST_F(Cache, without_a_watch_everything_is_unknown_after_the_lease) {
     fetched(queue("a", 5, 5), 10);
     cache->fetched_user("QKA", user(1, {"QKA"}, 5), CatalogueVersion(10));
