@@ -224,12 +224,12 @@ bool CatalogueClient::answer(Waiter waiter, const wire::QueryReply& reply, Insta
     QUERN_ASSERT(found->second.key.has_value());
     const bool came_late = found->second.came > read_from;
     if (std::holds_alternative<QueueDone>(found->second.done)) {
-        FoundQueue answer{active_queue(reply), reply.version};
+        FoundQueue answer{active_queue(reply), reply.version, read_from};
         if (!answer.record && came_late) return false;
         std::get<QueueDone> (*remove(waiter))(std::move(answer));
         return true;
     }
-    FoundUser answer{user_of(reply), reply.version};
+    FoundUser answer{user_of(reply), reply.version, read_from};
     if (!answer.record && came_late) return false;
     std::get<UserDone> (*remove(waiter))(std::move(answer));
     return true;

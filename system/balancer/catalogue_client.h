@@ -34,6 +34,7 @@ template <typename Record>
 struct Found {
     std::optional<Record> record;
     CatalogueVersion version;
+    Instant read_from;  // it shows all changes that were done by then
 };
 using FoundQueue = Found<metadata::QueueRecord>;
 using FoundUser = Found<metadata::UserRecord>;

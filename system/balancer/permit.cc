@@ -12,6 +12,7 @@ using metadata::Lookup;
 std::optional<Result<Granted>> Permit::ask(Ask ask, Done done) {
     context_.catalogue.cancel(std::exchange(waiter_, {}));
     ask_ = std::move(ask);
+    asked_ = context_.env.clock.now();
     user_.reset();
     fetched_.reset();
     confirmed_ = false;
@@ -153,7 +154,8 @@ void Permit::on_user(Result<FoundUser> user) {
     if (!user->record) return finish(fail(Identity::gone()));
     user_ = std::make_shared<const metadata::UserRecord>(std::move(*user->record));
     user_version_ = user->version;
-    confirmed_ = true;
+    // The read may have been under way for another request, and miss a grant that was given since.
+    confirmed_ = user->read_from >= asked_ || PLANTED(refusal_from_old_read);
     go_on();
 }
 

@@ -73,6 +73,7 @@ private:
     const Context& context_;
     Identity& identity_;
     Ask ask_;
+    Instant asked_;
     Done done_;
     CatalogueClient::Waiter waiter_;
     std::shared_ptr<const metadata::UserRecord> user_;
