@@ -122,6 +122,7 @@ private:
         if (!proved) return refuse_login();
         Result<void> admitted = acceptor_.handler_.admit(message_.name);
         if (!admitted) return refuse(std::move(admitted.error()));
+        if (!PLANTED(welcome_without_time)) welcome.time = acceptor_.handler_.greeting().time;
         connection_->send(wire::encode(welcome));
         timer_.cancel();
         connection_->set_out_bytes_max(limits::connection_out_bytes_max);

@@ -127,6 +127,7 @@ void Link::authenticate_reply(const wire::Frame& frame) {
                                                           " could not prove that it knows the secret"),
                     true);
     }
+    server_.time = std::max(server_.time, reply->time);
     state_ = State::up;
     up_since_ = env_.clock.now();
     timer_.cancel();

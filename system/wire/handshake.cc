@@ -104,7 +104,7 @@ BufferChain encode(const AuthenticateReply& message) {
     FlatBufferBuilder builder(256);
     const auto error = make_error(builder, message.error);
     const fb::Proof proof_bytes = make_proof(message.proof);
-    const auto root = fb::CreateAuthenticateReply(builder, error, &proof_bytes);
+    const auto root = fb::CreateAuthenticateReply(builder, error, &proof_bytes, message.time.ms);
     return encode_frame(FrameKind::authenticate_reply, 0, finish(builder, root, authenticate_reply_identifier));
 }
 
@@ -169,6 +169,8 @@ Result<AuthenticateReply> decode_authenticate_reply(const Frame& frame) {
     AuthenticateReply reply;
     reply.error = read_error(reader, (*root)->error());
     reply.proof = read_proof(reader, (*root)->proof());
+    reply.time = {(*root)->time_ms()};
+    reader.require(reply.time.ms >= 0, "the cluster time is negative");
     return checked(reader, std::move(reply));
 }
 

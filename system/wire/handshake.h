@@ -4,7 +4,7 @@
 //   asker  → hello               protocol versions, what port it expects (client or peer), software name
 //   server → hello_reply         chosen version, cluster id, server nonce, cluster time
 //   asker  → authenticate        name, asker nonce, proof = HMAC(secret, "asker" | login)
-//   server → authenticate_reply  error, or proof = HMAC(secret, "server" | login)
+//   server → authenticate_reply  error, or proof = HMAC(secret, "server" | login), cluster time
 //
 // `login` is port, nonces, the TLS session's binding (none if the stream is plain) and name. So a proof is
 // good for one session alone: whoever sits between two sessions cannot pass a login on.
@@ -56,6 +56,8 @@ struct Authenticate {
 struct AuthenticateReply {
     Error error;  // code ok: welcome
     Digest proof{};
+    // A balancer that has just started knows no time when it greets. By now it does, since it has read the user's key.
+    ClusterTime time;
 };
 
 BufferChain encode(const Hello& message);

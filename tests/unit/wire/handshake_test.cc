@@ -41,9 +41,13 @@ TEST(Handshake, messages_round_trip) {
 
     AuthenticateReply welcome;
     welcome.proof[0] = 1;
+    welcome.time = {77};
     const AuthenticateReply got = decode_authenticate_reply(decode(encode(welcome))).value();
     EXPECT_EQ(got.error.code, ErrorCode::ok);
     EXPECT_EQ(got.proof, welcome.proof);
+    EXPECT_EQ(got.time, welcome.time);
+    welcome.time = {-1};
+    EXPECT_FALSE(decode_authenticate_reply(decode(encode(welcome))).has_value());
 }
 
 TEST(Handshake, goodbye_carries_the_reason) {
