@@ -1,32 +1,44 @@
 // Estimates the cluster time where it is only known from answers: the time in the best answer, plus the time since.
 #pragma once
 
+#include <algorithm>
+
 #include "system/base/time.h"
 
 namespace quern {
 
 class ClusterTimeEstimate {
 public:
-    // Takes in the cluster time that an answer carries. It is never ahead of the truth, but may be behind it (the
-    // answer to a repeated request may carry the time of its first application), so the latest estimate is the best.
-    // The local clock drifts, so after `trusted_for` any time above the last one replaces it.
+    // Takes in the cluster time that an answer carries. It is never ahead of the truth, but may be behind it: the
+    // answer may be late, or carry the time of an older entry. So the latest estimate is the best. But the local clock
+    // drifts, so an answer counts only in its own period and the next. One late answer thus sets nothing back.
     void saw(ClusterTime time, Instant now) {
-        if (time.ms <= 0 || time <= seen_) return;
-        if (known() && now - seen_at_ < trusted_for && time <= at(now)) return;
-        seen_ = time;
-        seen_at_ = now;
+        if (time <= best_.time) return;
+        if (now - period_begun_ >= period_min) {
+            best_before_ = best_;
+            period_begun_ = now;
+        } else if (time <= best_.at(now)) {
+            return;
+        }
+        best_ = {time, now};
     }
-    bool known() const { return seen_.ms > 0; }
+    bool known() const { return best_.time.ms > 0; }
     // Returns the estimate for `now`; 0 if no answer has come yet.
-    ClusterTime at(Instant now) const {
-        return known() ? seen_.plus_ms((now - seen_at_).to_milliseconds()) : ClusterTime{};
-    }
+    ClusterTime at(Instant now) const { return std::max(best_.at(now), best_before_.at(now)); }
 
 private:
-    static constexpr Duration trusted_for = Duration::seconds(10);
+    static constexpr Duration period_min = Duration::seconds(5);
 
-    ClusterTime seen_;
-    Instant seen_at_;
+    struct Answer {
+        ClusterTime time;
+        Instant came;
+        ClusterTime at(Instant now) const {
+            return time.ms > 0 ? time.plus_ms((now - came).to_milliseconds()) : ClusterTime{};
+        }
+    };
+    Answer best_;         // of this period
+    Answer best_before_;  // of the last period that had one
+    Instant period_begun_;
 };
 
 }  // namespace quern

@@ -25,8 +25,17 @@ bool Leases::outdated(const wire::ReceivedMessage& message) const {
            held->second.until >= message.leased_until;
 }
 
+// Returns the cluster time by which leases are kept. Empty answers carry the time of their group's last entry, so they
+// may set the client's estimate back. Leases must not seem to last longer for that.
+ClusterTime Leases::time() const {
+    return std::max(client_.cluster_time(), at_delivery_.at(client_.env().clock.now()));
+}
+
 void Leases::hold(const std::vector<wire::ReceivedMessage>& messages) {
+    if (messages.empty()) return;
     const ClusterTime now = client_.cluster_time();
+    at_delivery_ = {};
+    at_delivery_.saw(now, client_.env().clock.now());
     for (const wire::ReceivedMessage& message : messages) {
         if (holds(message.seq) && outdated(message)) continue;
         const ClusterTime until = message.leased_until;
@@ -59,12 +68,12 @@ void Leases::arm_timer() {
     ClusterTime earliest = ClusterTime::never();
     for (const auto& [seq, held] : held_) earliest = std::min(earliest, due_time(held));
     if (earliest == ClusterTime::never()) return timer_.cancel();
-    const int64_t left_ms = std::max<int64_t>(1, earliest.ms - client_.cluster_time().ms);
+    const int64_t left_ms = std::max<int64_t>(1, earliest.ms - time().ms);
     timer_.start(client_.env().clock.now() + Duration::milliseconds(left_ms), [this] { due(); });
 }
 
 void Leases::due() {
-    const ClusterTime now = client_.cluster_time();
+    const ClusterTime now = time();
     std::vector<std::pair<MessageSeq, ErrorCode>> ended;
     std::vector<MessageSeq> to_extend;
     for (auto& [seq, held] : held_) {
@@ -92,11 +101,10 @@ void Leases::extend(const std::vector<MessageSeq>& seqs) {
         const Held& held = held_.at(seq);
         entries.push_back({held.receipt, held.length_ms});
     }
-    client_.change_visibility(
-        queue_, std::move(entries),
-        guard_.wrap([this, seqs, asked_at = client_.cluster_time()](Result<std::vector<ErrorCode>> results) {
-            extended(seqs, asked_at, std::move(results));
-        }));
+    client_.change_visibility(queue_, std::move(entries),
+                              guard_.wrap([this, seqs, asked_at = time()](Result<std::vector<ErrorCode>> results) {
+                                  extended(seqs, asked_at, std::move(results));
+                              }));
 }
 
 void Leases::extended(const std::vector<MessageSeq>& seqs, ClusterTime asked_at,
@@ -124,7 +132,7 @@ void Leases::take(Held& held, ClusterTime asked_at, ErrorCode result) const {
     }
     // The lease stands as it was. Near the end of the 12 hours a shorter extension may still be granted.
     if (result == ErrorCode::invalid_argument) held.length_ms = std::max<int64_t>(1, held.length_ms / 2);
-    held.extend_at = middle(std::min(client_.cluster_time(), held.until), held.until);
+    held.extend_at = middle(std::min(time(), held.until), held.until);
 }
 
 }  // namespace quern::client

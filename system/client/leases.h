@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "system/base/cluster_time_estimate.h"
 #include "system/client/client.h"
 
 namespace quern::client {
@@ -43,6 +44,7 @@ private:
         bool extending = false;
         ErrorCode refused = ErrorCode::ok;  // why the last extension was refused
     };
+    ClusterTime time() const;
     void arm_timer();
     void due();
     void extend(const std::vector<MessageSeq>& seqs);
@@ -55,6 +57,7 @@ private:
     const bool extend_;
     Lost lost_;
     std::map<MessageSeq, Held> held_;
+    ClusterTimeEstimate at_delivery_;  // the client's estimate when messages came last
     OwnedTimer timer_;
     LifeGuard guard_;
 };

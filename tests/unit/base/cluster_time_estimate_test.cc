@@ -29,8 +29,18 @@ TEST(ClusterTimeEstimate, what_was_long_true_when_it_was_told_sets_nothing_back)
 TEST(ClusterTimeEstimate, a_local_clock_that_runs_fast_is_set_right) {
     ClusterTimeEstimate time;
     time.saw({1000}, at_seconds(0));
-    time.saw({9500}, at_seconds(11));
-    EXPECT_EQ(time.at(at_seconds(11)).ms, 9500);
+    time.saw({5500}, at_seconds(5));
+    time.saw({9500}, at_seconds(9));
+    EXPECT_EQ(time.at(at_seconds(9)).ms, 10'000);
+    time.saw({10'000}, at_seconds(10));
+    EXPECT_EQ(time.at(at_seconds(10)).ms, 10'500);
+}
+
+TEST(ClusterTimeEstimate, one_late_answer_sets_nothing_back_however_old_the_best_one_is) {
+    ClusterTimeEstimate time;
+    time.saw({1000}, at_seconds(0));
+    time.saw({99'000}, at_seconds(100));
+    EXPECT_EQ(time.at(at_seconds(100)).ms, 101'000);
 }
 
 }  // namespace

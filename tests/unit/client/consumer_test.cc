@@ -168,6 +168,29 @@ TEST_F(ConsumerTest, a_lease_that_ends_is_told_and_done_changes_nothing_then) {
     EXPECT_TRUE(deleted.empty());
 }
 
+// The group is idle but for one entry now and then, so empty answers carry old times.
+TEST_F(ConsumerTest, extends_a_lease_in_time_though_empty_answers_carry_old_times) {
+    handle = [](Consumer&, uint64_t) {};
+    ConsumerOptions o = options();
+    o.extend_leases = true;
+    add(1, 1);
+    Consumer consumer(client, o, *this);
+    consumer.start();
+    w.world.run_for(Duration::seconds(1));
+    const ClusterTime delivered = now();
+    for (int entry = 1; entry <= 2; ++entry) {
+        w.world.run_for(Duration::seconds(6));
+        wire::Response empty;
+        empty.time = delivered.plus_ms(entry);
+        empty.body = wire::ReceiveResponse{};
+        for (const Seen& poll : std::exchange(parked, {})) balancer.answer(poll, empty);
+    }
+    w.world.run_for(Duration::seconds(1));
+    ASSERT_LT(client.cluster_time().plus_ms(5'000), now());
+    w.world.run_for(Duration::seconds(2));
+    EXPECT_EQ(extended.size(), 1u);
+}
+
 TEST_F(ConsumerTest, extends_leases_at_half_time) {
     handle = [](Consumer&, uint64_t) {};
     ConsumerOptions o = options();
