@@ -97,7 +97,7 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(linger, 10),
     QUERN_LIMIT(link_requests_ended_per_turn, 1),
     QUERN_LIMIT(link_requests_lined_up_per_turn, 1),
-    QUERN_LIMIT(wal_batch_bytes_target, 1),
+    QUERN_THROTTLE(wal_batch_bytes_target, 1),  // each write then takes a sync of its own
     QUERN_LIMIT(light_write_bytes_max, 128),
     QUERN_LIMIT(read_entries_kept, 1),
     QUERN_THROTTLE(uncommitted_bytes_max, 4096),

@@ -10,6 +10,10 @@ void BodyAudit::restored(NodeId self, GroupId group, LogIndex index) {
     if (group != metadata_group) due_[{self, group}] = {index, cluster_.rules().last(group)};
 }
 
+void BodyAudit::left_out(NodeId sender, GroupId group, const BodyRef& body) {
+    if (damaged_ && damaged_(sender)) destroyed_.emplace(group, body);
+}
+
 void BodyAudit::applied(NodeId self, GroupId group, LogIndex index) {
     const auto due = due_.find({self, group});
     if (due == due_.end()) return;
@@ -30,6 +34,7 @@ void BodyAudit::check(replica::ReplicaHost& host, GroupId group, LogIndex snapsh
         for (const BodyRef& body : bodies) {
             if (body.size_bytes == 0 || body.index > snapshot || host.node_storage()->stores_body(group, body))
                 continue;
+            if (destroyed_.contains({group, body})) continue;
             return cluster_.found("R17",
                                   fmt::format("{} has the snapshot {}, but not a live body of the entry {}",
                                               replica_name(host.self(), group), snapshot.value, body.index.value));

@@ -3,6 +3,9 @@
 //
 // A body may be gone because a later entry has removed its message. So the audit waits until the replica has applied
 // all that anybody had applied when the snapshot was loaded.
+//
+// A body may also be missing because a fault has destroyed it at the snapshot's sender, and those who still have it
+// were out of reach. The snapshot is sent all the same, or else one bad sector would stop the whole group.
 #pragma once
 
 #include "harness/run/audited_cluster.h"
@@ -16,6 +19,7 @@ public:
     void excuse(Callback<bool(NodeId)> damaged) { damaged_ = std::move(damaged); }
 
     void restored(NodeId self, GroupId group, LogIndex index);
+    void left_out(NodeId sender, GroupId group, const BodyRef& body);
     void applied(NodeId self, GroupId group, LogIndex index);
 
 private:
@@ -28,6 +32,7 @@ private:
     AuditedCluster& cluster_;
     Callback<bool(NodeId)> damaged_;
     std::map<std::pair<NodeId, GroupId>, Due> due_;
+    std::set<std::pair<GroupId, BodyRef>> destroyed_;  // at the sender of a snapshot
 };
 
 }  // namespace quern::harness

@@ -102,6 +102,10 @@ void ReplicaAuditor::restored(NodeId self, GroupId group, LogIndex index, uint64
     bodies_.restored(self, group, index);
 }
 
+void ReplicaAuditor::body_left_out(NodeId self, GroupId group, const BodyRef& body) {
+    if (cluster_.watching()) bodies_.left_out(self, group, body);
+}
+
 void ReplicaAuditor::known_committed(NodeId self, GroupId group, LogIndex index, Term term) {
     if (cluster_.watching()) leaders_.known_committed(self, group, {term, index});
 }

@@ -60,6 +60,7 @@ private:
                          const queue::Reply& reply) override;
     void applied(NodeId self, GroupId group, const raft::Entry& entry, uint64_t rolling_hash) override;
     void recovered(NodeId self, GroupId group, const raft::Restored& restored) override;
+    void body_left_out(NodeId self, GroupId group, const BodyRef& body) override;
     void known_committed(NodeId self, GroupId group, LogIndex index, Term term) override;
     void restored(NodeId self, GroupId group, LogIndex index, uint64_t rolling_hash) override;
     uint64_t read_begins(GroupId group) override;

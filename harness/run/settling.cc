@@ -97,9 +97,10 @@ void Settling::converge() {
         return host != nullptr && host->messages() > 0;
     });
     if (arrived) drain(bed_.plan().queues);
+    // A queue that is half deleted cannot be drained, and keeps its messages until a janitor has come.
+    check_deletions(bed_, storage_of(core, bed_, faults_));
     check_bodies(bed_, storage_of(core, bed_, faults_));
     check_catalogues(bed_, storage_of(core, bed_, faults_));
-    if (bed_.clock().time_left()) check_deletions(bed_, storage_of(core, bed_, faults_));
     if (bed_.clock().time_left()) check_given_back(bed_, core);
 }
 

@@ -38,6 +38,8 @@ public:
     virtual void known_committed(NodeId /*self*/, GroupId /*group*/, LogIndex /*index*/, Term /*term*/) {}
     // Reports that a snapshot replaced the state machine's state.
     virtual void restored(NodeId self, GroupId group, LogIndex index, uint64_t rolling_hash) = 0;
+    // Reports that a snapshot goes to a peer without this body, since it is damaged here and no peer gave a good copy.
+    virtual void body_left_out(NodeId /*self*/, GroupId /*group*/, const BodyRef& /*body*/) {}
     // Reports that a linearizable read of the group's state begins. Returns a number for its read_ends().
     virtual uint64_t read_begins(GroupId group) = 0;
     // Reports that a leader is about to read its state after `index`. `read` is what read_begins() returned.

@@ -115,6 +115,8 @@ public:
     // Drops the body of a message that the state machine no longer holds.
     void drop_body(const BodyRef& body);
     GroupBodies& bodies() { return bodies_; }
+    // Reports to the observer that a snapshot is sent without this body, which is damaged.
+    void note_left_out(const BodyRef& body);
     // Reports to the observer that an activity begins or ends.
     void set_activity(Activity activity, bool on) { activities_.set(activity, on); }
 

@@ -55,6 +55,10 @@ void GroupReplica::snapshot_sent(NodeId peer, LogIndex index, bool ok) {
     mark_dirty();
 }
 
+void GroupReplica::note_left_out(const BodyRef& body) {
+    if (ReplicaObserver* observer = host_.observer()) observer->body_left_out(host_.self(), group(), body);
+}
+
 raft::SnapshotMeta GroupReplica::applied_meta() const {
     return {applier_.applied(), raft_->term_at(applier_.applied()), applier_.configuration()};
 }

@@ -99,6 +99,7 @@ void SnapshotSender::send_bodies(std::vector<BodyRef> bodies) {
                                    // have it.
                                    const ErrorCode code = found[i].error().code;
                                    if (code != ErrorCode::not_found && code != ErrorCode::corrupt) return end(false);
+                                   if (code == ErrorCode::corrupt) group_.note_left_out(bodies[i]);
                                    chunk.absent.push_back(bodies[i]);
                                }
                                chunk.ordinal = ordinal_++;
