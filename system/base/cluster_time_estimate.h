@@ -9,9 +9,9 @@ namespace quern {
 
 class ClusterTimeEstimate {
 public:
-    // Takes in the cluster time that an answer carries. It is never ahead of the truth, but may be behind it: the
-    // answer may be late, or carry the time of an older entry. So the latest estimate is the best. But the local clock
-    // drifts, so an answer counts only in its own period and the next. One late answer thus sets nothing back.
+    // Takes in the cluster time that an answer carries. The answer may be late, or carry the time of an older entry, so
+    // the one that gives the latest estimate is the best. But clocks differ, so an answer counts only in its own period
+    // and the next. A period ends with the first new time after `period_min`.
     void saw(ClusterTime time, Instant now) {
         if (time <= best_.time) return;
         if (now - period_begun_ >= period_min) {
@@ -24,7 +24,11 @@ public:
     }
     bool known() const { return best_.time.ms > 0; }
     // Returns the estimate for `now`; 0 if no answer has come yet.
-    ClusterTime at(Instant now) const { return std::max(best_.at(now), best_before_.at(now)); }
+    ClusterTime at(Instant now) const {
+        // The last period may be days old, and the local clock fast. No working clock gains a thousandth.
+        const int64_t drift_ms = (now - best_before_.came).to_milliseconds() / 1000;
+        return std::max(best_.at(now), best_before_.at(now).plus_ms(-drift_ms));
+    }
 
 private:
     static constexpr Duration period_min = Duration::seconds(5);

@@ -31,11 +31,24 @@ ClusterTime Leases::time() const {
     return std::max(client_.cluster_time(), at_delivery_.at(client_.env().clock.now()));
 }
 
+// Makes time() the client's estimate again, in which new leases are given. Those held keep the time that they have left.
+void Leases::follow_client() {
+    const Instant local = client_.env().clock.now();
+    const ClusterTime now = client_.cluster_time();
+    const int64_t step_ms = std::min<int64_t>(0, now.ms - at_delivery_.at(local).ms);
+    for (auto& [seq, held] : held_) {
+        held.until = held.until.plus_ms(step_ms);
+        held.extend_at = held.extend_at.plus_ms(step_ms);
+        if (held.extending) held.extending = held.extending->plus_ms(step_ms);
+    }
+    at_delivery_ = {};
+    at_delivery_.saw(now, local);
+}
+
 void Leases::hold(const std::vector<wire::ReceivedMessage>& messages) {
     if (messages.empty()) return;
-    const ClusterTime now = client_.cluster_time();
-    at_delivery_ = {};
-    at_delivery_.saw(now, client_.env().clock.now());
+    follow_client();
+    const ClusterTime now = time();
     for (const wire::ReceivedMessage& message : messages) {
         if (holds(message.seq) && outdated(message)) continue;
         const ClusterTime until = message.leased_until;
@@ -80,7 +93,7 @@ void Leases::due() {
         if (held.until <= now) {
             ended.emplace_back(seq, held.refused);
         } else if (due_time(held) <= now) {
-            held.extending = true;
+            held.extending = now;
             to_extend.push_back(seq);
         }
     }
@@ -101,18 +114,16 @@ void Leases::extend(const std::vector<MessageSeq>& seqs) {
         const Held& held = held_.at(seq);
         entries.push_back({held.receipt, held.length_ms});
     }
-    client_.change_visibility(queue_, std::move(entries),
-                              guard_.wrap([this, seqs, asked_at = time()](Result<std::vector<ErrorCode>> results) {
-                                  extended(seqs, asked_at, std::move(results));
-                              }));
+    client_.change_visibility(
+        queue_, std::move(entries),
+        guard_.wrap([this, seqs](Result<std::vector<ErrorCode>> results) { extended(seqs, std::move(results)); }));
 }
 
-void Leases::extended(const std::vector<MessageSeq>& seqs, ClusterTime asked_at,
-                      Result<std::vector<ErrorCode>> results) {
+void Leases::extended(const std::vector<MessageSeq>& seqs, Result<std::vector<ErrorCode>> results) {
     for (size_t i = 0; i < seqs.size(); ++i) {
         const auto found = held_.find(seqs[i]);
         if (found == held_.end() || !found->second.extending) continue;
-        found->second.extending = false;
+        const ClusterTime asked_at = *std::exchange(found->second.extending, std::nullopt);
         take(found->second, asked_at, results ? (*results)[i] : results.error().code);
     }
     arm_timer();

@@ -41,14 +41,15 @@ private:
         ClusterTime extend_at;
         ClusterTime until;
         uint32_t receive_count = 0;
-        bool extending = false;
-        ErrorCode refused = ErrorCode::ok;  // why the last extension was refused
+        std::optional<ClusterTime> extending{};  // when the extension was asked for that is under way
+        ErrorCode refused = ErrorCode::ok;       // why the last extension was refused
     };
     ClusterTime time() const;
+    void follow_client();
     void arm_timer();
     void due();
     void extend(const std::vector<MessageSeq>& seqs);
-    void extended(const std::vector<MessageSeq>& seqs, ClusterTime asked_at, Result<std::vector<ErrorCode>> results);
+    void extended(const std::vector<MessageSeq>& seqs, Result<std::vector<ErrorCode>> results);
     void take(Held& held, ClusterTime asked_at, ErrorCode result) const;
     ClusterTime due_time(const Held& held) const;
 

@@ -23,7 +23,7 @@ TEST(ClusterTimeEstimate, what_was_long_true_when_it_was_told_sets_nothing_back)
     time.saw({1000}, at_seconds(0));
     time.saw({900}, at_seconds(5));
     time.saw({2000}, at_seconds(5));
-    EXPECT_EQ(time.at(at_seconds(5)).ms, 6000);
+    EXPECT_EQ(time.at(at_seconds(5)).ms, 6000 - 5);
 }
 
 TEST(ClusterTimeEstimate, a_local_clock_that_runs_fast_is_set_right) {
@@ -31,16 +31,23 @@ TEST(ClusterTimeEstimate, a_local_clock_that_runs_fast_is_set_right) {
     time.saw({1000}, at_seconds(0));
     time.saw({5500}, at_seconds(5));
     time.saw({9500}, at_seconds(9));
-    EXPECT_EQ(time.at(at_seconds(9)).ms, 10'000);
+    EXPECT_EQ(time.at(at_seconds(9)).ms, 10'000 - 9);
     time.saw({10'000}, at_seconds(10));
-    EXPECT_EQ(time.at(at_seconds(10)).ms, 10'500);
+    EXPECT_EQ(time.at(at_seconds(10)).ms, 10'500 - 5);
 }
 
-TEST(ClusterTimeEstimate, one_late_answer_sets_nothing_back_however_old_the_best_one_is) {
+TEST(ClusterTimeEstimate, one_late_answer_sets_back_no_more_than_a_clock_can_drift) {
     ClusterTimeEstimate time;
     time.saw({1000}, at_seconds(0));
     time.saw({99'000}, at_seconds(100));
-    EXPECT_EQ(time.at(at_seconds(100)).ms, 101'000);
+    EXPECT_EQ(time.at(at_seconds(100)).ms, 101'000 - 100);
+}
+
+TEST(ClusterTimeEstimate, the_first_answer_after_a_quiet_day_ends_the_drift) {
+    ClusterTimeEstimate time;
+    time.saw({1000}, at_seconds(0));
+    time.saw({86'392'000}, at_seconds(86'400));
+    EXPECT_EQ(time.at(at_seconds(86'400)).ms, 86'392'000);
 }
 
 }  // namespace

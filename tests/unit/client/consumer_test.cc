@@ -168,27 +168,51 @@ TEST_F(ConsumerTest, a_lease_that_ends_is_told_and_done_changes_nothing_then) {
     EXPECT_TRUE(deleted.empty());
 }
 
-// The group is idle but for one entry now and then, so empty answers carry old times.
-TEST_F(ConsumerTest, extends_a_lease_in_time_though_empty_answers_carry_old_times) {
-    handle = [](Consumer&, uint64_t) {};
-    ConsumerOptions o = options();
-    o.extend_leases = true;
-    add(1, 1);
-    Consumer consumer(client, o, *this);
-    consumer.start();
-    w.world.run_for(Duration::seconds(1));
-    const ClusterTime delivered = now();
-    for (int entry = 1; entry <= 2; ++entry) {
-        w.world.run_for(Duration::seconds(6));
-        wire::Response empty;
-        empty.time = delivered.plus_ms(entry);
-        empty.body = wire::ReceiveResponse{};
-        for (const Seen& poll : std::exchange(parked, {})) balancer.answer(poll, empty);
+// A consumer holds one message for 14 s of its 30. Empty answers have carried the times of old entries meanwhile.
+struct ConsumerWithOldTimes : ConsumerTest {
+    void SetUp() override {
+        handle = [](Consumer&, uint64_t) {};
+        old.body = wire::ReceiveResponse{};
+        add(1, 1);
+        consumer.start();
+        w.world.run_for(Duration::seconds(1));
+        const ClusterTime delivered = now();
+        for (int entry = 1; entry <= 2; ++entry) {
+            w.world.run_for(Duration::seconds(6));
+            old.time = delivered.plus_ms(entry);
+            for (const Seen& poll : std::exchange(parked, {})) balancer.answer(poll, old);
+        }
+        w.world.run_for(Duration::seconds(1));
+        ASSERT_LT(client.cluster_time().plus_ms(5'000), now());
     }
-    w.world.run_for(Duration::seconds(1));
-    ASSERT_LT(client.cluster_time().plus_ms(5'000), now());
-    w.world.run_for(Duration::seconds(2));
-    EXPECT_EQ(extended.size(), 1u);
+    void expect_extension_at_half_time() {
+        w.world.run_for(Duration::milliseconds(800));
+        EXPECT_EQ(extended.size(), 0u);
+        w.world.run_for(Duration::milliseconds(400));
+        EXPECT_EQ(extended.size(), 1u);
+    }
+    static ConsumerOptions extending() {
+        ConsumerOptions o = options();
+        o.extend_leases = true;
+        return o;
+    }
+
+    Consumer consumer{client, extending(), *this};
+    wire::Response old;
+};
+
+TEST_F(ConsumerWithOldTimes, extends_its_lease_in_time) { expect_extension_at_half_time(); }
+
+TEST_F(ConsumerWithOldTimes, extends_its_lease_in_time_after_another_message_came) {
+    wire::ReceivedMessage second;
+    second.seq = MessageSeq(2);
+    second.leased_until = now().plus_ms(lease_ms);
+    second.content = Buffer::copy_of("body");
+    second.body_bytes = 4;
+    std::get<wire::ReceiveResponse>(old.body).messages.push_back(second);
+    balancer.answer(parked.at(0), old);
+    expect_extension_at_half_time();
+    EXPECT_EQ(consumer.held(), 2u);
 }
 
 TEST_F(ConsumerTest, extends_leases_at_half_time) {
