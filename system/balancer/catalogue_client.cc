@@ -204,7 +204,7 @@ void CatalogueClient::on_fetch_failed(const Key& key) {
     if (const auto* key_id = std::get_if<std::string>(&key)) cache_.fetch_failed_user(*key_id);
 }
 
-// Reads the record again for waiters that came after the read began, if that found nothing.
+// Reads the record again for waiters for whom the last read was too old.
 void CatalogueClient::fetch_again(const Key& key, const std::set<Waiter>& late_ones) {
     Instant deadline;
     std::set<Waiter> still;
@@ -217,11 +217,13 @@ void CatalogueClient::fetch_again(const Key& key, const std::set<Waiter>& late_o
     if (!still.empty()) join_fetch(key, still, deadline);
 }
 
-// Answers one waiter. Returns false if the read found nothing and is too old to prove that to this waiter.
+// Answers one waiter. Returns false if the read is too old for this waiter: it found nothing and began before the waiter
+// came, or it began more than the cache's lease before.
 bool CatalogueClient::answer(Waiter waiter, const wire::QueryReply& reply, Instant read_from) {
     auto found = waiting_.find(waiter);
     if (found == waiting_.end()) return true;
     QUERN_ASSERT(found->second.key.has_value());
+    if (found->second.came - read_from > metadata::MetadataCache::Options{}.lease) return false;
     const bool came_late = found->second.came > read_from;
     if (std::holds_alternative<QueueDone>(found->second.done)) {
         FoundQueue answer{active_queue(reply), reply.version, read_from};

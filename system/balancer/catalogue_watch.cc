@@ -69,7 +69,8 @@ bool CatalogueClient::take_watch(const wire::QueryReply& reply) {
         cache_.reset(answer->nodes, answer->groups, reply.version, asked_at);
         followed_ = true;
     } else if (followed_) {
-        cache_.watched(answer->changes, reply.version, asked_at);
+        // The next page may take a permission away, so only the last one renews the lease.
+        cache_.watched(answer->changes, reply.version, answer->more ? Instant{} : asked_at);
     } else {
         first_fill(*answer, reply.version, asked_at);
     }

@@ -46,6 +46,8 @@ Permit::Decision Permit::step() {
     }
     if (ask_.queue_must_exist) return judge_queue();
     if (ask_.listing) {
+        // A list refuses each name that it leaves out.
+        if (!confirmed_) return refresh_first();
         if (!metadata::next_listable(*user_, "")) return denied();
         Granted granted = grant_on({});
         granted.lister = user_;
@@ -77,8 +79,7 @@ Permit::Decision Permit::judge_queue() {
         if (lookup == Lookup::absent) {
             if (followed_) return absent();
             // One read shows all who wait whether anything was made since.
-            refresh();
-            return std::nullopt;
+            return refresh_first();
         }
     }
     if (record != nullptr && !fetched_ && context_.env.faults.fire(FaultPoint::cache_forgotten)) {
@@ -112,10 +113,7 @@ Granted Permit::grant_on(const QueueTarget& target) const {
 }
 
 Permit::Decision Permit::denied() {
-    if (!confirmed_ && !PLANTED(refusal_from_cache)) {
-        refresh();
-        return std::nullopt;
-    }
+    if (!confirmed_ && !PLANTED(refusal_from_cache)) return refresh_first();
     return fail(ErrorCode::access_denied, "user " + user_->name + " may not " +
                                               std::string(metadata::action_name(ask_.action)) +
                                               (ask_.name.empty() ? "" : " on queue " + printable(ask_.name)));
@@ -147,6 +145,11 @@ void Permit::fetch_queue() {
 void Permit::refresh() {
     waiter_ = context_.catalogue.refresh(identity_.tenant, ask_.deadline,
                                          [this](Result<void> result) { refreshed(std::move(result)); });
+}
+
+Permit::Decision Permit::refresh_first() {
+    refresh();
+    return std::nullopt;
 }
 
 void Permit::on_user(Result<FoundUser> user) {

@@ -68,6 +68,7 @@ private:
     void refreshed(Result<void> result);
     void fetch_queue();
     void refresh();
+    Decision refresh_first();
     void finish(Result<Granted> decision);
 
     const Context& context_;

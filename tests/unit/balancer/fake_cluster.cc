@@ -32,6 +32,7 @@ FakeCluster::FakeCluster(uint64_t seed, uint32_t node_count) : world({.seed = se
     }
     sim::MachineOptions host;
     host.name = "lb";
+    host.tuning = &tuning;
     balancer_machine = &world.add_machine(host);
     host.name = "cl";
     client_machine = &world.add_machine(host);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "system/balancer/balancer.h"
+#include "system/base/tuning.h"
 #include "system/link/link.h"
 #include "system/metadata/catalogue.h"
 #include "tests/unit/balancer/fake_node.h"
@@ -82,6 +83,7 @@ public:
     std::optional<wire::Response> answer(const Forwarded& seen);
     std::optional<wire::QueryReply> answer_query(NodeId node, const wire::Query& query);
 
+    Tuning tuning;  // of the balancer
     sim::World world;
     sim::Machine* balancer_machine = nullptr;
     sim::Machine* client_machine = nullptr;

@@ -46,8 +46,14 @@ void FakeNode::take(Session& session, wire::Frame frame) {
         std::optional<wire::QueryReply> reply = on_query(id_, *query);
         if (!reply) return;
         wire::Encoded encoded = wire::encode(*reply);
-        session.connection->send(
-            wire::encode_frame(wire::FrameKind::query_reply, frame.request_id, encoded.head, encoded.attachments));
+        BufferChain answer =
+            wire::encode_frame(wire::FrameKind::query_reply, frame.request_id, encoded.head, encoded.attachments);
+        if (user_answer_delay == Duration::zero() || !std::holds_alternative<wire::FindUser>(*query)) {
+            session.connection->send(std::move(answer));
+            return;
+        }
+        machine_.env().timers.start(machine_.env().clock.now() + user_answer_delay,
+                                    session.guard.wrap([&session, answer] { session.connection->send(answer); }));
         return;
     }
     if (frame.kind == wire::FrameKind::ping) {

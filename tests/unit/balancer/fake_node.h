@@ -49,6 +49,7 @@ public:
 
     Answer on_forward;
     QueryAnswer on_query;
+    Duration user_answer_delay;  // between reading a user and sending the answer
     std::vector<wire::Query> queries;
     std::vector<uint64_t> cancelled;
     std::vector<wire::Relay> relays;                             // frames that should be passed on; none is
@@ -69,6 +70,7 @@ private:
         FakeNode& node;
         uint64_t serial;
         std::unique_ptr<link::FrameConnection> connection;
+        LifeGuard guard;
     };
 
     wire::HelloReply greeting() override { return {}; }

@@ -1,0 +1,88 @@
+// Tests how old the knowledge may be by which a balancer allows or refuses.
+#include <gtest/gtest.h>
+
+#include "tests/unit/balancer/fake_cluster.h"
+
+namespace quern::balancer {
+namespace {
+
+using metadata::Action;
+
+metadata::Grant may(Action action, std::string prefix = "") {
+    return {metadata::Effect::allow, metadata::action_bit(action), std::move(prefix)};
+}
+
+struct Freshness : testing::Test {
+    // From now on each answer to a watch is empty, and says that more follows.
+    void watch_never_ends() {
+        for (auto& [id, node] : cluster.nodes) {
+            node->on_query = [this](NodeId at, const wire::Query& query) {
+                auto reply = cluster.answer_query(at, query);
+                const auto* watch = std::get_if<wire::Watch>(&query);
+                if (watch == nullptr || !behind || reply->error.code != ErrorCode::ok) return reply;
+                reply->version = watch->since;
+                reply->answer.emplace<wire::WatchAnswer>().more = true;
+                return reply;
+            };
+        }
+        cluster.run(Duration::seconds(3));
+    }
+    // Starts a request whose read of its user takes `delay` to come back.
+    void begin_slow_read(Client& client, Duration delay) {
+        watch_never_ends();
+        cluster.tuning.fetch_attempt_timeout = delay * 2;
+        for (auto& [id, node] : cluster.nodes) node->user_answer_delay = delay;
+        client.send(list_users);
+        cluster.run(Duration::milliseconds(100));
+        for (auto& [id, node] : cluster.nodes) node->user_answer_delay = Duration::zero();
+    }
+
+    FakeCluster cluster;
+    bool behind = true;
+    wire::Request list_users = on_queue("", wire::ListUsersRequest{});
+};
+
+TEST_F(Freshness, a_watch_that_has_not_caught_up_renews_no_lease) {
+    const auto admin = cluster.admin();
+    ASSERT_TRUE(cluster.balancer->stats().catalogue_fresh);
+    watch_never_ends();
+    EXPECT_FALSE(cluster.balancer->stats().catalogue_fresh);
+}
+
+TEST_F(Freshness, a_read_for_another_request_allows_only_within_the_lease) {
+    const auto user = cluster.connected(cluster.add_user("u", {may(Action::administer)}));
+    begin_slow_read(*user, Duration::seconds(4));
+    cluster.change(metadata::DeleteUser{"u"});
+    cluster.run(Duration::milliseconds(1'800));
+    const uint64_t within = user->send(list_users);
+    cluster.run(Duration::milliseconds(200));
+    EXPECT_EQ(user->code(list_users), ErrorCode::unauthenticated);
+    cluster.run(Duration::milliseconds(100));
+    EXPECT_EQ(user->answers.at(within)->error.code, ErrorCode::ok);
+}
+
+TEST_F(Freshness, a_read_for_another_request_refuses_nothing) {
+    const auto user = cluster.connected(cluster.add_user("u", {}));
+    begin_slow_read(*user, Duration::seconds(1));
+    cluster.change(metadata::AddGrant{"u", may(Action::administer)});
+    const uint64_t after_grant = user->send(list_users);
+    cluster.run(Duration::milliseconds(100));
+    behind = false;
+    cluster.run(Duration::seconds(2));
+    EXPECT_EQ(user->answers.at(after_grant)->error.code, ErrorCode::ok);
+}
+
+TEST_F(Freshness, a_list_shows_at_once_what_was_granted_elsewhere) {
+    cluster.create("mail-a");
+    cluster.create("shop-a");
+    const auto user = cluster.connected(cluster.add_user("u", {may(Action::list_queues, "shop-")}));
+    const auto names = [&] {
+        return std::get<wire::ListQueuesResponse>(user->ask(on_queue("", wire::ListQueuesRequest{}))->body).names;
+    };
+    EXPECT_EQ(names().size(), 1u);
+    cluster.change(metadata::AddGrant{"u", may(Action::list_queues, "mail-")});
+    EXPECT_EQ(names().size(), 2u);
+}
+
+}  // namespace
+}  // namespace quern::balancer
