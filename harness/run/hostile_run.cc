@@ -71,6 +71,15 @@ bool HostileRun::prepare_newcomers() {
     for (uint64_t i = 0; i < Newcomers::queues; ++i) {
         good = good && administrator_.create_queue(Newcomers::queue(i));
     }
+    // These names begin like the tenant's own, and it may guess their ids.
+    const auto protect = [this](const std::string& queue) {
+        wire::Request denial;
+        const metadata::ActionSet harm = action_bit(Action::delete_queue) | action_bit(Action::set_attributes);
+        denial.operation = wire::GrantRequest{user_name(Role::tenant), {metadata::Effect::deny, harm, queue}, false};
+        return administrator_.ask(denial).has_value();
+    };
+    good = good && protect(hostile::empty_queue());
+    for (uint64_t i = 0; i < Newcomers::queues; ++i) good = good && protect(Newcomers::queue(i));
     if (!good) return false;
     newcomers_.emplace(bed_.host().client_env(newcomers_machine), ground_.balancers, user,
                        [this](const Error& error) { newcomer_refused(error); });
