@@ -46,6 +46,7 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(bodies_listed_at_once, 1),
     QUERN_LIMIT(repaired_entries_at_once, 1),
     QUERN_LIMIT(repair_pause, 10),
+    QUERN_LIMIT(body_repair_pause, 100),
     QUERN_LIMIT(repair_answer_timeout, 100),
     QUERN_LIMIT(stuck_disk_patience, 200),
     QUERN_LIMIT(peer_requests_withdrawn_per_turn, 1),

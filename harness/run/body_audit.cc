@@ -11,7 +11,13 @@ void BodyAudit::restored(NodeId self, GroupId group, LogIndex index) {
 }
 
 void BodyAudit::left_out(NodeId sender, GroupId group, const BodyRef& body) {
-    if (damaged_ && damaged_(sender)) destroyed_.emplace(group, body);
+    const bool destroyed = (damaged_ && damaged_(sender)) || never_had_.contains({sender, group, body});
+    if (!destroyed) return;
+    for (NodeId node(1); node.value <= cluster_.node_count(); node = node.next()) {
+        const raft::Raft* core = cluster_.core(node, group);
+        const bool has_copy = core != nullptr && core->status().commit >= body.index;
+        if (!has_copy) never_had_.emplace(node, group, body);
+    }
 }
 
 void BodyAudit::applied(NodeId self, GroupId group, LogIndex index) {
@@ -34,7 +40,7 @@ void BodyAudit::check(replica::ReplicaHost& host, GroupId group, LogIndex snapsh
         for (const BodyRef& body : bodies) {
             if (body.size_bytes == 0 || body.index > snapshot || host.node_storage()->stores_body(group, body))
                 continue;
-            if (destroyed_.contains({group, body})) continue;
+            if (never_had_.contains({host.self(), group, body})) continue;
             return cluster_.found("R17",
                                   fmt::format("{} has the snapshot {}, but not a live body of the entry {}",
                                               replica_name(host.self(), group), snapshot.value, body.index.value));

@@ -4,8 +4,9 @@
 // A body may be gone because a later entry has removed its message. So the audit waits until the replica has applied
 // all that anybody had applied when the snapshot was loaded.
 //
-// A body may also be missing because a fault has destroyed it at the snapshot's sender, and those who still have it
-// were out of reach. The snapshot is sent all the same, or else one bad sector would stop the whole group.
+// A body may also be missing because a fault has destroyed it at the snapshot's sender, and no peer gave a good copy.
+// The snapshot is sent all the same, or else one bad sector would stop the whole group. That excuses the replicas which
+// had no copy of their own; L18 demands that they get one.
 #pragma once
 
 #include "harness/run/audited_cluster.h"
@@ -32,7 +33,7 @@ private:
     AuditedCluster& cluster_;
     Callback<bool(NodeId)> damaged_;
     std::map<std::pair<NodeId, GroupId>, Due> due_;
-    std::set<std::pair<GroupId, BodyRef>> destroyed_;  // at the sender of a snapshot
+    std::set<std::tuple<NodeId, GroupId, BodyRef>> never_had_;  // when a sender of a snapshot had lost them
 };
 
 }  // namespace quern::harness

@@ -8,6 +8,7 @@ namespace quern::harness {
 
 namespace {
 
+constexpr Duration repaired_within = Duration::seconds(60);
 constexpr Duration bodies_go_within = Duration::seconds(10);
 // A balancer may notice that a client has left only when it checks the connection again.
 constexpr Duration give_back_within = Duration::seconds(60);
@@ -20,6 +21,26 @@ std::string bodies_kept(const std::vector<sim::Machine*>& storage) {
             if (sim::file_class(path) != "bodies") continue;
             return fmt::format("{} still has {} ({} bytes)", machine->name(), path,
                                machine->disk().platter().find(path)->size());
+        }
+    }
+    return {};
+}
+
+std::string bodies_missing(sim::Cluster& cluster, const std::vector<sim::Machine*>& machines) {
+    std::vector<replica::ReplicaHost*> hosts;
+    for (const sim::Machine* machine : machines) {
+        replica::ReplicaHost* host = cluster.host_on(*machine);
+        if (host != nullptr && host->node_storage() != nullptr) hosts.push_back(host);
+    }
+    for (replica::ReplicaHost* host : hosts) {
+        for (const auto& [group, replica] : host->groups()) {
+            for (const BodyRef& body : host->node_storage()->missing_bodies(group)) {
+                for (replica::ReplicaHost* other : hosts) {
+                    if (other == host || !other->node_storage()->stores_body(group, body)) continue;
+                    return fmt::format("s{} group {} lacks a body of the entry {}, which s{} stores",
+                                       host->self().value, group.value, body.index.value, other->self().value);
+                }
+            }
         }
     }
     return {};
@@ -78,6 +99,12 @@ std::string left_after(TestBed& bed, Duration within, What what) {
 }
 
 }  // namespace
+
+void check_repaired(TestBed& bed, const std::vector<sim::Machine*>& storage) {
+    const std::string missing =
+        left_after(bed, repaired_within, [&] { return bodies_missing(bed.cluster(), storage); });
+    if (!missing.empty()) bed.found("L18", "long after the heal " + missing);
+}
 
 void check_bodies(TestBed& bed, const std::vector<sim::Machine*>& storage) {
     const std::string kept = left_after(bed, bodies_go_within, [&] { return bodies_kept(storage); });

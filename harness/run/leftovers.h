@@ -1,4 +1,4 @@
-// Looks for what is still held when all messages are gone and no client asks for anything.
+// Looks for what is left undone, or is still held, when the faults are over and no client asks for anything.
 #pragma once
 
 #include <vector>
@@ -6,6 +6,9 @@
 #include "harness/run/test_bed.h"
 
 namespace quern::harness {
+
+// L18: checks that none of these machines lacks a body for longer than a minute that another of them stores.
+void check_repaired(TestBed& bed, const std::vector<sim::Machine*>& storage);
 
 // L7: checks that none of these machines keeps a file of bodies for longer than ten seconds.
 void check_bodies(TestBed& bed, const std::vector<sim::Machine*>& storage);

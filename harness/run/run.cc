@@ -106,6 +106,7 @@ bool Run::settle() {
     if (hostile_ && bed_.clock().time_left()) hostile_->evict();
     settling_.await_answers();
     if (plan_.probes != 0) settling_.probe();
+    settling_.await_repairs();
     settling_.drain(plan_.queues);
     if (!bed_.clock().time_left()) return false;
     settling_.leaders().check_stability();

@@ -62,6 +62,8 @@ void Settling::probe() {
     await_answers();
 }
 
+void Settling::await_repairs() { check_repaired(bed_, storage_of(supervisor_.core(), bed_, faults_)); }
+
 void Settling::drain(int64_t queues) {
     drain_ = std::make_unique<Drain>(bed_.host(), crew_.first(), queues);
     drain_->start();

@@ -21,6 +21,8 @@ public:
     void await_answers();
     // Sends a message by each client, and one through each balancer of the core. All must succeed (L15).
     void probe();
+    // Waits until the replicas have fetched the bodies that they lack (L18). The drain would remove their messages.
+    void await_repairs();
     // Empties the first so many queues (L3).
     void drain(int64_t queues);
     // Waits until the core's replicas have the same state (L6). If the queues are empty, also checks that nothing

@@ -334,6 +334,8 @@
       "entries that one turn does not apply wait for the next event") \
     X(rest_of_changes_skipped, "replica", \
       "a balancer that gets some of the changes is told that it has all") \
+    X(missing_bodies_stay_missing, "replica", \
+      "a replica that knows that it lacks a body waits until somebody needs it") \
     X(first_bodies_carried_alone, "replica", \
       "a snapshot copies only its first list of bodies out of the log") \
     X(last_page_not_announced, "replica", \

@@ -48,6 +48,7 @@ struct Tuning {
     size_t repaired_entries_at_once = 1024;
     size_t repaired_bodies_at_once = 64;                  // at most wire::repair_bodies_max
     Duration repair_pause = Duration::milliseconds(200);  // after no peer could help
+    Duration body_repair_pause = Duration::seconds(1);    // before peers are asked for bodies that nobody waits for
     Duration repair_answer_timeout = Duration::seconds(2);
     Duration stuck_disk_patience = Duration::seconds(3);    // a write that takes longer shows a stuck disk
     size_t peer_requests_withdrawn_per_turn = 128;          // of connections that have ended

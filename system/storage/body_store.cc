@@ -27,6 +27,12 @@ bool BodyStore::holds(GroupId group, const BodyRef& body) const {
     return at != bodies_.end() && at->second->holds(body);
 }
 
+const std::set<BodyRef>& BodyStore::missing(GroupId group) const {
+    static const std::set<BodyRef> none;
+    const auto at = bodies_.find(group);
+    return at != bodies_.end() ? at->second->missing() : none;
+}
+
 void BodyStore::end(GroupId group, const Uuid& incarnation) {
     const auto at = bodies_.find(group);
     if (at != bodies_.end() && at->second->incarnation() == incarnation) at->second->restart(Uuid{});

@@ -26,6 +26,7 @@ public:
     // Returns the group's bodies, which are made when first asked for.
     GroupBodies& of(GroupId group);
     bool holds(GroupId group, const BodyRef& body) const;
+    const std::set<BodyRef>& missing(GroupId group) const;
     // Removes all bodies of this incarnation of the group, which will never come back.
     void end(GroupId group, const Uuid& incarnation);
     // See NodeStorage::carry_over. Bodies that cannot be read are left out, and the error says so.

@@ -314,6 +314,9 @@ void GroupBodies::retain(const BodyRef& after, const BodyRef& through, const std
         return false;
     });
     for (const uint32_t number : touched) after_release(number);
+    for (auto at = unwritten_.upper_bound(after); at != unwritten_.end() && at->first <= through;) {
+        at = std::binary_search(live.begin(), live.end(), at->first) ? std::next(at) : unwritten_.erase(at);
+    }
     missing_.erase(missing_.upper_bound(after), missing_.upper_bound(through));
     for (const BodyRef& body : live) {
         const bool named = body.size_bytes > 0 && body > after && body <= through;

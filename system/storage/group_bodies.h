@@ -40,6 +40,7 @@ public:
     void finish_recovery();
 
     bool holds(const BodyRef& body);
+    const std::set<BodyRef>& missing() const { return missing_; }
     // Bodies that are here already are skipped. `written` runs when all are handed to the system.
     void append(std::vector<Item> items, Callback<void(Result<void>)> written);
     // Makes everything durable that was appended before. It is so when `done` runs.

@@ -84,6 +84,9 @@ public:
     void store_body(GroupId group, const BodyRef& body, Buffer bytes, Callback<void(Result<void>)> done);
     // True if the body lies in the group's body segments. It is not read, so it may be damaged.
     bool stores_body(GroupId group, const BodyRef& body) const { return bodies_.holds(group, body); }
+    // Returns the bodies that should be stored, but were found damaged, or were not there for retain_bodies(). Each stays
+    // in the set until it is stored or dropped.
+    const std::set<BodyRef>& missing_bodies(GroupId group) const { return bodies_.missing(group); }
     // Makes stored bodies durable.
     void sync_bodies(GroupId group, Callback<void(Result<void>)> done);
     // Marks a stored body as garbage, since its message is gone. Segments with little live data are rewritten in the

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/replica/group/merge_runs.h"
 #include "system/replica/group/peer_repair.h"
@@ -23,6 +24,7 @@ void GroupBodies::drop_unless_live(const std::vector<BodyRef>& bodies) {
 
 void GroupBodies::retain_live(LogIndex through) {
     host_.storage().retain_bodies(group_, BodyRef{}, BodyRef{through, UINT32_MAX, UINT32_MAX}, live());
+    repair_later();
 }
 
 std::vector<BodyRef> GroupBodies::live() const {
@@ -60,6 +62,7 @@ void GroupBodies::gather(const std::vector<BodyRef>& bodies, storage::BodyReader
                 damaged.push_back(bodies[i]);
             }
             if (damaged.empty()) return done(std::move(found));
+            repair_later();
             repair_.fetch(std::move(damaged), keep,
                           [places = std::move(places), found = std::move(found),
                            done = std::move(done)](std::vector<Result<Buffer>> fetched) mutable {
@@ -69,6 +72,50 @@ void GroupBodies::gather(const std::vector<BodyRef>& bodies, storage::BodyReader
                               done(std::move(found));
                           });
         }));
+}
+
+// --- missing bodies -----------------------------------------------------------------------------------
+
+// Asks peers after a pause. In that time the log removes the messages whose bodies were dropped before a restart.
+void GroupBodies::repair_later() {
+    if (repairing_ || timer_.pending() || host_.storage().missing_bodies(group_).empty()) return;
+    if (PLANTED(missing_bodies_stay_missing)) return;
+    timer_.start(host_.env().clock.now() + host_.env().tuning.body_repair_pause, [this] { repair(); });
+}
+
+void GroupBodies::repair() {
+    const std::set<BodyRef>& missing = host_.storage().missing_bodies(group_);
+    std::vector<BodyRef> bodies;
+    uint64_t bytes = 0;
+    for (auto at = missing.upper_bound(asked_last_); at != missing.end(); ++at) {
+        if (bodies.size() == host_.env().tuning.repaired_bodies_at_once || bytes > limits::append_bytes_max) break;
+        bodies.push_back(*at);
+        bytes += at->size_bytes;
+    }
+    asked_last_ = bodies.empty() ? BodyRef{} : bodies.back();
+    if (bodies.empty()) return repair_later();
+    repairing_ = true;
+    gather(bodies, UserId{}, false,
+           [this, bodies](std::vector<Result<Buffer>> found) { repaired(bodies, std::move(found)); });
+}
+
+// Stores the bodies that are still wanted. The next ones are asked for when these are written, or after a pause if none
+// was found.
+void GroupBodies::repaired(const std::vector<BodyRef>& bodies, std::vector<Result<Buffer>> found) {
+    const auto storing = std::make_shared<size_t>(0);
+    for (size_t i = 0; i < bodies.size(); ++i) {
+        if (!found[i] || !host_.storage().missing_bodies(group_).contains(bodies[i])) continue;
+        ++*storing;
+        host_.storage().store_body(group_, bodies[i], std::move(*found[i]),
+                                   guard_.wrap([this, storing](const Result<void>& stored) {
+                                       if (--*storing > 0) return;
+                                       repairing_ = false;
+                                       stored ? repair() : repair_later();
+                                   }));
+    }
+    if (*storing > 0) return;
+    repairing_ = false;
+    repair_later();
 }
 
 }  // namespace quern::replica

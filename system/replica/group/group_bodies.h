@@ -1,5 +1,6 @@
 // The stored bodies of a group's messages. Reads them, gets damaged ones from peers, and drops those that the group's
-// state no longer needs.
+// state no longer needs. Bodies that are known to be missing are fetched in the background, so that a message that waits
+// in its queue has all its copies again.
 #pragma once
 
 #include <vector>
@@ -16,7 +17,7 @@ class GroupBodies {
 public:
     using Found = Callback<void(std::vector<Result<Buffer>>)>;
     GroupBodies(GroupHost& host, GroupId group, StateMachine& machine, PeerRepair& repair)
-        : host_(host), group_(group), machine_(machine), repair_(repair) {}
+        : host_(host), group_(group), machine_(machine), repair_(repair), timer_(host.env().timers) {}
 
     // Reads bodies as NodeStorage::read_bodies does, and asks peers for those that are damaged here. With `keep` it
     // also stores these here again; their messages must then be live.
@@ -34,12 +35,18 @@ public:
 
 private:
     std::vector<BodyRef> live() const;  // sorted
+    void repair_later();
+    void repair();
+    void repaired(const std::vector<BodyRef>& bodies, std::vector<Result<Buffer>> found);
 
     GroupHost& host_;
     GroupId group_;
     StateMachine& machine_;
     PeerRepair& repair_;
     DroppedBodies dropped_while_gathering_;
+    OwnedTimer timer_;
+    bool repairing_ = false;
+    BodyRef asked_last_;  // the repair goes round, so that bodies which nobody has hold up no others
     LifeGuard guard_;
 };
 

@@ -217,6 +217,18 @@ TEST_F(Bodies, garbage_of_an_earlier_life_goes_when_the_live_ones_are_named) {
     EXPECT_LT(file_bytes(), 2 * world.options.body_segment_bytes);
 }
 
+TEST_F(Bodies, that_are_still_being_written_go_as_well_unless_they_are_named) {
+    send(1, 1000);
+    for (uint64_t i = 2; i <= 4; ++i) {
+        node->store_body(GroupId(1), ref(i, 1000), Buffer::copy_of(content(i, 1000)), [](const Result<void>&) {});
+    }
+    node->retain_bodies(GroupId(1), {}, ref(3, 1000), {ref(3, 1000)});
+    world.run();
+    EXPECT_FALSE(node->stores_body(GroupId(1), ref(2, 1000)));
+    EXPECT_TRUE(node->stores_body(GroupId(1), ref(3, 1000)));
+    EXPECT_TRUE(node->stores_body(GroupId(1), ref(4, 1000)));
+}
+
 TEST_F(Bodies, damage_is_told_and_a_good_copy_replaces_it) {
     send(1, 1000);
     send(2, 1000);
