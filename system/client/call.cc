@@ -259,6 +259,7 @@ bool Call::ask_by_name(const wire::Response& response) {
     if (outcome_.in_doubt()) return false;
     id_from_cache_ = false;
     refusal_ = {};
+    troubled_since_ = context_.env().clock.now();  // a balancer has taken it, and a poll may have waited there
     request_.queue = {};
     restamp();
     attempt();

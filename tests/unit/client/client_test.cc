@@ -227,6 +227,27 @@ TEST(Client, what_a_name_was_refused_for_is_not_told_of_its_successor) {
     EXPECT_EQ(second.error().code, ErrorCode::timed_out) << second.error().to_string();
 }
 
+TEST(Client, a_poll_whose_queue_is_deleted_goes_on_with_its_successor_after_the_timeout_too) {
+    ClientWorld w;
+    FakeBalancer balancer(w.b1, answer_send);
+    Client client(w.host.env(), w.options());
+    Answer<wire::Response> first;
+    client.call(send_request("x"), first.callback());
+    ASSERT_TRUE(w.wait([&] { return first.done(); }));
+    // Each attempt by id is parked for less than the timeout, and both together for longer.
+    balancer.behaviour_ = [&w](FakeBalancer& b, const Seen& seen) {
+        if (!seen.request.queue) return b.answer_body(seen, wire::ReceiveResponse{});
+        const ErrorCode code = b.seen.size() == 2 ? ErrorCode::unavailable : ErrorCode::queue_does_not_exist;
+        w.later(Duration::milliseconds(700), [&b, seen, code] { b.answer_error(seen, Error(code)); });
+    };
+    wire::Request poll = send_request("x");
+    poll.operation = wire::ReceiveRequest{1, 5'000, -1};
+    Answer<wire::Response> second;
+    client.call(poll, second.callback(), {.timeout = Duration::seconds(1)});
+    ASSERT_TRUE(w.wait([&] { return second.done(); }));
+    EXPECT_EQ(second.error().code, ErrorCode::ok) << second.error().to_string();
+}
+
 TEST(Client, too_many_leases_pass_and_too_many_keys_do_not) {
     ClientWorld w;
     FakeBalancer balancer(w.b1, [](FakeBalancer& b, const Seen& seen) {
