@@ -33,6 +33,7 @@ std::string bodies_missing(sim::Cluster& cluster, const std::vector<sim::Machine
         if (host != nullptr && host->node_storage() != nullptr) hosts.push_back(host);
     }
     for (replica::ReplicaHost* host : hosts) {
+        if (host->node_storage()->space() == storage::SpaceState::hard) continue;
         for (const auto& [group, replica] : host->groups()) {
             for (const BodyRef& body : host->node_storage()->missing_bodies(group)) {
                 for (replica::ReplicaHost* other : hosts) {

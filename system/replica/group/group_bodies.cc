@@ -83,7 +83,10 @@ void GroupBodies::repair_later() {
     timer_.start(host_.env().clock.now() + host_.env().tuning.body_repair_pause, [this] { repair(); });
 }
 
+// Asks for the next missing bodies, or pauses at the end of a round. The disk's reserve is for the log.
 void GroupBodies::repair() {
+    repairing_ = false;
+    if (host_.storage().space() == storage::SpaceState::hard) return repair_later();
     const std::set<BodyRef>& missing = host_.storage().missing_bodies(group_);
     std::vector<BodyRef> bodies;
     uint64_t bytes = 0;
@@ -99,23 +102,18 @@ void GroupBodies::repair() {
            [this, bodies](std::vector<Result<Buffer>> found) { repaired(bodies, std::move(found)); });
 }
 
-// Stores the bodies that are still wanted. The next ones are asked for when these are written, or after a pause if none
-// was found.
+// Stores the bodies that are still wanted, and goes on when they are written.
 void GroupBodies::repaired(const std::vector<BodyRef>& bodies, std::vector<Result<Buffer>> found) {
     const auto storing = std::make_shared<size_t>(0);
     for (size_t i = 0; i < bodies.size(); ++i) {
         if (!found[i] || !host_.storage().missing_bodies(group_).contains(bodies[i])) continue;
         ++*storing;
         host_.storage().store_body(group_, bodies[i], std::move(*found[i]),
-                                   guard_.wrap([this, storing](const Result<void>& stored) {
-                                       if (--*storing > 0) return;
-                                       repairing_ = false;
-                                       stored ? repair() : repair_later();
+                                   guard_.wrap([this, storing](const Result<void>&) {
+                                       if (--*storing == 0) repair();
                                    }));
     }
-    if (*storing > 0) return;
-    repairing_ = false;
-    repair_later();
+    if (*storing == 0) repair();
 }
 
 }  // namespace quern::replica

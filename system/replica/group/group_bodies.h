@@ -32,10 +32,11 @@ public:
     // Drops stored bodies of entries up to `through` that the state does not need. None of these entries may be in the
     // log any more. Storage does not remember which bodies were dropped before a restart; the state does.
     void retain_live(LogIndex through);
+    // Begins to fetch the missing bodies, if there are any. Called after reads that may have found damage.
+    void repair_later();
 
 private:
     std::vector<BodyRef> live() const;  // sorted
-    void repair_later();
     void repair();
     void repaired(const std::vector<BodyRef>& bodies, std::vector<Result<Buffer>> found);
 

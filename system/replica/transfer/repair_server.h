@@ -16,7 +16,7 @@ public:
 
 private:
     void send_entries(storage::NodeStorage& storage, const wire::RepairRequest& request, Answer done);
-    void send_bodies(storage::NodeStorage& storage, const GroupReplica& group, const wire::RepairRequest& request,
+    void send_bodies(storage::NodeStorage& storage, GroupReplica& group, const wire::RepairRequest& request,
                      Answer done);
 
     SnapshotExchange& snapshots_;

@@ -29,7 +29,7 @@ struct GroupBodiesTest : MailboxTest {
         life->group->bodies().gather(sent, UserId{}, keep, [&](const std::vector<Result<Buffer>>& found) {
             for (const Result<Buffer>& body : found) texts.push_back(text_of(body));
         });
-        run();
+        run(Duration::milliseconds(100));
         return texts;
     }
 
@@ -43,11 +43,59 @@ TEST_F(GroupBodiesTest, only_what_is_damaged_here_is_asked_for_and_only_on_deman
     EXPECT_EQ(gather(false), all);
     ASSERT_EQ(life->questions.size(), 1u);
     EXPECT_EQ(life->questions.front().request.bodies, std::vector{sent[1]});
-    EXPECT_EQ(read(sent[1]), "corrupt");
+    EXPECT_FALSE(storage().stores_body(group, sent[1]));
     EXPECT_EQ(gather(true), all);
     EXPECT_EQ(read(sent[1]), content('b'));
     EXPECT_EQ(gather(true), all);
     EXPECT_EQ(life->questions.size(), 2u);
+}
+
+TEST_F(GroupBodiesTest, a_missing_body_is_asked_for_each_second_until_a_peer_has_it) {
+    ASSERT_TRUE(spoil("bodies/", 'b'));
+    const auto answer = std::exchange(life->answer, {});
+    EXPECT_EQ(gather(false).at(1), "corrupt");
+    run(Duration::seconds(3));
+    EXPECT_EQ(life->questions.size(), 4u);
+    life->answer = answer;
+    run(Duration::seconds(3));
+    EXPECT_EQ(read(sent[1]), content('b'));
+    EXPECT_EQ(life->questions.size(), 5u);
+}
+
+TEST_F(GroupBodiesTest, bodies_that_nobody_has_hold_up_no_others) {
+    ASSERT_TRUE(spoil("bodies/", 'b'));
+    ASSERT_EQ(read(sent[1]), "corrupt");
+    for (uint32_t offset = 1; offset <= 1'000; ++offset) state.messages.push_back({sent[0].index, offset, 1});
+    life->answer = [this](const Life::Question&) {
+        wire::RepairReply reply;
+        reply.bodies = {sent[1]};
+        reply.contents = {Buffer::copy_of(content('b'))};
+        return reply;
+    };
+    life->group->bodies().retain_live(sent[2].index);
+    run(Duration::milliseconds(1'500));
+    EXPECT_TRUE(storage().stores_body(group, sent[1]));
+}
+
+TEST_F(GroupBodiesTest, a_missing_body_does_not_take_the_reserve_of_a_full_disk) {
+    ASSERT_TRUE(spoil("bodies/", 'b'));
+    machine.disk().set_full(true);
+    run(Duration::seconds(6));
+    gather(false);
+    run(Duration::seconds(3));
+    EXPECT_EQ(life->questions.size(), 1u);
+    machine.disk().set_full(false);
+    run(Duration::seconds(7));
+    EXPECT_EQ(read(sent[1]), content('b'));
+}
+
+TEST_F(GroupBodiesTest, a_missing_body_whose_message_goes_meanwhile_is_not_stored) {
+    ASSERT_TRUE(spoil("bodies/", 'b'));
+    gather(false);
+    on_question = [this] { take_away(sent[1]); };
+    run(Duration::seconds(2));
+    ASSERT_EQ(life->questions.size(), 2u);
+    EXPECT_EQ(read(sent[1]), "not_found");
 }
 
 // If the body were stored again, nobody would ever drop it.

@@ -37,6 +37,18 @@ TEST_F(RepairServerTest, a_peer_that_lost_messages_gets_committed_ones_alone) {
     EXPECT_EQ(text_of(reply.contents.back()), content('c'));
 }
 
+TEST_F(RepairServerTest, damage_that_a_peers_question_brings_to_light_is_repaired_too) {
+    life->group->take_snapshot();
+    run();
+    ASSERT_TRUE(spoil("bodies/", 'b'));
+    life->peers = {NodeId(3)};
+    request.bodies = {{LogIndex(1), 0, 3000}};
+    EXPECT_TRUE(repair().bodies.empty());
+    run();
+    ASSERT_FALSE(life->questions.empty());
+    EXPECT_EQ(life->questions.front().request.bodies, request.bodies);
+}
+
 TEST_F(RepairServerTest, a_peer_that_lost_entries_gets_those_that_are_here) {
     request.from = LogIndex(2);
     request.to = LogIndex(5);
