@@ -265,6 +265,16 @@ target_link_libraries(quern-sim-planted PRIVATE quern_sim_main)
 add_test(NAME planted_bugs.fast_ones_are_caught
          COMMAND quern-sim-planted hunt --campaigns 1 --seeds-max 20 --bugs
                  ack_before_sync,vote_cleared_on_step_down,read_without_round,receipt_without_epoch,counter_drift,tokens_in_leader_memory,queue_id_reused,promise_before_write,no_tick,deletion_answered_early,token_drawn_twice,entries_share_a_term,broken_disk_not_told,secrets_under_own_key)
+# These take a campaign thousands of seeds, so each has a plan.
+function(quern_plan_catches bug plan invariant)
+    add_test(NAME planted_bugs.${bug}_is_caught_by_its_plan
+             COMMAND quern-sim-planted replay --quiet --bug ${bug} --plan ${CMAKE_SOURCE_DIR}/tests/seeds/plans/${plan}.plan)
+    set_tests_properties(planted_bugs.${bug}_is_caught_by_its_plan PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION ${invariant} ")
+endfunction()
+quern_plan_catches(floor_hides_changes change_hidden_by_forgotten_tombstones Q18)
+quern_plan_catches(refusal_from_old_read refused_by_a_read_for_another_request Q19)
+quern_plan_catches(welcome_without_time first_token_of_a_balancer_without_time Q10)
+quern_plan_catches(missing_bodies_stay_missing missing_body_that_nobody_asks_for L18)
 add_test(NAME planted_bugs.a_campaign_has_its_canary
          COMMAND quern-sim run --seeds 1..3)
 set_tests_properties(planted_bugs.a_campaign_has_its_canary PROPERTIES
