@@ -33,6 +33,7 @@ void OwnSnapshots::ended(const Result<raft::SnapshotMeta>& result) {
     // So were bodies that a received snapshot no longer refers to.
     if (std::exchange(restored_meanwhile_, false)) bodies_.retain_live(index_);
     if (!result) {
+        bodies_.repair_later();  // it may have found damage, and a quiet group takes no other snapshot
         not_before_ = host_.env().clock.now() + host_.env().tuning.snapshot_retry_pause;
         host_.env().log.write(LogLevel::warning, "replica", "snapshot failed: " + result.error().to_string());
         if (host_.storage().failed()) host_.storage_failed(result.error());

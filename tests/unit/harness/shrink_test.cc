@@ -100,8 +100,13 @@ TEST(Trials, a_crash_is_known_by_its_place) {
     EXPECT_EQ(crash_name("Segmentation fault"), "crash");
 }
 
-// The files `tests/seeds/plans/*.plan` are shrunk plans of runs that showed a fault of the product.
-TEST(Plans, that_once_failed_pass) {
+// The files `tests/seeds/plans/*.plan` are shrunk plans of runs that showed a fault of the product. They are run in
+// parts, side by side.
+constexpr size_t parts = 4;
+struct Plans : testing::TestWithParam<size_t> {};
+INSTANTIATE_TEST_SUITE_P(Part, Plans, testing::Range(size_t{0}, parts));
+
+TEST_P(Plans, that_once_failed_pass) {
     const std::filesystem::path folder = std::string(tests::source_folder()) + "/tests/seeds/plans";
     if (!std::filesystem::exists(folder)) GTEST_SKIP() << "there are none";
     std::vector<std::filesystem::path> files;
@@ -109,7 +114,8 @@ TEST(Plans, that_once_failed_pass) {
         if (entry.path().extension() == ".plan") files.push_back(entry.path());
     }
     std::sort(files.begin(), files.end());
-    for (const auto& path : files) {
+    for (size_t i = GetParam(); i < files.size(); i += parts) {
+        const std::filesystem::path& path = files[i];
         std::ifstream file(path);
         std::stringstream text;
         text << file.rdbuf();

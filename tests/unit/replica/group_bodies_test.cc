@@ -62,6 +62,19 @@ TEST_F(GroupBodiesTest, a_missing_body_is_asked_for_each_second_until_a_peer_has
     EXPECT_EQ(life->questions.size(), 5u);
 }
 
+TEST_F(GroupBodiesTest, damage_that_made_a_snapshot_fail_is_repaired_without_another_one) {
+    sent.push_back(send('d'));
+    ASSERT_TRUE(spoil("wal/", 'd'));
+    ASSERT_TRUE(spoil("bodies/", 'b'));
+    const auto answer = std::exchange(life->answer, {});
+    life->group->take_snapshot();
+    run(Duration::milliseconds(300));
+    ASSERT_TRUE(storage().missing_bodies(group).contains(sent[1]));
+    life->answer = answer;
+    run(Duration::seconds(2));
+    EXPECT_TRUE(storage().stores_body(group, sent[1]));
+}
+
 TEST_F(GroupBodiesTest, bodies_that_nobody_has_hold_up_no_others) {
     ASSERT_TRUE(spoil("bodies/", 'b'));
     ASSERT_EQ(read(sent[1]), "corrupt");
