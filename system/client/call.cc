@@ -262,6 +262,7 @@ bool Call::ask_by_name(const wire::Response& response) {
     troubled_since_ = context_.env().clock.now();  // a balancer has taken it, and a poll may have waited there
     request_.queue = {};
     restamp();
+    shorten_wait(troubled_since_);
     attempt();
     return true;
 }
@@ -270,7 +271,10 @@ bool Call::ask_by_name(const wire::Response& response) {
 
 void Call::retry(const Error& why) {
     last_error_ = why;
-    const Instant due = context_.env().clock.now() + backoff_.next(context_.env().entropy.next());
+    const Instant now = context_.env().clock.now();
+    Instant due = now + backoff_.next(context_.env().entropy.next());
+    // A poll waits for room no longer than for messages.
+    if (why.code == ErrorCode::over_limit && now < wait_ends()) due = std::min(due, wait_ends());
     timer_.start(std::min(due, last_moment()), [this] { on_retry_due(); });
 }
 
@@ -279,6 +283,8 @@ void Call::on_retry_due() {
     if (now >= last_moment()) return deadline_passed();
     const bool paid = context_.budget().take(retries_, context_.calls_under_way(), now);
     ++retries_;
+    const bool found_no_room = last_error_.code == ErrorCode::over_limit && now >= wait_ends();
+    if (!paid && found_no_room) return deadline_passed();
     if (!paid) return retry(Error(last_error_));
     attempt();
 }

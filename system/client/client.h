@@ -56,7 +56,7 @@ public:
     // Starts a send whose entries' contents are, one after another, the bytes of `contents`. These are not copied.
     CallId call(wire::Request request, BufferChain contents, Done<wire::Response> done, CallOptions options = {});
     // Ends a call: its callback will not run, and the balancer is notified. The call may have taken effect. Calls that
-    // have ended are ignored.
+    // have ended are ignored, and so is a call that was refused at once: its callback still runs.
     void cancel(CallId call);
 
     // --- typed: the server's errors come as the Result's error as well -----------------------------

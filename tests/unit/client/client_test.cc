@@ -248,6 +248,26 @@ TEST(Client, a_poll_whose_queue_is_deleted_goes_on_with_its_successor_after_the_
     EXPECT_EQ(second.error().code, ErrorCode::ok) << second.error().to_string();
 }
 
+TEST(Client, a_poll_that_goes_on_with_a_successor_has_only_the_rest_of_its_wait) {
+    ClientWorld w;
+    FakeBalancer balancer(w.b1, answer_send);
+    Client client(w.host.env(), w.options());
+    Answer<wire::Response> first;
+    client.call(send_request("x"), first.callback());
+    ASSERT_TRUE(w.wait([&] { return first.done(); }));
+    balancer.behaviour_ = [&w](FakeBalancer& b, const Seen& seen) {
+        if (!seen.request.queue) return b.answer_body(seen, wire::ReceiveResponse{});
+        w.later(Duration::seconds(2), [&b, seen] { b.answer_error(seen, Error(ErrorCode::queue_does_not_exist)); });
+    };
+    wire::Request poll = send_request("x");
+    poll.operation = wire::ReceiveRequest{1, 5'000, -1};
+    Answer<wire::Response> second;
+    client.call(poll, second.callback());
+    ASSERT_TRUE(w.wait([&] { return second.done(); }));
+    EXPECT_NEAR(static_cast<double>(std::get<wire::ReceiveRequest>(balancer.seen.back().request.operation).wait_ms),
+                3'000, 10);
+}
+
 TEST(Client, too_many_leases_pass_and_too_many_keys_do_not) {
     ClientWorld w;
     FakeBalancer balancer(w.b1, [](FakeBalancer& b, const Seen& seen) {

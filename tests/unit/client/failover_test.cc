@@ -293,6 +293,23 @@ TEST_F(Failover, a_long_poll_waits_for_room_as_long_as_for_messages) {
     EXPECT_TRUE(received.result->has_value());
 }
 
+// So many polls use up the budget for retries.
+TEST_F(Failover, long_polls_that_find_no_room_end_with_their_wait) {
+    FakeBalancer one(w.b1, [](FakeBalancer& b, const Seen& seen) {
+        b.answer_error(seen, Error(ErrorCode::over_limit).with_outcome(Outcome::not_applied));
+    });
+    Client client(w.host.env(), w.options());
+    std::vector<Answer<wire::ReceiveResponse>> polls(100);
+    for (auto& poll : polls) client.receive("q", {.messages_max = 1, .wait_ms = 5'000}, poll.callback());
+    w.world.run_for(Duration::milliseconds(4'990));
+    EXPECT_EQ(client.calls_under_way(), polls.size());
+    w.world.run_for(Duration::milliseconds(20));
+    for (auto& poll : polls) {
+        ASSERT_TRUE(poll.done());
+        EXPECT_EQ(poll.result->error().code, ErrorCode::over_limit);
+    }
+}
+
 TEST_F(Failover, a_long_poll_goes_on_after_its_balancer_was_lost) {
     const auto park = [](FakeBalancer&, const Seen&) {};
     FakeBalancer one(w.b1, park);
