@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "system/base/ids.h"
+#include "system/base/state_bounds.h"
 #include "system/base/time.h"
 
 namespace quern::harness {
@@ -19,8 +20,7 @@ struct Effects {
         ClusterTime time;  // of the entry
     };
     std::map<TokenKey, Effect> by_token;
-    // How many sessions a group remembers.
-    size_t sessions_max = SIZE_MAX;
+    GroupBounds bounds;
     // Returns when the catalogue created a queue; 0 if nobody knows.
     std::function<ClusterTime(QueueId)> created = [](QueueId) { return ClusterTime{}; };
 };

@@ -16,6 +16,14 @@ bool may_be_asked_again(ErrorCode code) {
            code == ErrorCode::session_expired || code == ErrorCode::deadline_exceeded;
 }
 
+// True if a table with these bounds need not forget anything of so many honest sessions.
+bool holds_all(const SessionBounds& bounds, size_t sessions) {
+    constexpr uint64_t enough_bytes = 1u << 20;
+    const SessionBounds usual;
+    return sessions <= bounds.sessions_max && bounds.results_max == usual.results_max &&
+           bounds.idle_ms_max == usual.idle_ms_max && bounds.bytes_max >= enough_bytes;
+}
+
 }  // namespace
 
 void GroupJudge::found(const char* invariant, const std::string& text) const {
@@ -29,7 +37,7 @@ void GroupJudge::begin(LogIndex index, ClusterTime time, int64_t now_ns) {
         found("Q15", fmt::format("cluster time went back from {} to {}", time_.ms, time.ms));
     }
     time_ = time;
-    removals_left_ = ReferenceQueue::removals_of_entry;
+    removals_left_ = effects_.bounds.removals_per_entry_max;
     pass_time(&ReferenceQueue::next_old, &ReferenceQueue::end_old, old_turns_);
     pass_time(&ReferenceQueue::next_due, &ReferenceQueue::end_due, due_turns_);
 }
@@ -38,8 +46,8 @@ void GroupJudge::begin(LogIndex index, ClusterTime time, int64_t now_ns) {
 // since its last turn comes first.
 void GroupJudge::pass_time(int64_t (ReferenceQueue::*next)() const, void (ReferenceQueue::*pass)(int64_t, size_t&),
                            std::map<QueueId, int64_t>& turns) {
-    constexpr size_t turn_max = limits::sweep_messages_per_entry_max / 8;
-    for (size_t left = limits::sweep_messages_per_entry_max; left > 0;) {
+    const size_t turn_max = std::max<size_t>(effects_.bounds.swept_per_entry_max / 8, 1);
+    for (size_t left = effects_.bounds.swept_per_entry_max; left > 0;) {
         std::pair<int64_t, QueueId> first{INT64_MAX, {}};
         for (const auto& [id, queue] : queues_) first = std::min(first, {std::max((queue.*next)(), turns[id]), id});
         if (first.first > time_.ms) return;
@@ -104,7 +112,7 @@ bool GroupJudge::check_token(const queue::Command& command, const queue::Reply& 
     uint64_t& acknowledged = acknowledged_[{command.principal, command.token.session}];
     const Error* refusal = std::get_if<Error>(&reply.result);
     const bool forgotten = refusal != nullptr && refusal->code == ErrorCode::session_expired;
-    const bool honest_ones_fit = acknowledged_.size() <= effects_.sessions_max;
+    const bool honest_ones_fit = holds_all(effects_.bounds.sessions, acknowledged_.size());
     if (forgotten && honest_ones_fit && known == tokens_.end() && command.token.seq >= acknowledged) {
         found("H1", fmt::format("session {:x} number {} was refused as if its reply had been forgotten, which nobody "
                                 "gave",

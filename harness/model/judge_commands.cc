@@ -26,7 +26,7 @@ void GroupJudge::send(QueueId id, ReferenceQueue& queue, const queue::Send& send
     for (size_t i = 0; i < send.entries.size(); ++i) {
         const queue::SendEntry& entry = send.entries[i];
         const auto size = static_cast<uint32_t>(entry.content.size());
-        ErrorCode expected = queue.admit(size, time_.ms, removals_left_);
+        ErrorCode expected = queue.admit(size, time_.ms, removals_left_, effects_.bounds.removals_per_message_min);
         if (expected != ErrorCode::message_too_large && invalid(entry)) {
             expected = ErrorCode::invalid_argument;
         }

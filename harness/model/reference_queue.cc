@@ -81,7 +81,7 @@ void ReferenceQueue::end_due(int64_t now, size_t& budget) {
     }
 }
 
-ErrorCode ReferenceQueue::admit(uint64_t size_bytes, int64_t now, size_t& removals) {
+ErrorCode ReferenceQueue::admit(uint64_t size_bytes, int64_t now, size_t& removals, size_t removals_each) {
     if (size_bytes > attributes.message_bytes_max) return ErrorCode::message_too_large;
     size_t allowed = std::max(removals, removals_each);
     const auto count = [&] {

@@ -22,11 +22,6 @@ public:
         int64_t first_received_ms = 0;
     };
 
-    // How many messages one entry may remove to make room for new ones, and how many each new message may remove in
-    // any case.
-    static constexpr size_t removals_of_entry = 32'768;
-    static constexpr size_t removals_each = 4;
-
     QueueAttributes attributes;
     CatalogueVersion version;
 
@@ -46,8 +41,8 @@ public:
     int64_t next_old() const;
     int64_t next_due() const { return due_.empty() ? INT64_MAX : due_.begin()->first; }
     // Returns the error that a message of this size must get now. Where that is allowed, it first removes messages to
-    // make room: up to `removals`, which the entry's messages share, but always a few for each message.
-    ErrorCode admit(uint64_t size_bytes, int64_t now, size_t& removals);
+    // make room: up to `removals`, which the entry's messages share, but always `removals_each`.
+    ErrorCode admit(uint64_t size_bytes, int64_t now, size_t& removals, size_t removals_each);
     MessageSeq accept(uint32_t size_bytes, int64_t delay_ms, int64_t now);
     void lease(MessageSeq seq, int64_t visibility_ms, int64_t now);
     void remove(MessageSeq seq, uint64_t queue::Counters::*gone);

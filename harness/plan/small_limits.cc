@@ -1,7 +1,7 @@
 #include "harness/plan/small_limits.h"
 
 #include "harness/plan/concerns.h"
-#include "system/base/tuning.h"
+#include "harness/plan/node_limits.h"
 
 namespace quern::harness {
 
@@ -10,17 +10,19 @@ namespace {
 struct Limit {
     std::string_view name;
     int64_t least;
-    void (*set)(Tuning&, int64_t);
+    void (*set)(NodeLimits&, int64_t);
     bool throttles;  // see throttles()
 };
 
 void set_limit(size_t& limit, int64_t value) { limit = static_cast<size_t>(value); }
+void set_limit(int64_t& limit, int64_t value) { limit = value; }
 void set_limit(Duration& limit, int64_t value) { limit = Duration::milliseconds(value); }
 
 // clang-format off
-#define QUERN_SETTER(name) [](Tuning& tuning, int64_t value) { set_limit(tuning.name, value); }
-#define QUERN_LIMIT(name, least) {#name, least, QUERN_SETTER(name), false}
-#define QUERN_THROTTLE(name, least) {#name, least, QUERN_SETTER(name), true}
+#define QUERN_SETTER(member) [](NodeLimits& limits, int64_t value) { set_limit(limits.member, value); }
+#define QUERN_LIMIT(name, least) {#name, least, QUERN_SETTER(tuning.name), false}
+#define QUERN_THROTTLE(name, least) {#name, least, QUERN_SETTER(tuning.name), true}
+#define QUERN_BOUND(name, member, least, throttles) {#name, least, QUERN_SETTER(tables.member), throttles}
 // clang-format on
 
 constexpr Limit all_limits[] = {
@@ -134,8 +136,104 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(reseal_rest, 50),
     QUERN_LIMIT(reseal_step_timeout, 200),
     QUERN_LIMIT(write_bytes_target, 256),
+    QUERN_LIMIT(body_index_chunk_slots, 1),
+    QUERN_THROTTLE(reads_pending_max, 2),
+    QUERN_LIMIT(pre_vote_repetition, 2),
+    QUERN_LIMIT(successor_head_start, 1),
+    QUERN_LIMIT(hurried_vote_patience, 5),
+    QUERN_LIMIT(late_timer_grace, 1),
+    QUERN_LIMIT(leader_move_doublings_max, 1),
+    QUERN_THROTTLE(relays_bytes_max, 65536),
+    QUERN_THROTTLE(waiting_answers_bytes_max, 4096),
+    QUERN_LIMIT(sealed_users_checked_at_once, 1),
+    QUERN_THROTTLE(waiting_request_bytes_max, 8192),
+    QUERN_THROTTLE(catch_up_patience, 100),
+    QUERN_LIMIT(audit_changes_max, 1),
+    QUERN_LIMIT(audit_objects_max, 1),
+    QUERN_LIMIT(audit_objects_all_max, 1),
+    QUERN_LIMIT(audit_interval, 500),
+    QUERN_THROTTLE(ended_for_room_max, 1),
+    QUERN_THROTTLE(catalogue_requests_per_second_max, 10),
+    QUERN_THROTTLE(catalogue_reads_per_second_max, 10),
+    QUERN_THROTTLE(key_lookups_per_second_max, 1),
+    QUERN_THROTTLE(calls_retried_freely_max, 1),
+    QUERN_THROTTLE(retries_saved_max, 1),
+    QUERN_THROTTLE(users_waiting_max, 2),
+    QUERN_THROTTLE(strangers_waiting_max, 1),
+    QUERN_LIMIT(time_estimate_period, 200),
+    QUERN_THROTTLE(change_corrections_max, 1),
+    QUERN_THROTTLE(request_corrections_max, 2),
+    QUERN_LIMIT(corrections_forgotten_after, 50),
+    QUERN_LIMIT(poll_head_bytes_max, 1),
+    QUERN_LIMIT(parked_attempt_min, 20),
+    QUERN_THROTTLE(request_deadline_max, 1000),
+    QUERN_THROTTLE(requests_per_connection_max, 2),
+    QUERN_LIMIT(frame_time_max, 2000),
+    QUERN_LIMIT(probe_patience, 10),
+    QUERN_THROTTLE(connection_out_bytes_max, 8388608),
+    QUERN_THROTTLE(greetings_max, 4),
+    QUERN_LIMIT(handshake_patience, 300),
+    QUERN_LIMIT(refusal_beat, 1),
+    QUERN_LIMIT(node_addresses_max, 1),
+    QUERN_LIMIT(one_user_after, 100),
+    QUERN_LIMIT(other_user_lately, 1),
+    QUERN_LIMIT(turn_steps_of_one_user, 2),
+    QUERN_LIMIT(turn_steps_of_several, 1),
+    QUERN_LIMIT(frames_after_wait, 1),
+    QUERN_LIMIT(telling_timeouts, 1),
+    QUERN_LIMIT(telling_attempt_min, 100),
+    QUERN_LIMIT(telling_silence, 300),
+    QUERN_LIMIT(suspect_time, 100),
+    QUERN_LIMIT(node_handshake_patience, 300),
+    QUERN_LIMIT(watch_interval, 50),
+    QUERN_LIMIT(watch_timeout, 200),
+    QUERN_LIMIT(watch_attempt_timeout, 100),
+    QUERN_THROTTLE(request_timeout, 1000),
+    QUERN_LIMIT(user_check_timeout, 100),
+    QUERN_LIMIT(small_request_bytes_max, 64),
+    QUERN_THROTTLE(unread_answer_bytes_max, 1024),
+    QUERN_LIMIT(node_redial_max, 20),
+    QUERN_LIMIT(drain_grace, 1),
+    QUERN_LIMIT(peer_redial_min, 1),
+    QUERN_LIMIT(peer_redial_max, 20),
+    QUERN_LIMIT(peer_link_patience_min, 100),
+    QUERN_LIMIT(snapshot_resend_pause, 20),
+    QUERN_THROTTLE(link_window_bytes, 1024),
+    QUERN_LIMIT(read_piece_bytes, 32768),
+    QUERN_LIMIT(dropped_bodies_compared_per_turn, 16),
+    QUERN_LIMIT(loaded_bytes_max, 1),
+    QUERN_LIMIT(cached_bytes_max, 1024),
+    QUERN_LIMIT(node_redial_min, 2),
+    QUERN_LIMIT(node_refusal_pause, 20),
+    QUERN_LIMIT(space_look_bytes_min, 4096),
+    QUERN_LIMIT(leader_moves_forgotten_after, 1),
+    QUERN_LIMIT(audit_kinds_max, 1),
+    QUERN_LIMIT(audit_keys_max, 1),
+    QUERN_BOUND(swept_per_entry_max, group.swept_per_entry_max, 1, true),
+    QUERN_BOUND(removals_per_entry_max, group.removals_per_entry_max, 1, true),
+    QUERN_BOUND(removals_per_message_min, group.removals_per_message_min, 1, true),
+    QUERN_BOUND(due_run_max, group.due_run_max, 4, false),
+    QUERN_BOUND(group_sessions_max, group.sessions.sessions_max, 8, true),
+    QUERN_BOUND(group_session_results_max, group.sessions.results_max, 2, true),
+    QUERN_BOUND(group_session_bytes_max, group.sessions.bytes_max, 2048, true),
+    QUERN_BOUND(group_session_idle_ms_max, group.sessions.idle_ms_max, 1000, true),
+    QUERN_BOUND(group_sessions_expired_per_entry_max, group.sessions.expired_per_entry_max, 1, false),
+    QUERN_BOUND(queues_max, catalogue.queues_max, 32, true),
+    QUERN_BOUND(queue_records_bytes_max, catalogue.queue_records_bytes_max, 32768, true),
+    QUERN_BOUND(users_max, catalogue.users_max, 6, true),
+    QUERN_BOUND(change_log_entries_max, catalogue.change_log_entries_max, 1, false),
+    QUERN_BOUND(change_log_bytes_max, catalogue.change_log_bytes_max, 512, false),
+    QUERN_BOUND(catalogue_sessions_max, catalogue.sessions.sessions_max, 3, true),
+    QUERN_BOUND(catalogue_session_results_max, catalogue.sessions.results_max, 2, true),
+    QUERN_BOUND(catalogue_session_bytes_max, catalogue.sessions.bytes_max, 2048, true),
+    QUERN_BOUND(catalogue_session_idle_ms_max, catalogue.sessions.idle_ms_max, 1000, true),
+    QUERN_BOUND(catalogue_sessions_expired_per_entry_max, catalogue.sessions.expired_per_entry_max, 1, false),
+    QUERN_BOUND(waiters_max, waiters_max, 1, true),
+    QUERN_BOUND(polls_max, polls_max, 1, true),
+    QUERN_BOUND(connections_max, connections_max, 32, true),
 };
-static_assert(sizeof(Tuning) == std::size(all_limits) * sizeof(int64_t), "each member of Tuning needs a line above");
+static_assert(sizeof(NodeLimits) == std::size(all_limits) * sizeof(int64_t),
+              "each member of Tuning and TableSizes needs a line above");
 
 }  // namespace
 
@@ -145,12 +243,10 @@ std::vector<std::string_view> limit_names() {
     return names;
 }
 
-Tuning tuning_of(const LimitValues& values) {
-    Tuning tuning;
+void set_limits(const LimitValues& values, NodeLimits& limits) {
     for (size_t i = 0; i < std::size(all_limits); ++i) {
-        if (values[i] > 0) all_limits[i].set(tuning, values[i]);
+        if (values[i] > 0) all_limits[i].set(limits, values[i]);
     }
-    return tuning;
 }
 
 bool throttles(const LimitValues& values) {
@@ -160,10 +256,10 @@ bool throttles(const LimitValues& values) {
     return false;
 }
 
-LimitValues draw_small_limits(uint64_t seed) {
+LimitValues draw_small_limits(uint64_t seed, bool throttling) {
     constexpr uint64_t shares[] = {15, 50, 50, 100};
     const uint64_t per_cent = shares[bounded(draw(seed, Concern::limits, 0, 0), std::size(shares))];
-    const bool may_throttle = bounded(draw(seed, Concern::limits, 0, 1), 2) == 0;
+    const bool may_throttle = throttling && bounded(draw(seed, Concern::limits, 0, 1), 2) == 0;
     LimitValues values;
     for (const Limit& limit : all_limits) {
         constexpr int64_t factors[] = {1, 1, 2, 3};

@@ -1,4 +1,4 @@
-// Makes the limits of a node (system/base/tuning.h) knobs of a plan. The line `limit_applied_per_turn 2` sets one;
+// Makes the limits of a node (node_limits.h) knobs of a plan. The line `limit_applied_per_turn 2` sets one;
 // times are in milliseconds. No run is large enough to reach most of the usual values.
 #pragma once
 
@@ -6,21 +6,20 @@
 #include <string_view>
 #include <vector>
 
-namespace quern {
-struct Tuning;
-}
-
 namespace quern::harness {
+
+struct NodeLimits;
 
 // Holds a value for each limit, in the order of limit_names(). 0 stands for the usual one.
 using LimitValues = std::vector<int64_t>;
 
 std::vector<std::string_view> limit_names();
-Tuning tuning_of(const LimitValues& values);
+// Sets the limits that have a value, and leaves the others as they are.
+void set_limits(const LimitValues& values, NodeLimits& limits);
 // True if a limit is small that makes busy clients an overload, so that calls may be slow or refused without any fault.
 bool throttles(const LimitValues& values);
 // Draws a few, half or all of the limits small: once, twice or three times the least that makes sense. Half of the
-// seeds leave those alone that throttle.
-LimitValues draw_small_limits(uint64_t seed);
+// seeds leave those alone that throttle, and all do unless `throttling`.
+LimitValues draw_small_limits(uint64_t seed, bool throttling = true);
 
 }  // namespace quern::harness

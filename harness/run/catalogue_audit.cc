@@ -18,7 +18,8 @@ void check_catalogues(TestBed& bed, const std::vector<sim::Machine*>& storage) {
         if (host == nullptr) continue;
         const metadata::Catalogue& catalogue = host->catalogue();
         const std::string bytes = bytes_of(catalogue);
-        const Result<metadata::Catalogue> restored = metadata::Catalogue::restore({Buffer::copy_of(bytes)});
+        const Result<metadata::Catalogue> restored =
+            metadata::Catalogue::restore({Buffer::copy_of(bytes)}, bed.cluster().shape().tables.catalogue);
         if (!restored || bytes_of(*restored) != bytes) {
             bed.found("R14", "a snapshot of the catalogue of " + machine->name() + " gives another catalogue back");
         }

@@ -20,7 +20,7 @@ void ModelAudit::command_applied(NodeId self, GroupId group, LogIndex index, Clu
                                  const queue::Command& command, const queue::Reply& reply) {
     Group& g = groups_[group];
     if (!g.judge) {
-        effects_.sessions_max = cluster_.shape().tables.sessions.sessions_max;
+        effects_.bounds = cluster_.shape().tables.group;
         g.judge = std::make_unique<GroupJudge>(group, effects_, verdict_);
     }
     if (index > g.judge->index()) begin_entry(g, self, index, time);

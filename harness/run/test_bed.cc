@@ -1,5 +1,7 @@
 #include "harness/run/test_bed.h"
 
+#include "harness/plan/node_limits.h"
+
 namespace quern::harness {
 
 namespace {
@@ -14,12 +16,12 @@ sim::WorldOptions world_options(const RunPlan& plan) {
 
 // Makes tables so small that hostile clients can fill them.
 void make_tables_small(sim::ClusterShape& shape) {
-    shape.tables.sessions.sessions_max = 200;
-    shape.tables.sessions.bytes_max = 1u << 20;
+    shape.tables.group.sessions.sessions_max = 200;
+    shape.tables.group.sessions.bytes_max = 1u << 20;
     shape.tables.polls_max = 200;
     shape.tables.waiters_max = 100;      // a balancer alone can fill them
     shape.tables.connections_max = 100;  // six users share them, and an honest one has up to a dozen
-    shape.tables.queues_max = 100;
+    shape.tables.catalogue.queues_max = 100;
     shape.client_memory_bytes = 16u << 20;
     shape.body_read_bytes = 4u << 20;
     shape.descriptors_max = 256;
@@ -38,8 +40,11 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
     shape.segment_bytes = static_cast<uint64_t>(plan.segment_kib) * 1024;
     shape.payload_cache_bytes = static_cast<uint64_t>(plan.payload_cache_kib) * 1024;
     if (plan.small_tables != 0) make_tables_small(shape);
-    if (plan.sessions_max > 0) shape.tables.sessions.sessions_max = static_cast<size_t>(plan.sessions_max);
-    shape.tuning = tuning_of(plan.limits);
+    NodeLimits limits{.tables = shape.tables};
+    set_limits(plan.limits, limits);
+    shape.tuning = limits.tuning;
+    shape.tables = limits.tables;
+    if (plan.sessions_max > 0) shape.tables.group.sessions.sessions_max = static_cast<size_t>(plan.sessions_max);
     shape.disk.sync.least = Duration::microseconds(plan.sync_us);
     shape.disk.quota_bytes = static_cast<uint64_t>(plan.disk_mib) << 20;
     shape.observer = &observer;

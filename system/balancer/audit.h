@@ -1,7 +1,7 @@
 // Writes the audit log: one JSON line for each change of queues, users and the cluster, each purge, and each refused
 // login or permission. Reading writes no lines. What is refused in a loop, or changes nothing, is counted
-// (line_counter.h). Real changes are written one by one, up to changes_per_minute_max for each user and operation, so
-// that nobody can fill a disk with them. Beyond that, only the first change to each object is written.
+// (line_counter.h). Real changes are written one by one, up to Tuning::audit_changes_max for each user and operation,
+// so that nobody can fill a disk with them. Beyond that, only the first change to each object is written.
 //
 // Lines go to Options::audit, or to the ordinary log if there is none.
 #pragma once
@@ -10,21 +10,18 @@
 #include "system/balancer/catalogue_client.h"
 #include "system/balancer/identity.h"
 #include "system/balancer/line_counter.h"
+#include "system/base/tuning.h"
 
 namespace quern::balancer {
 
 class Audit {
 public:
-    static constexpr uint64_t changes_per_minute_max = 600;  // of one key and operation
-    // How many objects are remembered, so that the first change to each is still written: of one key, and of all keys.
-    static constexpr size_t objects_per_minute_max = 1000;
-    static constexpr size_t objects_all_max = 100'000;
-
     Audit(Env& env, const Options& options, CatalogueClient& catalogue)
         : env_(env),
           options_(options),
           catalogue_(catalogue),
-          changes_({changes_per_minute_max, 100, 10'000, objects_per_minute_max, objects_all_max}),
+          changes_(interval(), {env.tuning.audit_changes_max, env.tuning.audit_kinds_max, env.tuning.audit_keys_max,
+                                env.tuning.audit_objects_max, env.tuning.audit_objects_all_max}),
           timer_(env.timers) {}
 
     // Records that a request was answered with `code`. `response` is the head of the answer.
@@ -38,6 +35,7 @@ public:
     void stop() { tell_counted(Instant{INT64_MAX}); }
 
 private:
+    Duration interval() const { return env_.tuning.audit_interval; }
     static bool is_denial(ErrorCode code) {
         return code == ErrorCode::access_denied || code == ErrorCode::unauthenticated;
     }
@@ -56,10 +54,10 @@ private:
     // These are kept apart, so that neither strangers nor refused requests can hide what users change. A line that
     // counts several events can then also say whether they were allowed.
     LineCounter changes_;
-    LineCounter idle_{{}};  // allowed, but nothing was changed
-    LineCounter denials_{{}};
-    LineCounter strangers_{{}};
-    LineCounter wrong_logins_{{.sources_max = 10'000}};  // with keys that exist
+    LineCounter idle_{interval(), {}};  // allowed, but nothing was changed
+    LineCounter denials_{interval(), {}};
+    LineCounter strangers_{interval(), {}};
+    LineCounter wrong_logins_{interval(), {.sources_max = 10'000}};  // with keys that exist
     OwnedTimer timer_;
 };
 

@@ -22,11 +22,6 @@ namespace {
 
 using SecretDone = Callback<void(Result<link::Secrets>)>;
 
-Budget::Sizes sizes(const Options& options) {
-    return {options.memory_bytes, options.connections_max, options.polls_max, options.catalogue_requests_per_second_max,
-            options.catalogue_reads_per_second_max};
-}
-
 }  // namespace
 
 class Balancer::Impl final : public link::AcceptorHandler, public SessionOwner {
@@ -37,8 +32,8 @@ public:
           upstreams_(env, options_, local),
           leaders_(upstreams_),
           leader_wait_(env),
-          budget_(sizes(options_)),
-          turns_(env, options_.users ? *options_.users : own_users_),
+          budget_({options_.memory_bytes, options_.connections_max, options_.polls_max}, env.tuning),
+          turns_(env, options_.users ? *options_.users : own_users_, env.tuning.frames_after_wait),
           context_{env,        options_, upstreams_, leaders_, leader_wait_,
                    catalogue_, load_,    budget_,    turns_,   env.metrics.counter("balancer_requests_ok"),
                    audit_},
@@ -79,7 +74,7 @@ private:
     LeaderTable leaders_;
     LeaderWait leader_wait_;
     Budget budget_;
-    RateShares<std::string> lookups_{limits::key_lookups_per_second_max};  // by address
+    RateShares<std::string> lookups_{env_.tuning.key_lookups_per_second_max};  // by address
     RecentUsers own_users_;
     UserTurns turns_;
     Context context_;  // refers to the next two members, which are made after it

@@ -30,8 +30,6 @@ struct Options {
     const ClusterKeys* keys = nullptr;
     // The storage nodes to start from. The catalogue's list replaces them once it is known.
     std::vector<metadata::NodeRecord> seeds;
-    Duration request_timeout = Duration::seconds(30);  // when the client gives no deadline
-    Duration watch_interval = Duration::milliseconds(500);
     RecentUsers* users = nullptr;  // the node's; null: the balancer has its own
     AuditLog* audit = nullptr;     // null: the ordinary log; must outlive the balancer
     AuditLevel audit_level = AuditLevel::changes;
@@ -39,8 +37,6 @@ struct Options {
     size_t greetings_max = limits::greetings_max;
     size_t memory_bytes = limits::client_memory_default;  // for all that is held for clients
     size_t polls_max = limits::client_polls_max;
-    size_t catalogue_requests_per_second_max = limits::catalogue_requests_per_second_max;
-    size_t catalogue_reads_per_second_max = limits::catalogue_reads_per_second_max;
 };
 
 struct Stats {

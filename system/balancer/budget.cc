@@ -11,9 +11,6 @@ using Decision = Shares<UserId>::Claim::Decision;
 // Users who hold less than this count as equal.
 constexpr uint64_t memory_unit = 64 * 1024;
 constexpr uint64_t places_unit = 8;
-// How many connections or polls may end to make room for one asker. More are not needed, unless each holds next to
-// nothing.
-constexpr int ended_at_once_max = 16;
 
 Error refusal(const char* what, uint64_t limit, uint64_t wanted) {
     return Error(ErrorCode::overloaded, what, static_cast<int64_t>(limit), static_cast<int64_t>(wanted));
@@ -27,12 +24,18 @@ Error displaced(const char* what, const Shares<UserId>& shares, UserId user) {
 
 uint32_t weight_of(const metadata::UserRecord& user) { return user.share; }
 
-Budget::Budget(const Sizes& sizes)
-    : memory_(sizes.memory_bytes, memory_unit),
+Budget::Budget(const Sizes& sizes, const Tuning& tuning)
+    : tuning_(tuning),
+      memory_(sizes.memory_bytes, memory_unit),
       connections_(sizes.connections, places_unit),
       polls_(sizes.polls, places_unit),
-      catalogue_requests_(sizes.catalogue_requests_per_second),
-      catalogue_reads_(sizes.catalogue_reads_per_second) {}
+      catalogue_requests_(tuning.catalogue_requests_per_second_max),
+      catalogue_reads_(tuning.catalogue_reads_per_second_max) {}
+
+RetryBudget& Budget::retries(UserId user) {
+    const RetryBudget::Bounds bounds{tuning_.calls_retried_freely_max, tuning_.retries_saved_max};
+    return retries_.try_emplace(user, bounds).first->second;
+}
 
 // Whatever has a place is also in the index by place.
 void Budget::check_invariants() const {
@@ -98,7 +101,7 @@ Result<void> Budget::hold(Tenant& tenant, uint64_t bytes, Need need) {
     const uint64_t kept_free = need == Need::more   ? memory_.total_max() / 8
                                : need == Need::less ? memory_.total_max() / 16
                                                     : 0;
-    for (int ended = 0; bytes > tenant.bytes && !parking_ && !PLANTED(memory_not_shared); ++ended) {
+    for (size_t ended = 0; bytes > tenant.bytes && !parking_ && !PLANTED(memory_not_shared); ++ended) {
         const uint64_t more = bytes - tenant.bytes;
         const auto claim = memory_.claim(tenant.user, more, tenant.weight, kept_free);
         if (claim.decision == Decision::granted) break;
@@ -108,7 +111,7 @@ Result<void> Budget::hold(Tenant& tenant, uint64_t bytes, Need need) {
                                         claim.limit, memory_.held(tenant.user) + more)
                               : displaced("this balancer has no free memory for clients, and this user has the most",
                                           memory_, claim.who);
-        if ((own_fault && need != Need::kept) || ended == ended_at_once_max) return fail(why);
+        if ((own_fault && need != Need::kept) || ended == tuning_.ended_for_room_max) return fail(why);
         if (!end_largest(own_fault ? tenant.user : claim.who, why)) return fail(why);
         if (tenant.number == 0) return {};
     }

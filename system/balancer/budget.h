@@ -14,6 +14,7 @@
 #include "system/base/rate_shares.h"
 #include "system/base/result.h"
 #include "system/base/retry_budget.h"
+#include "system/base/tuning.h"
 #include "system/metadata/types.h"
 
 namespace quern::balancer {
@@ -44,10 +45,9 @@ public:
         uint64_t memory_bytes = 0;
         uint64_t connections = 0;
         uint64_t polls = 0;
-        uint64_t catalogue_requests_per_second = 0;
-        uint64_t catalogue_reads_per_second = 0;
     };
-    explicit Budget(const Sizes& sizes);
+    // `tuning` must outlive this object.
+    Budget(const Sizes& sizes, const Tuning& tuning);
 
     // All errors are `overloaded`, and name the limit and what the user would hold. Connections and polls that make
     // room for the asker are ended before the call returns.
@@ -77,12 +77,13 @@ public:
     Result<void> read_catalogue(UserId user, uint32_t weight, Instant now);
 
     // Returns the budget for retries of this user's requests. It is new after he had no connection.
-    RetryBudget& retries(UserId user) { return retries_[user]; }
+    RetryBudget& retries(UserId user);
 
     uint64_t memory_bytes() const { return memory_.total(); }
     uint64_t polls() const { return polls_.total(); }
 
 private:
+    const Tuning& tuning_;
     // Sorts connections by user, then by memory. So a user's last one holds most, and the first one is the oldest of
     // those that hold least.
     using Place = std::tuple<UserId, uint64_t, uint64_t>;

@@ -45,12 +45,16 @@ CatalogueClient::CatalogueClient(const Context& context)
     : context_(context),
       cache_(metadata::MetadataCache::Options{.queues_max = context.env.tuning.cached_queues_max,
                                               .users_max = context.env.tuning.cached_users_max,
+                                              .bytes_max = context.env.tuning.cached_bytes_max,
                                               .absences_max = context.env.tuning.cached_absences_max,
                                               .tombstones_max = context.env.tuning.cache_tombstones_max}),
       freed_names_(context.env.tuning.freed_names_max),
+      time_(context.env.tuning.time_estimate_period),
       watch_(context),
       renewals_(context.env),
       watch_timer_(context.env.timers),
+      users_(context.env.tuning.users_waiting_max),
+      strangers_(context.env.tuning.strangers_waiting_max),
       deadline_timer_(context.env.timers) {}
 
 CatalogueClient::~CatalogueClient() = default;
@@ -217,8 +221,8 @@ void CatalogueClient::fetch_again(const Key& key, const std::set<Waiter>& late_o
     if (!still.empty()) join_fetch(key, still, deadline);
 }
 
-// Answers one waiter. Returns false if the read is too old for this waiter: it found nothing and began before the waiter
-// came, or it began more than the cache's lease before.
+// Answers one waiter. Returns false if the read is too old for this waiter: it found nothing and began before the
+// waiter came, or it began more than the cache's lease before.
 bool CatalogueClient::answer(Waiter waiter, const wire::QueryReply& reply, Instant read_from) {
     auto found = waiting_.find(waiter);
     if (found == waiting_.end()) return true;

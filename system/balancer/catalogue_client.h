@@ -56,9 +56,6 @@ public:
     using UserDone = Callback<void(Result<FoundUser>)>;
     using RefreshDone = Callback<void(Result<void>)>;
 
-    // How many may wait. A request that finds no place is refused as overloaded.
-    static constexpr size_t users_waiting_max = 16 * 1024;
-    static constexpr size_t strangers_waiting_max = 2 * limits::greetings_max;
     // How long one turn of the loop may run callbacks of waiters. What they do may take time, such as refusing a
     // thousand messages.
     static constexpr Duration time_per_turn = Duration::microseconds(100);
@@ -163,8 +160,8 @@ private:
     std::map<Key, std::unique_ptr<Fetch>> fetches_;
     std::map<Waiter, Waiting> waiting_;
     std::set<std::pair<Instant, Waiter>> deadlines_;  // of waiters that have a place
-    Places<UserId, Waiter> users_{users_waiting_max};
-    Places<std::string, Waiter> strangers_{strangers_waiting_max};  // by address
+    Places<UserId, Waiter> users_;
+    Places<std::string, Waiter> strangers_;  // by address
     Waiter last_waiter_;
     OwnedTimer deadline_timer_;
     std::set<QueueId> deleted_queues_;

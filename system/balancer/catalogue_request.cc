@@ -1,6 +1,7 @@
 #include "system/balancer/catalogue_request.h"
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::balancer {
 
@@ -121,7 +122,7 @@ void CatalogueChange::change_failed(Error error) {
 // Asks for the permission anew. The command changed nothing, and none of its copies ever will: ids and policy versions
 // do not come back.
 void CatalogueChange::correct(const Error& cause) {
-    if (++corrections_ > corrections_max) {
+    if (++corrections_ > context_.env.tuning.change_corrections_max) {
         return change_failed(Error(ErrorCode::unavailable, "the catalogue changes too fast: " + cause.detail));
     }
     authorise_again();

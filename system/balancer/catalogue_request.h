@@ -60,12 +60,11 @@ public:
     using CatalogueRequest::CatalogueRequest;
 
 protected:
-    static constexpr unsigned corrections_max = 4;
     using Change = decltype(metadata::Command::operation);
 
     // Sends a command with the client's token. Only with a token is it sent again after a lost answer. → changed(), or
     // the error is answered, also one that the catalogue's state machine gave. After stale_catalogue the permission is
-    // asked for anew, at most corrections_max times.
+    // asked for anew, at most Tuning::change_corrections_max times.
     void change(Change operation);
     virtual void changed(const metadata::Reply& reply) = 0;
     // Notes that the same change will be sent again, and that its token did not keep the last attempt's result. A copy

@@ -25,8 +25,8 @@ void CatalogueClient::poll() {
     hurried_ = false;
     GroupCall::Options options;
     options.group = metadata_group;
-    options.deadline = context_.env.clock.now() + Duration::seconds(2);
-    options.attempt_timeout = Duration::milliseconds(500);
+    options.deadline = context_.env.clock.now() + context_.env.tuning.watch_timeout;
+    options.attempt_timeout = context_.env.tuning.watch_attempt_timeout;
     const CatalogueVersion since = followed_ ? cache_.version() : CatalogueVersion{};
     watch_.query(options, wire::Watch{since}, [this](Result<GroupReply> result) { on_watch_reply(std::move(result)); });
 }
@@ -44,7 +44,7 @@ void CatalogueClient::on_watch_reply(Result<GroupReply> result) {
     for (const Waiter waiter : refreshed) refreshing_.erase(waiter);
     // An empty catalogue belongs to a new cluster, whose first command is under way.
     const bool may_rest = refreshing_.empty() && !hurried_ && (ok || held_back) && cache_.version();
-    const Duration pause = may_rest ? context_.options.watch_interval : context_.env.tuning.watch_retry_pause;
+    const Duration pause = may_rest ? context_.env.tuning.watch_interval : context_.env.tuning.watch_retry_pause;
     watch_timer_.start(context_.env.clock.now() + pause, [this] { poll(); });
     tell(std::move(refreshed), [this](Waiter waiter) {
         std::optional<Done> done = remove(waiter);

@@ -14,8 +14,6 @@ constexpr int64_t clocks_apart_ms_max = 1'000;
 // How long a queue that is being deleted may still be reached by its name. A balancer that has not heard of the
 // deletion uses its copy of the record until the lease ends.
 constexpr int64_t deletion_unheard_ms_max = metadata::MetadataCache::Options{}.lease.to_milliseconds();
-// A poll that was parked for longer than this starts to count `corrections_` from 0 again.
-constexpr Duration corrections_forgotten_after = Duration::seconds(1);
 
 }  // namespace
 
@@ -64,7 +62,7 @@ void DataRequest::start() {
 // longer than the client waits.
 Instant DataRequest::patience() const {
     if (poll_wait_ == Duration::zero()) return arrived_.deadline;
-    const Instant anew = context_.env.clock.now() + context_.options.request_timeout;
+    const Instant anew = context_.env.clock.now() + context_.env.tuning.request_timeout;
     return std::min(arrived_.deadline + poll_wait_, std::max(arrived_.deadline, anew));
 }
 
@@ -179,8 +177,7 @@ void DataRequest::ask() {
     }
     // A poll's bytes may wait for a full link, and do not count for its user. So a long head is encoded anew, without
     // what the poll does not need.
-    constexpr size_t poll_head_bytes_max = 1024;
-    const bool anew = poll_ && arrived_.head_bytes > poll_head_bytes_max;
+    const bool anew = poll_ && arrived_.head_bytes > context_.env.tuning.poll_head_bytes_max;
     call_.forward(options, wire::Forward{header(), anew ? Buffer() : arrived_.body}, done);
     if (poll_) forget_body();
 }
@@ -193,7 +190,8 @@ void DataRequest::replied(Result<GroupReply> result) {
     if (!result) return finish(std::move(result.error()));
     const Error& error = result->answer.summary.error;
     const ErrorCode code = error.code;
-    const bool waited = poll_ && context_.env.clock.now() - call_.attempt_started() > corrections_forgotten_after;
+    const bool waited =
+        poll_ && context_.env.clock.now() - call_.attempt_started() > context_.env.tuning.corrections_forgotten_after;
     if (waited) corrections_ = 0;
     if (code == ErrorCode::stale_catalogue) {
         // If the error has a limit, that is the version at which a permission was taken away. Then node and catalogue
@@ -277,7 +275,7 @@ void DataRequest::record_replied(Result<GroupReply> result) {
 // Counts one more such turn in `corrections_`. Returns false if there were too many: then the request was answered, and
 // is destroyed.
 bool DataRequest::count_correction(const Error& cause) {
-    if (++corrections_ <= corrections_max) return true;
+    if (++corrections_ <= context_.env.tuning.request_corrections_max) return true;
     refuse(Error(ErrorCode::unavailable, "the storage node and the catalogue do not agree: " + cause.detail));
     return false;
 }

@@ -3,7 +3,7 @@
 // States: permitting → asking (a GroupCall at the queue's group) → answered. On the way back from asking:
 //   stale_catalogue, or a queue asked for by name is gone  → permitting anew, on a fresh catalogue
 //   needs_attributes                                       → recording (ensure_queue) → asking
-// Such turns are bounded (corrections_max), and there is a pause before each from the second on. The leader's answer is
+// Such turns are bounded (see Tuning), and there is a pause before each from the second on. The leader's answer is
 // passed on as it came; only the answer to `status` gets the queue's record added.
 //
 // A long poll may wait for days, and permissions may be taken away any number of times meanwhile. Each time it is
@@ -19,8 +19,6 @@ namespace quern::balancer {
 
 class DataRequest final : public ActiveRequest, private PermitHolder, private Yielding {
 public:
-    static constexpr unsigned corrections_max = 8;
-
     DataRequest(const Context& context, AnswerSink& sink, Identity& identity, Arrived arrived);
     ~DataRequest() override;
     void start() override;

@@ -184,9 +184,8 @@ void GroupCall::on_query_reply(Result<wire::QueryReply> answer) {
 
 void GroupCall::judge(const AttemptEnd& ended, NodeId hint, const Error* error, GroupReply reply) {
     QUERN_ASSERT(state_ == State::asking);
-    constexpr Duration parked_min = Duration::seconds(1);
     const Instant now = context_.env.clock.now();
-    if (now - attempt_started_ >= parked_min) seeking_since_ = now;
+    if (now - attempt_started_ >= context_.env.tuning.parked_attempt_min) seeking_since_ = now;
     reply.node = asked_.node;
     stop_waiting();
     state_ = State::waiting;
@@ -205,7 +204,7 @@ void GroupCall::judge(const AttemptEnd& ended, NodeId hint, const Error* error, 
     }
     // The client left only a moment for this attempt. That it timed out says nothing about the leader.
     const bool hurried = ended.code == ErrorCode::timed_out && now >= last_moment() &&
-                         now - attempt_started_ < NodeHealth::attempt_telling_min;
+                         now - attempt_started_ < context_.env.tuning.telling_attempt_min;
     last_error_ = error != nullptr
                       ? *error
                       : Error(ended.code, fmt::format("node {} said {}", asked_.node.value, error_name(ended.code)));

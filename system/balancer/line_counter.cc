@@ -18,7 +18,7 @@ bool LineCounter::first(Instant now, const std::string& source, const std::strin
     const bool room = sources_.size() < bounds_.sources_max || sources_.contains(source);
     const auto [found, made] = sources_.try_emplace(room ? source : std::string());
     Kinds& kinds = found->second;
-    if (made) kinds.end = now + interval;
+    if (made) kinds.end = now + interval_;
     if (kinds.lines.size() >= bounds_.kinds_max && !kinds.lines.contains(kind)) {
         ++kinds.others;
         return false;

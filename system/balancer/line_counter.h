@@ -24,8 +24,6 @@ namespace quern::balancer {
 
 class LineCounter {
 public:
-    static constexpr Duration interval = Duration::seconds(60);
-
     // How many lines may be written in one interval, and how much is remembered for that.
     struct Bounds {
         uint64_t written_max = 1;  // of each kind
@@ -40,7 +38,7 @@ public:
         uint64_t count = 0;  // of lines that were not written
     };
 
-    explicit LineCounter(const Bounds& bounds) : bounds_(bounds) {}
+    LineCounter(Duration interval, const Bounds& bounds) : interval_(interval), bounds_(bounds) {}
 
     // Returns true if a line of this kind is to be written now; otherwise counts it. `object` is what the line is
     // about; empty if that does not matter.
@@ -64,6 +62,7 @@ private:
     };
     bool is_new(Kinds& kinds, Lines& lines, const std::string& object);
 
+    const Duration interval_;
     const Bounds bounds_;
     std::map<std::string, Kinds> sources_;
     size_t objects_ = 0;

@@ -17,7 +17,7 @@ NodeHealth::Finding NodeHealth::timed_out(Instant asked, Instant heard, Instant 
     const bool is_stalled = stalled(asked, now);
     if (!is_silent && !is_stalled) return Finding::nothing;
     timeouts_ = 0;
-    suspect_until_ = now + suspect_time;
+    suspect_until_ = now + tuning_->suspect_time;
     if (!is_silent && !PLANTED(impatience_ends_the_link)) return Finding::suspect;
     unheard_ = 0;
     return Finding::silent;
@@ -27,14 +27,14 @@ NodeHealth::Finding NodeHealth::timed_out(Instant asked, Instant heard, Instant 
 bool NodeHealth::silent(Instant asked, Instant heard, Instant now) {
     if (heard >= unheard_since_) unheard_ = 0;
     if (unheard_++ == 0) unheard_since_ = asked;
-    return unheard_ >= timeouts_max && now - unheard_since_ >= silence_telling;
+    return unheard_ >= tuning_->telling_timeouts && now - unheard_since_ >= tuning_->telling_silence;
 }
 
 // True if the node has answered no client for long, even if it sends other things.
 bool NodeHealth::stalled(Instant asked, Instant now) {
-    if (now - asked >= attempt_telling_min) ++timeouts_;
-    const bool told = now - answered_ >= silence_telling || PLANTED(impatience_ends_the_link);
-    return timeouts_ >= timeouts_max && told;
+    if (now - asked >= tuning_->telling_attempt_min) ++timeouts_;
+    const bool told = now - answered_ >= tuning_->telling_silence || PLANTED(impatience_ends_the_link);
+    return timeouts_ >= tuning_->telling_timeouts && told;
 }
 
 bool NodeHealth::pinged(bool answered, Instant asked, Instant heard, Instant now) {

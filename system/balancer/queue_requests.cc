@@ -1,6 +1,7 @@
 #include "system/balancer/queue_requests.h"
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 #include "system/metadata/authorise.h"
 #include "system/metadata/listable.h"
 #include "system/metadata/validate.h"
@@ -133,7 +134,7 @@ private:
     }
     void on_group_result(const Error& error) override {
         if (record_.state == metadata::QueueStateKind::active) return finish_with(record_);
-        if (error.code == ErrorCode::ok && ++drops_ <= corrections_max) {
+        if (error.code == ErrorCode::ok && ++drops_ <= context_.env.tuning.change_corrections_max) {
             return forget_queue(record_.id, [this] { create(); });
         }
         change_failed(Error(ErrorCode::unavailable,

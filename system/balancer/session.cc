@@ -12,8 +12,6 @@ namespace quern::balancer {
 
 namespace {
 
-constexpr int64_t deadline_ms_max = 3600 * 1000;
-
 bool hands_out_messages(const wire::Operation& operation) {
     return std::holds_alternative<wire::ReceiveRequest>(operation) ||
            std::holds_alternative<wire::PeekRequest>(operation);
@@ -108,9 +106,7 @@ void Session::on_sent(link::FrameConnection&) { settle(); }
 
 void Session::on_frame(link::FrameConnection&, wire::Frame frame) {
     if (state_ == State::ended) return;
-    // More than hundreds of receipts take, which come all the time.
-    constexpr size_t small_bytes = 32 * 1024;
-    if (frame.body.size() > small_bytes) return take_large(std::move(frame));
+    if (frame.body.size() > context_.env.tuning.small_request_bytes_max) return take_large(std::move(frame));
     handle(std::move(frame));
     if (state_ != State::ended) take_turns();
 }
@@ -148,7 +144,7 @@ void Session::take_turns() {
     connection_->pause_reading();
     turn_ = context_.turns.wait(identity_.tenant.user, [this] {
         turn_ = 0;
-        frames_free_ = UserTurns::steps_at_once - 1;
+        frames_free_ = context_.env.tuning.frames_after_wait - 1;
         connection_->resume_reading();
     });
 }
@@ -213,13 +209,14 @@ Result<void> Session::admit(const Arrived& arrived) {
     if (state_ == State::draining) {
         return fail(ErrorCode::shutting_down, "this balancer is stopping");
     }
-    if (active_.size() >= limits::requests_inflight_per_connection_max) {
+    if (const size_t most = context_.env.tuning.requests_per_connection_max; active_.size() >= most) {
         return fail(Error(ErrorCode::overloaded, "too many requests in flight on this connection",
-                          limits::requests_inflight_per_connection_max, static_cast<int64_t>(active_.size()) + 1));
+                          static_cast<int64_t>(most), static_cast<int64_t>(active_.size()) + 1));
     }
-    if (connection_->queued_bytes() > out_bytes_high && hands_out_messages(arrived.request.operation)) {
-        return fail(Error(ErrorCode::overloaded, "the client does not read its answers", out_bytes_high,
-                          static_cast<int64_t>(connection_->queued_bytes())));
+    const size_t unread_max = context_.env.tuning.unread_answer_bytes_max;
+    if (connection_->queued_bytes() > unread_max && hands_out_messages(arrived.request.operation)) {
+        return fail(Error(ErrorCode::overloaded, "the client does not read its answers",
+                          static_cast<int64_t>(unread_max), static_cast<int64_t>(connection_->queued_bytes())));
     }
     if (asks_catalogue(arrived.request.operation)) {
         Result<void> may =
@@ -231,8 +228,9 @@ Result<void> Session::admit(const Arrived& arrived) {
 
 Instant Session::deadline_of(const wire::Request& request) const {
     const Instant now = context_.env.clock.now();
-    if (request.deadline_ms <= 0) return now + context_.options.request_timeout;
-    return now + Duration::milliseconds(std::min(request.deadline_ms, deadline_ms_max));
+    if (request.deadline_ms <= 0) return now + context_.env.tuning.request_timeout;
+    return now + Duration::milliseconds(
+                     std::min(request.deadline_ms, context_.env.tuning.request_deadline_max.to_milliseconds()));
 }
 
 void Session::refuse(uint64_t id, Error error) {
@@ -298,10 +296,10 @@ void Session::check_progress() {
         return yield(Error(ErrorCode::overloaded, "the client has stopped reading its answers"));
     }
     delivered_bytes_before_ = delivered;
-    const Duration frame_time = Duration::milliseconds(limits::frame_ms_max);
+    const Duration frame_time = context_.env.tuning.frame_time_max;
     if (connection_->frame_begun() < context_.env.clock.now() - frame_time) {
         return end(Error(ErrorCode::deadline_exceeded, "a request was not complete " +
-                                                           std::to_string(limits::frame_ms_max / 1000) +
+                                                           std::to_string(frame_time.to_milliseconds() / 1000) +
                                                            " s after it began to arrive"));
     }
     settle();
@@ -319,11 +317,12 @@ void Session::check_user() {
         return;
     }
     context_.catalogue.cancel(user_fetch_);
-    user_fetch_ = context_.catalogue.fetch_user(identity_.tenant, identity_.key_id(), now + Duration::seconds(5),
-                                                [this](Result<FoundUser> fetched) {
-                                                    user_fetch_ = {};
-                                                    if (fetched && !fetched->record) end(Identity::gone());
-                                                });
+    user_fetch_ =
+        context_.catalogue.fetch_user(identity_.tenant, identity_.key_id(),
+                                      now + context_.env.tuning.user_check_timeout, [this](Result<FoundUser> fetched) {
+                                          user_fetch_ = {};
+                                          if (fetched && !fetched->record) end(Identity::gone());
+                                      });
 }
 
 // --- the end ------------------------------------------------------------------------------------------

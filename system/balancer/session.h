@@ -1,12 +1,12 @@
 // One client connection. It decodes requests, keeps those under way, and answers them in any order. The Balancer owns
 // it, and destroys it from the loop after session_ended().
 //
-// Bounds: limits::requests_inflight_per_connection_max requests (beyond: overloaded), frames of
-// limits::frame_bytes_max_client, heads of limits::request_head_bytes_max, unread answers of out_bytes_high (beyond:
-// requests for messages are overloaded) and connection_out_bytes_max (beyond: closed). All memory that is held for the
-// connection counts for its user (budget.h). If there is none left, requests are overloaded, and answers that are not
-// read end the connection. A frame that cannot be decoded, or is not complete within limits::frame_ms_max, ends the
-// connection with a goodbye. Answers to changes, and refused permissions, go to the audit log (audit.h).
+// Bounds: frames of limits::frame_bytes_max_client, heads of limits::request_head_bytes_max, and of Tuning:
+// requests_per_connection_max (beyond: overloaded), unread_answer_bytes_max (beyond: requests for messages are
+// overloaded) and connection_out_bytes_max (beyond: closed). All memory that is held for the connection counts for its
+// user (budget.h). If there is none left, requests are overloaded, and answers that are not read end the connection. A
+// frame that cannot be decoded, or is not complete within Tuning::frame_time_max, ends the connection with a goodbye.
+// Answers to changes, and refused permissions, go to the audit log (audit.h).
 //
 // Users take turns to have their frames handled (io/user_turns.h): beyond its part of a turn of the loop, a connection
 // is not read.
@@ -34,8 +34,6 @@ public:
 
 class Session final : private link::FrameHandler, private AnswerSink, private Yielding {
 public:
-    static constexpr size_t out_bytes_high = 8u << 20;
-
     // `number` is what the owner finds the session by.
     Session(const Context& context, SessionOwner& owner, uint64_t number,
             std::unique_ptr<link::FrameConnection> connection, Identity identity);

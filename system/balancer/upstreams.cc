@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "system/base/limits.h"
+#include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/link/node_name.h"
 
@@ -79,7 +80,7 @@ void Upstreams::set_nodes(const std::map<NodeId, metadata::NodeRecord>& nodes) {
     }
     for (const auto& [id, record] : nodes) {
         if (!wanted(id)) continue;
-        Node& node = nodes_[id];
+        Node& node = nodes_.try_emplace(id, env_.tuning).first->second;
         const bool moved = node.link != nullptr && !same_way(node.record, record);
         node.record = record;
         if (is_local(id) || (node.link != nullptr && !moved)) continue;
@@ -102,8 +103,10 @@ std::unique_ptr<link::Link> Upstreams::make_link(const metadata::NodeRecord& rec
     options.secret = options_.keys->current().peer;
     options.software = "quern-balancer";
     options.frame_bytes_max = limits::frame_bytes_max_peer;
-    options.handshake_timeout = Duration::seconds(2);
-    options.backoff_max = Duration::milliseconds(400);  // a node that starts must be in use within a second
+    options.handshake_timeout = env_.tuning.node_handshake_patience;
+    options.refusal_pause = env_.tuning.node_refusal_pause;
+    options.backoff_min = env_.tuning.node_redial_min;
+    options.backoff_max = env_.tuning.node_redial_max;
     link::LinkHandler& handler = *this;
     return std::make_unique<link::Link>(env_, std::move(options), handler);
 }
@@ -167,7 +170,8 @@ void Upstreams::pinged(NodeId id, Instant asked, const Result<wire::Frame>& fram
                        fmt::format("node {} has stopped sending; requests try other nodes first", id.value));
     }
     // Nothing else shows this while no request goes there, and the node could not tell us that it leads a group now.
-    if (!frame && NodeHealth::may_be_half_open(node.link->heard(), now)) dial_anew(node);
+    if ((!frame && node.health.may_be_half_open(node.link->heard(), now)) || PLANTED(links_made_again_and_again))
+        dial_anew(node);
 }
 
 void Upstreams::on_link_up(link::Link& link, const wire::HelloReply&) {
@@ -203,11 +207,11 @@ void Upstreams::probe(NodeId id) {
     const auto found = nodes_.find(id);
     if (found == nodes_.end() || found->second.link == nullptr) return;
     link::Link& link = *found->second.link;
-    link.probe(env_.clock.now() + std::max(probe_patience, link.greeting_took() * 4));
+    link.probe(env_.clock.now() + std::max(env_.tuning.probe_patience, link.greeting_took() * 4));
 }
 
 void Upstreams::probe_silent() {
-    const Instant lately = env_.clock.now() - probe_patience;
+    const Instant lately = env_.clock.now() - env_.tuning.probe_patience;
     for (const auto& [id, node] : nodes_) {
         if (node.link != nullptr && node.link->outstanding() > 0 && node.link->heard() < lately) probe(id);
     }

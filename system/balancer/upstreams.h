@@ -37,8 +37,6 @@ public:
     using ForwardDone = Callback<void(Result<Answer>)>;
     using QueryDone = Callback<void(Result<wire::QueryReply>)>;
 
-    static constexpr Duration probe_patience = Duration::milliseconds(100);
-
     // `local` may be null. Both must outlive this object.
     Upstreams(Env& env, const Options& options, LocalStorage* local);
     ~Upstreams() override;
@@ -64,8 +62,8 @@ public:
     bool answers_within(NodeId node, Duration time) const;
 
     // Asks a node. `done` runs from the loop, once, never inside the call. The outcome of its error is true: with
-    // connection_refused the node never got the request. `overloaded` says nothing about the node: this user has too much
-    // under way on the link, or at the relay.
+    // connection_refused the node never got the request. `overloaded` says nothing about the node: this user has too
+    // much under way on the link, or at the relay.
     RequestId ask(const Route& route, const wire::Forward& request, Instant deadline, ForwardDone done);
     RequestId ask(const Route& route, const wire::Query& query, Instant deadline, QueryDone done);
     // Cancels a request: `done` does not run. The node is notified that nobody waits for the answer.
@@ -73,6 +71,7 @@ public:
 
 private:
     struct Node {
+        explicit Node(const Tuning& tuning) : health(tuning) {}
         metadata::NodeRecord record;
         std::unique_ptr<link::Link> link;  // null for the local storage
         uint64_t link_number = 0;          // of all links ever made

@@ -9,12 +9,17 @@ namespace quern {
 
 class ClusterTimeEstimate {
 public:
+    static constexpr Duration usual_period = Duration::seconds(5);
+
+    ClusterTimeEstimate() = default;
+    explicit ClusterTimeEstimate(Duration period_min) : period_min_(period_min) {}
+
     // Takes in the cluster time that an answer carries. The answer may be late, or carry the time of an older entry, so
     // the one that gives the latest estimate is the best. But clocks differ, so an answer counts only in its own period
     // and the next. A period ends with the first new time after `period_min`.
     void saw(ClusterTime time, Instant now) {
         if (time <= best_.time) return;
-        if (now - period_begun_ >= period_min) {
+        if (now - period_begun_ >= period_min_) {
             best_before_ = best_;
             period_begun_ = now;
         } else if (time <= best_.at(now)) {
@@ -31,8 +36,6 @@ public:
     }
 
 private:
-    static constexpr Duration period_min = Duration::seconds(5);
-
     struct Answer {
         ClusterTime time;
         Instant came;
@@ -40,6 +43,7 @@ private:
             return time.ms > 0 ? time.plus_ms((now - came).to_milliseconds()) : ClusterTime{};
         }
     };
+    Duration period_min_ = usual_period;
     Answer best_;         // of this period
     Answer best_before_;  // of the last period that had one
     Instant period_begun_;

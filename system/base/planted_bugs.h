@@ -343,5 +343,24 @@
     X(results_of_a_batch_alike, "client", \
       "a producer reports the first message's result for all of its batch") \
     X(failed_extension_believed, "client", \
-      "a consumer counts on a lease whose extension got no answer")
+      "a consumer counts on a lease whose extension got no answer") \
+    /* what a cluster gets over by itself, and what only a drill or a tour shows */ \
+    X(dropped_body_fails_snapshot, "replica", \
+      "a snapshot fails if a message is deleted before its body is looked at") \
+    X(receive_checked_late, "replica", \
+      "the lease time of a receive is checked only once a message is ready") \
+    X(successor_not_decoded, "wire", \
+      "a follower never learns that it was named as the successor") \
+    X(links_made_again_and_again, "balancer", \
+      "a balancer dials a node anew after each ping, answered or not") \
+    X(full_disk_keeps_leading, "replica", \
+      "a leader whose disk is full does not hand over") \
+    X(better_leader_ignored, "replica", \
+      "a leader that reaches fewer replicas than another node does not hand over") \
+    X(sleeper_ignores_silence, "replica", \
+      "a sleeping follower does not notice that its leader's node stands still") \
+    X(peers_copy_not_used, "replica", \
+      "a body that a peer gave for a damaged one is not handed out") \
+    X(head_copies_ignored, "storage", \
+      "a batch whose head is lost is not looked for in the copies of heads")
 // clang-format on

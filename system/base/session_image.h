@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "system/base/ids.h"
-#include "system/base/limits.h"
 #include "system/base/shared.h"
+#include "system/base/state_bounds.h"
 #include "system/base/time.h"
 
 namespace quern {
@@ -50,13 +50,6 @@ struct SessionData {
 
     // How many of SessionBounds::bytes_max the session uses.
     uint64_t bytes() const;
-};
-
-// The product runs with the defaults, on all nodes alike; tests make them small.
-struct SessionBounds {
-    size_t sessions_max = limits::sessions_max;
-    size_t results_max = limits::session_inflight_max;       // of one session
-    uint64_t bytes_max = limits::session_replies_bytes_max;  // of all
 };
 
 // The table as a value, for snapshots.

@@ -132,9 +132,10 @@ void SessionTable::keep_bounds(Place& current, ClusterTime now) {
     }
 }
 
-void SessionTable::expire(ClusterTime now, size_t count_max) {
+void SessionTable::expire(ClusterTime now) {
+    const size_t count_max = bounds_.expired_per_entry_max;
     for (size_t i = 0; i < count_max && all_.oldest != nullptr; ++i) {
-        if (all_.oldest->data->last_used.ms > now.ms - limits::session_idle_ms_max) break;
+        if (all_.oldest->data->last_used.ms > now.ms - bounds_.idle_ms_max) break;
         end(*all_.oldest, now);
     }
     for (size_t i = 0; i < count_max && !floors_.empty() && floors_.begin()->first < now; ++i) {

@@ -6,7 +6,7 @@
 // fingerprint stands: another command with the same token is refused. Per session there is a window
 // of results by token number. A result is forgotten when the client says that it will not ask again
 // (acked_below), when `results_max` newer ones came, or with its session: when that was idle for
-// limits::session_idle_ms_max, or when the table is full. Users share the table (shares.h): who
+// SessionBounds::idle_ms_max, or when the table is full. Users share the table (shares.h): who
 // holds most of it loses the session that he has not used for longest.
 //
 // A token whose result may have been forgotten is never applied. Below the window of its session it
@@ -58,9 +58,9 @@ public:
     bool remembers(UserId user, const Token& token) const;
     // Stores the reply to a command whose token was `fresh`.
     void remember(UserId user, const Token& token, uint64_t fingerprint, ClusterTime now, std::string reply);
-    // Forgets up to `count_max` sessions that were idle too long, and merges up to `count_max` users' floors that time
-    // has passed into the common one.
-    void expire(ClusterTime now, size_t count_max);
+    // Forgets sessions that were idle too long, and merges users' floors that time has passed into the common one: of
+    // each at most SessionBounds::expired_per_entry_max.
+    void expire(ClusterTime now);
 
     size_t size() const { return places_.size(); }
     uint64_t results_bytes() const { return bytes_held_.total(); }

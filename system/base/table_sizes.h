@@ -3,16 +3,16 @@
 #pragma once
 
 #include "system/base/client_limits.h"
-#include "system/base/session_image.h"
+#include "system/base/state_bounds.h"
 
 namespace quern {
 
 struct TableSizes {
-    SessionBounds sessions;                                   // of each data group; the same on all nodes
+    GroupBounds group{};
+    CatalogueBounds catalogue{};
     size_t waiters_max = limits::waiters_max;                 // long polls at a group's leader
     size_t polls_max = limits::client_polls_max;              // long polls at a balancer
     size_t connections_max = limits::client_connections_max;  // of clients, likewise
-    size_t queues_max = limits::queues_max;                   // in the catalogue; the same on all nodes
 };
 
 }  // namespace quern

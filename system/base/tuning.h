@@ -3,12 +3,15 @@
 //
 // Bounds in bytes let one item pass, however large it is.
 //
-// No promise depends on them, and neither does replicated state: the nodes of a cluster may have different ones.
+// Replicated state does not depend on them, so the nodes of a cluster may have different ones. What is promised about
+// messages holds for any values; what is promised about times and refusals holds for these.
 #pragma once
 
 #include <cstddef>
 
-#include "system/base/limits.h"
+#include "system/base/client_limits.h"
+#include "system/base/cluster_time_estimate.h"
+#include "system/base/retry_budget.h"
 #include "system/base/time.h"
 
 namespace quern {
@@ -30,6 +33,9 @@ struct Tuning {
     size_t wal_batch_bytes_target = 4u << 20;
     size_t light_write_bytes_max = 256u << 10;  // a write with larger payloads lets others pass
     size_t read_entries_kept = 16;  // a consumer that took some messages of an entry soon comes back for the next
+    size_t body_index_chunk_slots = 512;
+    size_t read_piece_bytes = 4u << 20;      // of a file that is read as a whole; a multiple of 4,096
+    size_t space_look_bytes_min = 1u << 20;  // that files must have grown before the free space is looked up again
 
     // Replicas.
     size_t append_bytes_max = limits::append_bytes_max;                          // of entries in one message
@@ -54,6 +60,24 @@ struct Tuning {
     size_t peer_requests_withdrawn_per_turn = 128;          // of connections that have ended
     Duration clock_sample_age_max = Duration::seconds(30);  // see ClusterClock::Options
     Duration clock_holdover_max = Duration::seconds(60);
+    size_t reads_pending_max = limits::proposals_pending_max;   // at their barrier
+    Duration pre_vote_repetition = Duration::milliseconds(10);  // see raft::Options
+    Duration successor_head_start = Duration::milliseconds(30);
+    Duration hurried_vote_patience = Duration::milliseconds(100);
+    Duration late_timer_grace = Duration::milliseconds(20);
+    size_t leader_move_doublings_max = 6;  // of the wait between two moves of leadership
+    size_t relays_bytes_max = limits::relays_bytes_max;
+    size_t waiting_answers_bytes_max = limits::waiting_answers_bytes_max;
+    size_t sealed_users_checked_at_once = 500;  // before a secret is removed
+    Duration drain_grace =
+        Duration::milliseconds(300);  // long enough for transfers of leadership to reach their targets
+    // A process that is being killed may accept one more connection before it closes its port, so the first pause is
+    // short.
+    Duration peer_redial_min = Duration::milliseconds(2);
+    Duration peer_redial_max = Duration::milliseconds(500);
+    Duration peer_link_patience_min = Duration::seconds(1);
+    size_t loaded_bytes_max = limits::append_bytes_max;  // of entries or bodies that are read for a peer at a time
+    size_t leader_moves_forgotten_after = 16;            // such waits
 
     // Snapshots.
     size_t written_chunk_bytes = 1u << 20;
@@ -68,7 +92,9 @@ struct Tuning {
     size_t body_bytes_per_chunk = 4u << 20;
     size_t body_lists_per_turn = 16;  // of `bodies_per_chunk` each; they may all be empty bodies
     Duration chunk_answer_timeout = Duration::seconds(10);
-    Duration next_chunk_timeout = Duration::seconds(2);  // then a replica that lacks its snapshot asks again
+    Duration next_chunk_timeout = Duration::seconds(2);     // then a replica that lacks its snapshot asks again
+    Duration snapshot_resend_pause = Duration::seconds(1);  // and four heartbeats
+    size_t dropped_bodies_compared_per_turn = 16 * 1024;    // with those that a snapshot could not copy
 
     // Leaders.
     // While a disk writes large entries, every later command waits for all that are under way.
@@ -107,6 +133,9 @@ struct Tuning {
     size_t changes_per_answer_max = 1000;
     size_t queues_per_answer_max = limits::listed_queues_max;
     size_t users_per_answer_max = limits::listed_users_max;
+    // Of requests that wait for their user's turn, or for a read. Beyond it the user who has most is refused.
+    size_t waiting_request_bytes_max = 64u << 20;
+    Duration catch_up_patience = Duration::seconds(1);  // beyond its wait, until a receive has seen what is due
 
     // Balancers.
     size_t cached_queues_max = 100'000;  // see MetadataCache::Options
@@ -142,6 +171,49 @@ struct Tuning {
     Duration node_answer_patience = Duration::seconds(1);  // when every node is asked something
     Duration reseal_rest = Duration::seconds(1);           // between two rounds
     Duration reseal_step_timeout = Duration::seconds(5);
+    size_t audit_changes_max = 600;  // lines of one key and operation in one interval
+    // So many objects are remembered, so that the first change to each is still written: of one key, and of all keys.
+    size_t audit_objects_max = 1000;
+    size_t audit_objects_all_max = 100'000;
+    Duration audit_interval = Duration::seconds(60);
+    // So many connections or polls may end to make room for one asker. More are needed only if each holds next to
+    // nothing.
+    size_t ended_for_room_max = 16;
+    size_t catalogue_requests_per_second_max = limits::catalogue_requests_per_second_max;
+    size_t catalogue_reads_per_second_max = limits::catalogue_reads_per_second_max;
+    size_t key_lookups_per_second_max = limits::key_lookups_per_second_max;
+    size_t calls_retried_freely_max = RetryBudget::Bounds{}.calls_free_max;
+    size_t retries_saved_max = RetryBudget::Bounds{}.saved_max;
+    size_t users_waiting_max = 16 * 1024;  // for the catalogue; a request that finds no place is refused
+    size_t strangers_waiting_max = 2 * limits::greetings_max;
+    Duration time_estimate_period = ClusterTimeEstimate::usual_period;
+    size_t change_corrections_max = 4;   // so often a change of the catalogue is authorised anew
+    size_t request_corrections_max = 8;  // the same for a request on messages
+    Duration corrections_forgotten_after = Duration::seconds(1);  // of a poll that was parked for longer
+    size_t poll_head_bytes_max = 1024;                            // a longer head of a poll is encoded anew
+    Duration parked_attempt_min = Duration::seconds(1);  // a call whose attempt took so long begins its search anew
+    Duration request_deadline_max = Duration::seconds(3600);
+    size_t requests_per_connection_max = limits::requests_inflight_per_connection_max;
+    Duration frame_time_max = Duration::milliseconds(limits::frame_ms_max);
+    Duration probe_patience = Duration::milliseconds(100);       // of a link that may be dead
+    size_t telling_timeouts = 3;                                 // see NodeHealth
+    Duration telling_attempt_min = Duration::milliseconds(500);  // a timeout of a shorter one is no sign of trouble
+    Duration telling_silence = Duration::milliseconds(1500);
+    Duration suspect_time = Duration::seconds(5);
+    Duration node_handshake_patience = Duration::seconds(2);
+    Duration watch_interval = Duration::milliseconds(500);
+    Duration watch_timeout = Duration::seconds(2);
+    Duration watch_attempt_timeout = Duration::milliseconds(500);
+    Duration request_timeout = Duration::seconds(30);    // when the client gives no deadline
+    Duration user_check_timeout = Duration::seconds(5);  // of the look whether a connection's user still exists
+    size_t small_request_bytes_max = 32 * 1024;          // more than hundreds of receipts take, which come all the time
+    size_t unread_answer_bytes_max = 8u << 20;  // of one connection; beyond it requests for messages are refused
+    Duration node_redial_max = Duration::milliseconds(400);  // a node that starts must be in use within a second
+    size_t cached_bytes_max = 64u << 20;                     // of queues, and as much of users
+    Duration node_redial_min = Duration::milliseconds(20);
+    Duration node_refusal_pause = Duration::seconds(1);  // after a node has refused the login
+    size_t audit_kinds_max = 100;                        // of changes by one key in one interval
+    size_t audit_keys_max = 10'000;
 
     // Connections.
     size_t write_bytes_target = 1024 * 1024;    // one write holds whole frames, and not many more bytes than this
@@ -149,6 +221,19 @@ struct Tuning {
     Duration linger = Duration::seconds(1);     // after close() the peer gets so long to take what is queued
     size_t link_requests_ended_per_turn = 128;  // that were lost or are late
     size_t link_requests_lined_up_per_turn = 4096;
+    size_t connection_out_bytes_max = limits::connection_out_bytes_max;
+    size_t greetings_max = limits::greetings_max;
+    Duration handshake_patience = Duration::milliseconds(limits::handshake_ms_max);
+    // Refused logins are answered at multiples of this time after the look-up began. So the time does not show whether
+    // the name had to be looked up.
+    Duration refusal_beat = Duration::milliseconds(100);
+    size_t node_addresses_max = 1024;                 // that a port tells from those of strangers
+    Duration one_user_after = Duration::seconds(10);  // after this time without others a user counts as the only one
+    Duration other_user_lately = Duration::milliseconds(10);  // a user rests only if another has come within this time
+    size_t turn_steps_of_one_user = 128;                      // see UserTurns
+    size_t turn_steps_of_several = 32;
+    size_t frames_after_wait = 8;  // that a connection may deliver when its turn in line has come
+    size_t link_window_bytes = limits::link_window_bytes;
 };
 
 extern const Tuning usual_tuning;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "system/base/tuning.h"
+
 namespace quern {
 
 namespace {
@@ -9,6 +11,8 @@ namespace {
 // The least that a request in line is charged, and the shortest rest. Thus both count in the simulator, too, where a
 // turn takes no time.
 constexpr Duration least = Duration::microseconds(1);
+constexpr Duration time_of_one_user = Duration::microseconds(500);
+constexpr Duration time_of_several = Duration::microseconds(100);
 
 }  // namespace
 
@@ -28,7 +32,7 @@ uint64_t UserTurns::wait(UserId user, Callback<void()> go_on) {
 
 void UserTurns::spent(UserId user, Duration time) {
     const Instant now = env_.clock.now();
-    if (time <= Duration::zero() || !users_.others_than(user, now, lately)) return;
+    if (time <= Duration::zero() || !users_.others_than(user, now, env_.tuning.other_user_lately)) return;
     Instant& until = rests_[user];
     until = std::max(until, now) + time;
 }
@@ -38,7 +42,9 @@ void UserTurns::begin_turn() {
     steps_ = 0;
     begun_ = env_.clock.now();
     std::erase_if(rests_, [this](const auto& one) { return one.second <= begun_; });
-    turn_ = users_.several(begun_, alone_after) ? of_several : of_one_user;
+    turn_ = users_.several(begun_, env_.tuning.one_user_after)
+                ? Turn{time_of_several, env_.tuning.turn_steps_of_several}
+                : Turn{time_of_one_user, env_.tuning.turn_steps_of_one_user};
     env_.loop.post(guard_.wrap([this] { next_turn(); }));
 }
 
@@ -64,7 +70,7 @@ void UserTurns::next_turn() {
         next.go_on();
         const Instant after = env_.clock.now();
         line_.charge(next.user, static_cast<uint64_t>((after - now).ns));
-        if (users_.others_than(next.user, now, lately)) served_.insert(next.user);
+        if (users_.others_than(next.user, now, env_.tuning.other_user_lately)) served_.insert(next.user);
         now = after;
     }
     next_posted_ = false;

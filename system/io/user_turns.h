@@ -25,21 +25,8 @@ namespace quern {
 
 class UserTurns {
 public:
-    struct Turn {
-        Duration time;
-        size_t steps;
-    };
-    static constexpr Turn of_one_user{Duration::microseconds(500), 128};
-    static constexpr Turn of_several{Duration::microseconds(100), 32};
-    // After this time without others a user counts as the only one.
-    static constexpr Duration alone_after = Duration::seconds(10);
-    // A user rests only if another one has come within this time.
-    static constexpr Duration lately = Duration::milliseconds(10);
-    // The steps that a request may do at once when its turn in line has come, by default.
-    static constexpr size_t steps_at_once = 8;
-
     // `users` are those of the whole node; it outlives this object.
-    UserTurns(Env& env, RecentUsers& users, size_t steps_each = steps_at_once)
+    UserTurns(Env& env, RecentUsers& users, size_t steps_each)
         : env_(env), users_(users), steps_each_(steps_each), rest_timer_(env.timers) {}
 
     // Counts one more step of this turn. Returns true if there is time for it, nobody waits, and this user does not
@@ -54,6 +41,10 @@ public:
     void leave(UserId user, uint64_t number) { (void)line_.take(user, number); }
 
 private:
+    struct Turn {
+        Duration time;
+        size_t steps = 0;
+    };
     struct Waiting {
         UserId user;
         Callback<void()> go_on;
@@ -70,7 +61,7 @@ private:
     RecentUsers& users_;
     const size_t steps_each_;
     FairQueue<UserId, Waiting> line_;  // counts nanoseconds instead of bytes
-    Turn turn_ = of_one_user;          // the bounds of this turn
+    Turn turn_;                        // the bounds of this turn
     size_t steps_ = 0;                 // done in this turn
     Instant begun_;                    // when it began
     bool next_posted_ = false;

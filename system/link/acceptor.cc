@@ -2,19 +2,12 @@
 
 #include "system/base/limits.h"
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 #include "system/base/wipe.h"
 #include "system/io/neighbourhood.h"
 #include "system/link/node_name.h"
 
 namespace quern::link {
-
-namespace {
-
-// Refused logins are answered at multiples of this time after the look-up began. So the time does not show whether the
-// name had to be looked up.
-constexpr Duration refusal_beat = Duration::milliseconds(100);
-
-}  // namespace
 
 // One connection in the handshake.
 class Acceptor::Greeting final : public FrameHandler {
@@ -42,7 +35,7 @@ public:
         crowd_.shares.remove(address_, 1);
     }
     void start() {
-        const Instant deadline = acceptor_.env_.clock.now() + acceptor_.options_.handshake_timeout;
+        const Instant deadline = acceptor_.env_.clock.now() + acceptor_.env_.tuning.handshake_patience;
         timer_.start(deadline, [this] { acceptor_.finished(*this); });
         connection_->start();
     }
@@ -125,7 +118,7 @@ private:
         if (!PLANTED(welcome_without_time)) welcome.time = acceptor_.handler_.greeting().time;
         connection_->send(wire::encode(welcome));
         timer_.cancel();
-        connection_->set_out_bytes_max(limits::connection_out_bytes_max);
+        connection_->set_out_bytes_max(acceptor_.env_.tuning.connection_out_bytes_max);
         acceptor_.handler_.on_session(std::move(connection_), message_.name);
         acceptor_.finished(*this);
     }
@@ -148,6 +141,7 @@ private:
 
     void refuse_login() {
         acceptor_.handler_.on_refused(message_.name, connection_->peer());
+        const Duration refusal_beat = acceptor_.env_.tuning.refusal_beat;
         const int64_t beats = (acceptor_.env_.clock.now() - asked_).ns / refusal_beat.ns + 1;
         timer_.start(asked_ + refusal_beat * beats,
                      [this] { refuse(Error(ErrorCode::unauthenticated, "unknown access key or wrong secret")); });
@@ -201,7 +195,7 @@ const Endpoint& Acceptor::local() const {
 }
 
 void Acceptor::know(const std::string& address) {
-    if (node_addresses_.size() < node_addresses_max) node_addresses_.insert(address);
+    if (node_addresses_.size() < env_.tuning.node_addresses_max) node_addresses_.insert(address);
 }
 
 void Acceptor::accepted(std::unique_ptr<Connection> connection) {

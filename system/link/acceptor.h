@@ -40,7 +40,7 @@ public:
     // Decides whether `name`, which has proved itself, may come in. If not, the error is sent to it.
     virtual Result<void> admit(const std::string& /*name*/) { return {}; }
     // Takes the connection of `name`, which has logged in. The receiver calls set_handler() and set_body_bytes_max() on
-    // it. How much it may queue to send is limits::connection_out_bytes_max already.
+    // it. How much it may queue to send is Tuning::connection_out_bytes_max already.
     virtual void on_session(std::unique_ptr<FrameConnection> connection, const std::string& name) = 0;
     // Reports that somebody at `from` did not prove to be `name`.
     virtual void on_refused(const std::string& /*name*/, const Endpoint& /*from*/) {}
@@ -52,18 +52,16 @@ public:
         Endpoint at;
         wire::Port port = wire::Port::client;
         size_t greetings_max = limits::greetings_max;
-        Duration handshake_timeout = Duration::milliseconds(limits::handshake_ms_max);
     };
     Acceptor(Env& env, Options options, AcceptorHandler& handler);
     ~Acceptor();
     Result<void> start();
     void stop();  // takes no new connections, and closes those in the handshake
-    // Notes that a node is at this address. At most node_addresses_max addresses are remembered.
+    // Notes that a node is at this address. At most Tuning::node_addresses_max addresses are remembered.
     void know(const std::string& address);
     const Endpoint& local() const;
 
 private:
-    static constexpr size_t node_addresses_max = 1024;
     class Greeting;
     // Connections that have not logged in yet: either those from addresses of nodes, or all others.
     struct Crowd {

@@ -17,7 +17,7 @@ public:
         : env_(env),
           connection_(std::move(connection)),
           decoder_(options.body_bytes_max),
-          out_bytes_max_(options.out_bytes_max != 0 ? options.out_bytes_max : limits::connection_out_bytes_max),
+          out_bytes_max_(options.out_bytes_max != 0 ? options.out_bytes_max : env.tuning.connection_out_bytes_max),
           handler_(&handler),
           owner_(&owner) {}
 

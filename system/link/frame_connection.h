@@ -40,7 +40,7 @@ public:
 
     struct Options {
         size_t body_bytes_max = 0;
-        size_t out_bytes_max = 0;  // 0: limits::connection_out_bytes_max
+        size_t out_bytes_max = 0;  // 0: Tuning::connection_out_bytes_max
     };
     FrameConnection(Env& env, std::unique_ptr<Connection> connection, const Options& options, FrameHandler& handler);
     ~FrameConnection();

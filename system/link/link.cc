@@ -229,7 +229,7 @@ uint64_t Link::request(wire::FrameKind kind, wire::Encoded message, Instant dead
     BufferChain frame = wire::encode_frame(kind, id, std::move(message.head), std::move(message.attachments));
     if (kind == wire::FrameKind::ping) {
         connection_->send_first(std::move(frame));
-    } else if ((!pending_.any_waits() && connection_->queued_bytes() < limits::link_window_bytes) ||
+    } else if ((!pending_.any_waits() && connection_->queued_bytes() < env_.tuning.link_window_bytes) ||
                PLANTED(full_link_is_lost)) {
         connection_->send(std::move(frame));
     } else {
@@ -241,7 +241,7 @@ uint64_t Link::request(wire::FrameKind kind, wire::Encoded message, Instant dead
 void Link::on_sent(FrameConnection&) { send_waiting(); }
 
 void Link::send_waiting() {
-    while (pending_.any_waits() && connection_->queued_bytes() < limits::link_window_bytes) {
+    while (pending_.any_waits() && connection_->queued_bytes() < env_.tuning.link_window_bytes) {
         auto [request, frame] = pending_.next_to_send();
         request.sent = env_.clock.now();
         if (!connection_->send(std::move(frame))) return;

@@ -1,7 +1,7 @@
 // The asking end of a connection. It dials, proves itself, keeps the connection up, and matches answers to requests.
 // Clients use it to reach balancers, balancers to reach nodes, and nodes to reach each other.
 //
-// Requests of many users may share one link. At most limits::link_window_bytes of them are queued on the connection.
+// Requests of many users may share one link. At most Tuning::link_window_bytes of them are queued on the connection.
 // The others wait here, and the users take turns. So the link is not lost because it is full, and nobody waits for all
 // that another has sent. Pings are sent before waiting requests.
 //

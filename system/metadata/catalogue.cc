@@ -6,9 +6,12 @@
 
 namespace quern::metadata {
 
-class Catalogue::Impl : public CatalogueState {};
+class Catalogue::Impl : public CatalogueState {
+public:
+    using CatalogueState::CatalogueState;
+};
 
-Catalogue::Catalogue(size_t queues_max) : impl_(std::make_unique<Impl>()) { impl_->bounds.queues_max = queues_max; }
+Catalogue::Catalogue(const CatalogueBounds& bounds) : impl_(std::make_unique<Impl>(bounds)) {}
 Catalogue::~Catalogue() = default;
 Catalogue::Catalogue(Catalogue&&) noexcept = default;
 Catalogue& Catalogue::operator=(Catalogue&&) noexcept = default;
@@ -99,8 +102,8 @@ std::unique_ptr<FrozenCatalogue> Catalogue::freeze(size_t chunk_bytes) const {
 
 std::vector<Buffer> Catalogue::snapshot(size_t chunk_bytes) const { return impl_->freeze(chunk_bytes).chunks(); }
 
-Result<Catalogue> Catalogue::restore(const std::vector<Buffer>& chunks, size_t queues_max) {
-    Catalogue catalogue(queues_max);
+Result<Catalogue> Catalogue::restore(const std::vector<Buffer>& chunks, const CatalogueBounds& bounds) {
+    Catalogue catalogue(bounds);
     if (!catalogue.impl_->restore(chunks)) {
         return fail(ErrorCode::corrupt, "the snapshot of the catalogue does not decode");
     }

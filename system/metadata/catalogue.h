@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "system/base/state_bounds.h"
 #include "system/metadata/command.h"
 
 namespace quern::metadata {
@@ -38,8 +39,7 @@ class FrozenCatalogue;  // frozen_catalogue.h
 
 class Catalogue {
 public:
-    // The catalogue holds at most `queues_max` queues. All nodes must use the same number.
-    explicit Catalogue(size_t queues_max = limits::queues_max);
+    explicit Catalogue(const CatalogueBounds& bounds = {});
     ~Catalogue();
     Catalogue(Catalogue&&) noexcept;
     Catalogue& operator=(Catalogue&&) noexcept;
@@ -93,7 +93,7 @@ public:
     // Returns all chunks at once. restore() takes them cut in any way; corrupt if they do not decode or contradict
     // themselves.
     std::vector<Buffer> snapshot(size_t chunk_bytes) const;
-    static Result<Catalogue> restore(const std::vector<Buffer>& chunks, size_t queues_max = limits::queues_max);
+    static Result<Catalogue> restore(const std::vector<Buffer>& chunks, const CatalogueBounds& bounds = {});
     // A hash that every entry, and every command with its reply, changes. Carried in snapshots.
     uint64_t rolling_hash() const;
     // A hash of the whole state; O(records).

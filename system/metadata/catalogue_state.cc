@@ -34,7 +34,7 @@ void CatalogueState::begin_entry(LogIndex entry, ClusterTime stamped) {
     time = std::max(time, stamped);
     rolling.add(index.value);
     rolling.add(static_cast<uint64_t>(time.ms));
-    sessions.expire(time, limits::sweep_sessions_per_entry_max);
+    sessions.expire(time);
 }
 
 std::optional<Reply> CatalogueState::recall(const Command& command, uint64_t asked) {

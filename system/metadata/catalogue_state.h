@@ -16,16 +16,6 @@
 
 namespace quern::metadata {
 
-// The product runs with the defaults, on all nodes alike; tests make them small.
-struct CatalogueBounds {
-    size_t queues_max = limits::queues_max;
-    size_t queue_records_bytes_max = limits::queue_records_bytes_max;
-    size_t users_max = limits::users_max;
-    size_t change_log_entries_max = limits::change_log_entries_max;
-    size_t change_log_bytes_max = limits::change_log_bytes_max;
-    SessionBounds sessions;
-};
-
 class CatalogueState {
 public:
     explicit CatalogueState(const CatalogueBounds& bounds = {});

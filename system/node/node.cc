@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 #include "system/link/node_name.h"
 #include "system/metadata/secret_box.h"
 
@@ -104,7 +105,7 @@ size_t connections(const Config& config, size_t wanted, uint64_t parts) {
     if (config.descriptors_max == 0) return wanted;
     return static_cast<size_t>(std::min<uint64_t>(wanted, config.descriptors_max / parts));
 }
-size_t greetings(const Config& config) { return connections(config, limits::greetings_max, 16); }
+size_t greetings(const Env& env, const Config& config) { return connections(config, env.tuning.greetings_max, 16); }
 
 replica::HostOptions host_options(Env& env, const Config& config, const ClusterKeys& keys) {
     replica::HostOptions options;
@@ -124,15 +125,14 @@ replica::HostOptions host_options(Env& env, const Config& config, const ClusterK
     options.tables = config.tables;
     options.message_memory_bytes = config.message_memory_bytes;
     options.observer = config.observer;
-    options.greetings_max = greetings(config);
+    options.greetings_max = greetings(env, config);
     return options;
 }
 
 // Checks that removing secrets locks no user out, whose own secret could not be read any more. Users whose secret
 // cannot be read now do not matter.
 Result<void> check_seals(const metadata::Catalogue& catalogue, const ClusterKeys& present,
-                         const std::vector<std::vector<uint8_t>>& secrets) {
-    constexpr size_t page = 500;
+                         const std::vector<std::vector<uint8_t>>& secrets, size_t page) {
     const ClusterKeys left(secrets);
     std::string after;
     for (bool more = true; more;) {
@@ -211,7 +211,7 @@ Result<void> Node::replace_secrets(std::vector<std::vector<uint8_t>> secrets) {
         return std::find(secrets.begin(), secrets.end(), secret) == secrets.end();
     });
     if (fewer && host_ != nullptr) {
-        Result<void> opens = check_seals(host_->catalogue(), *keys_, secrets);
+        Result<void> opens = check_seals(host_->catalogue(), *keys_, secrets, env_.tuning.sealed_users_checked_at_once);
         if (!opens) return opens;
     }
     keys_->replace(secrets);
@@ -243,7 +243,7 @@ void Node::start_balancer(Callback<void(Result<void>)> ready) {
     options.memory_bytes = config_.client_memory_bytes;
     options.connections_max = connections(config_, config_.tables.connections_max, 2);
     options.polls_max = config_.tables.polls_max;
-    options.greetings_max = greetings(config_);
+    options.greetings_max = greetings(env_, config_);
     if (host_ != nullptr) {
         options.self_uuid = host_->node_storage()->superblock().node_uuid;
         options.users = &host_->recent_users();
@@ -257,8 +257,7 @@ void Node::drain(Duration limit, Callback<void()> done) {
     auto finish = [this, limit, done = std::move(done)]() mutable {
         if (host_ == nullptr) return done();
         host_->drain();
-        // This is long enough for transfers of leadership to reach their targets.
-        const Duration grace = std::min(limit, Duration::milliseconds(300));
+        const Duration grace = std::min(limit, env_.tuning.drain_grace);
         drain_timer_.start(env_.clock.now() + grace, [done = std::move(done)]() mutable { done(); });
     };
     if (balancer_ == nullptr) {

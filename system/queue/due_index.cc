@@ -8,8 +8,6 @@ namespace quern::queue {
 
 namespace {
 
-constexpr size_t run_max = 256;
-
 std::vector<DueMessage> waiting(const MessageTable& table) {
     std::vector<DueMessage> found;
     uint64_t number = 0;
@@ -44,10 +42,10 @@ void DueIndex::add(int64_t due_ms, MessageSeq seq) {
         first.key() = item;
         at = runs_.insert(std::move(first)).position;
     }
-    if (at->second.size() == run_max) {
+    if (at->second.size() == run_max_) {
         // Most leases end after all others: then the full run stays full.
         const bool last = item > at->second.back();
-        const auto half = last ? at->second.end() : at->second.begin() + run_max / 2;
+        const auto half = last ? at->second.end() : at->second.begin() + static_cast<ptrdiff_t>(run_max_ / 2);
         Run upper(half, at->second.end());
         at->second.erase(half, at->second.end());
         const DueMessage key = last ? item : upper.front();
@@ -71,14 +69,14 @@ void DueIndex::remove(int64_t due_ms, MessageSeq seq) {
         runs_.erase(at);
         return;
     }
-    if (run.size() >= run_max / 4) return;
+    if (run.size() >= run_max_ / 4) return;
     if (const auto next = std::next(at); next != runs_.end()) merge_into_previous(next);
     if (at != runs_.begin()) merge_into_previous(at);
 }
 
 void DueIndex::merge_into_previous(Runs::iterator run) {
     Run& before = std::prev(run)->second;
-    if (before.size() + run->second.size() > run_max / 2) return;
+    if (before.size() + run->second.size() > run_max_ / 2) return;
     before.insert(before.end(), run->second.begin(), run->second.end());
     runs_.erase(run);
 }
@@ -86,9 +84,9 @@ void DueIndex::merge_into_previous(Runs::iterator run) {
 void DueIndex::rebuild(const MessageTable& table) {
     clear();
     const std::vector<DueMessage> all = waiting(table);
-    for (size_t from = 0; from < all.size(); from += run_max) {
+    for (size_t from = 0; from < all.size(); from += run_max_) {
         const auto first = all.begin() + static_cast<ptrdiff_t>(from);
-        const auto count = static_cast<ptrdiff_t>(std::min(run_max, all.size() - from));
+        const auto count = static_cast<ptrdiff_t>(std::min(run_max_, all.size() - from));
         runs_.emplace_hint(runs_.end(), *first, Run(first, first + count));
     }
     size_ = all.size();
@@ -103,7 +101,7 @@ size_t DueIndex::memory_bytes() const {
 bool DueIndex::matches(const MessageTable& table) const {
     std::vector<DueMessage> all;
     for (const auto& [key, run] : runs_) {
-        if (run.empty() || run.size() > run_max || run.front() < key) return false;
+        if (run.empty() || run.size() > run_max_ || run.front() < key) return false;
         all.insert(all.end(), run.begin(), run.end());
     }
     return all.size() == size_ && all == waiting(table);

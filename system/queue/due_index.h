@@ -17,6 +17,8 @@ struct DueMessage {
 
 class DueIndex {
 public:
+    explicit DueIndex(size_t run_max) : run_max_(run_max) {}
+
     void add(int64_t due_ms, MessageSeq seq);
     void remove(int64_t due_ms, MessageSeq seq);
     // Returns the message that is due first, and of several the oldest; nullptr if none waits.
@@ -41,6 +43,7 @@ private:
     // Puts a run that has become short into the one before it.
     void merge_into_previous(Runs::iterator run);
 
+    size_t run_max_;
     Runs runs_;
     size_t size_ = 0;
 };

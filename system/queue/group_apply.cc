@@ -122,7 +122,7 @@ Reply GroupState::Impl::ensure(const Command& command, const EnsureQueue& operat
     if (!command.queue) return {Error(ErrorCode::invalid_argument, "queue 0")};
     if (Result<void> good = check_attributes(operation.attributes); !good) return {good.error()};
     if (queue == nullptr) {
-        auto made = queues.try_emplace(command.queue, command.queue, version, operation);
+        auto made = queues.try_emplace(command.queue, command.queue, version, operation, bounds_);
         queue = &made.first->second;
     } else {
         if (operation.owner && operation.owner != queue->data().owner) {

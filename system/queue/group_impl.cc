@@ -5,16 +5,16 @@
 
 namespace quern::queue {
 
-namespace {
-constexpr size_t sweep_messages_per_turn = limits::sweep_messages_per_entry_max / 8;  // of one queue
-}
-
-GroupState::Impl::Impl(GroupImage image, const SessionBounds& bounds)
-    : index(image.index), time(image.time), floor(image.catalogue_floor), sessions(std::move(image.sessions), bounds) {
+GroupState::Impl::Impl(GroupImage image, const GroupBounds& bounds)
+    : index(image.index),
+      time(image.time),
+      floor(image.catalogue_floor),
+      sessions(std::move(image.sessions), bounds.sessions),
+      bounds_(bounds) {
     hash.set(image.rolling_hash);
     for (QueueImage& q : image.queues) {
         auto it = queues.emplace_hint(queues.end(), std::piecewise_construct, std::forward_as_tuple(q.id),
-                                      std::forward_as_tuple(q.id, std::move(q.data)));
+                                      std::forward_as_tuple(q.id, std::move(q.data), bounds));
         it->second.due_turn = q.due_turn;
         it->second.excess_turn = q.excess_turn;
         changed(it->second);
@@ -81,13 +81,14 @@ void GroupState::Impl::changed(QueueState& queue) {
 template <bool due>
 void GroupState::Impl::sweep(QueueSchedule& schedule) {
     ApplyContext ctx = context(nullptr);
-    size_t left = limits::sweep_messages_per_entry_max;
+    const size_t of_one_queue = std::max<size_t>(bounds_.swept_per_entry_max / 8, 1);
+    size_t left = bounds_.swept_per_entry_max;
     while (left > 0) {
         const auto first = schedule.first(finder<due>());
         if (!first || first->at > time) return;
         QueueState& queue = *find(first->queue);
         hash.add(queue.id().value);
-        const size_t part = std::min(left, sweep_messages_per_turn);
+        const size_t part = std::min(left, of_one_queue);
         const size_t done = due ? queue.sweep_due(ctx, part) : queue.sweep_excess(ctx, part);
         QUERN_ASSERT(done > 0 && done <= part);
         left -= done;
@@ -104,13 +105,13 @@ void GroupState::Impl::begin_entry(LogIndex entry, ClusterTime stamped) {
     time = std::max(time, std::min(stamped, ClusterTime{cluster_time_ms_max}));
     hash.add(index.value);
     hash.add(static_cast<uint64_t>(time.ms));
-    removals_left_ = removals_per_entry_max;
+    removals_left_ = bounds_.removals_per_entry_max;
     sweep<false>(excess_schedule_);
     sweep<true>(due_schedule_);
-    retired.free_slice(limits::sweep_messages_per_entry_max, dead);
+    retired.free_slice(bounds_.swept_per_entry_max, dead);
     // A leader's first entry of its term has no time.
-    if (PLANTED(tokens_in_leader_memory) && stamped == ClusterTime{}) sessions = SessionTable();
-    sessions.expire(time, limits::sweep_sessions_per_entry_max);
+    if (PLANTED(tokens_in_leader_memory) && stamped == ClusterTime{}) sessions = SessionTable(bounds_.sessions);
+    sessions.expire(time);
 }
 
 ClusterTime GroupState::Impl::next_deadline() {

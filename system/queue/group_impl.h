@@ -10,8 +10,8 @@ namespace quern::queue {
 
 class GroupState::Impl {
 public:
-    explicit Impl(const SessionBounds& bounds) : sessions(bounds) {}
-    Impl(GroupImage image, const SessionBounds& bounds);
+    explicit Impl(const GroupBounds& bounds) : sessions(bounds.sessions), bounds_(bounds) {}
+    Impl(GroupImage image, const GroupBounds& bounds);
 
     void begin_entry(LogIndex index, ClusterTime stamped);
     Reply apply(const Command& command, const uint8_t* payload);
@@ -45,7 +45,9 @@ private:
     // To be called after every change of a queue: keeps schedules and the list of ready queues.
     void changed(QueueState& queue);
     void count(QueueState& queue, const Usage& now);
-    ApplyContext context(const uint8_t* payload) { return {index, time, payload, hash, dead, retired, removals_left_}; }
+    ApplyContext context(const uint8_t* payload) {
+        return {index, time, payload, hash, dead, retired, bounds_, removals_left_};
+    }
     // Returns when the queue wants its next turn to be swept.
     template <bool due>
     static ClusterTime deadline(const QueueState& queue) {
@@ -57,6 +59,7 @@ private:
     template <bool due>
     void sweep(QueueSchedule& schedule);
 
+    GroupBounds bounds_;
     size_t removals_left_ = 0;
     QueueSchedule due_schedule_;
     QueueSchedule excess_schedule_;

@@ -7,7 +7,7 @@
 
 namespace quern::queue {
 
-GroupState::GroupState(const SessionBounds& bounds) : impl_(std::make_unique<Impl>(bounds)) {}
+GroupState::GroupState(const GroupBounds& bounds) : impl_(std::make_unique<Impl>(bounds)) {}
 GroupState::~GroupState() = default;
 GroupState::GroupState(GroupState&&) noexcept = default;
 GroupState& GroupState::operator=(GroupState&&) noexcept = default;
@@ -127,7 +127,7 @@ uint64_t GroupState::session_memory_bytes() const { return impl_->sessions.memor
 
 std::unique_ptr<FrozenGroup> GroupState::freeze() const { return make_frozen(impl_->image()); }
 
-Result<GroupState> GroupState::restore(const std::vector<Buffer>& chunks, const SessionBounds& bounds) {
+Result<GroupState> GroupState::restore(const std::vector<Buffer>& chunks, const GroupBounds& bounds) {
     Result<GroupImage> image = decode_image(chunks);
     if (!image) return fail(std::move(image.error()));
     GroupState state;

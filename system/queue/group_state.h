@@ -5,7 +5,7 @@
 //
 // Time is the cluster time stamped into entries; it never goes back. Work that time makes due (leases
 // that end, delays that pass, retention) is done at the start of an entry, at most
-// limits::sweep_messages_per_entry_max messages each; the rest waits for the next entry. Purged and
+// GroupBounds::swept_per_entry_max messages each; the rest waits for the next entry. Purged and
 // dropped messages are out of sight at once and freed in slices the same way.
 #pragma once
 
@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "system/base/session_image.h"
+#include "system/base/state_bounds.h"
 #include "system/queue/command.h"
 
 namespace quern::queue {
@@ -31,10 +32,13 @@ public:
     virtual std::vector<BodyRef> next_bodies(size_t count_max) = 0;
 };
 
+// Returns invalid_argument if the number of messages or the length of their leases is out of range.
+Result<void> check_receive(const Receive& command);
+
 class GroupState {
 public:
     // The bounds are the same on all replicas.
-    explicit GroupState(const SessionBounds& bounds = {});
+    explicit GroupState(const GroupBounds& bounds = {});
     ~GroupState();
     GroupState(GroupState&&) noexcept;
     GroupState& operator=(GroupState&&) noexcept;
@@ -101,7 +105,7 @@ public:
     // --- snapshots and checking -----------------------------------------------------------------
     std::unique_ptr<FrozenGroup> freeze() const;
     // Rebuilds from all chunks of a snapshot in order. corrupt if they do not decode.
-    static Result<GroupState> restore(const std::vector<Buffer>& chunks, const SessionBounds& bounds = {});
+    static Result<GroupState> restore(const std::vector<Buffer>& chunks, const GroupBounds& bounds = {});
     // A hash that every apply changes with the command's effect; equal on all replicas at one index (R5). Carried in
     // snapshots.
     uint64_t rolling_hash() const;

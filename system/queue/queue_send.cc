@@ -134,7 +134,7 @@ SendResult QueueState::refused_as_full(uint64_t bytes) const {
 // was lowered is the sweep's, and until it is done nothing is accepted.
 bool QueueState::make_room(ApplyContext& ctx, uint64_t bytes) {
     if (!full(bytes)) return true;
-    size_t allowed = std::max(ctx.removals_left, removals_per_message_min);
+    size_t allowed = std::max(ctx.removals_left, ctx.bounds.removals_per_message_min);
     if (PLANTED(room_without_bound)) allowed = SIZE_MAX;
     auto may_remove = [&] {
         if (allowed == 0) return false;

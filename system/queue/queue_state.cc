@@ -47,13 +47,14 @@ Delivery delivery_of(MessageSeq seq, const MessageRecord& r) {
     return d;
 }
 
-QueueState::QueueState(QueueId id, CatalogueVersion version, const EnsureQueue& record)
-    : id_(id), data_(new QueueData) {
+QueueState::QueueState(QueueId id, CatalogueVersion version, const EnsureQueue& record, const GroupBounds& bounds)
+    : id_(id), data_(new QueueData), due_(bounds.due_run_max) {
     data_.edit().owner = record.owner;
     set_attributes(version, record.attributes);
 }
 
-QueueState::QueueState(QueueId id, Shared<QueueData> data) : id_(id), data_(std::move(data)) {
+QueueState::QueueState(QueueId id, Shared<QueueData> data, const GroupBounds& bounds)
+    : id_(id), data_(std::move(data)), due_(bounds.due_run_max) {
     if (!PLANTED(leases_stand_after_restore)) due_.rebuild(data_->table);
 }
 

@@ -10,6 +10,7 @@
 #pragma once
 
 #include "system/base/checksum.h"
+#include "system/base/state_bounds.h"
 #include "system/queue/command.h"
 #include "system/queue/due_index.h"
 #include "system/queue/message_table.h"
@@ -22,12 +23,6 @@ constexpr int64_t visibility_ms_max = 12LL * 3600 * 1000;
 // The longest time span in attributes and delays: about 34,000 years, so that sums with a time cannot overflow.
 constexpr int64_t span_ms_max = int64_t{1} << 50;
 
-// A send to a full queue may remove old messages to make room. One entry removes at most this many of all queues
-// together, but each new message may always remove a few. A send that needs more is refused with queue_full, and the
-// next one finds that much more room.
-constexpr size_t removals_per_entry_max = 32 * 1024;
-constexpr size_t removals_per_message_min = 4;
-
 // Checks attributes: invalid_attribute if times are negative or beyond span_ms_max, or visibility beyond 12 h. The
 // ranges that users see are the catalogue's to check.
 Result<void> check_attributes(const Attributes& attributes);
@@ -39,7 +34,8 @@ struct ApplyContext {
     RollingHash& hash;
     std::vector<BodyRef>& dead;
     RetiredMessages& retired;
-    size_t& removals_left;  // of removals_per_entry_max
+    const GroupBounds& bounds;
+    size_t& removals_left;  // of bounds.removals_per_entry_max
 };
 
 // The logical state of a queue: what a snapshot holds. Shared with snapshots until changed.
@@ -78,9 +74,9 @@ Delivery delivery_of(MessageSeq seq, const MessageRecord& record);
 
 class QueueState {
 public:
-    QueueState(QueueId id, CatalogueVersion version, const EnsureQueue& record);
+    QueueState(QueueId id, CatalogueVersion version, const EnsureQueue& record, const GroupBounds& bounds);
     // Restores a queue from a snapshot; `data` is valid.
-    QueueState(QueueId id, Shared<QueueData> data);
+    QueueState(QueueId id, Shared<QueueData> data, const GroupBounds& bounds);
 
     // The commands. An Error in the reply means that nothing was changed.
     Reply send(ApplyContext& ctx, const Send& command);

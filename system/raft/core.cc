@@ -17,6 +17,7 @@ Options with_limits(Options options) {
     fill(options.uncommitted_bytes_max, limits::uncommitted_bytes_max);
     fill(options.committed_entries_max, limits::committed_entries_max);
     fill(options.load_entries_max, limits::load_entries_max);
+    fill(options.reads_pending_max, limits::proposals_pending_max);
     QUERN_ASSERT(options.self);
     QUERN_ASSERT(options.election_timeout > options.heartbeat_interval);
     QUERN_ASSERT(options.heartbeat_interval > Duration::zero());

@@ -124,7 +124,7 @@ void Raft::commit_as_leader(LogIndex index) {
 // Puts the quorum check off once if we come to it late: we have not read yet what the peers sent meanwhile. Followers
 // do the same (listens_first).
 bool Raft::listens_before_check() {
-    constexpr Duration late = Duration::milliseconds(20);
+    const Duration late = options_.late_timer_grace;
     listened_ = !listened_ && now_ >= check_deadline_ + late;
     if (listened_) check_deadline_ = now_ + late;
     return listened_;

@@ -52,7 +52,14 @@ struct Options {
     size_t uncommitted_bytes_max = 0;  // 0: limits.h
     size_t committed_entries_max = 0;  // 0: limits.h
     size_t load_entries_max = 0;       // 0: limits.h
-    FaultPoints* faults = nullptr;     // outlives this object; null: none
+    size_t reads_pending_max = 0;      // 0: limits.h
+    // When a leader is gone (succession.cc):
+    Duration pre_vote_repetition = Duration::milliseconds(10);
+    Duration successor_head_start = Duration::milliseconds(30);
+    Duration hurried_vote_patience = Duration::milliseconds(100);  // a vote has to be written to disk
+    // Who comes so late to a timeout first reads for this long what has arrived meanwhile.
+    Duration late_timer_grace = Duration::milliseconds(20);
+    FaultPoints* faults = nullptr;  // outlives this object; null: none
 };
 
 // What recovery found on disk. The log is the entries (snapshot.index, last]; each position's term is

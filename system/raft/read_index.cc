@@ -7,7 +7,7 @@ namespace quern::raft {
 
 void Raft::read_index(uint64_t context, Instant now) {
     advance_time(now);
-    if (!is_leader() || reads_.size() >= limits::proposals_pending_max) {
+    if (!is_leader() || reads_.size() >= options_.reads_pending_max) {
         leader_sought(now);
         out_.reads_failed.push_back(context);
         return;

@@ -21,13 +21,6 @@
 
 namespace quern::raft {
 
-namespace {
-constexpr Duration asked_again_after = Duration::milliseconds(10);
-constexpr Duration head_start = Duration::milliseconds(30);
-// A vote has to be written to disk by those who cast it.
-constexpr Duration vote_takes_up_to = Duration::milliseconds(100);
-}  // namespace
-
 Duration Raft::draw_below(Duration span) {
     return Duration::nanoseconds(static_cast<int64_t>(prng_.below(static_cast<uint64_t>(span.ns))));
 }
@@ -44,6 +37,7 @@ void Raft::leader_is_gone() {
     if (PLANTED(refused_link_is_ignored)) return;
     leader_gone_ = true;
     hurry_until_ = now_ + options_.election_timeout;
+    const Duration head_start = options_.successor_head_start;
     const bool first = named_in_ == hard_.term;
     election_deadline_ = first ? now_ : now_ + head_start + draw_below(head_start);
     const auto& [came, request] = early_request_;
@@ -53,7 +47,7 @@ void Raft::leader_is_gone() {
 void Raft::nobody_leads() {
     if (role_ == Role::candidate || hurries()) return;  // votes may be on their way
     hurry_until_ = now_ + options_.election_timeout;
-    election_deadline_ = std::min(election_deadline_, now_ + draw_below(head_start));
+    election_deadline_ = std::min(election_deadline_, now_ + draw_below(options_.successor_head_start));
 }
 
 void Raft::set_patience(Duration patience) {
@@ -64,7 +58,7 @@ void Raft::set_patience(Duration patience) {
 
 // Puts a candidacy off once if we come to it late: we have not read yet what the leader sent meanwhile.
 bool Raft::listens_first() {
-    constexpr Duration late = Duration::milliseconds(20);
+    const Duration late = options_.late_timer_grace;
     if (listened_ || !leader_ || hurries() || now_ < election_deadline_ + late) return false;
     listened_ = true;
     election_deadline_ = now_ + late;
@@ -80,6 +74,7 @@ void Raft::end_hurry() {
 // head start.
 void Raft::arm_followers_deadline() {
     constexpr int64_t others = 3;
+    const Duration head_start = options_.successor_head_start;
     election_deadline_ = now_ + patience_;
     if (named_in_ != hard_.term) election_deadline_ = election_deadline_ + head_start + draw_below(head_start * others);
 }
@@ -88,11 +83,11 @@ void Raft::arm_followers_deadline() {
 // long again as the hurry has lasted, so that slow disks are not overtaken by the next attempt for ever.
 void Raft::arm_hurried_deadline() {
     if (role_ == Role::pre_candidate) {
-        election_deadline_ = now_ + asked_again_after;
+        election_deadline_ = now_ + options_.pre_vote_repetition;
         return;
     }
     const Duration lasted = now_ - (hurry_until_ - options_.election_timeout);
-    const Duration patience = std::max(vote_takes_up_to, lasted);
+    const Duration patience = std::max(options_.hurried_vote_patience, lasted);
     election_deadline_ = now_ + patience + draw_below(patience);
 }
 

@@ -22,7 +22,7 @@ bool BodyIndex::insert(const BodySlot& slot) {
                                      [](const BodySlot& s, const Key& k) { return key_of(s) < k; });
     if (at != chunk.end() && key_of(*at) == key) return false;
     ++size_;
-    if (chunk.size() < chunk_slots_max) {
+    if (chunk.size() < chunk_slots_max_) {
         chunk.insert(at, slot);
     } else if (at == chunk.end()) {
         chunks_[key].push_back(slot);

@@ -23,6 +23,8 @@ struct BodySlot {
 
 class BodyIndex {
 public:
+    explicit BodyIndex(size_t chunk_slots_max) : chunk_slots_max_(chunk_slots_max) {}
+
     // Adds a body. Returns false, and changes nothing, if it is there already.
     bool insert(const BodySlot& slot);
     // Returns where the body lies; null if it is not there. Valid until the next change.
@@ -48,7 +50,6 @@ public:
     }
 
 private:
-    static constexpr size_t chunk_slots_max = 512;
     using Key = std::pair<uint64_t, uint32_t>;
     using Chunk = std::vector<BodySlot>;
     using Chunks = std::map<Key, Chunk>;  // by a key not above the first slot's
@@ -56,6 +57,7 @@ private:
     static Key key_of(const BodySlot& slot) { return {slot.index, slot.offset_bytes}; }
     Chunks::iterator chunk_for(const Key& key);
 
+    size_t chunk_slots_max_;
     Chunks chunks_;
     size_t size_ = 0;
 };

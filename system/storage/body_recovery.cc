@@ -76,7 +76,7 @@ private:
                        });
     }
     void scan() {
-        read_whole(file_, size_, [self = shared_from_this()](Result<WholeFile> file) {
+        read_whole(store_.env_, file_, size_, [self = shared_from_this()](Result<WholeFile> file) {
             if (!file) return self->finish(fail(file.error()));
             const BodyScan found = scan_body_segment(file->bytes.span(), body_tag(self->id_));
             self->add(found.lines, found.damaged);

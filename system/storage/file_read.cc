@@ -3,14 +3,17 @@
 #include <algorithm>
 #include <cstring>
 
+#include "system/base/tuning.h"
+
 namespace quern::storage {
 
 namespace {
 
 class WholeRead : public std::enable_shared_from_this<WholeRead> {
 public:
-    WholeRead(std::shared_ptr<File> file, uint64_t bytes_max, Callback<void(Result<WholeFile>)> done)
-        : file_(std::move(file)), bytes_max_(bytes_max), done_(std::move(done)) {}
+    WholeRead(std::shared_ptr<File> file, uint64_t bytes_max, size_t piece_bytes,
+              Callback<void(Result<WholeFile>)> done)
+        : file_(std::move(file)), bytes_max_(bytes_max), piece_bytes_(piece_bytes), done_(std::move(done)) {}
 
     void start() {
         file_->size([self = shared_from_this()](Result<uint64_t> size) { self->on_size(size); });
@@ -25,7 +28,7 @@ private:
 
     void read_next() {
         if (at_ == bytes_.size()) return finish(WholeFile{std::move(bytes_).freeze(), unreadable_end_});
-        const size_t whole = at_ < careful_until_ ? read_block_bytes : read_piece_bytes;
+        const size_t whole = at_ < careful_until_ ? read_block_bytes : piece_bytes_;
         const size_t size = std::min(whole, bytes_.size() - at_);
         file_->read_at(at_, size, [self = shared_from_this(), size](Result<Buffer> piece) {
             self->on_piece(size, std::move(piece));
@@ -57,6 +60,7 @@ private:
 
     std::shared_ptr<File> file_;
     uint64_t bytes_max_;
+    size_t piece_bytes_;
     Callback<void(Result<WholeFile>)> done_;
     MutableBuffer bytes_;
     size_t at_ = 0;
@@ -66,8 +70,9 @@ private:
 
 }  // namespace
 
-void read_whole(std::shared_ptr<File> file, uint64_t bytes_max, Callback<void(Result<WholeFile>)> done) {
-    std::make_shared<WholeRead>(std::move(file), bytes_max, std::move(done))->start();
+void read_whole(const Env& env, std::shared_ptr<File> file, uint64_t bytes_max,
+                Callback<void(Result<WholeFile>)> done) {
+    std::make_shared<WholeRead>(std::move(file), bytes_max, env.tuning.read_piece_bytes, std::move(done))->start();
 }
 
 }  // namespace quern::storage

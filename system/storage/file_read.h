@@ -3,11 +3,10 @@
 
 #include <memory>
 
-#include "system/io/disk.h"
+#include "system/io/env.h"
 
 namespace quern::storage {
 
-constexpr size_t read_piece_bytes = 4 * 1024 * 1024;
 constexpr size_t read_block_bytes = 4096;
 // Unreadable blocks are filled with this byte. No checksum holds over it, and it does not look like a block that was
 // never written.
@@ -20,6 +19,6 @@ struct WholeFile {
 
 // Reads the file, up to `bytes_max`. A piece that gives io_failed is read again block by block; blocks that still fail
 // are filled. io_failed only if the file's size cannot be read. `file` is kept alive.
-void read_whole(std::shared_ptr<File> file, uint64_t bytes_max, Callback<void(Result<WholeFile>)> done);
+void read_whole(const Env& env, std::shared_ptr<File> file, uint64_t bytes_max, Callback<void(Result<WholeFile>)> done);
 
 }  // namespace quern::storage

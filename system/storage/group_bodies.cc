@@ -5,14 +5,17 @@
 #include <set>
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 #include "system/storage/bytes.h"
 
 namespace quern::storage {
 
-namespace {}
-
 GroupBodies::GroupBodies(Env& env, const BodySegmentId& id, uint64_t segment_bytes, Listener& listener)
-    : env_(env), id_(id), segment_bytes_(segment_bytes), listener_(listener) {}
+    : env_(env),
+      id_(id),
+      segment_bytes_(segment_bytes),
+      listener_(listener),
+      index_(env.tuning.body_index_chunk_slots) {}
 
 void GroupBodies::add_recovered(uint64_t number, std::shared_ptr<File> file, uint64_t bytes,
                                 const std::vector<BodyLine>& lines, bool damaged) {

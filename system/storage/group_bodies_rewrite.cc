@@ -57,7 +57,7 @@ void GroupBodies::rewrite(Callback<void()> done) {
     rewrite->number = *candidate;
     rewrite->tag = segments_.at(*candidate).tag;
     rewrite->done = std::move(done);
-    read_whole(segments_.at(*candidate).file, segments_.at(*candidate).bytes,
+    read_whole(env_, segments_.at(*candidate).file, segments_.at(*candidate).bytes,
                guard_.wrap([this, rewrite](Result<WholeFile> file) { rewrite_read(rewrite, std::move(file)); }));
 }
 

@@ -7,11 +7,6 @@
 
 namespace quern::storage {
 
-namespace {
-// The least growth of the log after which it is worth looking again.
-constexpr uint64_t grown_least = 1 << 20;
-}  // namespace
-
 SpaceWatch::SpaceWatch(Env& env, uint64_t soft_free_bytes, uint64_t hard_free_bytes)
     : env_(env),
       soft_(soft_free_bytes),
@@ -28,7 +23,9 @@ void SpaceWatch::look() {
 void SpaceWatch::log_grown(uint64_t bytes) {
     log_bytes_ = bytes;
     looked_bytes_ = std::min(looked_bytes_, bytes);
-    if (!looking_ && grown_bytes() >= std::min(std::max(room_bytes_ / 8, grown_least), soft_ / 4)) look();
+    if (!looking_ &&
+        grown_bytes() >= std::min(std::max(room_bytes_ / 8, uint64_t{env_.tuning.space_look_bytes_min}), soft_ / 4))
+        look();
 }
 
 SpaceState SpaceWatch::judge(uint64_t free_bytes) const {

@@ -80,7 +80,7 @@ private:
     void on_opened(Result<std::unique_ptr<File>> file) {
         if (file) {
             return read_whole(
-                std::move(*file), superblock_file_bytes,
+                env_, std::move(*file), superblock_file_bytes,
                 [self = shared_from_this()](Result<WholeFile> found) { self->on_read(std::move(found)); });
         }
         if (file.error().code != ErrorCode::not_found) return finish(fail(file.error()));

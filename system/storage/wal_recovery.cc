@@ -47,7 +47,7 @@ void WalRecovery::on_opened(Result<std::unique_ptr<File>> file) {
     if (!file) return finish(fail(file.error()));
     Found& found = found_[next_found_];
     found.file = std::move(*file);
-    read_whole(found.file, segment_bytes_max, to(&WalRecovery::on_read));
+    read_whole(env_, found.file, segment_bytes_max, to(&WalRecovery::on_read));
 }
 
 void WalRecovery::on_read(Result<WholeFile> file) {

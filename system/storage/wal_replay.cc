@@ -90,6 +90,7 @@ uint64_t WalReplay::first_sequence() const {
 }
 
 const DecodedHead* WalReplay::find_copy(uint64_t sequence, std::optional<uint64_t> hash) const {
+    if (PLANTED(head_copies_ignored)) return nullptr;
     for (const ParsedSegment& s : held_) {
         for (const DecodedHead& c : s.copies) {
             if (c.head.sequence == sequence && (!hash || c.hash == *hash)) return &c;

@@ -49,7 +49,7 @@ void read_raft_message(Reader& reader, const fb::RaftMessage& from, RaftMessage&
     m.transfer = from.transfer();
     m.recovering = from.recovering();
     m.relayed = from.relayed();
-    m.successor = from.successor();
+    m.successor = from.successor() && !PLANTED(successor_not_decoded);
     reader.require(from.entry_count() == 0 || m.kind == raft::MessageKind::append_request,
                    "only an append carries entries");
 }

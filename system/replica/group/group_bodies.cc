@@ -66,7 +66,7 @@ void GroupBodies::gather(const std::vector<BodyRef>& bodies, storage::BodyReader
             repair_.fetch(std::move(damaged), keep,
                           [places = std::move(places), found = std::move(found),
                            done = std::move(done)](std::vector<Result<Buffer>> fetched) mutable {
-                              for (size_t i = 0; i < places.size(); ++i) {
+                              for (size_t i = 0; i < places.size() && !PLANTED(peers_copy_not_used); ++i) {
                                   found[places[i]] = std::move(fetched[i]);
                               }
                               done(std::move(found));
@@ -91,7 +91,8 @@ void GroupBodies::repair() {
     std::vector<BodyRef> bodies;
     uint64_t bytes = 0;
     for (auto at = missing.upper_bound(asked_last_); at != missing.end(); ++at) {
-        if (bodies.size() == host_.env().tuning.repaired_bodies_at_once || bytes > limits::append_bytes_max) break;
+        if (bodies.size() == host_.env().tuning.repaired_bodies_at_once || bytes > host_.env().tuning.loaded_bytes_max)
+            break;
         bodies.push_back(*at);
         bytes += at->size_bytes;
     }

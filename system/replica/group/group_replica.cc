@@ -238,7 +238,7 @@ void GroupReplica::apply_some(Instant until) {
 
 void GroupReplica::serve_load(const raft::LoadRequest& load) {
     host_.storage().load_entries(
-        group(), load.from, load.to, limits::append_bytes_max,
+        group(), load.from, load.to, host_.env().tuning.loaded_bytes_max,
         guard_.wrap([this, from = load.from, peer = load.peer](Result<std::vector<storage::WalEntry>> loaded) {
             // Applied entries can be replaced by a snapshot. Other entries may exist here alone, so the node stops:
             // after a restart it knows that it has lost them, and another node leads.

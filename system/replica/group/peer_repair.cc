@@ -116,7 +116,7 @@ void PeerRepair::fetch_from(const std::shared_ptr<Fetch>& fetch) {
     uint64_t bytes = 0;
     fetch->asked.clear();
     for (size_t i : fetch->missing) {
-        if (fetch->asked.size() == bodies_max || bytes > limits::append_bytes_max) break;
+        if (fetch->asked.size() == bodies_max || bytes > host_.env().tuning.loaded_bytes_max) break;
         fetch->asked.push_back(i);
         request.bodies.push_back(fetch->bodies[i]);
         bytes += fetch->bodies[i].size_bytes;

@@ -14,14 +14,14 @@ Error too_many(uint64_t limit, uint64_t held) {
 }  // namespace
 
 Result<void> AnswerLine::admit(UserId user) const {
-    constexpr uint64_t enough = 4 * limits::link_window_bytes;
+    const uint64_t enough = 4 * window_bytes_;
     const uint64_t held = shares_.held(user);
     if (held <= enough) return {};
     return fail(too_many(enough, held));
 }
 
 void AnswerLine::send(UserId user, uint64_t request, bool changed, BufferChain frame) {
-    if (waiting_.empty() && connection_.queued_bytes() < limits::link_window_bytes) {
+    if (waiting_.empty() && connection_.queued_bytes() < window_bytes_) {
         return send_now(std::move(frame));
     }
     const uint64_t bytes = frame.size();
@@ -38,7 +38,7 @@ void AnswerLine::send(UserId user, uint64_t request, bool changed, BufferChain f
 }
 
 void AnswerLine::go_on() {
-    while (!waiting_.empty() && connection_.open() && connection_.queued_bytes() < limits::link_window_bytes) {
+    while (!waiting_.empty() && connection_.open() && connection_.queued_bytes() < window_bytes_) {
         Waiting next = waiting_.pop();
         shares_.remove(next.user, next.frame.size());
         send_now(std::move(next.frame));

@@ -1,5 +1,5 @@
 // Sends answers to one balancer. All its clients share the connection. So it must not be lost because it is full, and
-// no user may wait for all that another has asked for. At most limits::link_window_bytes are queued on the connection.
+// no user may wait for all that another has asked for. At most Tuning::link_window_bytes are queued on the connection.
 // The rest waits here, and the users take turns.
 //
 // What waits is bounded, and shared by users (base/shares.h). The user who has most waiting is refused when it asks for
@@ -10,14 +10,18 @@
 #include "system/base/fair_queue.h"
 #include "system/base/ids.h"
 #include "system/base/shares.h"
+#include "system/base/tuning.h"
 #include "system/link/frame_connection.h"
 
 namespace quern::replica {
 
 class AnswerLine {
 public:
-    explicit AnswerLine(link::FrameConnection& connection, size_t bytes_max = limits::waiting_answers_bytes_max)
-        : connection_(connection), shares_(bytes_max, limits::link_window_bytes / 16), bytes_max_(bytes_max) {}
+    AnswerLine(link::FrameConnection& connection, const Tuning& tuning)
+        : connection_(connection),
+          shares_(tuning.waiting_answers_bytes_max, tuning.link_window_bytes / 16),
+          bytes_max_(tuning.waiting_answers_bytes_max),
+          window_bytes_(tuning.link_window_bytes) {}
 
     // Checks a request that asks for messages. The error is `overloaded` while so many bytes of its user wait that more
     // would not reach it sooner.
@@ -42,6 +46,7 @@ private:
     FairQueue<UserId, Waiting> waiting_;
     Shares<UserId> shares_;
     const size_t bytes_max_;
+    size_t window_bytes_;
 };
 
 }  // namespace quern::replica

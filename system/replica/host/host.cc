@@ -40,7 +40,7 @@ ReplicaHost::ReplicaHost(Env& env, HostOptions options, Callback<void(const Erro
       turn_(env, links_.outbox(), [this](const Error& error) { storage_failed(error); }),
       leadership_(*this, options_, groups_, links_),
       registration_(*this, options_, groups_, links_),
-      snapshots_(env, links_, options_.self, options_.heartbeat_interval * 4 + Duration::seconds(1)),
+      snapshots_(env, links_, options_.self, options_.heartbeat_interval * 4 + env.tuning.snapshot_resend_pause),
       requests_(*this, options_, groups_, turn_, links_, snapshots_),
       port_(env, options_, groups_.catalogue(), requests_,
             {.on_began = [this](NodeId node) { links_.session_began(node); },

@@ -30,7 +30,7 @@ HostedGroups::HostedGroups(GroupHost& host, ClusterClock& clock, const HostOptio
       message_room_(options.message_memory_bytes),
       request_turns_(host.env(), recent_users_, 1),
       answer_turns_(host.env(), recent_users_, 1),
-      metadata_(host, clock, options.self, request_turns_, options.tables.queues_max,
+      metadata_(host, clock, options.self, request_turns_, options.tables.catalogue,
                 [this, changed = std::move(catalogue_changed)]() mutable {
                     const CatalogueVersion policy_version = metadata_.catalogue().policy_version();
                     for (const auto& [group, data] : data_) data->permissions_changed(policy_version);
@@ -99,6 +99,11 @@ GroupReplica::Options HostedGroups::group_options(GroupId group, const Uuid& inc
     options.raft.uncommitted_bytes_max = tuning.uncommitted_bytes_max;
     options.raft.committed_entries_max = tuning.committed_entries_max;
     options.raft.load_entries_max = tuning.load_entries_max;
+    options.raft.reads_pending_max = tuning.reads_pending_max;
+    options.raft.pre_vote_repetition = tuning.pre_vote_repetition;
+    options.raft.successor_head_start = tuning.successor_head_start;
+    options.raft.hurried_vote_patience = tuning.hurried_vote_patience;
+    options.raft.late_timer_grace = tuning.late_timer_grace;
     options.raft.faults = &host_.env().faults;
     options.incarnation = incarnation;
     options.initial.voters = voters;

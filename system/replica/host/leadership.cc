@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "system/base/planted_bug.h"
+
 namespace quern::replica {
 
 std::vector<GroupReplica*> Leadership::led() const {
@@ -43,7 +45,8 @@ void Leadership::move_to_best_connected() {
         const size_t own_reach = voters_in_reach(*group, self());
         if (own_reach == group->configuration().voters.size()) continue;
         const NodeId better = best_connected(successors(*group), own_reach);
-        if (!better || !moves_.track_better_leader(group->group(), better, now())) continue;
+        if (!better || PLANTED(better_leader_ignored) || !moves_.track_better_leader(group->group(), better, now()))
+            continue;
         host_.env().log.write(LogLevel::info, "host",
                               "node " + std::to_string(better.value) + " reaches more of group " +
                                   std::to_string(group->group().value) + ": it gets the leadership");
@@ -69,7 +72,7 @@ void Leadership::hand_over_if_disk_fails(bool disk_is_bad) {
             leave(*group);
         } else if (group->group() != metadata_group && !moves_.moved_lately(group->group(), now())) {
             const NodeId successor = with_room(*group);
-            if (successor) hand_to(*group, successor);
+            if (successor && !PLANTED(full_disk_keeps_leading)) hand_to(*group, successor);
         }
     }
 }
@@ -123,6 +126,7 @@ void Leadership::expect_answers(Instant pinged) {
 }
 
 void Leadership::seek_silent_leaders(Instant pinged) {
+    if (PLANTED(sleeper_ignores_silence)) return;
     for (const NodeId silent : links_.silent_since(pinged)) {
         for (const auto& [id, group] : groups_.replicas()) {
             if (group->started() && group->status().leader == silent) group->leader_sought();

@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "system/base/tuning.h"
 #include "system/replica/host/hosted_groups.h"
 #include "system/replica/peers/leader_moves.h"
 #include "system/replica/peers/peer_links.h"
@@ -20,7 +21,7 @@ public:
           election_timeout_(options.election_timeout),
           groups_(groups),
           links_(links),
-          moves_(options.ping_interval, links.ping_patience()),
+          moves_(options.ping_interval, links.ping_patience(), host.env().tuning),
           silence_timer_(host.env().timers) {}
 
     void move_to_best_connected();

@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "system/base/tuning.h"
 #include "system/replica/host/hosted_groups.h"
 #include "system/replica/host/peer_requests.h"
 #include "system/replica/host/request_routes.h"
@@ -24,7 +25,7 @@ public:
           turn_(turn),
           links_(links),
           snapshots_(snapshots),
-          repairs_(snapshots),
+          repairs_(snapshots, host.env().tuning.loaded_bytes_max),
           routes_(host.env(), links) {}
 
     uint64_t forward(const wire::Forward& request, Responder done) override;

@@ -10,7 +10,7 @@ PeerSession::PeerSession(Env& env, PeerRequests& node, std::unique_ptr<link::Fra
     : env_(env),
       node_(node),
       connection_(std::move(connection)),
-      answers_(*connection_),
+      answers_(*connection_, env.tuning),
       name_(std::move(name)),
       ended_(std::move(ended)) {
     connection_->set_body_bytes_max(limits::frame_bytes_max_peer);

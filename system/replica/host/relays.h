@@ -18,7 +18,7 @@ namespace quern::replica {
 class Relays {
 public:
     using Done = Callback<void(Result<wire::Frame>)>;
-    Relays(Env& env, PeerLinks& links, size_t bytes_max = limits::relays_bytes_max)
+    Relays(Env& env, PeerLinks& links, size_t bytes_max)
         : env_(env), links_(links), room_(bytes_max, limits::relay_bytes_min) {}
 
     // Passes a request on. `id` is the caller's number for it. `done` runs from the loop, once, unless cancelled. The

@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "system/base/tuning.h"
 #include "system/replica/host/relays.h"
 #include "system/replica/service/queue_service.h"
 
@@ -11,7 +12,7 @@ namespace quern::replica {
 
 class RequestRoutes {
 public:
-    RequestRoutes(Env& env, PeerLinks& links) : env_(env), relays_(env, links) {}
+    RequestRoutes(Env& env, PeerLinks& links) : env_(env), relays_(env, links, env.tuning.relays_bytes_max) {}
 
     // Hands a request to its group's service, which outlives this object; null: the group is not here. `done` runs from
     // the loop, once, unless cancelled. Returns a number for cancel().

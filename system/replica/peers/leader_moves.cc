@@ -5,9 +5,8 @@
 namespace quern::replica {
 
 Duration LeaderMoves::backoff(GroupId group) const {
-    constexpr unsigned doublings_max = 6;
     const auto moved = moved_.find(group);
-    const unsigned times = moved == moved_.end() ? 0 : std::min(moved->second.times, doublings_max);
+    const size_t times = moved == moved_.end() ? 0 : std::min(moved->second.times, tuning_.leader_move_doublings_max);
     return (ping_patience_ + ping_interval_) * (int64_t{1} << times);
 }
 
@@ -21,7 +20,7 @@ bool LeaderMoves::track_better_leader(GroupId group, NodeId better, Instant now)
 }
 
 void LeaderMoves::record(GroupId group, Instant now) {
-    constexpr int64_t forgotten_after = 16;  // backoffs
+    const auto forgotten_after = static_cast<int64_t>(tuning_.leader_moves_forgotten_after);
     const Duration before = backoff(group);
     Moved& moved = moved_[group];
     if (moved.times > 0 && now - moved.last <= ping_patience_) return;  // this move is still under way

@@ -6,15 +6,15 @@
 #include <map>
 
 #include "system/base/ids.h"
-#include "system/base/time.h"
+#include "system/base/tuning.h"
 
 namespace quern::replica {
 
 class LeaderMoves {
 public:
     // A ping leaves every `ping_interval`. A peer counts as gone when it has not answered for `ping_patience`.
-    LeaderMoves(Duration ping_interval, Duration ping_patience)
-        : ping_interval_(ping_interval), ping_patience_(ping_patience) {}
+    LeaderMoves(Duration ping_interval, Duration ping_patience, const Tuning& tuning)
+        : ping_interval_(ping_interval), ping_patience_(ping_patience), tuning_(tuning) {}
 
     // Notes that `better` is the better leader of the group now. Returns true if it has been for long enough.
     bool track_better_leader(GroupId group, NodeId better, Instant now);
@@ -32,12 +32,13 @@ private:
         Instant last;
     };
     struct Moved {
-        unsigned times = 0;
+        size_t times = 0;
         Instant last;
     };
 
     Duration ping_interval_;
     Duration ping_patience_;
+    const Tuning& tuning_;
     std::map<GroupId, Better> better_;
     std::map<GroupId, Moved> moved_;
 };

@@ -21,7 +21,9 @@ PeerLinks::PeerLinks(Env& env, Options options, PeerLinksHandler& handler)
 
 // How long a link that elections need may take: long enough for a slow disk or network, short enough for the next
 // election.
-Duration PeerLinks::link_patience() const { return std::max(options_.election_timeout * 2, Duration::seconds(1)); }
+Duration PeerLinks::link_patience() const {
+    return std::max(options_.election_timeout * 2, env_.tuning.peer_link_patience_min);
+}
 
 void PeerLinks::connect(const NodeUuid& uuid) {
     for (const metadata::NodeRecord& node : options_.nodes) {
@@ -34,10 +36,9 @@ void PeerLinks::connect(const NodeUuid& uuid) {
         options.secret = options_.keys->current().peer;
         options.software = "quernd";
         options.frame_bytes_max = limits::frame_bytes_max_peer;
-        options.backoff_max = options.refusal_pause = Duration::milliseconds(500);
+        options.backoff_max = options.refusal_pause = env_.tuning.peer_redial_max;
         options.redial_at_once = true;
-        // A process that is being killed may accept one more connection before it closes its port.
-        options.backoff_min = Duration::milliseconds(2);
+        options.backoff_min = env_.tuning.peer_redial_min;
         // If a ping gets no answer, and nothing else comes either, the stream may be half-open.
         options.silence_max = ping_patience();
         // An attempt to connect may begin while nothing comes through. It must not last for several elections after

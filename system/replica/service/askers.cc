@@ -53,9 +53,9 @@ std::optional<Error> Askers::hold(Asker& asker, size_t bytes) {
     QUERN_ASSERT(asker.waiting_bytes == 0);
     asker.waiting_bytes = bytes + least_bytes;
     waiting_.add(asker.user, asker.waiting_bytes);
-    if (waiting_.total() <= waiting_bytes_max || *waiting_.heaviest() != asker.user) return std::nullopt;
+    if (waiting_.total() <= waiting_.total_max() || *waiting_.heaviest() != asker.user) return std::nullopt;
     Error full(ErrorCode::overloaded, "the group's leader cannot hold more waiting requests, and most are this user's",
-               waiting_bytes_max, static_cast<int64_t>(waiting_.held(asker.user)));
+               static_cast<int64_t>(waiting_.total_max()), static_cast<int64_t>(waiting_.held(asker.user)));
     release(asker);
     return full;
 }

@@ -17,9 +17,9 @@ using Responder = Callback<void(wire::Encoded)>;
 
 class Askers {
 public:
-    // How much all requests that wait for their user's turn, or for a read, may take together. Beyond it the user who
-    // has most is refused.
-    static constexpr uint64_t waiting_bytes_max = 64u << 20;
+    // All requests that wait for their user's turn, or for a read, may take `waiting_bytes_max` together. Beyond it the
+    // user who has most is refused.
+    explicit Askers(uint64_t waiting_bytes_max) : waiting_(waiting_bytes_max, 4096) {}
 
     // Adds an asker. `done` gets the answer, unless cancel() comes first. Returns the asker's number, never 0.
     uint64_t add(UserId user, Responder done);
@@ -60,7 +60,7 @@ private:
 
     uint64_t next_ = 1;
     std::map<uint64_t, Asker> askers_;
-    Shares<UserId> waiting_{waiting_bytes_max, 4096};
+    Shares<UserId> waiting_;
     LifeGuard guard_;
 };
 

@@ -34,12 +34,12 @@ UserId lister(const wire::Query& query) {
 }  // namespace
 
 CatalogueService::CatalogueService(GroupHost& host, ClusterClock& clock, NodeId self, UserTurns& turns,
-                                   size_t queues_max, Callback<void()> changed)
+                                   const CatalogueBounds& bounds, Callback<void()> changed)
     : host_(host),
       clock_(clock),
       self_(self),
       turns_(turns),
-      queues_max_(queues_max),
+      bounds_(bounds),
       changed_(std::move(changed)),
       pending_shares_(host.env().tuning.catalogue_commands_waiting_max, pending_unit),
       refusals_(host.env()) {}
@@ -127,7 +127,7 @@ std::unique_ptr<SnapshotSource> CatalogueService::freeze() {
 }
 
 Result<void> CatalogueService::restore(const std::vector<Buffer>& chunks) {
-    Result<metadata::Catalogue> restored = metadata::Catalogue::restore(chunks, queues_max_);
+    Result<metadata::Catalogue> restored = metadata::Catalogue::restore(chunks, bounds_);
     if (!restored) return fail(std::move(restored.error()));
     fail_pending();
     catalogue_ = std::move(*restored);

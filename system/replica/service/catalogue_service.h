@@ -23,7 +23,7 @@ class CatalogueService final : public StateMachine, public GroupService {
 public:
     // `changed` runs after entries that raised the catalogue's version. `turns` are the node's, in which users take
     // turns; they outlive this object.
-    CatalogueService(GroupHost& host, ClusterClock& clock, NodeId self, UserTurns& turns, size_t queues_max,
+    CatalogueService(GroupHost& host, ClusterClock& clock, NodeId self, UserTurns& turns, const CatalogueBounds& bounds,
                      Callback<void()> changed);
     void set_replica(GroupReplica& replica) { replica_ = &replica; }
 
@@ -64,11 +64,11 @@ private:
     ClusterClock& clock_;
     NodeId self_;
     UserTurns& turns_;
-    size_t queues_max_;
+    CatalogueBounds bounds_;
     std::map<UserId, size_t> lists_waiting_;  // lists that wait for their user's turn
     Callback<void()> changed_;
     GroupReplica* replica_ = nullptr;
-    metadata::Catalogue catalogue_{queues_max_};
+    metadata::Catalogue catalogue_{bounds_};
     raft::Status status_;
     FairQueue<UserId, Pending> pending_;  // users take turns
     Shares<UserId> pending_shares_;

@@ -45,7 +45,7 @@ void CatchUp::tick() {
 // True if the receive needs another tick. An entry lets time pass in a few queues only, and others may have had their
 // turn first.
 bool CatchUp::still_behind(const Ticked& one) const {
-    constexpr Duration patience = Duration::seconds(1);
+    const Duration patience = env_.tuning.catch_up_patience;
     return one.time_passed && env_.clock.now() < one.poll->deadline + patience && askers_.has(one.poll->request) &&
            behind(one.poll->command.queue) && !PLANTED(told_nothing_too_soon);
 }

@@ -1,6 +1,7 @@
 #include "system/replica/service/queue_service.h"
 
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::replica {
 
@@ -22,10 +23,11 @@ QueueService::QueueService(GroupHost& host, ClusterClock& clock, const Options& 
     : host_(host),
       clock_(clock),
       options_(options),
-      state_(options.tables.sessions),
+      state_(options.tables.group),
       space_(host, state_, *options.room),
       proposals_(host.env(), clock),
       ticks_(host.env(), clock, state_, proposals_),
+      askers_(host.env().tuning.waiting_request_bytes_max),
       answers_(host.env(), options.self, clock, state_, status_, askers_, *options.answers),
       polls_(host.env(), *this, options.tables.waiters_max),
       catch_up_(host.env(), clock, state_, proposals_, askers_, *options.requests, polls_) {}
@@ -98,7 +100,7 @@ void QueueService::status_changed(const raft::Status& status) {
 std::unique_ptr<SnapshotSource> QueueService::freeze() { return std::make_unique<FrozenQueue>(state_.freeze()); }
 
 Result<void> QueueService::restore(const std::vector<Buffer>& chunks) {
-    Result<queue::GroupState> restored = queue::GroupState::restore(chunks, options_.tables.sessions);
+    Result<queue::GroupState> restored = queue::GroupState::restore(chunks, options_.tables.group);
     if (!restored) return fail(std::move(restored.error()));
     leadership_lost();
     state_ = std::move(*restored);

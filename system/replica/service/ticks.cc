@@ -16,7 +16,8 @@ void Ticks::schedule() {
     const ClusterTime next = state_.next_deadline();
     if (next == ClusterTime::never() || under_way_ || PLANTED(no_tick)) return timer_.cancel();
     const Instant now = env_.clock.now();
-    const Instant soonest = now + Duration::milliseconds(1);
+    constexpr Duration resolution = Duration::milliseconds(1);  // of cluster time
+    const Instant soonest = now + resolution;
     const Instant at = std::max(clock_.instant_of(next, now), soonest);
     if (timer_.pending() && timer_.deadline() == at) return;
     timer_.start(at, [this] { due(); });

@@ -16,7 +16,7 @@ void RepairServer::answer(storage::NodeStorage& storage, GroupReplica& group, co
 }
 
 void RepairServer::send_entries(storage::NodeStorage& storage, const wire::RepairRequest& request, Answer done) {
-    storage.load_entries(request.group, request.from, request.to, limits::append_bytes_max,
+    storage.load_entries(request.group, request.from, request.to, loaded_bytes_max_,
                          guard_.wrap([done = std::move(done)](Result<std::vector<storage::WalEntry>> loaded) mutable {
                              wire::RepairReply reply;
                              if (loaded) {

@@ -9,7 +9,8 @@ namespace quern::replica {
 class RepairServer {
 public:
     using Answer = Callback<void(wire::RepairReply)>;
-    explicit RepairServer(SnapshotExchange& snapshots) : snapshots_(snapshots) {}
+    RepairServer(SnapshotExchange& snapshots, size_t loaded_bytes_max)
+        : snapshots_(snapshots), loaded_bytes_max_(loaded_bytes_max) {}
 
     // Answers one request. `group` is the one that it names, and is started.
     void answer(storage::NodeStorage& storage, GroupReplica& group, const wire::RepairRequest& request, Answer done);
@@ -20,6 +21,7 @@ private:
                      Answer done);
 
     SnapshotExchange& snapshots_;
+    size_t loaded_bytes_max_;
     LifeGuard guard_;
 };
 

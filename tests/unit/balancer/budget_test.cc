@@ -42,7 +42,7 @@ struct Fixture {
         std::optional<Error> ended;
     };
 
-    explicit Fixture(Budget::Sizes sizes = {160 * mib, 100, 100, 100}) : budget(sizes) {}
+    explicit Fixture(Budget::Sizes sizes = {160 * mib, 100, 100}) : budget(sizes, tuning) {}
     Connection& connect(uint64_t user, uint32_t weight = 100) { return connections.emplace_back(budget, user, weight); }
     Poll& poll(const Connection& of) {
         Poll& poll = polls.emplace_back();
@@ -57,6 +57,7 @@ struct Fixture {
         return poll;
     }
 
+    Tuning tuning{.catalogue_requests_per_second_max = 100};
     Budget budget;
     std::list<Connection> connections;
     std::list<Poll> polls;
@@ -109,7 +110,7 @@ TEST(Budget, what_is_there_already_ends_the_users_own_largest_connection) {
 }
 
 TEST(Budget, an_idle_connection_of_the_user_with_most_goes_first) {
-    Fixture f({160 * mib, 100, 100, 100});
+    Fixture f({160 * mib, 100, 100});
     for (int i = 0; i < 90; ++i) ASSERT_TRUE(f.connect(1).entered);
     Fixture::Connection& first = f.connections.front();
     ASSERT_TRUE(first.hold(1 * mib));  // is working
@@ -168,7 +169,7 @@ TEST(Budget, a_weight_is_the_part_that_a_user_may_have) {
 
 // The poll that gives way needs memory for its answer, and there is none left.
 TEST(Budget, whoever_asks_for_a_place_does_not_lose_its_connection_by_it) {
-    Fixture f({160 * mib, 100, 1, 100});
+    Fixture f({160 * mib, 100, 1});
     Fixture::Connection& other = f.connect(1);
     Fixture::Connection& asker = f.connect(2);
     ASSERT_TRUE(asker.hold(100 * mib, Budget::Need::kept));

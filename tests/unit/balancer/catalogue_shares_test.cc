@@ -61,7 +61,7 @@ TEST_F(CatalogueShares, refusals_of_one_user_keep_nobody_else_waiting) {
         for (const auto& [number, answer] : one.answers)
             refused += answer.has_value() && answer->error.code == ErrorCode::overloaded;
     }
-    EXPECT_GE(refused, 20'000u - CatalogueClient::users_waiting_max);
+    EXPECT_GE(refused, 20'000u - usual_tuning.users_waiting_max);
 }
 
 TEST_F(CatalogueShares, queues_that_are_invented_are_looked_up_so_often_and_no_more) {

@@ -70,8 +70,8 @@ TEST(NodeHealth, pings_show_how_long_an_answer_takes_at_least) {
 
 TEST(NodeHealth, a_long_silence_means_that_the_stream_may_be_half_open) {
     const Instant heard{1};
-    EXPECT_FALSE(NodeHealth::may_be_half_open(heard, heard + NodeHealth::silence_telling - Duration::nanoseconds(1)));
-    EXPECT_TRUE(NodeHealth::may_be_half_open(heard, heard + NodeHealth::silence_telling));
+    EXPECT_FALSE(NodeHealth().may_be_half_open(heard, heard + usual_tuning.telling_silence - Duration::nanoseconds(1)));
+    EXPECT_TRUE(NodeHealth().may_be_half_open(heard, heard + usual_tuning.telling_silence));
 }
 
 TEST(NodeHealth, a_new_connection_clears_a_quiet_node) {

@@ -69,7 +69,7 @@ TEST_F(Routing, retries_of_many_requests_are_paid_from_a_budget) {
     const size_t asked = cluster.order.size() - before;
     // Each request has two free rounds. The budget adds a full bucket, ten rounds per second, and a tenth for each
     // request.
-    constexpr size_t bucket = RetryBudget::tenths_max / 10;
+    constexpr size_t bucket = RetryBudget::Bounds{}.saved_max;
     EXPECT_GE(asked, requests * 2 * nodes);
     EXPECT_LE(asked, (requests * 2 + bucket + 50 + requests / 10) * nodes);
     EXPECT_EQ(admin->answers.size(), requests);

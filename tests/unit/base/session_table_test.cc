@@ -67,7 +67,7 @@ TEST(SessionTable, a_floor_is_its_users_alone) {
     EXPECT_EQ(f.check(bob, token(200, 1)), TokenState::fresh);
     // Once the floor has passed, it only shows that a token is late.
     f.now = f.now.plus_ms(119'001);
-    f.table.expire(f.now, 1000);
+    f.table.expire(f.now);
     EXPECT_TRUE(f.table.image().floors.empty());
     EXPECT_EQ(f.table.image().floor, start.plus_ms(119'000));
     EXPECT_EQ(f.check(ann, token(200, 1, f.now.ms)), TokenState::fresh);
@@ -127,10 +127,10 @@ TEST(SessionTable, idle_sessions_end) {
     Fixture f;
     f.remember(ann, token(1, 1));
     f.now = f.now.plus_ms(limits::session_idle_ms_max - 1);
-    f.table.expire(f.now, 1000);
+    f.table.expire(f.now);
     EXPECT_EQ(f.table.size(), 1u);
     f.now = f.now.plus_ms(1);
-    f.table.expire(f.now, 1000);
+    f.table.expire(f.now);
     EXPECT_EQ(f.table.size(), 0u);
     EXPECT_EQ(f.table.results_bytes(), 0u);
     EXPECT_EQ(f.check(bob, token(1, 1)), TokenState::forgotten);  // or late; nobody can tell any more

@@ -72,7 +72,7 @@ TEST(RetryBudget, first_retries_and_few_calls_are_free) {
     RetryBudget budget;
     for (int i = 0; i < 1000; ++i) {
         EXPECT_TRUE(budget.take(0, 1000, Instant{0}));
-        EXPECT_TRUE(budget.take(5, RetryBudget::calls_free_max, Instant{0}));
+        EXPECT_TRUE(budget.take(5, RetryBudget::Bounds{}.calls_free_max, Instant{0}));
     }
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/world/world.h"
+#include "system/base/tuning.h"
 #include "tests/turn_meter.h"
 
 namespace quern {
@@ -15,7 +16,7 @@ struct Turns : testing::Test {
     sim::World world{{.seed = 1}};
     Env& env = world.add_machine({.name = "n"}).env();
     RecentUsers users;
-    UserTurns turns{env, users};
+    UserTurns turns{env, users, usual_tuning.frames_after_wait};
     std::vector<UserId> order;
 
     void wait(UserId user, size_t times) {
@@ -33,16 +34,16 @@ struct Turns : testing::Test {
 };
 
 TEST_F(Turns, have_time_for_so_many_steps) {
-    for (int turn = 0; turn < 3; ++turn) EXPECT_EQ(steps(alice), UserTurns::of_one_user.steps);
+    for (int turn = 0; turn < 3; ++turn) EXPECT_EQ(steps(alice), usual_tuning.turn_steps_of_one_user);
 }
 
 TEST_F(Turns, are_short_while_there_are_others) {
     steps(alice);
     EXPECT_TRUE(turns.step(bob));
     run();
-    EXPECT_EQ(steps(alice), UserTurns::of_several.steps);
-    world.run_for(UserTurns::alone_after);
-    EXPECT_EQ(steps(alice), UserTurns::of_one_user.steps);
+    EXPECT_EQ(steps(alice), usual_tuning.turn_steps_of_several);
+    world.run_for(usual_tuning.one_user_after);
+    EXPECT_EQ(steps(alice), usual_tuning.turn_steps_of_one_user);
 }
 
 TEST_F(Turns, are_taken_by_users_whoever_has_more_waiting) {
@@ -58,7 +59,7 @@ TEST_F(Turns, are_short_however_many_wait) {
     TurnMeter meter(env);
     for (size_t i = 0; i < 1'000; ++i) turns.wait(alice, [&meter] { meter.count(); });
     run();
-    EXPECT_EQ(meter.most(), UserTurns::of_one_user.steps / UserTurns::steps_at_once);
+    EXPECT_EQ(meter.most(), usual_tuning.turn_steps_of_one_user / usual_tuning.frames_after_wait);
 }
 
 TEST_F(Turns, nobody_overtakes_those_who_wait) {
@@ -88,7 +89,7 @@ struct SlowClock final : Clock {
 struct Rests : Turns {
     SlowClock clock{env.clock};
     Env slow_env{clock, env.timers, env.network, env.disk, env.entropy, env.loop, env.log, env.metrics, env.faults};
-    UserTurns slow{slow_env, users};
+    UserTurns slow{slow_env, users, usual_tuning.frames_after_wait};
 
     void wait_slowly(UserId user) {
         slow.wait(user, [this, user] {
@@ -125,7 +126,7 @@ TEST_F(Rests, come_after_what_went_to_a_user_outside_of_his_turns) {
 
 TEST_F(Rests, are_not_for_who_is_alone) {
     users.came(bob, clock.now());
-    world.run_for(UserTurns::lately);
+    world.run_for(usual_tuning.other_user_lately);
     slow.spent(alice, Duration::milliseconds(1));
     EXPECT_TRUE(slow.step(alice));
     for (int i = 0; i < 5; ++i) wait_slowly(alice);

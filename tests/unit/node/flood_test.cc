@@ -1,4 +1,5 @@
 // One user sends far more than a leader can process, and others hardly notice.
+#include "system/base/tuning.h"
 #include "tests/turn_meter.h"
 #include "tests/unit/node/leader_fixture.h"
 
@@ -56,7 +57,7 @@ TEST_F(Flood, is_answered_a_part_at_a_time) {
     world.run_for(Duration::seconds(5));
     EXPECT_EQ(answered, 1'000u);
     // The first part is answered when the entry is applied, the next one in the turn that begins then.
-    EXPECT_LE(meter.most(), 2 * UserTurns::of_one_user.steps);
+    EXPECT_LE(meter.most(), 2 * usual_tuning.turn_steps_of_one_user);
 }
 
 // One round of heartbeats confirms all reads at once.
@@ -92,7 +93,7 @@ TEST_F(Flood, of_listings_delays_the_others_by_few_of_them) {
                                   [&](const wire::QueryReply&) { before_other = listed; });
     world.run_for(Duration::seconds(5));
     EXPECT_EQ(listed, 127u);
-    EXPECT_LE(before_other, 2 * UserTurns::of_several.steps);
+    EXPECT_LE(before_other, 2 * usual_tuning.turn_steps_of_several);
 }
 
 TEST_F(Flood, that_is_withdrawn_leaves_nothing_behind) {

@@ -12,7 +12,7 @@ namespace {
 DueMessage item(int64_t due_ms, uint64_t seq) { return {due_ms, MessageSeq{seq}}; }
 
 TEST(DueIndex, gives_the_earliest_and_of_several_the_oldest) {
-    DueIndex due;
+    DueIndex due(256);
     EXPECT_EQ(due.first(), nullptr);
     due.add(20, MessageSeq{1});
     due.add(10, MessageSeq{3});
@@ -30,7 +30,7 @@ TEST(DueIndex, gives_the_earliest_and_of_several_the_oldest) {
 // Compares the index with a set: times rise, fall and repeat, and the first, the last or any entry is removed.
 TEST(DueIndex, agrees_with_a_set) {
     Prng prng(5);
-    DueIndex due;
+    DueIndex due(256);
     std::set<DueMessage> model;
     for (uint64_t step = 1; step <= 60'000; ++step) {
         const bool grows = step / 10'000 % 2 == 0;

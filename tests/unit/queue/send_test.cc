@@ -176,11 +176,13 @@ TEST(DropOldest, one_large_message_does_not_make_a_million_small_ones_go_at_once
     a.queue_bytes_max = 1000;
     a.overflow = Overflow::drop_oldest;
     GroupFixture f(a);
-    f.send_many(2 * removals_per_entry_max + 1000, 0);
+    ASSERT_EQ(GroupBounds{}.removals_per_entry_max, 32'768u) << "docs/contract.md names this number";
+    ASSERT_EQ(GroupBounds{}.removals_per_message_min, 4u) << "logs that were written already depend on it";
+    f.send_many(2 * GroupBounds{}.removals_per_entry_max + 1000, 0);
     f.send(1000);
     for (size_t entry = 1; entry <= 2; ++entry) {
         EXPECT_EQ(f.send(1000).error, ErrorCode::queue_full);
-        EXPECT_EQ(f.counters().dropped, entry * removals_per_entry_max);
+        EXPECT_EQ(f.counters().dropped, entry * GroupBounds{}.removals_per_entry_max);
     }
     EXPECT_EQ(f.send(1000).error, ErrorCode::ok);
     EXPECT_EQ(f.counters().live(), 1u);
@@ -192,7 +194,7 @@ TEST(DropOldest, another_queue_finds_room_in_an_entry_that_has_removed_much) {
     a.overflow = Overflow::drop_oldest;
     GroupFixture f(a);
     f.ensure(QueueId{8}, a);
-    f.send_many(2 * removals_per_entry_max, 0);
+    f.send_many(2 * GroupBounds{}.removals_per_entry_max, 0);
     f.send(1000);
     f.entry();
     auto send = [&f](QueueId queue, size_t size) {
@@ -209,14 +211,14 @@ TEST(DropOldest, all_messages_of_an_entry_together_make_no_more_go_than_one) {
     a.queue_bytes_max = 1000;
     a.overflow = Overflow::drop_oldest;
     GroupFixture f(a);
-    f.send_many(4 * removals_per_entry_max, 0);
+    f.send_many(4 * GroupBounds{}.removals_per_entry_max, 0);
     f.send(1000);
     f.entry();
     for (int i = 0; i < 3; ++i) {
         (void)f.group.apply({orders, f.version, alice, {}, Send{{SendEntry{f.content(1000), 0, -1}}}}, f.payload());
     }
-    EXPECT_GE(f.counters().dropped, removals_per_entry_max);
-    EXPECT_LE(f.counters().dropped, removals_per_entry_max + 2 * removals_per_message_min);
+    EXPECT_GE(f.counters().dropped, GroupBounds{}.removals_per_entry_max);
+    EXPECT_LE(f.counters().dropped, GroupBounds{}.removals_per_entry_max + 2 * GroupBounds{}.removals_per_message_min);
 }
 
 TEST(DropOldest, lowering_the_maximum_trims_in_slices) {

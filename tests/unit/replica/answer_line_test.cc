@@ -33,7 +33,7 @@ struct AnswerLineTest : testing::Test {
             at_balancer->start();
         });
         ASSERT_TRUE(world.run_until([&] { return at_node && at_balancer; }, Duration::seconds(5)));
-        line = std::make_unique<AnswerLine>(*at_node, 64 * mib);
+        line = std::make_unique<AnswerLine>(*at_node, Tuning{.waiting_answers_bytes_max = 64 * mib});
         node_end.line = line.get();
     }
     void answer(uint64_t user, uint64_t request, size_t bytes, bool changed = false) {

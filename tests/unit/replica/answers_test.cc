@@ -1,5 +1,6 @@
 #include "system/replica/service/answers.h"
 
+#include "system/base/tuning.h"
 #include "tests/unit/replica/serving.h"
 
 namespace quern::replica {
@@ -44,7 +45,7 @@ struct AnswersTest : CommandLog {
     raft::Status status;
     RecentUsers users;
     UserTurns turns{env, users, 1};
-    Askers askers;
+    Askers askers{usual_tuning.waiting_request_bytes_max};
     std::optional<Answers> answers;
     std::vector<wire::Response> given;
     size_t reads = 0;  // of the state

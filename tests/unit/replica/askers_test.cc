@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/world/world.h"
+#include "system/base/tuning.h"
 
 namespace quern::replica {
 namespace {
@@ -22,7 +23,7 @@ struct Asking : testing::Test {
     Env& env = world.add_machine({.name = "n1"}).env();
     RecentUsers users;
     UserTurns turns{env, users, 1};
-    Askers askers;
+    Askers askers{usual_tuning.waiting_request_bytes_max};
     size_t answered = 0;
     size_t worked = 0;
 };

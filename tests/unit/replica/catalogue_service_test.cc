@@ -18,7 +18,8 @@ struct CatalogueServiceTest : OneVoter {
         OneVoter::SetUp();
         life = live(env);
         ASSERT_NE(life, nullptr);
-        service = std::make_unique<CatalogueService>(*life, clock, NodeId(1), turns, 1000, [this] { ++changes; });
+        service = std::make_unique<CatalogueService>(*life, clock, NodeId(1), turns,
+                                                     CatalogueBounds{.queues_max = 1000}, [this] { ++changes; });
         life->start(*service, service.get());
         service->set_replica(*life->group);
     }

@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "system/base/tuning.h"
 #include "tests/unit/replica/serving.h"
 
 namespace quern::replica {
@@ -50,7 +51,7 @@ struct CatchUpTest : CommandLog, LongPollsHost {
     std::map<uint64_t, ErrorCode> errors;
     RecentUsers users;
     UserTurns turns{env, users, 1};
-    Askers askers;
+    Askers askers{usual_tuning.waiting_request_bytes_max};
     LongPolls polls{env, *this};
     CatchUp catch_up{env, clock, group.state, group.proposals, askers, turns, polls};
 };

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "system/base/tuning.h"
+
 namespace quern::replica {
 namespace {
 
@@ -17,7 +19,7 @@ struct Moves : testing::Test {
         return now - began;
     }
     Instant now{1'000'000'000'000};
-    LeaderMoves moves{interval, patience};
+    LeaderMoves moves{interval, patience, usual_tuning};
 };
 
 TEST_F(Moves, wait_until_a_node_has_been_the_better_one_for_a_while) {

@@ -23,7 +23,7 @@ struct RepairServerTest : MailboxTest {
 
     LinkedNode node{world};
     SnapshotExchange exchange{LinkedNode::of(world, "n1"), node.links, NodeId(1), Duration::seconds(1)};
-    RepairServer server{exchange};
+    RepairServer server{exchange, limits::append_bytes_max};
     wire::RepairRequest request;
 };
 

@@ -187,7 +187,7 @@ TEST_F(BodyReads, nothing_is_read_for_who_has_gone) {
 TEST_F(BodyReads, what_waits_for_its_users_turn_keeps_its_room) {
     send(1);
     RecentUsers users;
-    UserTurns turns(world.env, users);
+    UserTurns turns(world.env, users, 8);
     while (turns.step(UserId(1))) {}
     int64_t held = 0;
     node->read_bodies(GroupId(1), refs(1, 10), BodyReader(UserId(1), &turns, {}),

@@ -347,7 +347,7 @@ TEST_F(Bodies, a_full_disk_refuses_and_later_accepts) {
 
 TEST(BodyIndex, behaves_like_a_map) {
     EXPECT_TRUE(rc::check([](const std::vector<std::pair<uint16_t, bool>>& steps) {
-        BodyIndex index;
+        BodyIndex index(*rc::gen::element<size_t>(1, 3, 512));
         std::map<uint64_t, uint32_t> model;
         for (const auto& [key, insert] : steps) {
             // Keys are repeated and spread over several chunks.
