@@ -76,14 +76,15 @@ void read_local_snapshot(storage::NodeStorage& storage, GroupId group, Callback<
     });
 }
 
-LocalSnapshotTask::LocalSnapshotTask(storage::NodeStorage& storage, const Tuning& tuning, GroupId group,
-                                     raft::SnapshotMeta meta, std::unique_ptr<SnapshotSource> source, Repair repair,
-                                     Callback<void(Result<raft::SnapshotMeta>)> done)
+LocalSnapshotTask::LocalSnapshotTask(storage::NodeStorage& storage, Env& env, GroupId group, raft::SnapshotMeta meta,
+                                     std::unique_ptr<SnapshotSource> source, const std::vector<BodyRef>& dropped,
+                                     Repair repair, Callback<void(Result<raft::SnapshotMeta>)> done)
     : storage_(storage),
-      tuning_(tuning),
+      env_(env),
       group_(group),
       meta_(std::move(meta)),
       source_(std::move(source)),
+      dropped_(dropped),
       repair_(std::move(repair)),
       done_(std::move(done)) {}
 
@@ -97,7 +98,7 @@ void LocalSnapshotTask::start() {
 }
 
 void LocalSnapshotTask::append_next() {
-    Buffer chunk = source_->next_chunk(tuning_.written_chunk_bytes);
+    Buffer chunk = source_->next_chunk(env_.tuning.written_chunk_bytes);
     if (chunk.empty()) return carry_next();
     writer_->append(std::move(chunk), guard_.wrap([this](Result<void> written) {
         if (!written) return end(fail(std::move(written.error())));
@@ -106,7 +107,7 @@ void LocalSnapshotTask::append_next() {
 }
 
 void LocalSnapshotTask::carry_next() {
-    live_ = source_->next_bodies(tuning_.bodies_carried_at_once);
+    live_ = source_->next_bodies(env_.tuning.bodies_carried_at_once);
     if (live_.empty()) return sync_bodies();
     carry(false);
 }
@@ -115,13 +116,38 @@ void LocalSnapshotTask::carry(bool repaired) {
     storage_.carry_over(group_, live_, guard_.wrap([this, repaired](Result<void> carried) {
         if (carried && PLANTED(first_bodies_carried_alone)) source_->next_bodies(SIZE_MAX);
         if (carried) return carry_next();
-        const ErrorCode code = carried.error().code;
-        if (repaired || (code != ErrorCode::corrupt && code != ErrorCode::not_found)) {
-            return end(fail(std::move(carried.error())));
+        if (carried.error().code == ErrorCode::not_found && !PLANTED(dropped_body_fails_snapshot)) {
+            std::sort(live_.begin(), live_.end());
+            dropped_seen_ = 0;
+            return leave_out_dropped(repaired, std::move(carried.error()), false);
         }
-        damaged_.clear();
-        find_damaged(0);
+        on_carry_failed(repaired, std::move(carried.error()));
     }));
+}
+
+// Looks for damage as the reason why bodies could not be copied, once for each list of bodies.
+void LocalSnapshotTask::on_carry_failed(bool repaired, Error why) {
+    const bool may_be_damage = why.code == ErrorCode::corrupt || why.code == ErrorCode::not_found;
+    if (repaired || !may_be_damage) return end(fail(std::move(why)));
+    damaged_.clear();
+    find_damaged(0);
+}
+
+// Takes the bodies out of `live_` that were dropped since the state was frozen, and copies the others. Those that had
+// left the log before are gone for good, and nobody needs them: the log behind this snapshot removes their messages.
+// A purge may have dropped millions, so they are looked at in slices.
+void LocalSnapshotTask::leave_out_dropped(bool repaired, Error missed, bool any) {
+    const size_t until = std::min(dropped_.size(), dropped_seen_ + env_.tuning.dropped_bodies_compared_per_turn);
+    for (; dropped_seen_ < until; ++dropped_seen_) {
+        const auto at = std::lower_bound(live_.begin(), live_.end(), dropped_[dropped_seen_]);
+        if (at == live_.end() || *at != dropped_[dropped_seen_]) continue;
+        live_.erase(at);
+        any = true;
+    }
+    if (dropped_seen_ < dropped_.size()) {
+        return env_.loop.post(guard_.wrap([this, repaired, missed, any] { leave_out_dropped(repaired, missed, any); }));
+    }
+    any ? carry(repaired) : on_carry_failed(repaired, std::move(missed));
 }
 
 // Looks for damaged bodies among `live_`, from this position on. It reads those of one entry at a time, since all of

@@ -27,8 +27,10 @@ class LocalSnapshotTask {
 public:
     // Gets bodies that are damaged here from peers, and stores them here again. Some may remain damaged.
     using Repair = Callback<void(std::vector<BodyRef>, Callback<void()>)>;
-    LocalSnapshotTask(storage::NodeStorage& storage, const Tuning& tuning, GroupId group, raft::SnapshotMeta meta,
-                      std::unique_ptr<SnapshotSource> source, Repair repair,
+    // The owner adds to `dropped` the bodies that the state no longer needs since it was frozen. The list outlives
+    // this object.
+    LocalSnapshotTask(storage::NodeStorage& storage, Env& env, GroupId group, raft::SnapshotMeta meta,
+                      std::unique_ptr<SnapshotSource> source, const std::vector<BodyRef>& dropped, Repair repair,
                       Callback<void(Result<raft::SnapshotMeta>)> done);
     void start();
 
@@ -36,6 +38,8 @@ private:
     void append_next();
     void carry_next();
     void carry(bool repaired);
+    void leave_out_dropped(bool repaired, Error missed, bool any);
+    void on_carry_failed(bool repaired, Error why);
     void find_damaged(size_t from);
     void sync_bodies();
     void finish_file();
@@ -43,10 +47,12 @@ private:
     void end(Result<raft::SnapshotMeta> result);
 
     storage::NodeStorage& storage_;
-    const Tuning& tuning_;
+    Env& env_;
     GroupId group_;
     raft::SnapshotMeta meta_;
     std::unique_ptr<SnapshotSource> source_;
+    const std::vector<BodyRef>& dropped_;
+    size_t dropped_seen_ = 0;  // so many of them were compared with `live_`
     Repair repair_;
     std::vector<BodyRef> live_;  // the bodies that are being copied now
     std::vector<BodyRef> damaged_;

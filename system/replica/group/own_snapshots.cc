@@ -16,7 +16,7 @@ void OwnSnapshots::take(const raft::SnapshotMeta& meta, StateMachine& machine) {
     QUERN_ASSERT(dropped_meanwhile_.empty());
     activities_.set(Activity::writing_snapshot, true);
     task_ = std::make_unique<LocalSnapshotTask>(
-        host_.storage(), host_.env().tuning, group_, meta, machine.freeze(),
+        host_.storage(), host_.env(), group_, meta, machine.freeze(), dropped_meanwhile_,
         [this](std::vector<BodyRef> bodies, Callback<void()> repaired) {
             repair_.fetch(std::move(bodies), true,
                           [repaired = std::move(repaired)](PeerRepair::Bodies) mutable { repaired(); });
@@ -28,9 +28,9 @@ void OwnSnapshots::take(const raft::SnapshotMeta& meta, StateMachine& machine) {
 void OwnSnapshots::ended(const Result<raft::SnapshotMeta>& result) {
     task_.reset();
     activities_.set(Activity::writing_snapshot, false);
-    // Bodies that were dropped after the state was frozen were copied all the same.
+    // Bodies that were dropped after the state was frozen may have been copied all the same.
     for (const BodyRef& body : std::exchange(dropped_meanwhile_, {})) host_.storage().drop_body(group_, body);
-    // So were bodies that a received snapshot no longer refers to.
+    // So may bodies that a received snapshot no longer refers to.
     if (std::exchange(restored_meanwhile_, false)) bodies_.retain_live(index_);
     if (!result) {
         bodies_.repair_later();  // it may have found damage, and a quiet group takes no other snapshot

@@ -45,9 +45,9 @@ private:
     Activities& activities_;
     Callback<void(const raft::SnapshotMeta&)> taken_;
     LogIndex index_;
+    std::vector<BodyRef> dropped_meanwhile_;
     std::unique_ptr<LocalSnapshotTask> task_;
     Instant not_before_;
-    std::vector<BodyRef> dropped_meanwhile_;
     bool restored_meanwhile_ = false;
 };
 
