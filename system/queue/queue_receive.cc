@@ -2,19 +2,25 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/queue/group_state.h"
 #include "system/queue/queue_state.h"
 
 namespace quern::queue {
 
-Reply QueueState::receive(ApplyContext& ctx, const Receive& command) {
+Result<void> check_receive(const Receive& command) {
     if (command.messages_max < 1 || command.messages_max > limits::receive_entries_max) {
-        return {Error(ErrorCode::invalid_argument, "number of messages out of range", limits::receive_entries_max,
-                      command.messages_max)};
+        return fail(Error(ErrorCode::invalid_argument, "number of messages out of range", limits::receive_entries_max,
+                          command.messages_max));
     }
     if (command.visibility_ms < -1 || (command.visibility_ms > visibility_ms_max && !PLANTED(lease_without_end))) {
-        return {Error(ErrorCode::invalid_argument, "visibility timeout out of range", visibility_ms_max,
-                      command.visibility_ms)};
+        return fail(Error(ErrorCode::invalid_argument, "visibility timeout out of range", visibility_ms_max,
+                          command.visibility_ms));
     }
+    return {};
+}
+
+Reply QueueState::receive(ApplyContext& ctx, const Receive& command) {
+    if (Result<void> valid = check_receive(command); !valid) return {std::move(valid.error())};
     ReceiveReply reply;
     if (data_->counters.ready == 0) return {std::move(reply)};
     const MessageSeq current = data_->first_current(ctx.time);

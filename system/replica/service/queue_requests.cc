@@ -126,6 +126,11 @@ void QueueService::handle(IncomingRequest call, wire::Operation& operation) {
 }
 
 void QueueService::handle_receive(IncomingRequest call, const wire::ReceiveRequest& request) {
+    const queue::Receive receive{request.messages_max, request.visibility_ms};
+    // The state machine would see the receive only once a message is ready.
+    if (Result<void> valid = queue::check_receive(receive); !valid && !PLANTED(receive_checked_late)) {
+        return respond_error(call.id, call.base.queue, std::move(valid.error()));
+    }
     const queue::Attributes* attributes = state_.attributes(call.base.queue);
     QUERN_ASSERT(attributes != nullptr);  // check() saw it in this turn
     const int64_t wait_ms = request.wait_ms >= 0 ? request.wait_ms : attributes->receive_wait_ms;
@@ -136,7 +141,7 @@ void QueueService::handle_receive(IncomingRequest call, const wire::ReceiveReque
     poll->deadline =
         now() + Duration::milliseconds(PLANTED(endless_wait_overflows) ? wait_ms : std::min(wait_ms, poll_wait_ms_max));
     poll->command = std::move(call.base);
-    poll->command.operation = queue::Receive{request.messages_max, request.visibility_ms};
+    poll->command.operation = receive;
     catch_up_.receive(std::move(poll));
 }
 
@@ -203,8 +208,8 @@ void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
     const bool alone = call.first_attempt || PLANTED(repetition_refused_as_full);
     if (!alone || !refusal(state_, clock_, host_.env(), call.base)) return submit_call(std::move(call), fill_sent);
     // The queue is full. Senders who go on must not fill all logs with what is refused, so there is no log entry, if
-    // this node still leads and the queue is still full then. A repetition is refused in the log: an earlier attempt may
-    // still be applied, and only the log can tell.
+    // this node still leads and the queue is still full then. A repetition is refused in the log: an earlier attempt
+    // may still be applied, and only the log can tell.
     const uint64_t id = call.id;
     const QueueId queue = call.base.queue;
     const size_t bytes = call.body.size();

@@ -106,6 +106,13 @@ TEST_F(Service, serves_what_was_sent_and_again_after_the_lease) {
     EXPECT_LE((world.now() - leased).to_milliseconds(), 2'050);
 }
 
+TEST_F(Service, refuses_too_long_a_lease_though_no_message_is_ready) {
+    constexpr int64_t longest_ms = 12 * 3'600'000;
+    lead();
+    EXPECT_EQ(receive(0, longest_ms), 0u);
+    EXPECT_EQ(ask(wire::ReceiveRequest{1, 1'000, longest_ms + 1}).error.code, ErrorCode::invalid_argument);
+}
+
 TEST_F(Service, takes_no_message_without_room) {
     lead();
     life->room_left.disk_bytes = 0;
