@@ -1,5 +1,7 @@
 #include "system/queue/retired_messages.h"
 
+#include <algorithm>
+
 namespace quern::queue {
 
 void RetiredMessages::free_slice(size_t messages_max, std::vector<BodyRef>& dead) {
@@ -10,8 +12,8 @@ void RetiredMessages::free_slice(size_t messages_max, std::vector<BodyRef>& dead
         const MessagePage* page = table.next_page(0, number);
         QUERN_ASSERT(page != nullptr);
         const auto count = static_cast<size_t>(std::popcount(page->live));
-        if (count > left) return;
-        left -= count;
+        if (count > left && left < messages_max) return;
+        left -= std::min(count, left);
         messages_ -= count;
         const auto of_owner = messages_of_.find(tables_.front().owner);
         of_owner->second -= count;

@@ -26,8 +26,8 @@ public:
         messages_of_[table.owner] += count;
         tables_.push_back(std::move(table));
     }
-    // Frees whole pages, oldest tables first, of at most `messages_max` messages together; their
-    // bodies are appended to `dead`.
+    // Frees whole pages, oldest tables first, of at most `messages_max` messages together, but at least one page.
+    // Their bodies are appended to `dead`.
     void free_slice(size_t messages_max, std::vector<BodyRef>& dead);
     bool empty() const { return tables_.empty(); }
     uint64_t messages() const { return messages_; }

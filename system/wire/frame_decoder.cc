@@ -215,7 +215,11 @@ Result<void> FrameDecoder::consumed(size_t size, std::vector<Frame>& frames) {
         stranger_ = begins_like_http(start) ? Stranger::http : begins_like_tls(start) ? Stranger::tls : Stranger::none;
     }
     if (!found.damage) filled_ = found.complete_bytes;
+    const size_t rest = filled_ - found.complete_bytes;
+    const size_t frames_before = frames.size();
     if (found.complete_bytes > 0) cut_frames(found.complete_bytes, frames);
+    // A frame that got lost here would look like a fault of the network.
+    QUERN_ASSERT(filled_ == rest && (found.complete_bytes == 0 || frames.size() > frames_before));
     next_bytes_ = found.next_bytes;
     if (!found.damage) return std::move(found.damage);
     if (filled_ == 0 && chunk_.size() > usual_bytes()) chunk_ = {};

@@ -104,6 +104,15 @@ TEST(Snapshot, bodies_are_those_of_live_messages_in_order) {
     EXPECT_EQ(bodies.size(), 201u);
 }
 
+TEST(Purge, frees_a_page_in_each_entry_however_little_an_entry_may_do) {
+    GroupFixture f;
+    f.send_many(3);
+    f.apply(orders, Purge{});
+    f.group = GroupState::restore(snapshot(f.group), {.swept_per_entry_max = 2}).value();
+    f.tick();
+    EXPECT_EQ(f.group.take_dead_bodies().size(), 3u);
+}
+
 TEST(Snapshot, purged_bodies_that_wait_are_reported_after_a_restore_as_well) {
     GroupFixture f;
     f.send_many(2500);
