@@ -285,6 +285,16 @@ quern_plan_catches(requests_end_in_one_turn hostile_crowd_loses_its_link H3)
 quern_plan_catches(polls_found_one_by_one hostile_crowd_is_cancelled H3)
 quern_plan_catches(peek_without_bound hostile_peeks_at_large_messages H4)
 quern_plan_catches(tenants_list_each_other hostile_tenant_lists_queues Q19)
+# These are hidden by what a cluster does against faults. They need a run without any, a drill, or a tour.
+quern_plan_catches(dropped_body_fails_snapshot deleted_while_a_snapshot_copies_bodies L19)
+quern_plan_catches(receive_checked_late endless_lease_asked_of_an_empty_queue Q23)
+quern_plan_catches(successor_not_decoded calm_cluster R19)
+quern_plan_catches(full_disk_keeps_leading drill_leader_with_a_full_disk L16)
+quern_plan_catches(better_leader_ignored drill_leader_with_a_cut_link L16)
+quern_plan_catches(sleeper_ignores_silence drill_sleeping_leader_stands_still L17)
+quern_plan_catches(head_copies_ignored drill_lost_head R18)
+quern_plan_catches(peers_copy_not_used drill_rotten_body L21)
+quern_plan_catches(links_made_again_and_again calm_cluster "L19 .*VIOLATION L20")
 add_test(NAME planted_bugs.a_campaign_has_its_canary
          COMMAND quern-sim run --seeds 1..3)
 set_tests_properties(planted_bugs.a_campaign_has_its_canary PROPERTIES

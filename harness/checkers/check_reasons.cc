@@ -4,9 +4,7 @@ namespace quern::harness {
 
 namespace {
 
-constexpr int64_t undisturbed_call_ms_max = 1'000;
-
-bool has_reason(const Operation& op, const Reasons& reasons) {
+bool has_reason(const Operation& op, const Reasons& reasons, bool faults) {
     switch (op.error) {
         case ErrorCode::ok:
         case ErrorCode::queue_does_not_exist: return true;  // check_existence judges it
@@ -15,6 +13,14 @@ bool has_reason(const Operation& op, const Reasons& reasons) {
         case ErrorCode::access_denied: return !op.user.empty();
         case ErrorCode::insufficient_storage: return reasons.full_disks;
         case ErrorCode::protocol_error: return reasons.corrupt_bytes;
+        default: return faults && comes_of_faults(op.error);
+    }
+}
+
+}  // namespace
+
+bool comes_of_faults(ErrorCode code) {
+    switch (code) {
         case ErrorCode::connection_refused:
         case ErrorCode::connection_reset:
         case ErrorCode::connection_closed:
@@ -23,20 +29,21 @@ bool has_reason(const Operation& op, const Reasons& reasons) {
         case ErrorCode::unavailable:
         case ErrorCode::overloaded:
         case ErrorCode::deadline_exceeded:
-        case ErrorCode::outcome_unknown: return reasons.faults;
+        case ErrorCode::outcome_unknown: return true;
         default: return false;
     }
 }
-
-}  // namespace
 
 void check_reasons(const History& history, const Reasons& reasons, Verdict& verdict) {
     for (const Operation& op : history.operations) {
         if (op.hostile || !op.returned()) continue;
         const int64_t took_ms = (op.returned_ns - op.invoked_ns) / 1'000'000;
-        if (!has_reason(op, reasons)) {
+        const bool faults = reasons.faults && op.returned_ns >= reasons.faults_from_ns;
+        const bool may_wait_anew = op.wait_ms > 0 && op.wait_ms == reasons.queues_wait_ms;
+        const int64_t slack_ms = may_wait_anew ? Reasons{}.call_ms_max : reasons.call_ms_max;
+        if (!has_reason(op, reasons, faults)) {
             verdict.add("Q21", "a call was refused for a reason that was not there: " + to_string(op), op.returned_ns);
-        } else if (!reasons.faults && took_ms > op.wait_ms + undisturbed_call_ms_max) {
+        } else if (!faults && took_ms > op.wait_ms + slack_ms) {
             verdict.add("L2", "a call was slow though nothing was in its way: " + to_string(op), op.returned_ns);
         }
     }

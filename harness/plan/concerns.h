@@ -26,6 +26,7 @@ enum class Concern : uint64_t {
     extras = 1017,
     library = 1018,     // identity: the client
     lost_syncs = 1019,  // identity: the machine, ordinal: its life
+    tours = 1020,
 };
 
 inline uint64_t draw(uint64_t seed, Concern concern, uint64_t identity, uint64_t ordinal) {

@@ -20,6 +20,7 @@ enum class Drill : uint8_t {
     hand_over,
     sleep,
     lost_head,
+    rotten_body,
     count
 };
 
@@ -28,7 +29,7 @@ constexpr size_t drill_count = static_cast<size_t>(Drill::count);
 constexpr std::string_view drill_name(Drill drill) {
     constexpr std::array<std::string_view, drill_count> names = {"none",      "overload",   "hot queue", "slow node",
                                                                  "churn",     "full disks", "hostile",   "leader dies",
-                                                                 "hand-over", "sleep",      "lost head"};
+                                                                 "hand-over", "sleep",      "lost head", "rotten body"};
     return names[static_cast<size_t>(drill)];
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "harness/plan/concerns.h"
+#include "harness/plan/drill.h"
 #include "harness/plan/roles.h"
 #include "harness/plan/run_plan.h"
 #include "sim/faults/plan_generate.h"
@@ -234,6 +235,18 @@ void draw_drill(RunPlan& plan) {
     if (plan.drill == 4 && !soon_cut) plan.drill = 0;
 }
 
+// Takes all faults out of a plan. Judges are strictest where nothing is in the way, and drills of one group need sound
+// disks. Those plans that get no such drill get small limits.
+void make_calm(RunPlan& plan, const Swarm& w) {
+    plan.faults.faults.clear();
+    plan.fault_points = 0;
+    plan.chaos_ms = std::min<int64_t>(plan.chaos_ms, 10'000);
+    using enum Drill;
+    constexpr std::array drills = {none,      none,  none,  none,      leader_dies, hand_over,
+                                   hand_over, sleep, sleep, lost_head, rotten_body, rotten_body};
+    plan.drill = static_cast<int64_t>(drills[static_cast<size_t>(w.between(11, 1, drills.size()) - 1)]);
+}
+
 }  // namespace
 
 RunPlan make_plan(uint64_t seed, bool faults, PlanKind kind, const SwarmWeights& weights) {
@@ -255,6 +268,10 @@ void add_extras(RunPlan& plan, uint32_t hostile) {
     add_attacks(plan, hostile);
     const Swarm w(plan.seed, Concern::extras);
     plan.probes = 1;
+    // The longest runs wait for retention, which they would not reach as calm ones.
+    const bool usual = !plan.faults.faults.empty() && plan.attacks.empty() && plan.drill == 0 && plan.chaos_ms < 90'000;
+    const bool calm = usual && w.between(10, 1, 6) == 1;
+    if (calm) make_calm(plan, w);
     std::vector<sim::Fault>& faults = plan.faults.faults;
     if (!faults.empty()) plan.late_answers = w.one_of(1, {0, 0, 0, 0, 3, 30});
     if (!faults.empty()) plan.lost_syncs = w.one_of(8, {0, 0, 50, 100});
@@ -263,12 +280,14 @@ void add_extras(RunPlan& plan, uint32_t hostile) {
         faults.insert(faults.end(), more.begin(), more.end());
         plan.faults.sort();
     }
-    // Attacks and drills judge times and memory by bounds that hold for the usual limits and clients.
-    if (!plan.attacks.empty() || plan.drill != 0) return;
-    if (w.one_of(3, {0, 1}) == 1) plan.limits = draw_small_limits(plan.seed);
-    if (w.between(4, 1, 10) == 1) plan.sessions_max = w.between(5, 1, 3);
+    // Attacks and drills judge times and memory by bounds that hold for the usual limits. Further clients have ended
+    // before a drill, but leave their sessions behind.
+    if (!plan.attacks.empty() || plan.drill == static_cast<int64_t>(Drill::churn)) return;
+    if (plan.drill == 0 && (calm || w.one_of(3, {0, 1}) == 1)) plan.limits = draw_small_limits(plan.seed, !calm);
+    if (plan.drill == 0 && !calm && w.between(4, 1, 10) == 1) plan.sessions_max = w.between(5, 1, 3);
     plan.listings = w.one_of(6, {0, 0, 1});
-    plan.library_clients = w.one_of(7, {0, 0, 0, 0, 0, 0, 1, 3});
+    plan.tours = plan.listings == 0 && (calm || w.one_of(9, {0, 1}) == 1) ? 1 : 0;
+    plan.library_clients = calm ? w.one_of(7, {0, 1}) : w.one_of(7, {0, 0, 0, 0, 0, 0, 1, 3});
 }
 
 }  // namespace quern::harness

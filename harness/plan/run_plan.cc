@@ -47,6 +47,7 @@ std::vector<Knob> knobs_of(RunPlan& p) {
         {"scripted", &p.scripted},
         {"library_clients", &p.library_clients},
         {"listings", &p.listings},
+        {"tours", &p.tours},
         {"probes", &p.probes},
         {"stale_per_cent", &p.stale_per_cent},
         {"forged_per_cent", &p.forged_per_cent},

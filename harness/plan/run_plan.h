@@ -39,7 +39,7 @@ struct RunPlan {
     int64_t fault_points = 0;       // 1: the product's own rare paths are taken often; 2: many calls end in doubt
     int64_t late_answers = 0;       // of a hundred answers of leaders, balancers get so many late
     int64_t lost_syncs = 0;         // of a hundred starts on a disk that may lose data, so many miss its last syncs
-    int64_t sessions_max = 0;       // of each data group; 0: as small_tables says
+    int64_t sessions_max = 0;       // of each data group; 0: as small_tables and the limits say
     LimitValues limits = LimitValues(limit_names().size());
     // The workload.
     int64_t clients = 8;
@@ -61,6 +61,7 @@ struct RunPlan {
     int64_t scripted = 0;         // 1: runs the operations below instead of drawn ones
     int64_t library_clients = 0;  // so many more have a producer and a consumer of the client library
     int64_t listings = 0;         // 1: one more client lists queues and users in small pages
+    int64_t tours = 0;            // 1: one more client tries all operations in turn; there are no listings then
     int64_t probes = 0;           // 1: after the heal each client and each balancer must get a send through
     std::array<int64_t, op_kind_count> weights{};
     // Phases.
@@ -100,7 +101,8 @@ constexpr uint32_t hostile_per_cent = 10;
 void add_attacks(RunPlan& plan, uint32_t per_cent);
 
 // Adds all that a campaign draws beyond make_plan(): attacks, small limits, faults by role, late answers, lost syncs,
-// listings, producers and consumers. What the plan has stays as it was.
+// listings, tours, producers and consumers. What the plan has stays as it was, except that one plan in ten loses its
+// faults.
 void add_extras(RunPlan& plan, uint32_t hostile);
 
 // Says what a seed may draw.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "harness/run/awaited_call.h"
+
 namespace quern::harness {
 
 namespace {
@@ -18,22 +20,13 @@ wire::Request change_of_grant(const std::string& user, const std::string& prefix
 }  // namespace
 
 std::optional<wire::Response> Administrator::ask(const wire::Request& request, std::initializer_list<ErrorCode> done) {
-    struct Answer {
-        bool came = false;
-        Result<wire::Response> response = fail(ErrorCode::timed_out, "no answer");
-    };
     const sim::SimTime end = bed_.now() + done_within;
     while (bed_.now() < end && bed_.clock().time_left()) {
-        const auto answer = std::make_shared<Answer>();  // shared, since the answer may come when this loop has ended
-        crew_.first().library().call(wire::Request(request),
-                                     [answer](Result<wire::Response> response) {
-                                         *answer = {true, std::move(response)};
-                                     },
-                                     {done_within});
-        bed_.clock().run_until([&] { return answer->came; }, end - bed_.now());
-        const ErrorCode code = answer->response ? answer->response->error.code : ErrorCode::timed_out;
+        AwaitedCall call(crew_.first().library(), request, {done_within});
+        bed_.clock().run_until([&call] { return call.answer().has_value(); }, end - bed_.now());
+        const ErrorCode code = call.answer() ? call.answer()->error.code : ErrorCode::timed_out;
         if (code == ErrorCode::ok || std::find(done.begin(), done.end(), code) != done.end()) {
-            return std::move(*answer->response);
+            return std::move(call.answer());
         }
         supervisor_.run_until([] { return false; }, Duration::milliseconds(100));
     }

@@ -55,7 +55,12 @@ bool drill_hand_over(const GroupDrill& drill, Administrator& administrator) {
     if (!drill.bed.cluster().healthy()) return false;
     wire::Request request;
     request.operation = wire::TransferLeaderRequest{drill.group, drill.node(&next)};
-    (void)administrator.ask(request);
+    const sim::SimTime asked = drill.bed.now();
+    const bool answered = administrator.ask(request).has_value();
+    const Duration patience = drill.bed.cluster().shape().election_timeout * 2 + drill.ground.election_time();
+    if ((!answered || drill.bed.now() - asked > patience) && drill.bed.clock().time_left()) {
+        drill.bed.found("L16", "the request to hand over is not answered in time");
+    }
     const auto leads = [&] { return drill.status(&next).leader_ready; };
     if (!drill.ground.expect("L16", next.name() + " leads, as it was told", drill.ground.election_time(), leads)) {
         return true;

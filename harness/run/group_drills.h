@@ -26,5 +26,7 @@ bool hand_over_fills_disk(const RunPlan& plan);
 bool drill_sleep(const GroupDrill& drill);
 // R18: the second voter recovers a batch whose head is lost from the copy of that head, without help.
 bool drill_lost_head(const GroupDrill& drill);
+// L21: a leader whose copy of a body has rotted hands out the message all the same, with the copy of a peer.
+bool drill_rotten_body(const GroupDrill& drill, WorkClient& client);
 
 }  // namespace quern::harness

@@ -31,22 +31,36 @@ bool most_clocks_are_right(const RunPlan& plan, const std::vector<sim::Fault>& f
 }
 
 bool undisturbed(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
-    return !throttles(plan.limits) && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 &&
-           plan.sessions_max == 0 && plan.drill == 0 && plan.attacks.empty();
+    return undisturbed_before_drill(plan, faults) && plan.drill == 0;
 }
 
-Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
+// Returns how long a call may take without faults. On quick hardware that is shorter than any attempt of a client, so a
+// lost request or answer shows although the client asks again. On slow hardware the catalogue often changes while a
+// call is under way, and each time the call starts again after a pause.
+int64_t call_ms_max(const RunPlan& plan) { return has_quick_hardware(plan) ? 250 : Reasons{}.call_ms_max; }
+
+Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, int64_t drill_ns) {
     const auto has = [&faults](sim::FaultKind kind) {
         return std::any_of(faults.begin(), faults.end(),
                            [kind](const sim::Fault& fault) { return fault.kind == kind; });
     };
-    return {.faults = !undisturbed(plan, faults),
+    // Each permission that a tour takes away makes other calls start again. That may outlast a hurried client.
+    const bool hurried = plan.tours != 0 && plan.request_timeout_ms < call_ms_max(plan);
+    return {.faults = hurried || !undisturbed(plan, faults),
             .full_disks = has(sim::FaultKind::disk_full) || plan.disk_mib < RunPlan{}.disk_mib ||
                           plan.drill == static_cast<int64_t>(Drill::full_disks) || hand_over_fills_disk(plan),
-            .corrupt_bytes = has(sim::FaultKind::corrupt_bytes)};
+            .corrupt_bytes = has(sim::FaultKind::corrupt_bytes),
+            .faults_from_ns = !hurried && undisturbed_before_drill(plan, faults) ? drill_ns : 0,
+            .call_ms_max = call_ms_max(plan),
+            .queues_wait_ms = plan.wait_ms_max};
 }
 
 }  // namespace
+
+bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
+    return !throttles(plan.limits) && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 &&
+           plan.sessions_max == 0 && plan.attacks.empty();
+}
 
 CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
     CheckOptions options;
@@ -54,16 +68,16 @@ CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& f
     options.revocation_ms = 5'000;
     options.damage = std::any_of(faults.begin(), faults.end(), damages_disk);
     if (undisturbed(plan, faults)) options.prompt_ms = 1'000;
-    options.deletions_told = plan.attacks.empty() && plan.library_clients == 0;
+    options.deletions_told = plan.attacks.empty() && plan.library_clients == 0 && plan.tours == 0;
     if (most_clocks_are_right(plan, faults)) options.started_wall_ms = sim::world_epoch.ns / 1'000'000;
     return options;
 }
 
-void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults) {
+void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults, int64_t drill_ns) {
     History& history = bed.history();
     history.ended_ns = bed.now().ns;
     check_history(history, check_options(bed.plan(), faults), bed.verdict());
-    check_reasons(history, reasons_of(bed.plan(), faults), bed.verdict());
+    check_reasons(history, reasons_of(bed.plan(), faults, drill_ns), bed.verdict());
     for (const Operation& op : history.operations) {
         for (uint32_t g = 1; g <= bed.plan().data_groups; ++g) {
             if (const GroupJudge* judge = bed.auditor().judge(GroupId(g))) judge->check_refused(op);

@@ -8,11 +8,17 @@
 
 namespace quern::harness {
 
+inline bool has_usual_limits(const RunPlan& plan) { return plan.limits == RunPlan{}.limits; }
+inline bool has_quick_hardware(const RunPlan& plan) { return plan.latency_us + plan.sync_us <= 2'000; }
+// True if nothing is in the way of clients. `faults` are those of the plan and those that its aims have
+// made so far.
+bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>& faults);
+
 // Returns what checkers must know of a run with this plan, in which these faults could strike.
 CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& faults);
 
 // Checks the history against all invariants of clients, and each answer against the model of its group. Violations go
-// into the verdict.
-void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults);
+// into the verdict. `drill_ns` is when the drill began, if there was one.
+void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults, int64_t drill_ns);
 
 }  // namespace quern::harness

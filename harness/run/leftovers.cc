@@ -56,6 +56,10 @@ std::string held_by(const sim::Machine& machine, const balancer::Stats& stats) {
 
 std::string held_by(sim::Machine& machine, replica::ReplicaHost& host) {
     for (const auto& [group, replica] : host.groups()) {
+        if (replica->started() && replica->core().cached_bytes() > machine.env().tuning.raft_payload_bytes_max) {
+            return fmt::format("{} keeps {} bytes of entries of group {} in memory", machine.name(),
+                               replica->core().cached_bytes(), group.value);
+        }
         const replica::QueueService* data = host.data(group);
         if (data == nullptr || data->polls().parked() == 0) continue;
         return fmt::format("{} has {} polls parked in group {}", machine.name(), data->polls().parked(), group.value);

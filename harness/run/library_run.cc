@@ -17,9 +17,14 @@ wire::Request on_library_queue(wire::Operation operation) {
 
 LibraryClient::Judges make_judges(TestBed& bed, const FaultInjector& faults) {
     const auto found = [&bed](const char* invariant, std::string text) { bed.found(invariant, std::move(text)); };
-    return {BeliefRules(found), found, [&bed, &faults] {
+    return {BeliefRules(found), found,
+            [&bed, &faults] {
                 const bool right = check_options(bed.plan(), faults.faults()).started_wall_ms != 0;
                 return ClusterTime{right ? bed.world().wall_now().ns / 1'000'000 : 0};
+            },
+            [&bed, &faults] {
+                const RunPlan& plan = bed.plan();
+                return undisturbed_before_drill(plan, faults.faults()) && has_quick_hardware(plan);
             }};
 }
 

@@ -19,6 +19,7 @@ ReplicaAuditor::ReplicaAuditor(sim::World& world, Verdict& verdict, uint64_t dee
 
 void ReplicaAuditor::message_leaves(NodeId self, const raft::Message& message) {
     if (!cluster_.watching()) return;
+    messages_.leaves(message);
     elections_.check_term(self, message);
     promises_.check_kept(self, message.group);
     if (message.kind == raft::MessageKind::heartbeat_request) {
@@ -53,7 +54,9 @@ void ReplicaAuditor::judge_message(NodeId self, const raft::Message& message) {
 
 // Notes a heartbeat's answer when it arrives. While it is on its way it does not confirm the leader.
 void ReplicaAuditor::message_arrives(NodeId self, const raft::Message& message) {
-    if (!cluster_.watching() || message.kind != raft::MessageKind::heartbeat_response) return;
+    if (!cluster_.watching()) return;
+    messages_.arrives(self, message);
+    if (message.kind != raft::MessageKind::heartbeat_response) return;
     reads_.answers({message.from, message.group}, self, message.term, message.context);
 }
 

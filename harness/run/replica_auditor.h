@@ -1,9 +1,10 @@
 // Watches every storage node from the inside (replica/observer.h) and checks each of its actions at once against the
-// invariants of Raft and storage: R1–R11, R13–R17. It knows all nodes and their disks, and changes nothing.
+// invariants of Raft and storage: R1–R11, R13–R17, R19. It knows all nodes and their disks, and changes nothing.
 //
 // It only passes on what it observes. Its parts do the checks:
 //   cluster     what all parts share                             audited_cluster.h
 //   elections   who stands, and who votes for whom               election_audit.h
+//   messages    whether what arrives is what left                message_audit.h
 //   leaders     what leaders do with their logs                  leader_audit.h
 //   promises    what is durable when it is promised              promise_audit.h
 //   bodies      whether a snapshot has its bodies beside it      body_audit.h
@@ -16,6 +17,7 @@
 #include "harness/invariants/read_rules.h"
 #include "harness/run/body_audit.h"
 #include "harness/run/loss_ledger.h"
+#include "harness/run/message_audit.h"
 #include "harness/run/model_audit.h"
 #include "harness/run/periodic_audit.h"
 #include "harness/run/runner.h"
@@ -35,6 +37,7 @@ public:
     void watch_catalogue(Callback<void(const metadata::Catalogue&)> applied) { on_catalogue_ = std::move(applied); }
     // See BodyAudit::excuse.
     void excuse_disks(Callback<bool(NodeId)> damaged) { bodies_.excuse(std::move(damaged)); }
+    MessageAudit& messages() { return messages_; }
     LossLedger& losses() { return losses_; }
     // Sets a callback for the activities that replicas begin and end.
     using ActivityWatch = Callback<void(NodeId, replica::Activity, bool on)>;
@@ -77,6 +80,7 @@ private:
     ModelAudit models_;
     PeriodicAudit periodic_;
     BodyAudit bodies_;
+    MessageAudit messages_{cluster_};
     LossLedger losses_{cluster_};
     std::vector<Callback<void(const AppliedCommand&)>*> on_command_;
     Callback<void(const metadata::Catalogue&)> on_catalogue_;

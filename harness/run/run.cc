@@ -1,6 +1,7 @@
 #include "harness/run/run.h"
 
 #include "harness/model/group_judge.h"
+#include "harness/run/calm_watch.h"
 #include "harness/run/core.h"
 #include "harness/run/judging.h"
 #include "harness/run/run_drill.h"
@@ -11,6 +12,7 @@ namespace quern::harness {
 namespace {
 
 constexpr Duration come_up_within = Duration::seconds(60);
+constexpr Duration start_within = Duration::seconds(1);
 
 }  // namespace
 
@@ -27,7 +29,7 @@ Run::Run(const RunPlan& plan, RunOptions options)
 
 RunResult Run::execute() {
     const bool whole = come_up() && prepare() && work_under_faults() && (plan_.stop_ms > 0 || (settle() && drill()));
-    if (whole) judge_history(bed_, faults_.faults());
+    if (whole) judge_history(bed_, faults_.faults(), drill_ns_);
     bed_.history().ended_ns = bed_.now().ns;
     if (options_.state) options_.state(describe_state(bed_.world(), bed_.cluster()));
     CheckOptions outside = check_options(plan_, faults_.faults());
@@ -41,6 +43,9 @@ RunResult Run::execute() {
 bool Run::come_up() {
     const bool up = bed_.clock().run_until([this] { return bed_.cluster().healthy(); }, come_up_within);
     if (!up && bed_.clock().time_left()) bed_.found("L1", "the cluster did not come up, without any fault");
+    if (up && has_usual_limits(plan_) && bed_.now().ns > start_within.ns) {
+        bed_.found("L1", "the cluster took more than a second to come up, without any fault");
+    }
     return up;
 }
 
@@ -48,7 +53,8 @@ bool Run::prepare() {
     bool good = crew_.create_queues() && crew_.create_worker();
     Administrator administrator(bed_, supervisor_, crew_);
     if (plan_.library_clients > 0) library_ = std::make_unique<LibraryRun>(bed_, faults_, supervisor_);
-    if (plan_.listings != 0 && plan_.attacks.empty()) listing_ = std::make_unique<ListingRun>(bed_);
+    if (plan_.tours != 0) tours_ = std::make_unique<Tours>(bed_, faults_, supervisor_);
+    if (plan_.listings != 0 && plan_.attacks.empty() && !tours_) listing_ = std::make_unique<ListingRun>(bed_);
     good = good && (!library_ || library_->prepare(administrator)) && (!listing_ || listing_->prepare(administrator));
     if (!good && bed_.clock().time_left()) {
         bed_.found("L2", "queues and users could not be created, without any fault");
@@ -64,13 +70,17 @@ bool Run::prepare() {
 
 bool Run::work_under_faults() {
     bed_.tell("phase", "clients begin, and faults");
+    CalmWatch calm(bed_);
     faults_.start(client_machines());
     begun_ns_ = bed_.now().ns;
     crew_.start(options_.written);
     if (library_) library_->start();
     if (listing_) listing_->start();
     if (hostile_) hostile_->begin();
-    supervisor_.wait(Duration::milliseconds(plan_.stop_ms > 0 ? plan_.stop_ms : plan_.chaos_ms));
+    const sim::SimTime end = bed_.now() + Duration::milliseconds(plan_.stop_ms > 0 ? plan_.stop_ms : plan_.chaos_ms);
+    if (tours_) tours_->go_until(end);
+    supervisor_.wait(end - bed_.now());
+    if (undisturbed_before_drill(plan_, faults_.faults()) && has_usual_limits(plan_)) calm.judge();
     return bed_.clock().time_left();
 }
 
@@ -82,6 +92,7 @@ std::vector<sim::Machine*> Run::client_machines() {
         machines.push_back(&bed_.host().machine(LibraryRun::first_client + i));
     }
     if (listing_) machines.push_back(&bed_.host().machine(ListingRun::client_number));
+    if (tours_) machines.push_back(&bed_.host().machine(Tours::client_number));
     return machines;
 }
 
@@ -112,6 +123,7 @@ bool Run::settle() {
     settling_.leaders().check_stability();
     Administrator administrator(bed_, supervisor_, crew_);
     if (library_) library_->settle(administrator);
+    if (tours_) tours_->clear_up(administrator);
     settling_.converge();
     return bed_.clock().time_left();
 }
@@ -120,6 +132,7 @@ bool Run::settle() {
 // drain may still be open then.
 bool Run::drill() {
     if (plan_.drill == 0 || !bed_.verdict().good()) return true;
+    drill_ns_ = bed_.now().ns;
     RunDrill drill(bed_, faults_, supervisor_, crew_, settling_);
     bed_.history().drained = false;
     if (!drill.perform()) return false;

@@ -7,6 +7,8 @@
 //   crew        honest clients                                                       client_crew.h
 //   library     producers and consumers of the client library                        library_run.h
 //   listing     a client that lists queues and users                                 listing_run.h
+//   tours       a client that tries all operations and knows the answers             tours.h
+//   calm        what must not happen without a fault                                 calm_watch.h
 //   hostile     hostile clients                                                      hostile_run.h
 //   settling    answers, the drain, equal replicas                                   settling.h
 //
@@ -21,6 +23,7 @@
 #include "harness/run/listing_run.h"
 #include "harness/run/settling.h"
 #include "harness/run/supervisor.h"
+#include "harness/run/tours.h"
 #include "harness/run/world_watch.h"
 #include "harness/workload/client_crew.h"
 
@@ -56,8 +59,10 @@ private:
     std::unique_ptr<HostileRun> hostile_;  // null: the plan has no attack
     std::unique_ptr<LibraryRun> library_;  // null: the plan has none
     std::unique_ptr<ListingRun> listing_;  // likewise
+    std::unique_ptr<Tours> tours_;         // likewise
     Settling settling_;
     int64_t begun_ns_ = 0;
+    int64_t drill_ns_ = INT64_MAX;  // when the drill began
     uint64_t drills_begun_ = 0;
     uint64_t drills_judged_ = 0;
 };

@@ -38,7 +38,8 @@ bool RunDrill::perform() {
         case Drill::leader_dies: leader_dies(); break;
         case Drill::hand_over:
         case Drill::sleep:
-        case Drill::lost_head: one_group(drill); break;
+        case Drill::lost_head:
+        case Drill::rotten_body: one_group(drill); break;
         case Drill::count: break;
     }
     judged_ = judged_ || phases_tell(bed_.history());
@@ -74,6 +75,7 @@ void RunDrill::one_group(Drill drill) {
     if (drill == Drill::hand_over) judged_ = drill_hand_over(on, administrator);
     if (drill == Drill::sleep) judged_ = drill_sleep(on);
     if (drill == Drill::lost_head) judged_ = drill_lost_head(on);
+    if (drill == Drill::rotten_body) judged_ = drill_rotten_body(on, crew_.first());
     ground_.stop_loads();
     settling_.await_answers();
 }

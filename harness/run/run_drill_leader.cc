@@ -51,8 +51,11 @@ void RunDrill::leader_dies() {
 void RunDrill::lose_the_leader(const SteadyLoad& steady, sim::Machine& leader, bool dies) {
     bed_.tell("drill", fmt::format("{}, which leads, {}", leader.name(), dies ? "is killed" : "stands still"));
     dies ? leader.kill() : leader.pause();
+    // A process that is back at once refuses no connection, so the others have to notice that it is a new one.
+    const bool back_at_once = dies && draw(bed_.plan().seed, Concern::drill, 0, 8) % 3 == 0;
+    if (back_at_once) leader.start();
     const Duration pause = longest_pause(steady, absence);
-    dies ? leader.start() : leader.resume();
+    if (!back_at_once) dies ? leader.start() : leader.resume();
     const Duration noticed = dies ? Duration{} : bed_.cluster().shape().election_timeout + DrillGround::head_start;
     const Duration bound = noticed + ground_.election_time();
     bed_.tell("drill", fmt::format("sends stood still for {} ms, {} are the most", pause.to_milliseconds(),

@@ -8,6 +8,7 @@
 #include "harness/run/core.h"
 #include "harness/run/leftovers.h"
 #include "harness/run/replica_difference.h"
+#include "harness/run/rest.h"
 
 namespace quern::harness {
 
@@ -104,6 +105,12 @@ void Settling::converge() {
     check_bodies(bed_, storage_of(core, bed_, faults_));
     check_catalogues(bed_, storage_of(core, bed_, faults_));
     if (bed_.clock().time_left()) check_given_back(bed_, core);
+    std::vector<sim::Machine*> running = storage_of(core, bed_, faults_);
+    for (sim::Machine* machine : bed_.cluster().balancer_machines()) {
+        if (std::find(core.begin(), core.end(), machine) != core.end()) running.push_back(machine);
+    }
+    check_rest(bed_, running);
+    check_reach(bed_, crew_.first().library(), running);
 }
 
 }  // namespace quern::harness

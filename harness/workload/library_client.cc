@@ -20,7 +20,7 @@ client::ProducerOptions draw_producer(Prng& random) {
     options.bytes_max = any_of(random, {2'000, 100'000});
     options.batch_entries_max = any_of(random, {1, 3, 500});
     options.batch_bytes_max = any_of(random, {300, 1'500, 50'000});
-    options.linger = Duration::milliseconds(any_of(random, {0, 0, 5, 300}));
+    options.linger = Duration::milliseconds(any_of(random, {0, 0, 5, 800}));
     options.batches_under_way_max = any_of(random, {1, 2, 8});
     return options;
 }
@@ -72,7 +72,10 @@ void LibraryClient::send_burst() {
         std::string content = fmt::format("{:016x}", random_.next());
         content.resize(any_of(random_, {16, 16, 200, 200, 1'024, 1'025}), '.');
         Buffer body = Buffer::copy_of(content);
-        auto done = [this, hash = hash64(body.span())](const Result<queue::MessageId>& result) {
+        auto done = [this, hash = hash64(body.span()),
+                     begun = client_.env().clock.now()](const Result<queue::MessageId>& result) {
+            const bool late = client_.env().clock.now() - begun > producing_.linger + Duration::milliseconds(500);
+            if (late && judges_.calm()) judges_.found("C4", "without any fault a producer held a message back");
             --sends_open_;
             judges_.rules.sent(hash, result);
         };
@@ -118,6 +121,13 @@ void LibraryClient::end_work(const BeliefRules::Lease& lease) {
 void LibraryClient::let_go(MessageSeq seq) {
     const auto held = held_.extract(seq);
     if (held) judges_.rules.held({seq, held.mapped()}, judges_.true_time());
+}
+
+void LibraryClient::on_lease_lost(client::Consumer&, MessageSeq seq) {
+    if (consuming_.extend_leases && judges_.calm()) {
+        judges_.found("C4", fmt::format("without any fault a consumer let the lease of message {} end", seq.value));
+    }
+    let_go(seq);
 }
 
 void LibraryClient::on_deleted(client::Consumer&, MessageSeq seq, const Result<void>& result) {

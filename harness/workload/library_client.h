@@ -20,6 +20,7 @@ public:
         BeliefRules rules;
         BeliefRules::Found found;
         Callback<ClusterTime()> true_time;  // gives 0 if the cluster's time may be wrong
+        Callback<bool()> calm;              // true while nothing is in the way of calls, and they are quick
     };
     // `env` and `judges` must outlive this object. No two clients may have the same seed.
     LibraryClient(Env& env, client::Options options, uint64_t seed, Judges& judges);
@@ -37,7 +38,7 @@ private:
     void end_work(const BeliefRules::Lease& lease);
     void let_go(MessageSeq seq);
     void on_message(client::Consumer&, const wire::ReceivedMessage& message) override;
-    void on_lease_lost(client::Consumer&, MessageSeq seq) override { let_go(seq); }
+    void on_lease_lost(client::Consumer&, MessageSeq seq) override;
     void on_deleted(client::Consumer&, MessageSeq seq, const Result<void>& result) override;
 
     Judges& judges_;

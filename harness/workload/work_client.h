@@ -52,6 +52,8 @@ public:
     // Makes the call of a planned operation. Returns false if it needs a receipt that does not exist; then `done` is
     // not called.
     bool ask(const PlannedOperation& planned, Done done, client::CallOptions options = {});
+    // Returns the content of a message of this client, which is unique if `size` leaves room for that.
+    Buffer content(uint32_t ordinal, size_t part, size_t size) const;
     // True for clients of the administrator, whose permissions never change.
     bool of_administrator() const { return identity_.user.empty(); }
     uint32_t number() const { return identity_.number; }
@@ -88,7 +90,6 @@ private:
     void build_send(const PlannedOperation& planned, Operation& op, wire::Request& request);
     bool build_receipts(const PlannedOperation& planned, Operation& op, wire::Request& request);
     void build_access(Operation& op, wire::Request& request);
-    Buffer content(uint32_t ordinal, size_t part, size_t size) const;
     void on_answer(size_t index, Result<wire::Response> response, Done done);
 
     WorkloadHost& host_;

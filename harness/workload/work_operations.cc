@@ -208,7 +208,6 @@ bool WorkClient::build(const PlannedOperation& planned, Operation& op, wire::Req
     QUERN_UNREACHABLE();
 }
 
-// Returns the content of a message, which is unique if `size` leaves room for that.
 Buffer WorkClient::content(uint32_t ordinal, size_t part, size_t size) const {
     const uint64_t words[2] = {uint64_t{identity_.number} << 32 | ordinal, part};
     static_assert(content_header_bytes == sizeof words && std::endian::native == std::endian::little);

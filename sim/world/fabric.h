@@ -91,6 +91,8 @@ public:
     void heal(const std::vector<bool>& core);
 
     size_t stream_count() const;
+    // Returns how often one host has connected to the other.
+    uint64_t streams_made(HostIndex from, HostIndex to) const { return link(from, to).streams_made; }
     // `observer` is called with each segment that sets out. It must not change the world. An empty callback ends
     // this.
     void set_observer(Callback<void(const Flight&)> observer) { observer_ = std::move(observer); }
@@ -136,6 +138,7 @@ private:
         uint32_t corrupt_per_million = 0;
         SimTime clogged_until;
         SimTime busy_until;
+        uint64_t streams_made = 0;
     };
     struct PendingConnect {
         HostIndex from = 0;

@@ -129,6 +129,7 @@ void Fabric::establish(uint64_t number) {
     const auto listener = server.listeners.find(pending.endpoint.port);
 
     const StreamId id = stream_make();
+    ++link(pending.from, pending.to).streams_made;
     Stream& stream = *find(id);
     StreamEnd& near = stream.ends[0];
     StreamEnd& far = stream.ends[1];

@@ -49,6 +49,7 @@ public:
 
     // Returns the same object in all lives. What is built on it belongs to the life in which it was built.
     Env& env() { return env_; }
+    const SimLog& log() const { return log_; }
 
     // Sets what builds the process on env(): at once if the machine runs, and again at every start. The result is
     // destroyed when the process dies; operations that its destructors start are dropped.

@@ -47,12 +47,21 @@ public:
     SimLog(Trace& trace, const std::string& machine) : trace_(trace), machine_(machine) {}
     bool enabled(LogLevel level) const override { return trace_.enabled(level); }
     void write(LogLevel level, std::string_view room, std::string_view text) override {
+        if (level >= LogLevel::warning) {
+            ++warnings_;
+            last_warning_ = text;
+        }
         if (trace_.enabled(level)) trace_.line(machine_, room, text);
     }
+    // Errors count as warnings, too.
+    uint64_t warnings() const { return warnings_; }
+    const std::string& last_warning() const { return last_warning_; }
 
 private:
     Trace& trace_;
     const std::string& machine_;
+    uint64_t warnings_ = 0;
+    std::string last_warning_;
 };
 
 }  // namespace quern::sim

@@ -51,7 +51,7 @@ fault 2 kill at=1.2 for=0.1 a=s1,s2
 }
 
 TEST(GroupDrills, come_to_what_they_judge) {
-    for (const Drill drill : {Drill::hand_over, Drill::sleep, Drill::lost_head}) {
+    for (const Drill drill : {Drill::hand_over, Drill::sleep, Drill::lost_head, Drill::rotten_body}) {
         const auto number = static_cast<size_t>(drill);
         for (uint64_t seed = 1; seed <= 6; ++seed) {
             const Story story = tell(fmt::format("seed {}\nchaos_ms 100\nweight_send 1\ndrill {}\n", seed, number));

@@ -40,5 +40,13 @@ TEST(Reasons, a_poll_ends_with_its_wait) {
     EXPECT_TRUE(passes(written, {.faults = true}));
 }
 
+TEST(Reasons, faults_excuse_nothing_that_ended_before_them) {
+    WrittenHistory written;
+    const int64_t returned_ns = written.add(OpKind::send, 10, 210).returned_ns;
+    EXPECT_TRUE(passes(written, {.faults = true, .faults_from_ns = returned_ns, .call_ms_max = 199}));
+    EXPECT_FALSE(passes(written, {.faults = true, .faults_from_ns = returned_ns + 1, .call_ms_max = 199}));
+    EXPECT_TRUE(passes(written, {.faults = true, .faults_from_ns = returned_ns + 1, .call_ms_max = 200}));
+}
+
 }  // namespace
 }  // namespace quern::harness

@@ -1,0 +1,35 @@
+#include "harness/run/calm_watch.h"
+
+#include <fmt/format.h>
+
+#include "harness/run/tours.h"
+
+namespace quern::harness {
+
+CalmWatch::CalmWatch(TestBed& bed) : bed_(bed) {
+    for (const sim::Machine* machine : bed.cluster().machines()) warnings_.push_back(machine->log().warnings());
+    bed.auditor().messages().watch_for_trouble();
+}
+
+void CalmWatch::judge() {
+    const auto found = [this](const std::string& what) { bed_.found("L19", "without any fault " + what); };
+    if (const std::string& trouble = bed_.auditor().messages().trouble(); !trouble.empty()) found(trouble);
+    const std::vector<sim::Machine*> machines = bed_.cluster().machines();
+    for (size_t i = 0; i < machines.size(); ++i) {
+        const sim::SimLog& log = machines[i]->log();
+        if (log.warnings() > warnings_[i]) found(machines[i]->name() + " warned: " + log.last_warning());
+    }
+    // Tours log in again and again. All others need one connection for each of their roles.
+    const std::string tourist = fmt::format("c{}", Tours::client_number);
+    sim::World& world = bed_.world();
+    for (uint32_t from = 0; from < world.machine_count(); ++from) {
+        const uint64_t roles = from < machines.size() && bed_.plan().balancers == 0 ? 2 : 1;
+        for (const sim::Machine* to : machines) {
+            const uint64_t made = world.fabric().streams_made(from, to->index());
+            if (made <= roles || world.machine(from).name() == tourist) continue;
+            found(fmt::format("{} connected {} times to {}", world.machine(from).name(), made, to->name()));
+        }
+    }
+}
+
+}  // namespace quern::harness

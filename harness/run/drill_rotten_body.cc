@@ -1,0 +1,86 @@
+// Drill 11 judges a receive that meets damage. In other runs a message that is held back comes again after its lease,
+// when the damage has long been repaired.
+#include <algorithm>
+#include <array>
+#include <cstring>
+
+#include <fmt/format.h>
+
+#include "harness/plan/concerns.h"
+#include "harness/run/group_drills.h"
+#include "system/base/checksum.h"
+
+namespace quern::harness {
+
+namespace {
+
+// Changes one bit in each durable copy of `part` on this disk. Returns how many there were.
+size_t rot_copies(sim::Machine& machine, std::string_view part) {
+    const sim::Platter& platter = machine.disk().platter();
+    size_t copies = 0;
+    for (const std::string& path : platter.paths()) {
+        const sim::InodeRef file = platter.find(path);
+        const Result<Buffer> image = platter.durable_image(path);
+        if (!image || file->dirty()) continue;
+        const std::string_view bytes = image->text();
+        for (size_t at = bytes.find(part); at != bytes.npos; at = bytes.find(part, at + 1), ++copies) {
+            std::array<uint8_t, sim::sector_bytes> sector{};
+            const std::string_view before = bytes.substr(at - at % sim::sector_bytes, sim::sector_bytes);
+            std::memcpy(sector.data(), before.data(), before.size());
+            sector[at % sim::sector_bytes] ^= 1;
+            file->replace_sector(at / sim::sector_bytes, sector);
+        }
+    }
+    return copies;
+}
+
+// Sends more than the node's caches hold. The log may be cut meanwhile; then the older bodies move into files of their
+// own.
+void push_out_of_caches(const GroupDrill& drill) {
+    constexpr uint32_t body_bytes = 32 * 1024;
+    const sim::ClusterShape& shape = drill.bed.cluster().shape();
+    const uint64_t cache_bytes = shape.payload_cache_bytes != 0 ? shape.payload_cache_bytes : 4 * shape.segment_bytes;
+    PlannedOperation send;
+    send.queue = drill.ground.calm();
+    send.bodies.assign(4, {body_bytes, 3'000});
+    const uint64_t more = draw(drill.bed.plan().seed, Concern::drill, 0, 7) % 2 == 0
+                              ? 0
+                              : 8 * std::min<uint64_t>(shape.segment_bytes, 256 << 10);
+    for (uint64_t bytes = 0; bytes <= cache_bytes + more; bytes += 4 * body_bytes) drill.ground.ask(send);
+}
+
+}  // namespace
+
+bool drill_rotten_body(const GroupDrill& drill, WorkClient& client) {
+    PlannedOperation send;
+    send.queue = drill.ground.calm();
+    send.bodies.assign(3, {1'000, 0});
+    const uint32_t ordinal = drill.ground.ask(send);
+    if (ordinal == 0) return false;
+    push_out_of_caches(drill);
+    drill.supervisor.wait(Duration::milliseconds(500));
+    sim::Machine& leader = *drill.voters[0];
+    if (!drill.status(&leader).leader_ready) return false;
+    const Buffer content = client.content(ordinal, 1, 1'000);
+    if (rot_copies(leader, content.text().substr(0, 64)) == 0) return false;
+
+    // The queue begins with the message that every group drill sends, and these three.
+    PlannedOperation receive;
+    receive.kind = OpKind::receive;
+    receive.queue = drill.ground.calm();
+    receive.messages_max = 4;
+    receive.wait_ms = 0;
+    receive.visibility_ms = 1'000;
+    const size_t before = drill.bed.history().operations.size();
+    drill.ground.ask(receive);
+    if (!drill.bed.clock().time_left()) return false;
+    const Operation& first = drill.bed.history().operations.at(before);
+    const auto is_it = [hash = hash64(content.span())](const SeenMessage& seen) { return seen.hash == hash; };
+    if (first.ok() && std::ranges::none_of(first.seen, is_it)) {
+        drill.bed.found("L21", fmt::format("a body has rotted on {} alone, and a receive lacks it: {}", leader.name(),
+                                           to_string(first)));
+    }
+    return first.ok();
+}
+
+}  // namespace quern::harness

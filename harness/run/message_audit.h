@@ -1,0 +1,37 @@
+// Looks at each Raft message as a whole. What arrives must have left like that (R19). The audit also notes messages
+// that only trouble explains, for calm_watch.h.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "harness/run/audited_cluster.h"
+
+namespace quern::harness {
+
+class MessageAudit {
+public:
+    explicit MessageAudit(AuditedCluster& cluster) : cluster_(cluster) {}
+
+    void leaves(const raft::Message& message);
+    void arrives(NodeId self, const raft::Message& message);
+
+    // Notes signs of trouble from now on, until the first one has come.
+    void watch_for_trouble() { watching_ = true; }
+    // Describes the first sign of trouble; empty if there was none.
+    const std::string& trouble() const { return trouble_; }
+
+private:
+    const char* sign_of_trouble(const raft::Message& message);
+
+    AuditedCluster& cluster_;
+    // Has a bit for the hash of each message that left. A changed message may meet a bit of another one, but a bug
+    // changes many.
+    std::vector<bool> left_ = std::vector<bool>(1 << 20);
+    bool watching_ = false;
+    std::string trouble_;
+    std::map<std::tuple<GroupId, Term, NodeId>, LogIndex> sent_;  // the last entry that went to each follower
+};
+
+}  // namespace quern::harness

@@ -1,0 +1,69 @@
+#include "harness/run/rest.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "harness/run/awaited_call.h"
+
+namespace quern::harness {
+
+namespace {
+
+constexpr Duration rest_within = Duration::seconds(60);
+
+// Describes how much has been done so far. Two equal lists mean that nothing was done in between.
+std::vector<std::string> work_done(TestBed& bed, const std::vector<sim::Machine*>& machines) {
+    std::vector<std::string> done;
+    for (sim::Machine* from : machines) {
+        const uint64_t batches = from->env().metrics.counter("wal_batches_total").value;
+        done.push_back(fmt::format("{} has written {} batches", from->name(), batches));
+        for (const sim::Machine* to : machines) {
+            const uint64_t connects = bed.world().fabric().streams_made(from->index(), to->index());
+            done.push_back(fmt::format("{} has connected {} times to {}", from->name(), connects, to->name()));
+        }
+    }
+    return done;
+}
+
+bool shows_reachable(const std::optional<wire::Response>& answer, const std::string& host) {
+    const auto* status = answer ? std::get_if<wire::ClusterStatusResponse>(&answer->body) : nullptr;
+    return status != nullptr && std::any_of(status->nodes.begin(), status->nodes.end(), [&host](const auto& node) {
+               return node.record.host == host && node.reachable;
+           });
+}
+
+}  // namespace
+
+void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines) {
+    // A link is given up after three pings without an answer, so a shorter rest would not show that this goes on.
+    const Duration length = std::max(Duration::seconds(2), bed.cluster().shape().ping_interval * 4);
+    const sim::SimTime limit = bed.now() + rest_within;
+    std::vector<std::string> now = work_done(bed, machines);
+    while (bed.clock().time_left()) {
+        bed.clock().run_for(length);
+        const std::vector<std::string> before = std::exchange(now, work_done(bed, machines));
+        const auto differs = std::mismatch(now.begin(), now.end(), before.begin()).first;
+        if (differs == now.end()) return;
+        if (bed.now() >= limit)
+            return bed.found("L20", "no client asks for anything, but there is no rest: " + *differs);
+    }
+}
+
+void check_reach(TestBed& bed, client::Client& client, const std::vector<sim::Machine*>& machines) {
+    const std::vector<Endpoint> endpoints = bed.cluster().client_endpoints();
+    for (size_t i = 0; i < endpoints.size() && bed.clock().time_left(); ++i) {
+        if (std::count(machines.begin(), machines.end(), bed.world().find(endpoints[i].host)) == 0) continue;
+        wire::Request request;
+        request.operation = wire::ClusterStatusRequest{};
+        AwaitedCall call(client, std::move(request), {rest_within, i});
+        bed.clock().run_until([&call] { return call.answer().has_value(); }, rest_within);
+        for (const sim::Machine* node : machines) {
+            if (bed.cluster().host_on(*node) == nullptr || shows_reachable(call.answer(), node->name())) continue;
+            if (!bed.clock().time_left()) return;
+            bed.found("L20", fmt::format("long after the heal {} does not hear {}", endpoints[i].host, node->name()));
+        }
+    }
+}
+
+}  // namespace quern::harness

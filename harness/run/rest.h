@@ -1,0 +1,17 @@
+// Checks that a healed cluster which nobody asks comes to rest (L20).
+#pragma once
+
+#include <vector>
+
+#include "harness/run/test_bed.h"
+#include "harness/workload/work_client.h"
+
+namespace quern::harness {
+
+// Soon these machines write nothing to their logs for a while, and make no new connection to each other.
+void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines);
+// Each balancer among these machines hears from each storage node among them. Requests find other ways, so a connection
+// may be dead for long without anybody noticing. `client` is an administrator's.
+void check_reach(TestBed& bed, client::Client& client, const std::vector<sim::Machine*>& machines);
+
+}  // namespace quern::harness
