@@ -1,5 +1,7 @@
 #include "harness/plan/small_limits.h"
 
+#include <algorithm>
+
 #include "harness/plan/concerns.h"
 #include "harness/plan/node_limits.h"
 
@@ -11,7 +13,8 @@ struct Limit {
     std::string_view name;
     int64_t least;
     void (*set)(NodeLimits&, int64_t);
-    bool throttles;  // see throttles()
+    bool throttles;            // see throttles()
+    int64_t most = INT64_MAX;  // where three times the least would be more than the usual value
 };
 
 void set_limit(size_t& limit, int64_t value) { limit = static_cast<size_t>(value); }
@@ -194,7 +197,7 @@ constexpr Limit all_limits[] = {
     QUERN_THROTTLE(unread_answer_bytes_max, 1024),
     QUERN_LIMIT(node_redial_max, 20),
     QUERN_LIMIT(drain_grace, 1),
-    QUERN_LIMIT(peer_redial_min, 1),
+    {"peer_redial_min", 1, QUERN_SETTER(tuning.peer_redial_min), false, 2},
     QUERN_LIMIT(peer_redial_max, 20),
     QUERN_LIMIT(peer_link_patience_min, 100),
     QUERN_LIMIT(snapshot_resend_pause, 20),
@@ -265,7 +268,7 @@ LimitValues draw_small_limits(uint64_t seed, bool throttling) {
         constexpr int64_t factors[] = {1, 1, 2, 3};
         Prng random(draw(seed, Concern::limits, sim::name_identity(limit.name), 0));
         const bool small = random.below(100) < per_cent && (may_throttle || !limit.throttles);
-        values.push_back(small ? limit.least * factors[random.below(std::size(factors))] : 0);
+        values.push_back(small ? std::min(limit.most, limit.least * factors[random.below(std::size(factors))]) : 0);
     }
     return values;
 }
