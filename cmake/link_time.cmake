@@ -3,7 +3,9 @@
 option(QUERN_LTO "optimise quernd and quern-sim as a whole when they are linked" ON)
 if(QUERN_LTO AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL Release
    AND NOT QUERN_SANITIZE AND NOT QUERN_PROFILE)
-    set(link_time_objects -flto -ffat-lto-objects)
+    # With the usual limits, g++ stops inlining long before it has come to all small functions of so large a program.
+    set(link_time_objects -flto -ffat-lto-objects --param=inline-unit-growth=300 --param=max-inline-insns-auto=30
+                          --param=early-inlining-insns=14)
     add_link_options($<IF:$<BOOL:$<TARGET_PROPERTY:QUERN_WHOLE>>,-flto=auto,-fno-lto>)
 endif()
 

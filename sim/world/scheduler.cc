@@ -147,16 +147,17 @@ void Scheduler::heap_push(const Entry& entry) {
 
 void Scheduler::heap_sink(size_t hole, const Entry& entry) {
     const size_t size = heap_.size();
+    Entry* const heap = heap_.data();  // spares a check of bounds at each step
     for (;;) {
         const size_t first = hole * 4 + 1;
         if (first >= size) break;
         size_t least = first;
         const size_t end = std::min(first + 4, size);
         for (size_t child = first + 1; child < end; ++child) {
-            if (later(heap_[least], heap_[child])) least = child;
+            if (later(heap[least], heap[child])) least = child;
         }
-        if (!later(entry, heap_[least])) break;
-        heap_[hole] = heap_[least];
+        if (!later(entry, heap[least])) break;
+        heap[hole] = heap[least];
         hole = least;
     }
     heap_[hole] = entry;

@@ -143,8 +143,8 @@ private:
     void ready_grow();
     bool take_next(SimTime limit, Entry& next);
     void execute(const Entry& entry);
-    Slot& slot_at(uint32_t index) { return blocks_[index / block_slots][index % block_slots]; }
-    const Slot& slot_at(uint32_t index) const { return blocks_[index / block_slots][index % block_slots]; }
+    Slot& slot_at(uint32_t index) { return blocks_.data()[index / block_slots][index % block_slots]; }
+    const Slot& slot_at(uint32_t index) const { return blocks_.data()[index / block_slots][index % block_slots]; }
     uint32_t slot_take();
     void slot_grow();
     // Marks the event as neither pending nor alive. Its slot is not free yet.

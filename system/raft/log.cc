@@ -11,8 +11,8 @@ const Log::Slot& Log::slot(LogIndex index) const {
 
 Term Log::term_at(LogIndex index) const {
     if (index == base_) return base_term_;
-    const uint64_t place = index.value - base_.value - 1;
-    return index > base_ && place < slots_.size() ? slots_[place].term : Term{};
+    if (index == last_) return last_term_;
+    return index > base_ && index < last_ ? slot(index).term : Term{};
 }
 
 bool Log::matches(LogIndex index, Term term) const {
@@ -55,6 +55,8 @@ void Log::append(const Entry& entry) {
     QUERN_ASSERT(entry.term >= last_term());
     cached_bytes_ += entry.payload.size();
     slots_.push_back({entry.term, entry.payload, entry.kind});
+    last_ = entry.index;
+    last_term_ = entry.term;
 }
 
 void Log::truncate(LogIndex from) {
@@ -62,7 +64,9 @@ void Log::truncate(LogIndex from) {
     while (last() >= from) {
         cached_bytes_ -= slots_.back().payload.size();
         slots_.pop_back();
+        last_ = last_.prev();
     }
+    last_term_ = slots_.empty() ? base_term_ : slots_.back().term;
     dropped_ = std::min(dropped_, last());
 }
 
@@ -79,8 +83,8 @@ void Log::compact(LogIndex base) {
 void Log::reset(LogIndex base, Term base_term) {
     slots_.clear();
     cached_bytes_ = 0;
-    base_ = base;
-    base_term_ = base_term;
+    last_ = base_ = base;
+    last_term_ = base_term_ = base_term;
     dropped_ = base;
 }
 

@@ -13,13 +13,13 @@ namespace quern::raft {
 
 class Log {
 public:
-    Log(LogIndex base, Term base_term) : base_(base), base_term_(base_term) {}
+    Log(LogIndex base, Term base_term) : base_(base), base_term_(base_term), last_(base), last_term_(base_term) {}
 
     LogIndex base() const { return base_; }
     Term base_term() const { return base_term_; }
     LogIndex first() const { return base_.next(); }
-    LogIndex last() const { return base_.plus(slots_.size()); }
-    Term last_term() const { return slots_.empty() ? base_term_ : slots_.back().term; }
+    LogIndex last() const { return last_; }
+    Term last_term() const { return last_term_; }
     size_t cached_bytes() const { return cached_bytes_; }
 
     // Returns the term of an entry; 0 outside [base, last].
@@ -54,6 +54,9 @@ private:
 
     LogIndex base_;
     Term base_term_;
+    // These follow from the slots, but are asked for several times in each turn.
+    LogIndex last_;
+    Term last_term_;
     LogIndex dropped_;  // no payload of a command at or below it is cached
     size_t cached_bytes_ = 0;
     std::deque<Slot> slots_;

@@ -28,24 +28,25 @@ void Turn::flush() {
     flush_posted_ = false;
     if (stopped_) return;
     std::vector<GroupReplica*> dirty = std::exchange(dirty_, std::move(flushed_));
-    std::vector<Write> light(1);
+    std::vector<Write> light;
     std::vector<Write> heavy;
     for (GroupReplica* group : dirty) {
         group->clear_dirty();
         if (!group->started()) continue;
         Write own = collect(*group);
-        if (own.payload_bytes > env_.tuning.light_write_bytes_max) {
+        if (own.changes.empty()) continue;
+        const uint64_t bytes_max = env_.tuning.light_write_bytes_max;
+        if (own.payload_bytes > bytes_max) {
             heavy.push_back(std::move(own));
-            continue;
+        } else if (light.empty() || light.back().payload_bytes + own.payload_bytes > bytes_max) {
+            light.push_back(std::move(own));
+        } else {
+            light.back().add(std::move(own));
         }
-        if (light.back().payload_bytes + own.payload_bytes > env_.tuning.light_write_bytes_max) light.emplace_back();
-        light.back().add(std::move(own));
     }
     // Followers get the entries while this node's own disk is still writing (thesis 10.2.1).
     outbox_.flush();
-    for (Write& one : light) {
-        if (!one.changes.empty()) write(std::move(one));
-    }
+    for (Write& one : light) write(std::move(one));
     for (Write& one : heavy) write(std::move(one));
     const Duration slice = apply_per_turn / static_cast<int64_t>(std::max<size_t>(dirty.size(), 1));
     for (GroupReplica* group : dirty) {
@@ -66,7 +67,6 @@ Turn::Write Turn::collect(GroupReplica& group) {
 }
 
 void Turn::Write::add(Write other) {
-    if (changes.empty()) return std::swap(*this, other);
     std::move(other.changes.begin(), other.changes.end(), std::back_inserter(changes));
     std::move(other.completions.begin(), other.completions.end(), std::back_inserter(completions));
     payload_bytes += other.payload_bytes;
