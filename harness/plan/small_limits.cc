@@ -203,7 +203,6 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(snapshot_resend_pause, 20),
     QUERN_THROTTLE(link_window_bytes, 1024),
     QUERN_LIMIT(read_piece_bytes, 32768),
-    QUERN_LIMIT(dropped_bodies_compared_per_turn, 16),
     QUERN_LIMIT(loaded_bytes_max, 1),
     QUERN_LIMIT(cached_bytes_max, 1024),
     QUERN_LIMIT(node_redial_min, 2),
@@ -244,6 +243,12 @@ std::vector<std::string_view> limit_names() {
     std::vector<std::string_view> names;
     for (const Limit& limit : all_limits) names.push_back(limit.name);
     return names;
+}
+
+LimitValues least_limits() {
+    LimitValues values;
+    for (const Limit& limit : all_limits) values.push_back(limit.least);
+    return values;
 }
 
 void set_limits(const LimitValues& values, NodeLimits& limits) {

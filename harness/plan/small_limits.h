@@ -14,6 +14,8 @@ struct NodeLimits;
 using LimitValues = std::vector<int64_t>;
 
 std::vector<std::string_view> limit_names();
+// Returns the least value of each limit that makes sense.
+LimitValues least_limits();
 // Sets the limits that have a value, and leaves the others as they are.
 void set_limits(const LimitValues& values, NodeLimits& limits);
 // True if a limit is small that makes busy clients an overload, so that calls may be slow or refused without any fault.

@@ -94,7 +94,6 @@ struct Tuning {
     Duration chunk_answer_timeout = Duration::seconds(10);
     Duration next_chunk_timeout = Duration::seconds(2);     // then a replica that lacks its snapshot asks again
     Duration snapshot_resend_pause = Duration::seconds(1);  // and four heartbeats
-    size_t dropped_bodies_compared_per_turn = 16 * 1024;    // with those that a snapshot could not copy
 
     // Leaders.
     // While a disk writes large entries, every later command waits for all that are under way.

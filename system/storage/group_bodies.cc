@@ -96,9 +96,11 @@ void GroupBodies::seal_current() {
     Segment& current = segments_.at(current_);
     Buffer footer = encode_body_footer(current.tag, current.bytes, current.lines);
     const uint64_t size = footer.size();
-    // A footer that cannot be read back would go unnoticed, since a start then reads the whole file instead.
+    // A footer that cannot be read back would go unnoticed, since a start then reads the whole file instead. To
+    // read back a long one would hold up the loop.
+    constexpr size_t few_lines = 4096;
     QUERN_ASSERT(decode_body_trailer(footer.span().last(body_trailer_bytes), current.tag, current.bytes + size));
-    QUERN_ASSERT(decode_body_footer(footer.span(), current.tag));
+    QUERN_ASSERT(current.lines.size() > few_lines || decode_body_footer(footer.span(), current.tag));
     current.file->write_at(current.bytes, std::move(footer),
                            guard_.wrap([this, size, held = current.file](Result<void> done) {
                                if (!done) return give_up(done.error());

@@ -77,7 +77,7 @@ void read_local_snapshot(storage::NodeStorage& storage, GroupId group, Callback<
 }
 
 LocalSnapshotTask::LocalSnapshotTask(storage::NodeStorage& storage, Env& env, GroupId group, raft::SnapshotMeta meta,
-                                     std::unique_ptr<SnapshotSource> source, const std::vector<BodyRef>& dropped,
+                                     std::unique_ptr<SnapshotSource> source, const std::set<BodyRef>& dropped,
                                      Repair repair, Callback<void(Result<raft::SnapshotMeta>)> done)
     : storage_(storage),
       env_(env),
@@ -116,11 +116,8 @@ void LocalSnapshotTask::carry(bool repaired) {
     storage_.carry_over(group_, live_, guard_.wrap([this, repaired](Result<void> carried) {
         if (carried && PLANTED(first_bodies_carried_alone)) source_->next_bodies(SIZE_MAX);
         if (carried) return carry_next();
-        if (carried.error().code == ErrorCode::not_found && !PLANTED(dropped_body_fails_snapshot)) {
-            std::sort(live_.begin(), live_.end());
-            dropped_seen_ = 0;
-            return leave_out_dropped(repaired, std::move(carried.error()), false);
-        }
+        const bool missed = carried.error().code == ErrorCode::not_found && !PLANTED(dropped_body_fails_snapshot);
+        if (missed && leave_out_dropped()) return carry(repaired);
         on_carry_failed(repaired, std::move(carried.error()));
     }));
 }
@@ -129,25 +126,16 @@ void LocalSnapshotTask::carry(bool repaired) {
 void LocalSnapshotTask::on_carry_failed(bool repaired, Error why) {
     const bool may_be_damage = why.code == ErrorCode::corrupt || why.code == ErrorCode::not_found;
     if (repaired || !may_be_damage) return end(fail(std::move(why)));
+    std::sort(live_.begin(), live_.end());
     damaged_.clear();
     find_damaged(0);
 }
 
-// Takes the bodies out of `live_` that were dropped since the state was frozen, and copies the others. Those that had
-// left the log before are gone for good, and nobody needs them: the log behind this snapshot removes their messages.
-// A purge may have dropped millions, so they are looked at in slices.
-void LocalSnapshotTask::leave_out_dropped(bool repaired, Error missed, bool any) {
-    const size_t until = std::min(dropped_.size(), dropped_seen_ + env_.tuning.dropped_bodies_compared_per_turn);
-    for (; dropped_seen_ < until; ++dropped_seen_) {
-        const auto at = std::lower_bound(live_.begin(), live_.end(), dropped_[dropped_seen_]);
-        if (at == live_.end() || *at != dropped_[dropped_seen_]) continue;
-        live_.erase(at);
-        any = true;
-    }
-    if (dropped_seen_ < dropped_.size()) {
-        return env_.loop.post(guard_.wrap([this, repaired, missed, any] { leave_out_dropped(repaired, missed, any); }));
-    }
-    any ? carry(repaired) : on_carry_failed(repaired, std::move(missed));
+// Takes the bodies out of `live_` that were dropped since the state was frozen. Those that had left the log before are
+// gone for good, and nobody needs them: the log behind this snapshot removes their messages. Returns false if there are
+// none.
+bool LocalSnapshotTask::leave_out_dropped() {
+    return std::erase_if(live_, [this](const BodyRef& body) { return dropped_.contains(body); }) > 0;
 }
 
 // Looks for damaged bodies among `live_`, from this position on. It reads those of one entry at a time, since all of

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "system/io/env.h"
@@ -30,7 +31,7 @@ public:
     // The owner adds to `dropped` the bodies that the state no longer needs since it was frozen. The list outlives
     // this object.
     LocalSnapshotTask(storage::NodeStorage& storage, Env& env, GroupId group, raft::SnapshotMeta meta,
-                      std::unique_ptr<SnapshotSource> source, const std::vector<BodyRef>& dropped, Repair repair,
+                      std::unique_ptr<SnapshotSource> source, const std::set<BodyRef>& dropped, Repair repair,
                       Callback<void(Result<raft::SnapshotMeta>)> done);
     void start();
 
@@ -38,7 +39,7 @@ private:
     void append_next();
     void carry_next();
     void carry(bool repaired);
-    void leave_out_dropped(bool repaired, Error missed, bool any);
+    bool leave_out_dropped();
     void on_carry_failed(bool repaired, Error why);
     void find_damaged(size_t from);
     void sync_bodies();
@@ -51,8 +52,7 @@ private:
     GroupId group_;
     raft::SnapshotMeta meta_;
     std::unique_ptr<SnapshotSource> source_;
-    const std::vector<BodyRef>& dropped_;
-    size_t dropped_seen_ = 0;  // so many of them were compared with `live_`
+    const std::set<BodyRef>& dropped_;
     Repair repair_;
     std::vector<BodyRef> live_;  // the bodies that are being copied now
     std::vector<BodyRef> damaged_;

@@ -32,7 +32,7 @@ public:
     // Notes that the state no longer needs this body. A snapshot that is under way may still copy it, so it is dropped
     // again at the end.
     void body_dropped(const BodyRef& body) {
-        if (task_ != nullptr) dropped_meanwhile_.push_back(body);
+        if (task_ != nullptr) dropped_meanwhile_.insert(body);
     }
 
 private:
@@ -45,7 +45,7 @@ private:
     Activities& activities_;
     Callback<void(const raft::SnapshotMeta&)> taken_;
     LogIndex index_;
-    std::vector<BodyRef> dropped_meanwhile_;
+    std::set<BodyRef> dropped_meanwhile_;
     std::unique_ptr<LocalSnapshotTask> task_;
     Instant not_before_;
     bool restored_meanwhile_ = false;
