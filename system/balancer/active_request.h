@@ -48,6 +48,10 @@ public:
     virtual bool may_take_effect() const { return false; }
     // Returns how much memory this request keeps.
     size_t held_bytes() const { return request_bytes(arrived_); }
+    // True if the request should have been answered by then. Always false for receives, which may wait.
+    bool overdue(Instant time) const {
+        return arrived_.deadline < time && !std::holds_alternative<wire::ReceiveRequest>(arrived_.request.operation);
+    }
     const wire::Request& request() const { return arrived_.request; }
 
 protected:

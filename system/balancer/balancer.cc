@@ -52,6 +52,8 @@ public:
     void keys_changed(bool fewer);
     const Endpoint& endpoint() const { return endpoint_; }
     Stats stats() const;
+    const metadata::MetadataCache& cache() const { return catalogue_.cache(); }
+    void check_invariants() const;
 
 private:
     link::Acceptor::Options acceptor_options() const;
@@ -278,6 +280,13 @@ Stats Balancer::Impl::stats() const {
     return stats;
 }
 
+void Balancer::Impl::check_invariants() const {
+    QUERN_ASSERT(sessions_.size() <= options_.connections_max);
+    QUERN_ASSERT(acceptor_.greetings() <= options_.greetings_max);
+    QUERN_ASSERT(budget_.polls() <= options_.polls_max);
+    for (const auto& [number, session] : sessions_) session->check_invariants();
+}
+
 // ------------------------------------------------------------------------------------------------------
 
 Balancer::Balancer(Env& env, Options options, LocalStorage* local)
@@ -288,5 +297,7 @@ void Balancer::drain(Duration limit, Callback<void()> done) { impl_->drain(limit
 void Balancer::keys_changed(bool fewer) { impl_->keys_changed(fewer); }
 const Endpoint& Balancer::client_endpoint() const { return impl_->endpoint(); }
 Stats Balancer::stats() const { return impl_->stats(); }
+const metadata::MetadataCache& Balancer::cache() const { return impl_->cache(); }
+void Balancer::check_invariants() const { impl_->check_invariants(); }
 
 }  // namespace quern::balancer

@@ -17,7 +17,7 @@
 #include "system/base/cluster_keys.h"
 #include "system/base/recent_users.h"
 #include "system/io/env.h"
-#include "system/metadata/types.h"
+#include "system/metadata/cache.h"
 
 namespace quern::balancer {
 
@@ -63,6 +63,9 @@ public:
     void keys_changed(bool fewer);
     const Endpoint& client_endpoint() const;
     Stats stats() const;
+    const metadata::MetadataCache& cache() const;
+    // Asserts that bounds hold, and that each connection's memory is counted. Takes time in proportion to all requests.
+    void check_invariants() const;
 
 private:
     class Impl;

@@ -114,6 +114,7 @@ void CatalogueClient::join_fetch(const Key& key, const std::set<Waiter>& waiters
 void CatalogueClient::begin_fetch(const Key& key, Fetch& fetch, Instant deadline, UserId payer) {
     if (const auto* name = std::get_if<metadata::QueueName>(&key)) cache_.begin_fetch_queue(*name);
     if (const auto* key_id = std::get_if<std::string>(&key)) cache_.begin_fetch_user(*key_id);
+    context_.env.metrics.counter("balancer_catalogue_reads_total").add();
     GroupCall::Options options;
     options.group = metadata_group;
     options.deadline = deadline;

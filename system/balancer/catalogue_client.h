@@ -65,6 +65,7 @@ public:
     void start();
 
     metadata::MetadataCache& cache() { return cache_; }
+    const metadata::MetadataCache& cache() const { return cache_; }
     bool fresh() const;
     // Returns cluster time as far as is known; 0 if it was never heard.
     ClusterTime time() const { return time_.at(context_.env.clock.now()); }

@@ -283,7 +283,9 @@ bool DataRequest::count_correction(const Error& cause) {
 void DataRequest::pause_then(void (DataRequest::*next)()) {
     state_ = State::pausing;
     const Duration pause = context_.env.tuning.call_backoff_min * (2 << std::min(corrections_, 4u));
-    pause_timer_.start(context_.env.clock.now() + pause, [this, next] { (this->*next)(); });
+    const Instant until = context_.env.clock.now() + pause;
+    pause_timer_.start(PLANTED(pause_outlasts_deadline) ? until : std::min(until, patience()),
+                       [this, next] { (this->*next)(); });
 }
 
 void DataRequest::deliver(Answer answer) {

@@ -72,7 +72,7 @@ Permit::Decision Permit::judge_queue() {
         if (context_.catalogue.dead(ask_.queue)) return absent();
         context_.catalogue.cache().find_queue(ask_.queue, context_.env.clock.now(), &record);
         // The cache may hold another incarnation under this name by now.
-        if (record != nullptr && record->id != ask_.queue) record = nullptr;
+        if (record != nullptr && (record->id != ask_.queue || PLANTED(queues_never_cached))) record = nullptr;
     } else {
         const Lookup lookup =
             context_.catalogue.cache().find_queue({user_->account, ask_.name}, context_.env.clock.now(), &record);
@@ -91,7 +91,7 @@ Permit::Decision Permit::judge_queue() {
         fetch_queue();
         return std::nullopt;
     }
-    if (!mine(*record)) return absent();
+    if (!mine(*record) && !(PLANTED(fetched_queue_of_any_account) && fetched_)) return absent();
     if (!may(ask_.action, record->name.name) && !(PLANTED(permission_by_said_name) && may(ask_.action, ask_.name))) {
         return denied();
     }

@@ -100,6 +100,14 @@ void Session::holds_less(size_t bytes) {
     requests_bytes_ -= bytes;
 }
 
+void Session::check_invariants() const {
+    size_t bytes = 0;
+    for (const auto& [id, request] : active_) bytes += request->held_bytes();
+    QUERN_ASSERT(turn_ == 0 ? bytes == requests_bytes_ : bytes <= requests_bytes_);
+    QUERN_ASSERT(active_.size() <= context_.env.tuning.requests_per_connection_max);
+    QUERN_ASSERT(bytes + connection_->queued_bytes() <= identity_.tenant.bytes);
+}
+
 void Session::on_sent(link::FrameConnection&) { settle(); }
 
 // --- requests -----------------------------------------------------------------------------------------
@@ -176,7 +184,7 @@ void Session::answer_ping(const wire::Frame& frame) {
 
 void Session::on_request(wire::Frame frame) {
     const uint64_t id = frame.request_id;
-    if (id == 0 || active_.contains(id)) {
+    if ((id == 0 && !PLANTED(request_number_zero)) || active_.contains(id)) {
         return end(Error(ErrorCode::protocol_error, "the request's number is 0 or in use"));
     }
     if (frame.skipped_bytes > 0) return refuse(id, no_room_);
@@ -262,7 +270,10 @@ void Session::answer(uint64_t id, ErrorCode code, wire::Encoded response) {
 // Withdraws a request whose client does not wait for the answer. If it may still take effect, the audit log gets it.
 void Session::abandon(uint64_t id) {
     const auto found = active_.find(id);
-    if (found != active_.end() && found->second->may_take_effect()) {
+    if (found == active_.end()) return;
+    if (found->second->overdue(context_.env.clock.now()))
+        context_.env.metrics.counter("balancer_deadlines_missed_total").add();
+    if (found->second->may_take_effect()) {
         context_.audit.on_answer(identity_, connection_->peer(), found->second->request(), ErrorCode::outcome_unknown,
                                  {});
     }

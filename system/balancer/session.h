@@ -53,6 +53,8 @@ public:
     // Called regularly. Ends the connection if its client has taken nothing of what is queued for it since the last
     // call (faults.md S125), does not finish a frame that it began, or was deleted.
     void check_progress();
+    // Holds between two turns of the loop, until the session has ended.
+    void check_invariants() const;
 
 private:
     enum class State : uint8_t { open, draining, ended };

@@ -192,7 +192,7 @@ void Upstreams::on_link_frame(link::Link& link, wire::Frame frame) {
         if (frame.kind == wire::FrameKind::forward_reply) return node.health.on_answer(true, env_.clock.now());
         if (frame.kind != wire::FrameKind::leading || !on_leading_) return;
         const Result<wire::Leading> news = wire::decode_leading(frame);
-        if (news) on_leading_(id, *news);
+        if (news && !PLANTED(news_of_leaders_ignored)) on_leading_(id, *news);
         return;
     }
 }

@@ -362,5 +362,29 @@
     X(peers_copy_not_used, "replica", \
       "a body that a peer gave for a damaged one is not handed out") \
     X(head_copies_ignored, "storage", \
-      "a batch whose head is lost is not looked for in the copies of heads")
+      "a batch whose head is lost is not looked for in the copies of heads") \
+    X(pause_outlasts_deadline, "balancer", \
+      "a request pauses beyond its deadline before it reads the catalogue again") \
+    X(request_number_zero, "balancer", \
+      "a request may have the number of one-way frames") \
+    X(news_of_leaders_ignored, "balancer", \
+      "a balancer does not listen when a node says that it leads") \
+    X(queues_never_cached, "balancer", \
+      "each look-up of a queue by its id reads the catalogue") \
+    X(relay_says_not_sent, "replica", \
+      "a relay that has lost its link says that the request never left") \
+    X(death_reported_again, "replica", \
+      "a dead peer is reported anew with each connection that it refuses") \
+    X(repaired_entries_not_written, "replica", \
+      "entries that peers gave for damaged ones are thrown away") \
+    X(revocation_keeps_policy, "metadata", \
+      "a revocation does not make leaders refuse what was allowed before it") \
+    X(window_never_full, "raft", \
+      "a leader sends a silent follower all that it has") \
+    X(fetched_queue_of_any_account, "balancer", \
+      "the account of a queue is not checked when its record was just read") \
+    X(late_user_record_cached, "metadata", \
+      "a record that was read before a change of users enters the cache after it") \
+    X(refused_tick_not_repeated, "replica", \
+      "no tick is proposed again after one was refused")
 // clang-format on

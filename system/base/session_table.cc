@@ -133,12 +133,22 @@ void SessionTable::keep_bounds(Place& current, ClusterTime now) {
 }
 
 void SessionTable::expire(ClusterTime now) {
-    const size_t count_max = bounds_.expired_per_entry_max;
-    for (size_t i = 0; i < count_max && all_.oldest != nullptr; ++i) {
-        if (all_.oldest->data->last_used.ms > now.ms - bounds_.idle_ms_max) break;
-        end(*all_.oldest, now);
-    }
-    for (size_t i = 0; i < count_max && !floors_.empty() && floors_.begin()->first < now; ++i) {
+    const size_t before = places_.size();
+    end_idle(now);
+    QUERN_ASSERT(places_.size() < before || !has_idle(now));
+    merge_floors(now);
+}
+
+bool SessionTable::has_idle(ClusterTime now) const {
+    return all_.oldest != nullptr && all_.oldest->data->last_used.ms <= now.ms - bounds_.idle_ms_max;
+}
+
+void SessionTable::end_idle(ClusterTime now) {
+    for (size_t i = 0; i < bounds_.expired_per_entry_max && has_idle(now); ++i) end(*all_.oldest, now);
+}
+
+void SessionTable::merge_floors(ClusterTime now) {
+    for (size_t i = 0; i < bounds_.expired_per_entry_max && !floors_.empty() && floors_.begin()->first < now; ++i) {
         const auto [floor, id] = *floors_.begin();
         floors_.erase(floors_.begin());
         floor_ = std::max(floor_, floor);

@@ -103,6 +103,9 @@ private:
     void end(Place& place, ClusterTime now);
     void drop_first(SessionData& session);
     void keep_bounds(Place& current, ClusterTime now);
+    bool has_idle(ClusterTime now) const;
+    void end_idle(ClusterTime now);
+    void merge_floors(ClusterTime now);
 
     SessionBounds bounds_;
     std::map<Key, Place> places_;

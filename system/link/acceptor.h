@@ -60,6 +60,8 @@ public:
     // Notes that a node is at this address. At most Tuning::node_addresses_max addresses are remembered.
     void know(const std::string& address);
     const Endpoint& local() const;
+    // Returns how many connections have not logged in yet.
+    size_t greetings() const { return greetings_.size(); }
 
 private:
     class Greeting;

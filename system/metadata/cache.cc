@@ -111,7 +111,7 @@ void MetadataCache::Impl::change(const UserRecord& record, CatalogueVersion at) 
             users.put(key_id, std::nullopt, at);
         }
     }
-    users.raise_floor(at);
+    if (!PLANTED(late_user_record_cached)) users.raise_floor(at);
 }
 
 void MetadataCache::Impl::change(const UserRemoved& removed, CatalogueVersion at) {
@@ -165,6 +165,11 @@ Lookup MetadataCache::find_user_by_key(const std::string& key_id, Instant now, c
 
 const UserRecord* MetadataCache::last_known_user(const std::string& key_id) const {
     const auto* known = impl_->users.peek(key_id);
+    return known != nullptr && *known ? &**known : nullptr;
+}
+
+const QueueRecord* MetadataCache::last_known_queue(const QueueName& name) const {
+    const auto* known = impl_->queues.peek(name);
     return known != nullptr && *known ? &**known : nullptr;
 }
 

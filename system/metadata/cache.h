@@ -43,6 +43,8 @@ public:
     // Returns the user who had this key when the cache last heard of it, however long ago. It tells whose a connection
     // is, not what the user may do.
     const UserRecord* last_known_user(const std::string& key_id) const;
+    // The same for a queue. Neither counts as a use.
+    const QueueRecord* last_known_queue(const QueueName& name) const;
     CatalogueVersion version() const;  // up to which the watch has been followed
     bool fresh(Instant now) const;
     // Nodes and groups are few: always complete once the first fill is done.

@@ -178,7 +178,7 @@ CatalogueState::Result CatalogueState::run(const RemoveGrant& command) {
     if (record.grants == found->second.grants) return found->second;
     if (ends_administration(found->second, record)) return last_administrator(command.user);
     record = update_user(std::move(record));
-    if (command.grant.effect == Effect::allow) policy_version = version;
+    if (command.grant.effect == Effect::allow && !PLANTED(revocation_keeps_policy)) policy_version = version;
     return record;
 }
 

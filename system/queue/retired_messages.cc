@@ -6,6 +6,7 @@ namespace quern::queue {
 
 void RetiredMessages::free_slice(size_t messages_max, std::vector<BodyRef>& dead) {
     size_t left = messages_max;
+    const uint64_t before = messages_;
     while (!tables_.empty()) {
         MessageTable& table = tables_.front().messages;
         uint64_t number = 0;
@@ -15,6 +16,7 @@ void RetiredMessages::free_slice(size_t messages_max, std::vector<BodyRef>& dead
         if (count > left && left < messages_max) return;
         left -= std::min(count, left);
         messages_ -= count;
+        QUERN_ASSERT(before - messages_ <= std::max(messages_max, count));
         const auto of_owner = messages_of_.find(tables_.front().owner);
         of_owner->second -= count;
         if (of_owner->second == 0) messages_of_.erase(of_owner);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "system/base/planted_bug.h"
+
 namespace quern::raft {
 
 void Window::add(LogIndex last, size_t bytes) {
@@ -32,7 +34,7 @@ void Window::clear() {
 
 bool Progress::blocked() const {
     if (loading || state == PeerState::snapshot) return true;
-    return state == PeerState::probe ? paused : window.full();
+    return state == PeerState::probe ? paused : window.full() && !PLANTED(window_never_full);
 }
 
 bool Progress::acknowledge(LogIndex index) {

@@ -46,6 +46,10 @@ public:
     virtual void read_ends(NodeId self, GroupId group, uint64_t read, LogIndex index) = 0;
     // Reports that a client's mutating request is about to be answered as applied at `index`.
     virtual void answers_applied(NodeId self, GroupId group, LogIndex index) = 0;
+    // Reports that a link to a peer is up, and which process answers there.
+    virtual void peer_met(NodeId /*self*/, NodeId /*peer*/, uint64_t /*process*/) {}
+    // Reports that the node takes the peer's process for dead.
+    virtual void peer_died(NodeId /*self*/, NodeId /*peer*/) {}
     // Reports that an activity begins or ends. When a process dies, its activities end without a call.
     virtual void activity(NodeId /*self*/, GroupId /*group*/, Activity /*activity*/, bool /*on*/) {}
 };

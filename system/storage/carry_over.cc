@@ -39,12 +39,22 @@ public:
             QUERN_ASSERT(next_ == live_.size());  // the log behind them is about to go
             return finish();
         }
+        QUERN_ASSERT(bytes_between_ends() < store_.env_.tuning.carry_step_bytes);
         bytes_ = 0;
         bodies_.append(std::exchange(items_, {}),
                        [self = shared_from_this()](const Result<void>& done) { self->on_appended(done); });
     }
 
 private:
+    // A step may begin and end in the middle of an entry of any size.
+    uint64_t bytes_between_ends() const {
+        uint64_t bytes = 0;
+        for (const GroupBodies::Item& item : items_) {
+            const LogIndex index = item.body.index;
+            if (index != items_.front().body.index && index != items_.back().body.index) bytes += item.body.size_bytes;
+        }
+        return bytes;
+    }
     void on_payload(Result<Buffer> payload) {
         const LogIndex index = live_[next_].index;
         take_payload(index, payload ? std::move(*payload) : Buffer());

@@ -85,6 +85,9 @@ void GroupBodies::rewrite_step(const std::shared_ptr<Rewrite>& rewrite) {
         sync([this, rewrite](const Result<void>& synced) { rewrite_end(rewrite, synced); });
         return;
     }
+    uint64_t before_last = 0;
+    for (size_t i = 0; i + 1 < job.items.size(); ++i) before_last += job.items[i].body.size_bytes;
+    QUERN_ASSERT(before_last < step_bytes);
     job.done = [this, rewrite](const Result<void>& written) {
         if (!written) return rewrite_end(rewrite, written);
         rewrite_step(rewrite);

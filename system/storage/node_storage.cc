@@ -177,6 +177,15 @@ uint64_t NodeStorage::room_bytes() const {
     return std::max(room - std::min(room, taken_soon_bytes_), room / 2);
 }
 
+void NodeStorage::check_invariants() const {
+    cache_.check_invariants();
+    for (const auto& [group, log] : groups_) {
+        const Buffer* payload = cache_.find(group, log.last());
+        const Position* at = log.at(log.last());
+        QUERN_ASSERT(payload == nullptr || at == nullptr || log.faulty_from() || payload->size() == at->size_bytes);
+    }
+}
+
 SpaceState NodeStorage::space() const { return space_.state(writer_.segments().short_of_space()); }
 
 }  // namespace quern::storage

@@ -109,6 +109,9 @@ public:
     // True if the reserve is used up, so that writes wait until the disk has room again.
     bool holds_writes() const { return writer_.holds_writes(); }
 
+    // Takes time in proportion to the cached entries.
+    void check_invariants() const;
+
 private:
     class Opening;
 

@@ -59,4 +59,15 @@ const Buffer* PayloadCache::find(GroupId group, LogIndex index) const {
     return payload ? &*payload : nullptr;
 }
 
+void PayloadCache::check_invariants() const {
+    uint64_t bytes = 0;
+    size_t payloads = 0;
+    for (const auto& [group, window] : windows_) {
+        for (const std::optional<Buffer>& payload : window.payloads) bytes += cost(payload);
+        payloads += window.payloads.size();
+    }
+    QUERN_ASSERT(bytes == bytes_);
+    QUERN_ASSERT(payloads <= arrivals_.size());
+}
+
 }  // namespace quern::storage

@@ -27,6 +27,7 @@ public:
     // Returns an entry's payload; null if it is not here. An empty payload is found like any other.
     const Buffer* find(GroupId group, LogIndex index) const;
     uint64_t bytes() const { return bytes_; }
+    void check_invariants() const;
 
 private:
     // What an entry costs beyond its payload.

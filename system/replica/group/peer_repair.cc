@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/replica/group/group_replica.h"
 
@@ -85,7 +86,7 @@ void PeerRepair::on_answer(Result<wire::RepairReply> reply) {
     if (!reply) return rest();
     if (run_.empty()) return wait();
     std::vector<raft::Entry> entries = wanted_of(*reply);
-    if (entries.empty() || !group_.log_damaged()) return rest();
+    if (entries.empty() || !group_.log_damaged() || PLANTED(repaired_entries_not_written)) return rest();
     asking_ = true;
     group_.write_repaired(std::move(entries), guard_.wrap([this](bool written) {
         asking_ = false;

@@ -151,7 +151,7 @@ Result<void> PeerSession::relay(const wire::Frame& frame) {
     forwards_[id] = node_.relay(std::move(*asked), guard_.wrap([this, id, user](Result<wire::Frame> answer) {
         forwards_.erase(id);
         if (!answer) {
-            const bool sent = answer.error().outcome != Outcome::not_applied;
+            const bool sent = answer.error().outcome != Outcome::not_applied && !PLANTED(relay_says_not_sent);
             return reply(wire::FrameKind::relay_failed, id,
                          wire::encode(wire::RelayFailed{sent, answer.error().code == ErrorCode::overloaded}));
         }

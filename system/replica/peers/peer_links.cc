@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "system/base/planted_bug.h"
 #include "system/base/secret_fingerprints.h"
 #include "system/base/tuning.h"
 #include "system/link/node_name.h"
@@ -160,9 +161,14 @@ void PeerLinks::look_for_death(NodeId id) {
     Peer& peer = found->second;
     // A connection may have been cut without notice. Then nothing comes on it any more, not even a ping.
     if (!peer.met || !peer.refused || handler_.heard_from(id, env_.clock.now() - ping_patience())) return;
-    peer.met = false;
+    peer.met = PLANTED(death_reported_again);
     peer.process = 0;
-    handler_.on_link_changed(id, raft::LinkChange::gone);
+    report_death(id);
+}
+
+void PeerLinks::report_death(NodeId peer) {
+    if (options_.observer != nullptr) options_.observer->peer_died(options_.self, peer);
+    handler_.on_link_changed(peer, raft::LinkChange::gone);
 }
 
 void PeerLinks::on_link_up(link::Link& link, const wire::HelloReply& server) {
@@ -174,7 +180,8 @@ void PeerLinks::on_link_up(link::Link& link, const wire::HelloReply& server) {
         peer.met = true;
         peer.refused = false;
         reachability_.link_up(id);
-        if (another) handler_.on_link_changed(id, raft::LinkChange::gone);  // the process that we knew died
+        if (another) report_death(id);  // of the process that we knew
+        if (options_.observer != nullptr) options_.observer->peer_met(options_.self, id, server.process);
         handler_.on_link_changed(id, raft::LinkChange::made);
     }
     handler_.on_link_made(link.address());

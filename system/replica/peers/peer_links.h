@@ -101,6 +101,7 @@ private:
     Duration link_patience() const;
     void on_pong(NodeId peer, Instant sent, wire::Pong pong);
     void look_for_death(NodeId peer);
+    void report_death(NodeId peer);
     void log_refusal(const link::Link& link, const Error& reason);
     void on_link_up(link::Link& link, const wire::HelloReply& server) override;
     void on_link_down(link::Link& link, const Error& reason) override;

@@ -56,6 +56,7 @@ void CatalogueService::submit(metadata::Command command, Applied applied) {
                                    command_bytes_max, static_cast<int64_t>(bytes)));
     }
     const UserId user = command.principal;
+    QUERN_ASSERT(pending_shares_.total() <= pending_shares_.total_max());
     const bool full = pending_shares_.total() >= pending_shares_.total_max();
     pending_shares_.add(user, 1);
     pending_.push(user, bytes, {std::move(command), bytes, std::move(applied)});

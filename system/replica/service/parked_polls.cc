@@ -54,6 +54,7 @@ void ParkedPolls::check_invariants() const {
     QUERN_ASSERT(by_queue_.size() == polls_.size());
     QUERN_ASSERT(by_user_.size() == polls_.size());
     QUERN_ASSERT(shares_.total() == polls_.size());
+    QUERN_ASSERT(shares_.total() <= shares_.total_max());
     QUERN_ASSERT(by_token_.size() <= polls_.size());
     QUERN_ASSERT(deadlines_.size() <= polls_.size());
 }

@@ -47,6 +47,7 @@ public:
     const queue::GroupState& state() const override { return state_; }
     queue::GroupState& state() { return state_; }
     const LongPolls& polls() const { return polls_; }
+    const Ticks& ticks() const { return ticks_; }
 
     // StateMachine
     void apply(const raft::Entry& entry) override;

@@ -41,7 +41,8 @@ void Ticks::due() {
 // command that lets time pass.
 void Ticks::failed() {
     under_way_ = false;
-    if (proposals_.leading()) timer_.start(env_.clock.now() + env_.tuning.tick_retry_pause, [this] { due(); });
+    if (!proposals_.leading() || PLANTED(refused_tick_not_repeated)) return;
+    timer_.start(env_.clock.now() + env_.tuning.tick_retry_pause, [this] { due(); });
 }
 
 }  // namespace quern::replica

@@ -19,6 +19,11 @@ public:
     void applied() { under_way_ = false; }
     // Stops, since leadership was lost.
     void stop();
+    // True if this replica leads, something will be due, and no tick will come for it. That never holds between turns.
+    bool forgotten() const {
+        return proposals_.leading() && state_.next_deadline() != ClusterTime::never() && !under_way_ &&
+               !timer_.pending();
+    }
 
 private:
     void due();
