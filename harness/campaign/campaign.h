@@ -32,7 +32,9 @@ struct CampaignOptions {
     int64_t seed_limit_s = 300;           // by the wall clock; a seed that takes longer has failed
     bool progress = false;                // rewrites a line on stderr
     int64_t time_limit_s = 0;             // no seed begins later than this; 0: no limit
-    bool stop_at_first = false;           // ends with the first seed that fails, in the order of seeds
+    std::string program = "quern-sim";    // these two are only for the commands that replay failures
+    std::string bug{};
+    bool stop_at_first = false;  // ends with the first seed that fails, in the order of seeds
 };
 
 struct CampaignResult {
@@ -69,6 +71,7 @@ CampaignResult run_campaign(const CampaignOptions& options, Callback<void(const 
 void add_report(CampaignResult& result, const SeedReport& report, const CampaignOptions& options);
 
 // Returns the command that shows the story of a seed.
-std::string replay_command(uint64_t seed, bool faults = true, PlanKind kind = PlanKind::swarm);
+std::string replay_command(uint64_t seed, bool faults = true, PlanKind kind = PlanKind::swarm,
+                           std::string_view program = "quern-sim");
 
 }  // namespace quern::harness

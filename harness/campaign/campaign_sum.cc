@@ -17,7 +17,7 @@ std::string steering_words(const SeedReport& report, const CampaignOptions& opti
     std::string text = report.weights.empty() ? "" : " --weigh " + report.weights;
     if (options.hostile != hostile_per_cent) text += fmt::format(" --hostile {}", options.hostile);
     for (const std::string& aim : report.aims) text += " --aim " + aim;
-    return text;
+    return options.bug.empty() ? text : text + " --bug " + options.bug;
 }
 
 std::string describe(const SeedReport& report, const CampaignOptions& options) {
@@ -30,7 +30,7 @@ std::string describe(const SeedReport& report, const CampaignOptions& options) {
     if (report.result.violation_count > violations_shown_max) {
         text += fmt::format("  … and {} more\n", report.result.violation_count - violations_shown_max);
     }
-    return text + "  replay: " + replay_command(report.result.seed, options.faults, options.kind) +
+    return text + "  replay: " + replay_command(report.result.seed, options.faults, options.kind, options.program) +
            steering_words(report, options) + "\n";
 }
 
@@ -76,8 +76,8 @@ void add_report(CampaignResult& result, const SeedReport& report, const Campaign
     }
 }
 
-std::string replay_command(uint64_t seed, bool faults, PlanKind kind) {
-    return fmt::format("quern-sim replay {}{}{}", seed, kind == PlanKind::small ? " --shape small" : "",
+std::string replay_command(uint64_t seed, bool faults, PlanKind kind, std::string_view program) {
+    return fmt::format("{} replay {}{}{}", program, seed, kind == PlanKind::small ? " --shape small" : "",
                        faults ? "" : " --no-faults");
 }
 

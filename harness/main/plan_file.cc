@@ -7,6 +7,8 @@
 
 #include "harness/main/commands.h"
 
+#include "harness/plan/oddities.h"
+
 namespace quern::harness {
 
 std::optional<std::string> read_text_file(const std::string& path) {
@@ -55,7 +57,8 @@ void add_hostile_option(CLI::App& command, uint32_t& per_cent) {
 
 void add_plan_options(CLI::App& command, PlanSource& source) {
     command.add_option("seed", source.seed, "which");
-    command.add_option("--plan", source.file, "a plan from a file instead, as `plan` prints it");
+    command.add_option("--plan", source.file,
+                       "a plan from a file, as `plan` prints it; a seed replaces the plan's own");
     command.add_flag("--no-faults", source.no_faults, "leave out all faults");
     command.add_option("--aim", source.aims, "with a fault that waits for a state, KIND@STATE; several times")
         ->allow_extra_args(false);
@@ -88,13 +91,16 @@ std::optional<RunPlan> plan_of(const PlanSource& source) {
         std::fprintf(stderr, "%s: %s\n", source.file.c_str(), plan.error().to_string().c_str());
         return std::nullopt;
     }
+    for (const std::string& odd : oddities(*plan))
+        std::fprintf(stderr, "%s: warning: %s\n", source.file.c_str(), odd.c_str());
+    if (source.seed != 0) plan->seed = source.seed;
     return std::move(*plan);
 }
 
 }  // namespace
 
 std::optional<RunPlan> find_plan(const PlanSource& source) {
-    if (source.file.empty() == (source.seed == 0)) {
+    if (source.file.empty() && source.seed == 0) {
         std::fprintf(stderr, "give a seed, or --plan FILE\n");
         return std::nullopt;
     }

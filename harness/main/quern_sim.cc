@@ -162,6 +162,9 @@ int main(int argc, char** argv) {
     if (hunt.parsed()) return hunt.run(argv);
     if (!bug.empty() && !plant_named(bug)) return exit_usage;
     campaign.faults = !no_faults;
+    campaign.bug = bug;
+    if (planted_bugs_built()) campaign.program = "quern-sim-planted";
+    if (is_drawn_program()) campaign.program = "quern-sim-drawn";
     running.canary = !no_canary && !planted_bugs_built() && !is_drawn_program();
     if (run->parsed()) return running.run();
     if (chosen) return chosen();

@@ -93,12 +93,17 @@ std::string without_comment(const std::string& line) {
     return line.substr(0, line.find(" #"));
 }
 
-bool set_knob(RunPlan& plan, std::string_view name, std::string_view text) {
-    if (name == "seed") return parse_number(text, plan.seed);
+// Returns what is wrong; empty if nothing.
+std::string set_knob(RunPlan& plan, std::string_view name, std::string_view text) {
+    constexpr const char* no_number = "the value must be a whole number, without a unit";
+    if (name == "seed") return parse_number(text, plan.seed) ? "" : no_number;
     for (const Knob& knob : knobs_of(plan)) {
-        if (knob.name == name) return parse_number(text, *knob.value);
+        if (knob.name != name) continue;
+        if (!parse_number(text, *knob.value)) return no_number;
+        const bool no_drill = plan.drill < 0 || plan.drill >= static_cast<int64_t>(drill_count);
+        return no_drill ? fmt::format("drills have the numbers 1 to {}", drill_count - 1) : "";
     }
-    return false;
+    return "there is no such knob; `quern-sim plan 1` shows them, and harness/plan/small_limits.cc the limits";
 }
 
 }  // namespace
@@ -156,7 +161,8 @@ Result<RunPlan> RunPlan::parse(const std::string& text) {
         if (name == "fault") {
             Result<sim::Fault> fault = sim::Fault::parse(rest);
             if (!fault) return bad(fault.error().detail);
-            if (const std::string role = unknown_role(*fault); !role.empty()) return bad("there is no role " + role);
+            if (const std::string role = unknown_role(*fault); !role.empty())
+                return bad("there is no role " + role + "; see \"Write a plan\" in docs/HACKING.md");
             if (!fault_numbers.insert(fault->id).second) return bad("another fault has this number");
             plan.faults.faults.push_back(std::move(*fault));
         } else if (name == "aim") {
@@ -171,8 +177,8 @@ Result<RunPlan> RunPlan::parse(const std::string& text) {
             Result<PlannedOperation> op = PlannedOperation::parse(rest);
             if (!op) return bad(op.error().detail);
             plan.operations.push_back(std::move(*op));
-        } else if (!set_knob(plan, name, rest)) {
-            return bad("no such knob, or not a number");
+        } else if (const std::string wrong = set_knob(plan, name, rest); !wrong.empty()) {
+            return bad(wrong);
         }
     }
     plan.faults.sort();
