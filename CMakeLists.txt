@@ -294,7 +294,21 @@ quern_plan_catches(better_leader_ignored drill_leader_with_a_cut_link L16)
 quern_plan_catches(sleeper_ignores_silence drill_sleeping_leader_stands_still L17)
 quern_plan_catches(head_copies_ignored drill_lost_head R18)
 quern_plan_catches(peers_copy_not_used drill_rotten_body L21)
+quern_plan_catches(news_of_leaders_ignored drill_paths L22)
+quern_plan_catches(relay_says_not_sent drill_doubt Q13)
+quern_plan_catches(revocation_keeps_policy drill_stale_cache Q24)
+quern_plan_catches(queues_never_cached drill_thrift L23)
+quern_plan_catches(repaired_entries_not_written drill_scattered_rot R21)
+quern_plan_catches(request_number_zero calm_tours Q23)
+quern_plan_catches(fetched_queue_of_any_account calm_tours Q23)
+quern_plan_catches(window_never_full follower_is_dead_for_long R19)
+quern_plan_catches(death_reported_again follower_is_dead_for_long R20)
+quern_plan_catches(pause_outlasts_deadline catalogue_changes_until_the_deadline L2)
 quern_plan_catches(links_made_again_and_again calm_cluster "L19 .*VIOLATION L20")
+add_test(NAME planted_bugs.a_failure_names_the_command_that_replays_it
+         COMMAND quern-sim-planted run --seeds 1..1 --bug ack_before_sync)
+set_tests_properties(planted_bugs.a_failure_names_the_command_that_replays_it PROPERTIES
+                     PASS_REGULAR_EXPRESSION "replay: quern-sim-planted replay 1 --bug ack_before_sync")
 add_test(NAME planted_bugs.a_campaign_has_its_canary
          COMMAND quern-sim run --seeds 1..3)
 set_tests_properties(planted_bugs.a_campaign_has_its_canary PROPERTIES

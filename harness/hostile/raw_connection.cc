@@ -54,6 +54,7 @@ void RawConnection::prove(const wire::Frame& frame) {
 }
 
 void RawConnection::on_frame(link::FrameConnection&, wire::Frame frame) {
+    if (heard_ && (up() || login_ != Login::whole)) return heard_(std::move(frame));
     if (state_ == State::greeting) return greet(frame);
     if (state_ == State::proving) return prove(frame);
     if (frame.kind == wire::FrameKind::goodbye) return end();

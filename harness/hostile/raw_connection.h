@@ -41,6 +41,8 @@ public:
     // Sends bytes as they are. Before the login they leave at once.
     void send(BufferChain bytes);
     void read(bool on);
+    // Passes all frames to `heard`, except those of a whole login. A goodbye then does not end the connection.
+    void listen(Callback<void(wire::Frame)> heard) { heard_ = std::move(heard); }
     bool up() const { return state_ == State::up; }
     bool gone() const { return state_ == State::gone; }
     std::vector<uint64_t> unanswered() const;
@@ -64,6 +66,7 @@ private:
     BufferChain waiting_;  // sent when the login is done
     uint64_t next_ = 1;
     std::map<uint64_t, Answered> pending_;
+    Callback<void(wire::Frame)> heard_;
     LifeGuard guard_;
 };
 

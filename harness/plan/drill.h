@@ -21,15 +21,21 @@ enum class Drill : uint8_t {
     sleep,
     lost_head,
     rotten_body,
+    paths,
+    doubt,
+    stale_cache,
+    thrift,
+    scattered_rot,
     count
 };
 
 constexpr size_t drill_count = static_cast<size_t>(Drill::count);
 
 constexpr std::string_view drill_name(Drill drill) {
-    constexpr std::array<std::string_view, drill_count> names = {"none",      "overload",   "hot queue", "slow node",
-                                                                 "churn",     "full disks", "hostile",   "leader dies",
-                                                                 "hand-over", "sleep",      "lost head", "rotten body"};
+    constexpr std::array<std::string_view, drill_count> names = {
+        "none",    "overload",    "hot queue",   "slow node", "churn",        "full disks",
+        "hostile", "leader dies", "hand-over",   "sleep",     "lost head",    "rotten body",
+        "paths",   "doubt",       "stale cache", "thrift",    "scattered rot"};
     return names[static_cast<size_t>(drill)];
 }
 

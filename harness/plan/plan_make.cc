@@ -228,7 +228,8 @@ void draw_faults(RunPlan& plan, PlanKind kind, const SwarmWeights& towards) {
 void draw_drill(RunPlan& plan) {
     const Swarm w(plan.seed, Concern::drill);
     const int64_t point = w.between(10, 1, 64);
-    constexpr std::array<int64_t, 23> drills = {1, 2, 3, 3, 4, 4, 4, 4, 5, 5, 7, 7, 7, 7, 7, 8, 8, 9, 9, 9, 9, 10, 10};
+    constexpr std::array<int64_t, 28> drills = {1, 2, 3, 3, 4, 4, 4, 4,  5,  5,  7,  7,  7,  7,
+                                                7, 8, 8, 9, 9, 9, 9, 10, 10, 12, 13, 14, 15, 16};
     if (point > static_cast<int64_t>(drills.size())) return;
     plan.drill = drills[static_cast<size_t>(point - 1)];
     const bool soon_cut = plan.segment_kib <= 256 && plan.snapshot_entries <= 2'000;
@@ -242,9 +243,17 @@ void make_calm(RunPlan& plan, const Swarm& w) {
     plan.fault_points = 0;
     plan.chaos_ms = std::min<int64_t>(plan.chaos_ms, 10'000);
     using enum Drill;
-    constexpr std::array drills = {none,      none,  none,  none,      leader_dies, hand_over,
-                                   hand_over, sleep, sleep, lost_head, rotten_body, rotten_body};
+    constexpr std::array drills = {none,      none,          none,         none,      none,  none,
+                                   none,      leader_dies,   hand_over,    hand_over, sleep, sleep,
+                                   lost_head, rotten_body,   rotten_body,  paths,     doubt, stale_cache,
+                                   thrift,    scattered_rot, scattered_rot};
     plan.drill = static_cast<int64_t>(drills[static_cast<size_t>(w.between(11, 1, drills.size()) - 1)]);
+    if (plan.drill < static_cast<int64_t>(paths) || plan.drill == static_cast<int64_t>(scattered_rot)) return;
+    // These drills need machines that are only balancers, quick hardware, or a log that is cut soon.
+    plan.balancers = std::max<int64_t>(plan.balancers, 2);
+    plan.latency_us = std::min<int64_t>(plan.latency_us, 500);
+    plan.sync_us = std::min<int64_t>(plan.sync_us, 1'000);
+    plan.segment_kib = std::min<int64_t>(plan.segment_kib, 256);
 }
 
 }  // namespace
@@ -270,7 +279,7 @@ void add_extras(RunPlan& plan, uint32_t hostile) {
     plan.probes = 1;
     // The longest runs wait for retention, which they would not reach as calm ones.
     const bool usual = !plan.faults.faults.empty() && plan.attacks.empty() && plan.drill == 0 && plan.chaos_ms < 90'000;
-    const bool calm = usual && w.between(10, 1, 6) == 1;
+    const bool calm = usual && w.between(10, 1, 5) == 1;
     if (calm) make_calm(plan, w);
     std::vector<sim::Fault>& faults = plan.faults.faults;
     if (!faults.empty()) plan.late_answers = w.one_of(1, {0, 0, 0, 0, 3, 30});

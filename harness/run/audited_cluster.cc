@@ -14,6 +14,12 @@ void AuditedCluster::watch(sim::Cluster& cluster) {
     }
 }
 
+const balancer::Balancer* AuditedCluster::balancer(uint64_t n) const {
+    const std::vector<sim::Machine*> machines = cluster_->machines();
+    node::Node* node = cluster_->node_on(*machines[n % machines.size()]);
+    return node != nullptr ? node->balancer() : nullptr;
+}
+
 const raft::Raft* AuditedCluster::core(NodeId node, GroupId group) const {
     const replica::ReplicaHost* on = host(node);
     if (on == nullptr) return nullptr;

@@ -44,6 +44,9 @@ public:
     sim::World& world() const { return world_; }
     const sim::ClusterShape& shape() const { return cluster_->shape(); }
     size_t node_count() const { return cluster_->storage_machines().size(); }
+    sim::Machine& machine(NodeId node) const { return *cluster_->storage_machines()[node.value - 1]; }
+    // Returns the balancer on the cluster's n-th machine, counted round and round; null if none runs there.
+    const balancer::Balancer* balancer(uint64_t n) const;
     // These return null where no node runs, or the group has not started.
     replica::ReplicaHost* host(NodeId node) const { return cluster_->host_on(machine(node)); }
     const raft::Raft* core(NodeId node, GroupId group) const;
@@ -67,8 +70,6 @@ public:
     void found(const char* invariant, std::string text);
 
 private:
-    sim::Machine& machine(NodeId node) const { return *cluster_->storage_machines()[node.value - 1]; }
-
     sim::World& world_;
     Verdict& verdict_;
     sim::Cluster* cluster_ = nullptr;

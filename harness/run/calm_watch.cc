@@ -7,7 +7,12 @@
 namespace quern::harness {
 
 CalmWatch::CalmWatch(TestBed& bed) : bed_(bed) {
-    for (const sim::Machine* machine : bed.cluster().machines()) warnings_.push_back(machine->log().warnings());
+    for (const sim::Machine* machine : bed.cluster().machines()) {
+        warnings_.push_back(machine->log().warnings());
+        for (uint32_t from = 0; from < bed.world().machine_count(); ++from) {
+            connects_[{from, machine->index()}] = bed.world().fabric().streams_made(from, machine->index());
+        }
+    }
     bed.auditor().messages().watch_for_trouble();
 }
 
@@ -26,7 +31,8 @@ void CalmWatch::judge() {
         const uint64_t roles = from < machines.size() && bed_.plan().balancers == 0 ? 2 : 1;
         for (const sim::Machine* to : machines) {
             const uint64_t made = world.fabric().streams_made(from, to->index());
-            if (made <= roles || world.machine(from).name() == tourist) continue;
+            if (made <= std::max(roles, connects_[{from, to->index()}]) || world.machine(from).name() == tourist)
+                continue;
             found(fmt::format("{} connected {} times to {}", world.machine(from).name(), made, to->name()));
         }
     }

@@ -2,6 +2,7 @@
 // kind may happen without a cause (L19).
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -13,12 +14,14 @@ class CalmWatch {
 public:
     // Begins to watch a cluster that has come up. `bed` must outlive this object.
     explicit CalmWatch(TestBed& bed);
-    // To be called while nothing has disturbed the cluster yet.
+    // To be called if nothing has disturbed the cluster since then.
     void judge();
 
 private:
     TestBed& bed_;
-    std::vector<uint64_t> warnings_;  // of each machine of the cluster, at the beginning
+    // At the beginning: the warnings of each machine of the cluster, and how often any machine had connected to each.
+    std::vector<uint64_t> warnings_;
+    std::map<std::pair<uint32_t, uint32_t>, uint64_t> connects_;
 };
 
 }  // namespace quern::harness

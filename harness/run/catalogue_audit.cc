@@ -29,4 +29,20 @@ void check_catalogues(TestBed& bed, const std::vector<sim::Machine*>& storage) {
     }
 }
 
+std::string outdated_record(const metadata::MetadataCache& cache, const metadata::Catalogue& catalogue) {
+    constexpr size_t records_max = 16;
+    if (cache.version() != catalogue.version()) return {};
+    for (const metadata::UserRecord* user : catalogue.list_users("", records_max)) {
+        for (const metadata::AccessKey& key : user->keys) {
+            const metadata::UserRecord* cached = cache.last_known_user(key.id);
+            if (cached != nullptr && cached->version < user->version) return "the user " + user->name;
+        }
+    }
+    for (const metadata::QueueRecord* queue : catalogue.list_queues(metadata::default_account, "", "", records_max)) {
+        const metadata::QueueRecord* cached = cache.last_known_queue(queue->name);
+        if (cached != nullptr && cached->version < queue->version) return "the queue " + queue->name.name;
+    }
+    return {};
+}
+
 }  // namespace quern::harness

@@ -11,4 +11,8 @@ namespace quern::harness {
 // date may stay so.
 void check_catalogues(TestBed& bed, const std::vector<sim::Machine*>& storage);
 
+// Q24: describes a record that the cache holds although it has followed the catalogue past the record's next change.
+// Returns an empty text if there is none, or if the two are at different versions. It looks at the first records only.
+std::string outdated_record(const metadata::MetadataCache& cache, const metadata::Catalogue& catalogue);
+
 }  // namespace quern::harness

@@ -46,7 +46,7 @@ void DrillGround::stop_loads() {
     for (const auto& load : loads_) load->stop();
 }
 
-uint32_t DrillGround::ask(PlannedOperation planned) {
+uint32_t DrillGround::ask(PlannedOperation planned, client::CallOptions options) {
     struct Answer {
         bool came = false;
         bool ok = false;
@@ -54,10 +54,10 @@ uint32_t DrillGround::ask(PlannedOperation planned) {
     for (int attempt = 0; attempt < 10 && bed_.clock().time_left(); ++attempt) {
         const auto answer = std::make_shared<Answer>();  // shared, since the answer may come when this loop has ended
         planned.ordinal = ordinals_++;
-        const bool asked = crew_.first().ask(planned, [answer](const Operation& op) {
+        auto keep = [answer](const Operation& op) {
             *answer = {true, op.ok() && (op.kind != OpKind::receive || !op.seen.empty())};
-        });
-        if (!asked) return 0;
+        };
+        if (!crew_.first().ask(planned, keep, options)) return 0;
         bed_.clock().run_until([&] { return answer->came; }, Duration::seconds(40));
         if (answer->ok) return planned.ordinal;
         supervisor_.wait(Duration::milliseconds(200));
@@ -108,11 +108,22 @@ raft::Status DrillGround::status_on(const sim::Machine& machine, GroupId group) 
     return host->groups().at(group)->status();
 }
 
-bool DrillGround::send_one() {
+PlannedOperation DrillGround::small_send() const {
     PlannedOperation send;
     send.queue = calm();
     send.bodies.push_back({64, 0});
-    return ask(send) != 0;
+    return send;
+}
+
+bool DrillGround::send_one() { return ask(small_send()) != 0; }
+
+std::shared_ptr<const std::optional<bool>> DrillGround::begin_send(client::CallOptions options) {
+    const auto accepted = std::make_shared<std::optional<bool>>();
+    PlannedOperation send = small_send();
+    send.ordinal = ordinals_++;
+    auto keep = [accepted](const Operation& op) { *accepted = op.ok(); };
+    crew_.first().ask(send, keep, options);
+    return accepted;
 }
 
 bool DrillGround::expect(const char* invariant, const std::string& what, Duration within, Callback<bool()> done) {

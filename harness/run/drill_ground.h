@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -40,7 +41,9 @@ public:
     void stop_loads();
     // Repeats one call of the first client until it is ok. Returns the call's number, by which its receipts are
     // named; 0 if it never succeeded.
-    uint32_t ask(PlannedOperation planned);
+    uint32_t ask(PlannedOperation planned, client::CallOptions options = {});
+    // Begins one send of the first client to the calm queue. Once it has ended, the result says whether it was accepted.
+    std::shared_ptr<const std::optional<bool>> begin_send(client::CallOptions options);
 
     // Lets time pass and records it as a phase of the history.
     void phase(const char* name, Duration length, std::string subject = {});
@@ -62,6 +65,8 @@ public:
     Duration election_time() const;
 
 private:
+    PlannedOperation small_send() const;
+
     TestBed& bed_;
     Supervisor& supervisor_;
     ClientCrew& crew_;

@@ -20,20 +20,27 @@ bool led_by_another(const GroupDrill& drill, std::initializer_list<const sim::Ma
 
 // Three pings show that a node is gone, one more tells the others, and four must agree that another would lead better.
 void cut_one_link(const GroupDrill& drill, const sim::Machine& leader, const sim::Machine& follower) {
-    sim::Fabric& fabric = drill.bed.world().fabric();
-    fabric.block(leader.index(), follower.index());
-    fabric.block(follower.index(), leader.index());
+    drill.cut(leader, follower, true);
     const Duration within = drill.bed.cluster().shape().ping_interval * 10 + drill.ground.election_time();
     const std::string what = fmt::format("a node leads that reaches both {} and {}", leader.name(), follower.name());
     drill.ground.expect("L16", what, within, [&] { return led_by_another(drill, {&leader, &follower}); });
-    fabric.unblock(leader.index(), follower.index());
-    fabric.unblock(follower.index(), leader.index());
+    drill.cut(leader, follower, false);
 }
 
 void fill_disk(const GroupDrill& drill, sim::Machine& leader) {
     const sim::ClusterShape& shape = drill.bed.cluster().shape();
-    leader.disk().set_full(true);
     const Duration within = shape.tuning.space_look_interval + shape.ping_interval * 2 + drill.ground.election_time();
+    if (drill.voters.size() == 3) {
+        // While only one disk has room, no leader could take a message.
+        drill.voters[2]->disk().set_full(true);
+        drill.supervisor.wait(within);
+        leader.disk().set_full(true);
+        drill.supervisor.wait(within);
+        if (drill.status(drill.voters[0]).leader_ready)
+            drill.bed.found("L16", "leadership moves though no majority has room");
+        drill.voters[2]->disk().set_full(false);
+    }
+    leader.disk().set_full(true);
     drill.ground.expect("L16", fmt::format("{}, which has no room, hands over", leader.name()), within,
                         [&] { return led_by_another(drill, {&leader}); });
     leader.disk().set_full(false);
@@ -48,8 +55,7 @@ bool hand_over_fills_disk(const RunPlan& plan) {
 bool drill_hand_over(const GroupDrill& drill, Administrator& administrator) {
     // Each hand-over makes a node wait longer before the next one. A restart makes it forget them.
     sim::Machine& next = *drill.voters[1];
-    next.kill();
-    next.start();
+    drill.restart(next);
     drill.ground.usual_load();
     drill.supervisor.wait(drill.bed.cluster().shape().ping_interval * 4);
     if (!drill.bed.cluster().healthy()) return false;

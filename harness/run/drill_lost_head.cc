@@ -26,13 +26,10 @@ std::vector<const storage::Head*> batches_with_copies(const storage::ParsedSegme
     return heads;
 }
 
-void cut_off(sim::World& world, const sim::Machine& machine, bool cut) {
-    sim::Fabric& fabric = world.fabric();
+void cut_off(const GroupDrill& drill, const sim::Machine& machine, bool cut) {
+    sim::World& world = drill.bed.world();
     for (uint32_t other = 0; other < world.machine_count(); ++other) {
-        if (other == machine.index()) continue;
-        for (const auto& [from, to] : {std::pair{machine.index(), other}, std::pair{other, machine.index()}}) {
-            cut ? fabric.block(from, to) : fabric.unblock(from, to);
-        }
+        if (other != machine.index()) drill.cut(machine, world.machine(other), cut);
     }
 }
 
@@ -47,13 +44,16 @@ bool drill_lost_head(const GroupDrill& drill) {
     const std::optional<RestingLog> log = RestingLog::of(victim);
     const auto heads = log ? batches_with_copies(log->segment, drill.group) : std::vector<const storage::Head*>{};
     if (heads.empty()) {
+        if (log && log->segment.batches.size() > 10 && log->segment.copies.empty()) {
+            drill.bed.found("R18", victim.name() + " would find no copy of any head in its log");
+        }
         victim.start();
         return false;
     }
     const storage::Head& head = *heads[bounded(draw(drill.bed.plan().seed, Concern::drill, 0, 6), heads.size())];
     // Only the fixed part of the head goes, since payloads may follow in the same sector.
     log->blank(head.offset_bytes, storage::head_fixed_bytes);
-    cut_off(drill.bed.world(), victim, true);
+    cut_off(drill, victim, true);
     victim.start();
     const std::string what =
         fmt::format("{} has its whole log again, without the head of batch {}", victim.name(), head.sequence);
@@ -61,7 +61,7 @@ bool drill_lost_head(const GroupDrill& drill) {
         const raft::Status status = drill.status(&victim);
         return status.last >= before.persisted && !status.recovering;
     });
-    cut_off(drill.bed.world(), victim, false);
+    cut_off(drill, victim, false);
     return true;
 }
 

@@ -1,38 +1,17 @@
 // Drill 11 judges a receive that meets damage. In other runs a message that is held back comes again after its lease,
 // when the damage has long been repaired.
 #include <algorithm>
-#include <array>
-#include <cstring>
 
 #include <fmt/format.h>
 
 #include "harness/plan/concerns.h"
 #include "harness/run/group_drills.h"
+#include "harness/run/rot.h"
 #include "system/base/checksum.h"
 
 namespace quern::harness {
 
 namespace {
-
-// Changes one bit in each durable copy of `part` on this disk. Returns how many there were.
-size_t rot_copies(sim::Machine& machine, std::string_view part) {
-    const sim::Platter& platter = machine.disk().platter();
-    size_t copies = 0;
-    for (const std::string& path : platter.paths()) {
-        const sim::InodeRef file = platter.find(path);
-        const Result<Buffer> image = platter.durable_image(path);
-        if (!image || file->dirty()) continue;
-        const std::string_view bytes = image->text();
-        for (size_t at = bytes.find(part); at != bytes.npos; at = bytes.find(part, at + 1), ++copies) {
-            std::array<uint8_t, sim::sector_bytes> sector{};
-            const std::string_view before = bytes.substr(at - at % sim::sector_bytes, sim::sector_bytes);
-            std::memcpy(sector.data(), before.data(), before.size());
-            sector[at % sim::sector_bytes] ^= 1;
-            file->replace_sector(at / sim::sector_bytes, sector);
-        }
-    }
-    return copies;
-}
 
 // Sends more than the node's caches hold. The log may be cut meanwhile; then the older bodies move into files of their
 // own.

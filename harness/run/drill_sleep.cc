@@ -54,8 +54,7 @@ bool drill_sleep(const GroupDrill& drill) {
                          shape.ping_interval + shape.election_timeout * 2 + DrillGround::head_start, term);
         leader.resume();
     } else if (way == 2) {
-        follower.kill();
-        follower.start();
+        drill.restart(follower);
         expect_same_term(drill, "a follower restarted", term);
     } else {
         follower.pause();

@@ -93,7 +93,7 @@ void FaultInjector::lose_last_syncs(NodeId node) {
         ++lost;
     }
     if (lost == 0) return;
-    liars_.push_back(machine.name());
+    note_damage(machine);
     bed_.world().counters().struck(sim::FaultKind::lost_write, lost);
     bed_.tell("lie", fmt::format("{} has lost its last {} syncs, with {} entries", machine.name(), lost, entries));
 }
@@ -172,7 +172,7 @@ const std::vector<sim::Fault>& FaultInjector::faults() const {
 
 // A crash with rot may name several machines, but only the disks of those that the atlas permits rot.
 bool FaultInjector::damaged(const sim::Machine& machine) const {
-    if (names(liars_, machine.name())) return true;
+    if (names(also_damaged_, machine.name())) return true;
     return atlas_->permits_machine(machine.name()) &&
            std::any_of(faults().begin(), faults().end(), [&](const sim::Fault& fault) {
                const bool destroys = sim::destroys_durable_data(fault.kind) || sim::rots(fault);
@@ -180,8 +180,13 @@ bool FaultInjector::damaged(const sim::Machine& machine) const {
            });
 }
 
+void FaultInjector::fail_sync(sim::Machine& machine) {
+    failing_.push_back(machine.name());
+    machine.disk().fail_syncs(1, "wal");
+}
+
 bool FaultInjector::disk_is_good(const std::string& machine) const {
-    return std::none_of(faults().begin(), faults().end(), [&](const sim::Fault& fault) {
+    return !names(failing_, machine) && std::none_of(faults().begin(), faults().end(), [&](const sim::Fault& fault) {
         const bool here = names(fault.a, machine) || names(fault.b, machine);
         const bool harmless = fault.kind == sim::FaultKind::disk_full || fault.kind == sim::FaultKind::disk_slow;
         const bool of_disk =

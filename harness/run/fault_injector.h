@@ -27,6 +27,10 @@ public:
     const std::vector<sim::Fault>& faults() const;
     // Returns whether a fault may have destroyed data on the machine's disk. Only after start().
     bool damaged(const sim::Machine& machine) const;
+    // Notes that data on this disk was destroyed, though by no fault of the plan.
+    void note_damage(const sim::Machine& machine) { also_damaged_.push_back(machine.name()); }
+    // Lets the next sync of the machine's log fail.
+    void fail_sync(sim::Machine& machine);
     // Returns whether the machine's disk gives its node no reason to stop. Being full or slow is no such reason.
     bool disk_is_good(const std::string& machine) const;
 
@@ -53,7 +57,8 @@ private:
     Recorder::Watch answered_;
     bool healed_ = false;
     bool disks_lie_ = false;
-    std::vector<std::string> liars_;  // machines whose disks have lost their last syncs
+    std::vector<std::string> also_damaged_;  // see note_damage()
+    std::vector<std::string> failing_;       // see fail_sync()
 };
 
 }  // namespace quern::harness

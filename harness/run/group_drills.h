@@ -8,6 +8,9 @@
 namespace quern::harness {
 
 struct GroupDrill {
+    // A balancer pings twice a second, waits a second for each answer, and gives a link up after three of them.
+    static constexpr Duration link_noticed_within = Duration::seconds(5);
+
     TestBed& bed;
     Supervisor& supervisor;
     DrillGround& ground;
@@ -16,6 +19,12 @@ struct GroupDrill {
 
     raft::Status status(const sim::Machine* voter) const { return ground.status_on(*voter, group); }
     NodeId node(const sim::Machine* voter) const { return bed.cluster().host_on(*voter)->self(); }
+    // Cuts the link between two machines in both directions, or lifts that cut.
+    void cut(const sim::Machine& one, const sim::Machine& other, bool cut) const;
+    // Kills the voter and starts it again. Its disk is sound, so it must find nothing amiss there (R18).
+    void restart(sim::Machine& voter) const;
+    // Returns how many attempts all balancers have repeated so far.
+    uint64_t retries() const;
 };
 
 // L16: leadership goes where an administrator sends it, and leaves a node with a cut link or a full disk.
@@ -28,5 +37,15 @@ bool drill_sleep(const GroupDrill& drill);
 bool drill_lost_head(const GroupDrill& drill);
 // L21: a leader whose copy of a body has rotted hands out the message all the same, with the copy of a peer.
 bool drill_rotten_body(const GroupDrill& drill, WorkClient& client);
+// L22: a balancer finds a quick way to the leader, around a slow or cut link and after a hand-over.
+bool drill_paths(const GroupDrill& drill, Administrator& administrator);
+// Q13: each hop of a send breaks just when the leader has taken it.
+bool drill_doubt(const GroupDrill& drill, const WorkClient& client);
+// Q24: a balancer that cannot reach the catalogue neither refuses nor allows anything by what it knew before.
+bool drill_stale_cache(const GroupDrill& drill, Administrator& administrator, WorkClient& client);
+// L23: a steady load is served from the caches, and garbage is rewritten.
+bool drill_thrift(const GroupDrill& drill);
+// R21: each voter loses another message, and the group none.
+bool drill_scattered_rot(const GroupDrill& drill, FaultInjector& faults, const WorkClient& client);
 
 }  // namespace quern::harness

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "harness/hostile/attacker.h"
+#include "harness/run/client_numbers.h"
 #include "harness/run/fault_injector.h"
 
 namespace quern::harness {
@@ -14,7 +15,7 @@ namespace quern::harness {
 class HostileJudge final : public hostile::Audience {
 public:
     // The number of the first hostile client in the history. Honest clients have lower numbers.
-    static constexpr uint32_t first_client = 1'000;
+    static constexpr uint32_t first_client = client_numbers::first_hostile;
     // For this long after its revocation a permission may still work (docs/SECURITY.md), with some allowance for
     // clocks.
     static constexpr Duration revocation_time = Duration::seconds(2) + Duration::seconds(1);

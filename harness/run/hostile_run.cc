@@ -14,7 +14,6 @@ using metadata::Action;
 using metadata::action_bit;
 
 constexpr Duration answered_within = Duration::seconds(30);
-constexpr uint32_t newcomers_machine = 997;
 const std::string newcomer = "newcomer";
 constexpr uint64_t gigabit = 125'000'000;  // in bytes a second
 
@@ -81,7 +80,7 @@ bool HostileRun::prepare_newcomers() {
     good = good && protect(hostile::empty_queue());
     for (uint64_t i = 0; i < Newcomers::queues; ++i) good = good && protect(Newcomers::queue(i));
     if (!good) return false;
-    newcomers_.emplace(bed_.host().client_env(newcomers_machine), ground_.balancers, user,
+    newcomers_.emplace(bed_.host().client_env(client_numbers::newcomers), ground_.balancers, user,
                        [this](const Error& error) { newcomer_refused(error); });
     return true;
 }

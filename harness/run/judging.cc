@@ -62,6 +62,13 @@ bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>
            plan.sessions_max == 0 && plan.attacks.empty();
 }
 
+bool timers_may_be_late(const sim::Machine& machine, const std::vector<sim::Fault>& faults) {
+    return std::ranges::any_of(faults, [&machine](const sim::Fault& fault) {
+        return (fault.kind == sim::FaultKind::pause || is_of_clock(fault)) &&
+               std::ranges::count(fault.a, machine.name()) > 0;
+    });
+}
+
 CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
     CheckOptions options;
     // A cache that heard nothing for two seconds is not used any more. A read may have begun a little before that.

@@ -14,6 +14,9 @@ inline bool has_quick_hardware(const RunPlan& plan) { return plan.latency_us + p
 // made so far.
 bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>& faults);
 
+// True if a fault may have made this machine's timers late.
+bool timers_may_be_late(const sim::Machine& machine, const std::vector<sim::Fault>& faults);
+
 // Returns what checkers must know of a run with this plan, in which these faults could strike.
 CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& faults);
 

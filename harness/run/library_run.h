@@ -7,13 +7,14 @@
 #include <vector>
 
 #include "harness/run/administrator.h"
+#include "harness/run/client_numbers.h"
 #include "harness/workload/library_client.h"
 
 namespace quern::harness {
 
 class LibraryRun {
 public:
-    static constexpr uint32_t first_client = 201;
+    static constexpr uint32_t first_client = client_numbers::first_of_library;
 
     // All must outlive this object.
     LibraryRun(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor);

@@ -4,12 +4,13 @@
 
 #include "harness/invariants/listing_rules.h"
 #include "harness/run/administrator.h"
+#include "harness/run/client_numbers.h"
 
 namespace quern::harness {
 
 class ListingRun {
 public:
-    static constexpr uint32_t client_number = 200;
+    static constexpr uint32_t client_number = client_numbers::listings;
 
     // `bed` must outlive this object.
     explicit ListingRun(TestBed& bed);

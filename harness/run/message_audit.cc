@@ -22,8 +22,37 @@ uint64_t hash_of(const raft::Message& m) {
 
 }  // namespace
 
+void MessageAudit::watch_for_trouble() {
+    watching_ = true;
+    trouble_.clear();
+    sent_.clear();
+}
+
+void MessageAudit::check_append(const raft::Message& message) {
+    const Tuning& tuning = cluster_.shape().tuning;
+    const auto found = [&](const char* what) {
+        cluster_.found("R19", fmt::format("{} sends {}", replica_name(message.from, message.group), what));
+    };
+    size_t bytes = 0;
+    for (const raft::Entry& entry : message.entries) bytes += entry.payload.size();
+    if (message.entries.size() > 1 && bytes > tuning.append_bytes_max) found("an append that is too large");
+    // No run fills a window of the usual size.
+    if (tuning.append_inflight_messages_max == usual_tuning.append_inflight_messages_max) return;
+    Burst& burst = bursts_[{message.group, message.from, message.to}];
+    const bool goes_on = message.term == burst.term && message.index == burst.last;
+    burst = {message.term, message.entries.back().index, goes_on ? burst.appends + 1 : 1};
+    // The last answer may have overtaken a window of appends that had been made before it.
+    if (burst.appends > 2 * tuning.append_inflight_messages_max + 1) found("more appends than its window holds");
+}
+
 void MessageAudit::leaves(const raft::Message& message) {
-    left_[hash_of(message) % left_.size()] = true;
+    left_[hash_of(message) % hashes] = true;
+    if (!message.entries.empty()) check_append(message);
+    if (message.relayed && message.kind != raft::MessageKind::append_request &&
+        message.kind != raft::MessageKind::append_response && message.kind != raft::MessageKind::heartbeat_request &&
+        message.kind != raft::MessageKind::heartbeat_response) {
+        cluster_.found("R19", replica_name(message.from, message.group) + " takes part in an election through a relay");
+    }
     if (!watching_) return;
     const char* sign = sign_of_trouble(message);
     if (sign == nullptr) return;
@@ -33,7 +62,8 @@ void MessageAudit::leaves(const raft::Message& message) {
 }
 
 void MessageAudit::arrives(NodeId self, const raft::Message& message) {
-    if (message.to == self && left_[hash_of(message) % left_.size()]) return;
+    if (!bursts_.empty()) bursts_.erase({message.group, self, message.from});
+    if (message.to == self && left_[hash_of(message) % hashes]) return;
     cluster_.found("R19",
                    fmt::format("{} takes a message of kind {} that s{} never sent like that",
                                replica_name(self, message.group), static_cast<int>(message.kind), message.from.value));

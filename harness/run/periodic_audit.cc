@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "harness/plan/concerns.h"
+#include "harness/run/catalogue_audit.h"
 
 namespace quern::harness {
 
@@ -24,13 +25,24 @@ void PeriodicAudit::after_event() {
     const uint64_t random = draw(cluster_.world().seed(), Concern::sample, 1, events_);
     next_node_event_ = events_ + 1 + bounded(random, 2 * events_between_nodes);
     const auto nodes = static_cast<uint64_t>(cluster_.node_count());
-    check_node(NodeId(static_cast<uint32_t>(1 + bounded(mix64(random), nodes))));
+    const NodeId node(static_cast<uint32_t>(1 + bounded(mix64(random), nodes)));
+    check_node(node);
+    if (const balancer::Balancer* balancer = cluster_.balancer(random)) check_balancer(*balancer, node);
+}
+
+// Holds the balancer's cache against the catalogue of this node.
+void PeriodicAudit::check_balancer(const balancer::Balancer& balancer, NodeId node) {
+    balancer.check_invariants();
+    const replica::ReplicaHost* host = cluster_.host(node);
+    const std::string outdated = host == nullptr ? "" : outdated_record(balancer.cache(), host->catalogue());
+    if (!outdated.empty()) cluster_.found("Q24", "a balancer's cache has an outdated record of " + outdated);
 }
 
 void PeriodicAudit::check_node(NodeId node) {
     replica::ReplicaHost* host = cluster_.host(node);
     if (host == nullptr) return;
     ++checks_;
+    if (host->node_storage() != nullptr) host->node_storage()->check_invariants();
     for (const auto& [group, replica] : host->groups()) {
         if (!replica->started()) continue;
         replica->core().check_invariants();
@@ -71,6 +83,9 @@ void PeriodicAudit::check_polls() {
 void PeriodicAudit::check_polls(NodeId node, GroupId group) {
     const replica::QueueService* data = cluster_.data(node, group);
     if (data == nullptr) return;
+    if (data->ticks().forgotten()) {
+        cluster_.found("L4", replica_name(node, group) + " leads, and will let no time pass for what is due next");
+    }
     if (const char* wrong = data->polls().violated()) {
         cluster_.found("L5", fmt::format("s{} group {}: {}", node.value, group.value, wrong));
     }

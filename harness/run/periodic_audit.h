@@ -1,5 +1,5 @@
-// Makes costly checks now and then, between two events: a node's own invariants, its log against its disk, and
-// whether a long poll waits although messages are ready (L5).
+// Makes costly checks now and then, between two events: a node's own invariants, its log against its disk, a
+// balancer's cache against the catalogue (Q24), and whether a long poll waits although messages are ready (L5).
 #pragma once
 
 #include <map>
@@ -24,6 +24,7 @@ public:
 
 private:
     void check_node(NodeId node);
+    void check_balancer(const balancer::Balancer& balancer, NodeId node);
     void check_polls();
     void check_polls(NodeId node, GroupId group);
 

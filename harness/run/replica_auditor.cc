@@ -60,6 +60,14 @@ void ReplicaAuditor::message_arrives(NodeId self, const raft::Message& message) 
     reads_.answers({message.from, message.group}, self, message.term, message.context);
 }
 
+void ReplicaAuditor::peer_met(NodeId self, NodeId peer, uint64_t process) {
+    if (cluster_.watching()) links_.peer_met(self, peer, process);
+}
+
+void ReplicaAuditor::peer_died(NodeId self, NodeId peer) {
+    if (cluster_.watching()) links_.peer_died(self, peer);
+}
+
 // --- state machines -----------------------------------------------------------------------------------
 
 void ReplicaAuditor::command_applied(NodeId self, GroupId group, LogIndex index, ClusterTime time,

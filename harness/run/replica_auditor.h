@@ -1,10 +1,11 @@
 // Watches every storage node from the inside (replica/observer.h) and checks each of its actions at once against the
-// invariants of Raft and storage: R1–R11, R13–R17, R19. It knows all nodes and their disks, and changes nothing.
+// invariants of Raft and storage: R1–R11, R13–R17, R19, R20. It knows all nodes and their disks, and changes nothing.
 //
 // It only passes on what it observes. Its parts do the checks:
 //   cluster     what all parts share                             audited_cluster.h
 //   elections   who stands, and who votes for whom               election_audit.h
 //   messages    whether what arrives is what left                message_audit.h
+//   links       which peers are taken for dead                   link_audit.h
 //   leaders     what leaders do with their logs                  leader_audit.h
 //   promises    what is durable when it is promised              promise_audit.h
 //   bodies      whether a snapshot has its bodies beside it      body_audit.h
@@ -16,6 +17,7 @@
 
 #include "harness/invariants/read_rules.h"
 #include "harness/run/body_audit.h"
+#include "harness/run/link_audit.h"
 #include "harness/run/loss_ledger.h"
 #include "harness/run/message_audit.h"
 #include "harness/run/model_audit.h"
@@ -70,6 +72,8 @@ private:
     void read_ends(NodeId self, GroupId group, uint64_t read, LogIndex index) override;
     void answers_applied(NodeId self, GroupId group, LogIndex index) override;
     void activity(NodeId self, GroupId group, replica::Activity activity, bool on) override;
+    void peer_met(NodeId self, NodeId peer, uint64_t process) override;
+    void peer_died(NodeId self, NodeId peer) override;
     void judge_message(NodeId self, const raft::Message& message);
 
     AuditedCluster cluster_;
@@ -81,6 +85,7 @@ private:
     PeriodicAudit periodic_;
     BodyAudit bodies_;
     MessageAudit messages_{cluster_};
+    LinkAudit links_{cluster_};
     LossLedger losses_{cluster_};
     std::vector<Callback<void(const AppliedCommand&)>*> on_command_;
     Callback<void(const metadata::Catalogue&)> on_catalogue_;

@@ -7,6 +7,7 @@
 #include "harness/plan/concerns.h"
 #include "harness/run/group_drills.h"
 #include "harness/run/hostile_run.h"
+#include "harness/run/replica_difference.h"
 
 namespace quern::harness {
 
@@ -39,7 +40,12 @@ bool RunDrill::perform() {
         case Drill::hand_over:
         case Drill::sleep:
         case Drill::lost_head:
-        case Drill::rotten_body: one_group(drill); break;
+        case Drill::rotten_body:
+        case Drill::paths:
+        case Drill::doubt:
+        case Drill::stale_cache:
+        case Drill::thrift:
+        case Drill::scattered_rot: one_group(drill); break;
         case Drill::count: break;
     }
     judged_ = judged_ || phases_tell(bed_.history());
@@ -76,8 +82,20 @@ void RunDrill::one_group(Drill drill) {
     if (drill == Drill::sleep) judged_ = drill_sleep(on);
     if (drill == Drill::lost_head) judged_ = drill_lost_head(on);
     if (drill == Drill::rotten_body) judged_ = drill_rotten_body(on, crew_.first());
+    if (drill == Drill::paths && all_is_well()) judged_ = drill_paths(on, administrator);
+    if (drill == Drill::doubt) judged_ = drill_doubt(on, crew_.first());
+    if (drill == Drill::stale_cache) judged_ = drill_stale_cache(on, administrator, crew_.first());
+    if (drill == Drill::thrift && all_is_well()) judged_ = drill_thrift(on);
+    if (drill == Drill::scattered_rot && all_is_well()) judged_ = drill_scattered_rot(on, faults_, crew_.first());
     ground_.stop_loads();
     settling_.await_answers();
+}
+
+// True if no disk is damaged, and every replica has caught up.
+bool RunDrill::all_is_well() const {
+    const std::vector<sim::Machine*>& storage = bed_.cluster().storage_machines();
+    return std::ranges::none_of(storage, [this](const sim::Machine* machine) { return faults_.damaged(*machine); }) &&
+           replica_difference(bed_.cluster(), storage).empty();
 }
 
 void RunDrill::overload() {

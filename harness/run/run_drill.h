@@ -24,6 +24,7 @@ public:
     bool judged() const { return judged_; }
 
 private:
+    bool all_is_well() const;
     using Who = DrillGround::Who;
     bool prepare();
     void overload();     // L12: ten times the load, and disks that do nothing for three seconds

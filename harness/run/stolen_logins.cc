@@ -1,20 +1,26 @@
 #include "harness/run/stolen_logins.h"
 
+#include "harness/run/client_numbers.h"
 #include "sim/world/relay.h"
 #include "system/base/cluster_keys.h"
+#include "system/link/node_name.h"
 
 namespace quern::harness {
 
 namespace {
 
-// Numbers of machines that no client has.
-constexpr uint32_t thief = 998;
-constexpr uint32_t victim = 999;
+using client_numbers::thief;
+using client_numbers::victim;
+
 constexpr uint16_t trap_port = 9000;
 
 bool logs_in(TestBed& bed, uint32_t machine, const Endpoint& to, const hostile::Credentials& as) {
+    const sim::SimTime began = bed.now();
     const hostile::RawConnection login(bed.host().client_env(machine), to, as, hostile::RawConnection::Login::whole);
     bed.clock().run_until([&] { return login.up() || login.gone(); }, Duration::seconds(10));
+    if (!login.up() && bed.now() > began + Duration::seconds(2) && bed.clock().time_left()) {
+        bed.found("H6", "a stolen login is neither accepted nor refused");
+    }
     return login.up();
 }
 
@@ -27,13 +33,14 @@ void try_stolen_logins(TestBed& bed, const hostile::Ground& ground) {
     if (logs_in(bed, victim, trap, ground.users[static_cast<size_t>(hostile::Role::receiver)])) {
         bed.found("H6", "somebody who passed on a client's login got a session with it");
     }
-    // The thief knows the cluster's secret but has no certificate.
+    // The thief knows the cluster's secret and the name of another node, but has no certificate.
     const sim::Machine& machine = *bed.cluster().storage_machines().front();
     const node::Node* node = bed.cluster().node_on(machine);
-    if (node == nullptr) return;
+    replica::ReplicaHost* other = bed.cluster().host_on(*bed.cluster().storage_machines().back());
+    if (node == nullptr || other == nullptr) return;
     const std::vector<uint8_t> secret = ClusterKeys(node->config().cluster_secrets).current().peer;
     hostile::Credentials credentials;
-    credentials.key_id = "node:" + std::to_string(thief) + ":" + std::string(32, '0');
+    credentials.key_id = link::to_string({other->self(), other->node_storage()->superblock().node_uuid});
     credentials.secret.assign(secret.begin(), secret.end());
     credentials.port = wire::Port::peer;
     if (logs_in(bed, thief, {machine.name(), sim::peer_port}, credentials)) {

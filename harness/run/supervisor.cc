@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "harness/run/judging.h"
+
 namespace quern::harness {
 
 namespace {
@@ -21,7 +23,19 @@ void Supervisor::wait(Duration length) {
 
 int64_t Supervisor::restarted_ns() const { return stopped_ns_ > 0 ? stopped_ns_ + restart_pause.ns : 0; }
 
+// A client that gives up and asks again hides that its balancer did not answer.
+void Supervisor::check_deadlines() {
+    static const std::string counter = "balancer_deadlines_missed_total";
+    const bool drill_may_pause = bed_.plan().balancers == 0 && bed_.plan().drill != 0 && !core_.empty();
+    for (sim::Machine* machine : bed_.cluster().machines()) {
+        const uint64_t missed = std::exchange(machine->env().metrics.counter(counter).value, 0);
+        if (missed == 0 || drill_may_pause || timers_may_be_late(*machine, faults_.faults())) continue;
+        bed_.found("L2", fmt::format("{} has not answered {} requests by their deadlines", machine->name(), missed));
+    }
+}
+
 void Supervisor::see_to_stopped() {
+    check_deadlines();
     const auto& stops = bed_.cluster().fatal_stops();
     for (; stops_seen_ < stops.size(); ++stops_seen_) {
         restart_later(stops[stops_seen_].machine, stops[stops_seen_].error);

@@ -1,5 +1,5 @@
 // Restarts nodes that ended by themselves or refused to start, as an init system does, while it lets time pass. A
-// node that stops although its disk is good breaks a promise (R10).
+// node that stops although its disk is good breaks a promise (R10). So does a balancer that misses a deadline (L2).
 #pragma once
 
 #include <string>
@@ -35,6 +35,7 @@ private:
     void see_to_stopped();
     void restart_later(const std::string& name, const Error& error);
     void check_stops();
+    void check_deadlines();
 
     TestBed& bed_;
     const FaultInjector& faults_;

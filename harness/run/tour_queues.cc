@@ -1,6 +1,8 @@
 // The tours through the record of a queue, through its messages, and through the cluster's status.
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "harness/run/judging.h"
 #include "harness/run/tours.h"
 #include "system/metadata/validate.h"
@@ -10,6 +12,17 @@ namespace quern::harness {
 namespace {
 
 constexpr int64_t hour_ms = 3'600'000;
+
+// The ranges of docs/contract.md, in the order of metadata::attribute_table().
+constexpr std::pair<int64_t, int64_t> ranges[] = {{1'024, 1 << 20},
+                                                  {0, INT64_MAX},
+                                                  {0, INT64_MAX},
+                                                  {0, 1},
+                                                  {0, 12 * hour_ms},
+                                                  {0, 100 * 365 * 24 * hour_ms},
+                                                  {60'000, 14 * 24 * hour_ms},
+                                                  {0, 20'000},
+                                                  {1, 1'000'000'000}};
 
 }  // namespace
 
@@ -26,13 +39,20 @@ void Tours::records() {
            "a new queue has no id, group, owner or time");
     expect(ask<wire::QueueResponse>(creation).record == made, "creating a queue again gives another record");
     creation.attributes.retention_ms += 1;
-    refused(creation, ErrorCode::queue_already_exists);
+    const std::string difference =
+        fmt::format("retention_ms is {}, not {}", made.attributes.retention_ms, creation.attributes.retention_ms);
+    expect(call(administrator_, creation, {ErrorCode::queue_already_exists}).error.detail.find(difference) !=
+               std::string::npos,
+           "a refusal does not say in what the queue differs");
     expect(ask<wire::QueueStatusResponse>(wire::QueueStatusRequest{}).record == made, "a status has another record");
 
     // One attribute changes, though the request has other values for all.
     const std::vector<metadata::AttributeInfo>& table = metadata::attribute_table();
-    const metadata::AttributeInfo& attribute = table[random_.below(table.size())];
-    const int64_t value = random_.below(2) == 0 ? attribute.minimum : attribute.maximum;
+    QUERN_ASSERT(table.size() == std::size(ranges));
+    const size_t which = random_.below(table.size());
+    const metadata::AttributeInfo& attribute = table[which];
+    const auto [least, most] = ranges[which];
+    const int64_t value = random_.below(2) == 0 ? least : most;
     QueueAttributes asked = creation.attributes, expected = made.attributes;
     metadata::set_attribute_value(asked, attribute, value);
     metadata::set_attribute_value(expected, attribute, value);
@@ -42,7 +62,7 @@ void Tours::records() {
                changed.created == made.created && changed.modified >= made.modified &&
                (changed.version > made.version) == (expected != made.attributes),
            "a change of one attribute gives another record");
-    metadata::set_attribute_value(asked, attribute, attribute.minimum - 1);
+    metadata::set_attribute_value(asked, attribute, value == most && most < INT64_MAX ? most + 1 : least - 1);
     const bool encodable = attribute.name != "overflow";
     if (encodable) refused(wire::SetAttributesRequest{asked, attribute.bit}, ErrorCode::invalid_attribute);
 

@@ -148,4 +148,30 @@ void Tours::permissions() {
     ask(wire::DeleteUserRequest{name_});
 }
 
+// A user who may do anything in another account finds nothing of this one.
+void Tours::accounts() {
+    const wire::CreateUserResponse key = new_key(wire::CreateUserRequest{name_, "123456789012"});
+    ask(wire::GrantRequest{name_, {metadata::Effect::allow, metadata::queue_actions, ""}});
+    const QueueId foreign = ask<wire::QueueResponse>(wire::CreateQueueRequest{}).record.id;
+    // Only the balancer that made this change has the record in its cache, if any.
+    ask<wire::QueueResponse>(wire::SetAttributesRequest{{.message_bytes_max = 2'000}, 1});
+    const wire::Operation all[] = {wire::SendRequest{{queue::SendEntry{}}},
+                                   wire::ReceiveRequest{1, 0, 0},
+                                   wire::PurgeRequest{},
+                                   wire::PeekRequest{},
+                                   wire::QueueStatusRequest{},
+                                   wire::SetAttributesRequest{{}, 1},
+                                   wire::DeleteQueueRequest{}};
+    for (const QueueId id : {foreign, foreign, foreign, QueueId{}}) {
+        queue_id_ = id;
+        call(guest(key.key_id, key.secret), all[random_.below(std::size(all))], {ErrorCode::queue_does_not_exist});
+    }
+    const wire::Response listed = call(*guest_, wire::ListQueuesRequest{name_, "", 10}, {ErrorCode::ok});
+    const auto* page = std::get_if<wire::ListQueuesResponse>(&listed.body);
+    expect(page != nullptr && page->names.empty(), "a list shows a queue of another account");
+    call(*guest_, wire::ListQueuesRequest{name_, "", 10, metadata::default_account}, {ErrorCode::access_denied});
+    expect(ask<wire::QueueResponse>(wire::DeleteQueueRequest{}).record.id == foreign, "a queue has gone");
+    ask(wire::DeleteUserRequest{name_});
+}
+
 }  // namespace quern::harness

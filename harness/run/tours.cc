@@ -31,13 +31,16 @@ Tours::Tours(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor)
       random_(draw(bed.plan().seed, Concern::tours, 0, 0)) {}
 
 void Tours::go_until(sim::SimTime end) {
-    constexpr std::array all = {&Tours::keys,     &Tours::permissions, &Tours::records,
-                                &Tours::messages, &Tours::bounds,      &Tours::cluster};
+    constexpr std::array all = {&Tours::keys,     &Tours::permissions, &Tours::accounts, &Tours::records,
+                                &Tours::messages, &Tours::bounds,      &Tours::cluster,  &Tours::handshakes,
+                                &Tours::frames,   &Tours::tokens};
+    constexpr size_t conversations = 3;  // the last ones
     end_ = end;
     for (uint64_t number = 0; bed_.now() < end && bed_.clock().time_left(); ++number) {
         lost_ = false;
+        queue_id_ = {};
         name_ = queue_ = fmt::format("{}{:04}", name_prefix, number);
-        (this->*all[random_.below(all.size())])();
+        (this->*all[random_.below(may_converse() ? all.size() : all.size() - conversations)])();
         guest_.reset();
         supervisor_.wait(std::min(Duration::milliseconds(300), end - bed_.now()));
     }
@@ -48,14 +51,19 @@ void Tours::clear_up(Administrator& administrator) {
     bed_.found("L15", "the queues of tours cannot be deleted after the heal");
 }
 
+wire::Request Tours::on_queue(wire::Operation operation) const {
+    wire::Request request;
+    request.queue_name = queue_;
+    request.queue = queue_id_;
+    request.operation = std::move(operation);
+    return request;
+}
+
 wire::Response Tours::call(client::Client& client, wire::Operation operation, std::initializer_list<ErrorCode> codes) {
     wait(Duration::milliseconds(static_cast<int64_t>(random_.below(60))));
     if (lost_) return {};
     const std::string_view asked = wire::operation_name(operation);
-    wire::Request request;
-    request.queue_name = queue_;
-    request.operation = std::move(operation);
-    AwaitedCall awaited(client, std::move(request));
+    AwaitedCall awaited(client, on_queue(std::move(operation)));
     std::optional<wire::Response>& answer = awaited.answer();
     const auto came = [&answer] { return answer.has_value(); };
     while (!came() && bed_.now() < end_ && bed_.clock().time_left()) {
@@ -90,7 +98,7 @@ bool Tours::explained(const Error& error) const {
 }
 
 void Tours::expect(bool holds, const char* otherwise) {
-    if (holds || lost_) return;
+    if (holds || lost_ || !bed_.clock().time_left()) return;
     bed_.found("Q23", fmt::format("{}: {}", name_, otherwise));
     lost_ = true;
 }
@@ -109,6 +117,17 @@ client::Client& Tours::guest(const std::string& key_id, const std::string& secre
         std::make_unique<client::Client>(administrator_.env(), options_of(bed_, lost_ ? "nobody" : key_id, secret));
     return *guest_;
 }
+
+Conversation Tours::converse(Conversation::Login login) {
+    const std::vector<Endpoint> endpoints = bed_.cluster().client_endpoints();
+    return {bed_,
+            administrator_.env(),
+            endpoints[random_.below(endpoints.size())],
+            {sim::admin_key_id, sim::admin_secret},
+            login};
+}
+
+bool Tours::may_converse() const { return calm() && bed_.plan().aims.empty() && has_usual_limits(bed_.plan()); }
 
 bool Tours::calm() const { return undisturbed_before_drill(bed_.plan(), faults_.faults()); }
 

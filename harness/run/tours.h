@@ -8,12 +8,14 @@
 #include <initializer_list>
 
 #include "harness/run/administrator.h"
+#include "harness/run/client_numbers.h"
+#include "harness/run/conversation.h"
 
 namespace quern::harness {
 
 class Tours {
 public:
-    static constexpr uint32_t client_number = 201;
+    static constexpr uint32_t client_number = client_numbers::tours;
 
     // All must outlive this object.
     Tours(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor);
@@ -26,16 +28,23 @@ private:
     // The tours.
     void keys();
     void permissions();
+    void accounts();
     void records();
     void messages();
     void bounds();
     void cluster();
+    void handshakes();
+    void frames();
+    void tokens();
     // Their parts.
     wire::CreateUserResponse new_key(wire::Operation operation);
     wire::ListUsersResponse::User listed_user();
     void try_actions(client::Client& guest, metadata::ActionSet allowed);
     void expect_shown(const std::vector<wire::ReceivedMessage>& shown, const std::vector<queue::SendEntry>& sent);
+    void reuse_token(Conversation& client, wire::Request first, const std::vector<wire::Request>& others,
+                     ErrorCode code = ErrorCode::ok);
 
+    wire::Request on_queue(wire::Operation operation) const;
     // Asks about the tour's queue, and returns the answer if it has one of these codes. Any other answer loses the
     // tour, and is a violation unless faults explain it.
     wire::Response call(client::Client& client, wire::Operation operation, std::initializer_list<ErrorCode> codes);
@@ -55,6 +64,9 @@ private:
     void await_revocation();
     // Returns a new client with this key. The one before ends.
     client::Client& guest(const std::string& key_id, const std::string& secret);
+    // Returns a connection to some balancer. Nothing is repeated on it, so nothing may be in its way.
+    Conversation converse(Conversation::Login login = Conversation::Login::whole);
+    bool may_converse() const;
     // True while no fault is planned, and no aim has struck.
     bool calm() const;
 
@@ -67,6 +79,7 @@ private:
     sim::SimTime end_;
     std::string name_;   // of the tour's user, and of its queue
     std::string queue_;  // that calls are about
+    QueueId queue_id_;   // with which they name it; 0: by its name alone
     bool lost_ = false;
     std::vector<std::string> secrets_;  // and ids of all keys so far
 };

@@ -114,7 +114,13 @@ void LibraryClient::end_work(const BeliefRules::Lease& lease) {
     judges_.rules.finished(lease);
     const size_t before = consumer_.held();
     consumer_.done(seq);
-    deletes_open_ += before - consumer_.held();  // the news that the lease has ended may be on its way
+    if (consumer_.held() == before) return;  // the news that the lease has ended is on its way
+    if (deletes_open_++ == 0) {
+        first_delete_ = seq;
+        first_deleted_ = client_.env().clock.now();
+        deletes_since_ = 0;
+    }
+    ++deletes_since_;
 }
 
 // Ends the belief that the message is held.
@@ -133,6 +139,16 @@ void LibraryClient::on_lease_lost(client::Consumer&, MessageSeq seq) {
 void LibraryClient::on_deleted(client::Consumer&, MessageSeq seq, const Result<void>& result) {
     --deletes_open_;
     if (result) judges_.rules.deleted(seq);
+    const bool lingers = seq == first_delete_ && deletes_since_ < consuming_.delete_batch_max && !finishing_;
+    if (lingers && client_.env().clock.now() < first_deleted_ + consuming_.delete_linger) {
+        judges_.found("C4", "a consumer does not wait for further deletes, though its batch has room");
+    }
+}
+
+void LibraryClient::on_error(client::Consumer&, const Error& error) {
+    if (error.code == ErrorCode::invalid_argument || judges_.calm()) {
+        judges_.found("C4", "a consumer reports an error that has no cause: " + error.to_string());
+    }
 }
 
 }  // namespace quern::harness

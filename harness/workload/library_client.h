@@ -40,6 +40,7 @@ private:
     void on_message(client::Consumer&, const wire::ReceivedMessage& message) override;
     void on_lease_lost(client::Consumer&, MessageSeq seq) override;
     void on_deleted(client::Consumer&, MessageSeq seq, const Result<void>& result) override;
+    void on_error(client::Consumer&, const Error& error) override;
 
     Judges& judges_;
     Prng random_;
@@ -51,6 +52,10 @@ private:
     std::map<MessageSeq, LeaseEpoch> held_;
     size_t sends_open_ = 0;
     size_t deletes_open_ = 0;
+    // The first delete since none was open, and how many have come since then.
+    MessageSeq first_delete_;
+    Instant first_deleted_;
+    size_t deletes_since_ = 0;
     bool awaits_room_ = false;
     bool finishing_ = false;
     LifeGuard guard_;

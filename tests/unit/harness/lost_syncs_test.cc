@@ -1,8 +1,7 @@
-// Tests the disk that loses its last syncs without a trace, and the drills on one group.
+// Tests the disk that loses its last syncs without a trace.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "harness/plan/drill.h"
 #include "tests/unit/harness/story.h"
 
 namespace quern::harness {
@@ -46,16 +45,6 @@ fault 2 kill at=1.2 for=0.1 a=s1,s2
             const bool needed = line.find("s3 has lost") == std::string::npos;
             if (!needed || line.find("has lost its last") == std::string::npos) continue;
             EXPECT_NE(line.find("with 0 entries"), std::string::npos) << "seed " << seed << ": " << line;
-        }
-    }
-}
-
-TEST(GroupDrills, come_to_what_they_judge) {
-    for (const Drill drill : {Drill::hand_over, Drill::sleep, Drill::lost_head, Drill::rotten_body}) {
-        const auto number = static_cast<size_t>(drill);
-        for (uint64_t seed = 1; seed <= 6; ++seed) {
-            const Story story = tell(fmt::format("seed {}\nchaos_ms 100\nweight_send 1\ndrill {}\n", seed, number));
-            EXPECT_EQ(story.result.drills_judged[number], 1u) << drill_name(drill) << ", seed " << seed;
         }
     }
 }

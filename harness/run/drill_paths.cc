@@ -1,0 +1,102 @@
+// Drill 12 judges the way from one balancer to the leader. In other runs a client that waits too long asks another
+// balancer.
+#include <algorithm>
+
+#include "harness/run/group_drills.h"
+#include "harness/run/judging.h"
+
+namespace quern::harness {
+
+namespace {
+
+void expect_quick_send(const GroupDrill& drill, size_t endpoint, const std::string& although) {
+    const auto accepted = drill.ground.begin_send({Duration::milliseconds(400), endpoint});
+    drill.ground.expect("L22", "a send is accepted although " + although, drill.ground.election_time(),
+                        [&] { return accepted->value_or(false); });
+}
+
+void add_latency(const GroupDrill& drill, const sim::Machine& one, const sim::Machine& other, Duration more) {
+    sim::Fabric& fabric = drill.bed.world().fabric();
+    for (const auto& [from, to] : {std::pair{one.index(), other.index()}, std::pair{other.index(), one.index()}}) {
+        sim::LinkOptions options = fabric.link_options(from, to);
+        options.latency.least = options.latency.least + more;
+        fabric.set_link(from, to, options);
+    }
+}
+
+void go_around(const GroupDrill& drill, const sim::Machine& balancer) {
+    const sim::Machine& leader = *drill.voters[0];
+    const Duration one_way = Duration::milliseconds(450);
+    add_latency(drill, balancer, leader, one_way);
+    drill.supervisor.wait(GroupDrill::link_noticed_within);
+    for (int i = 0; i < 3; ++i) expect_quick_send(drill, 0, "the direct way to the leader is too slow");
+    add_latency(drill, balancer, leader, Duration::zero() - one_way);
+    drill.cut(balancer, leader, true);
+    drill.supervisor.wait(GroupDrill::link_noticed_within);
+    for (int i = 0; i < 3; ++i) expect_quick_send(drill, 0, "the direct way to the leader is cut");
+    drill.cut(balancer, leader, false);
+    drill.supervisor.wait(GroupDrill::link_noticed_within);
+}
+
+// Followers wait for three heartbeats.
+void outlast_a_short_pause(const GroupDrill& drill) {
+    sim::Machine& leader = *drill.voters[0];
+    drill.ground.send_one();
+    leader.pause();
+    const auto stands = [&](const sim::Machine* voter) { return drill.status(voter).leader != drill.node(&leader); };
+    if (drill.bed.clock().run_until([&] { return std::ranges::any_of(drill.voters, stands); },
+                                    drill.bed.cluster().shape().heartbeat_interval * 5 / 2)) {
+        drill.bed.found("L22", "a follower gives up its leader after a short pause");
+    }
+    leader.resume();
+    drill.supervisor.wait(Duration::seconds(1));
+}
+
+// A new leader tells all balancers, so none has to guess.
+void follow_the_leader(const GroupDrill& drill, Administrator& administrator) {
+    const sim::Machine* next = drill.voters[1];
+    wire::Request request;
+    request.operation = wire::TransferLeaderRequest{drill.group, drill.node(next)};
+    const sim::SimTime asked = drill.bed.now();
+    (void)administrator.ask(request);
+    drill.ground.expect("L22", "an idle leader hands over at once",
+                        drill.ground.election_time() - (drill.bed.now() - asked),
+                        [&] { return drill.status(next).leader_ready; });
+    drill.supervisor.wait(drill.ground.election_time());
+    const uint64_t retries = drill.retries();
+    for (size_t i = 0; i < drill.bed.cluster().client_endpoints().size(); ++i) {
+        expect_quick_send(drill, i, "its group has a new leader");
+    }
+    if (drill.retries() > retries) drill.bed.found("L22", "a balancer has not heard of a new leader");
+}
+
+// The checkers demand that the next leader's very first answer knows of the end of these leases (L4).
+void let_leases_end_without_leader(const GroupDrill& drill) {
+    PlannedOperation receive;
+    receive.kind = OpKind::receive;
+    receive.queue = drill.ground.calm();
+    receive.messages_max = 100;
+    receive.wait_ms = 0;
+    receive.visibility_ms = 50;
+    sim::Machine& leader = *drill.voters[1];
+    drill.ground.ask(receive);
+    leader.pause();
+    drill.supervisor.wait(Duration::milliseconds(100));
+    drill.ground.ask(receive);
+    leader.resume();
+}
+
+}  // namespace
+
+bool drill_paths(const GroupDrill& drill, Administrator& administrator) {
+    if (!has_quick_hardware(drill.bed.plan())) return false;
+    const std::vector<sim::Machine*>& balancers = drill.bed.cluster().balancer_machines();
+    if (!balancers.empty()) go_around(drill, *balancers.front());
+    if (!drill.status(drill.voters[0]).leader_ready) return false;
+    outlast_a_short_pause(drill);
+    follow_the_leader(drill, administrator);
+    if (drill.bed.verdict().good() && drill.bed.clock().time_left()) let_leases_end_without_leader(drill);
+    return true;
+}
+
+}  // namespace quern::harness
