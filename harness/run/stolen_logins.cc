@@ -1,9 +1,9 @@
 #include "harness/run/stolen_logins.h"
 
+#include "harness/hostile/as_a_node.h"
 #include "harness/run/client_numbers.h"
 #include "sim/world/relay.h"
 #include "system/base/cluster_keys.h"
-#include "system/link/node_name.h"
 
 namespace quern::harness {
 
@@ -39,10 +39,8 @@ void try_stolen_logins(TestBed& bed, const hostile::Ground& ground) {
     replica::ReplicaHost* other = bed.cluster().host_on(*bed.cluster().storage_machines().back());
     if (node == nullptr || other == nullptr) return;
     const std::vector<uint8_t> secret = ClusterKeys(node->config().cluster_secrets).current().peer;
-    hostile::Credentials credentials;
-    credentials.key_id = link::to_string({other->self(), other->node_storage()->superblock().node_uuid});
-    credentials.secret.assign(secret.begin(), secret.end());
-    credentials.port = wire::Port::peer;
+    const hostile::Credentials credentials =
+        hostile::node_credentials(other->self(), other->node_storage()->superblock().node_uuid, secret);
     if (logs_in(bed, thief, {machine.name(), sim::peer_port}, credentials)) {
         bed.found("H6", "somebody without a certificate was accepted as a node, since he knew the cluster's secret");
     }

@@ -1,6 +1,6 @@
 // The tours through what the client library never does: docs/formats says what a balancer answers to each mistake.
+#include "harness/hostile/as_a_node.h"
 #include "harness/run/tours.h"
-#include "system/wire/peer_messages.h"
 
 namespace quern::harness {
 
@@ -55,10 +55,9 @@ void Tours::frames() {
     ask<wire::QueueResponse>(wire::CreateQueueRequest{});
     if (lost_) return;
     Conversation client = converse();
-    client.say(wire::encode_frame(FrameKind::ping, 7, wire::encode(wire::Ping{Instant{12'345}}).head));
+    client.say(hostile::ping_frame(7, Instant{12'345}));
     const std::optional<wire::Frame> pong = client.next();
-    const Result<wire::Pong> echo = wire::decode_pong(pong.value_or(wire::Frame{}));
-    expect(pong && pong->request_id == 7 && echo && echo->sent == Instant{12'345}, "a ping is not echoed");
+    expect(pong && hostile::is_pong(*pong, 7, Instant{12'345}), "a ping is not echoed");
 
     // The connection outlives these.
     client.say(wire::encode_frame(FrameKind::cancel, 99, {}));
