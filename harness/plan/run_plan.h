@@ -102,7 +102,7 @@ void add_attacks(RunPlan& plan, uint32_t per_cent);
 
 // Adds all that a campaign draws beyond make_plan(): attacks, small limits, faults by role, late answers, lost syncs,
 // listings, tours, producers and consumers. What the plan has stays as it was, except that one plan in ten loses its
-// faults.
+// faults. Such a plan may get another drill, and the balancers, hardware and segments that this drill needs.
 void add_extras(RunPlan& plan, uint32_t hostile);
 
 // Says what a seed may draw.
