@@ -23,13 +23,18 @@
 
 #include <sys/mman.h>
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cerrno>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <new>
+#include <span>
+
+#include "harness/run/freed_memory.h"
 
 extern "C" {
 void* __libc_malloc(size_t size);                      // NOLINT: glibc's names
@@ -136,6 +141,23 @@ void* refill(size_t index, size_t size) {
     return block;
 }
 
+// Returns the words of a free block that are poisoned: the first one links the list.
+std::span<uint64_t> poisoned_part(Free* block, size_t index) {
+    return {reinterpret_cast<uint64_t*>(block) + 1, std::min<size_t>(class_bytes(index), 2048) / 8 - 1};
+}
+
+[[gnu::noinline]] void poison(Free* block, size_t index) {
+    for (uint64_t& word : poisoned_part(block, index)) word = quern::harness::freed_memory_mark;
+}
+
+[[gnu::noinline]] void check_poison(Free* block, size_t index) {
+    const std::span<uint64_t> words = poisoned_part(block, index);
+    const auto marks = static_cast<size_t>(std::count(words.begin(), words.end(), quern::harness::freed_memory_mark));
+    if (marks == 0 || marks == words.size()) return;
+    std::fputs("memory was written after it had been freed; replay the seed in a build with sanitizers\n", stderr);
+    abort();
+}
+
 [[gnu::always_inline]] inline void* allocate(size_t size) {
     if (size - 1 >= small_max) {  // a size of 0 wraps
         if (size != 0) return __libc_malloc(size);
@@ -144,6 +166,7 @@ void* refill(size_t index, size_t size) {
     const size_t index = class_of(size);
     Free* block = cache.free[index];
     if (block == nullptr) return refill(index, size);
+    if (quern::harness::freed_memory_mark != 0) check_poison(block, index);
     Free* next = block->next;
     cache.free[index] = next;
     // The next block may have been free for long. Without this its user would wait for memory.
@@ -162,6 +185,7 @@ void free(void* block) {
     const auto offset = static_cast<size_t>(static_cast<const char*>(block) - range);
     const size_t index = span_class[offset / span_bytes];
     auto* freed = static_cast<Free*>(block);
+    if (quern::harness::freed_memory_mark != 0) poison(freed, index);
     freed->next = cache.free[index];
     cache.free[index] = freed;
 }

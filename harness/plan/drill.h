@@ -8,6 +8,7 @@
 
 namespace quern::harness {
 
+// Plans name drills by number: add at the end only.
 enum class Drill : uint8_t {
     none,
     overload,
@@ -26,17 +27,50 @@ enum class Drill : uint8_t {
     stale_cache,
     thrift,
     scattered_rot,
+    lost_balancer,
+    outage,
+    late_answers,
+    last_batch,
     count
 };
 
 constexpr size_t drill_count = static_cast<size_t>(Drill::count);
 
-constexpr std::string_view drill_name(Drill drill) {
-    constexpr std::array<std::string_view, drill_count> names = {
-        "none",    "overload",    "hot queue",   "slow node", "churn",        "full disks",
-        "hostile", "leader dies", "hand-over",   "sleep",     "lost head",    "rotten body",
-        "paths",   "doubt",       "stale cache", "thrift",    "scattered rot"};
-    return names[static_cast<size_t>(drill)];
-}
+// Says how often a drill is drawn, and what it needs.
+struct DrillKind {
+    std::string_view name;
+    int64_t after_faults = 0;  // in so many of `drill_lots` seeds with faults
+    int64_t calm = 0;          // its weight among calm seeds
+    // If not 0, a calm plan gets at least so many machines that are only balancers, quick hardware and short segments.
+    int64_t balancers = 0;
+};
+
+constexpr int64_t drill_lots = 64;
+constexpr std::array<DrillKind, drill_count> drill_kinds = {{
+    {"none", 0, 7},
+    {"overload", 1},
+    {"hot queue", 1},
+    {"slow node", 2},
+    {"churn", 4},
+    {"full disks", 2},
+    {"hostile"},
+    {"leader dies", 5, 1},
+    {"hand-over", 2, 2},
+    {"sleep", 4, 2},
+    {"lost head", 2, 1},
+    {"rotten body", 0, 2},
+    {"paths", 1, 1, 2},
+    {"doubt", 1, 1, 2},
+    {"stale cache", 1, 1, 2},
+    {"thrift", 1, 1, 2},
+    {"scattered rot", 1, 2},
+    {"lost balancer", 0, 1, 3},
+    {"outage", 0, 1, 1},
+    {"late answers", 0, 1, 2},
+    {"last batch", 0, 1, 1},
+}};
+
+constexpr const DrillKind& kind_of(Drill drill) { return drill_kinds[static_cast<size_t>(drill)]; }
+constexpr std::string_view drill_name(Drill drill) { return kind_of(drill).name; }
 
 }  // namespace quern::harness

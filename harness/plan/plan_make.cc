@@ -224,16 +224,21 @@ void draw_faults(RunPlan& plan, PlanKind kind, const SwarmWeights& towards) {
     if (plan.faults.faults.empty()) plan.fault_points = 0;
 }
 
+// Returns the drill to which this lot belongs, counted from 1; none if all have fewer.
+int64_t drill_of_lot(int64_t lot, int64_t DrillKind::*lots) {
+    for (size_t drill = 0; drill < drill_count; ++drill) {
+        lot -= drill_kinds[drill].*lots;
+        if (lot <= 0) return static_cast<int64_t>(drill);
+    }
+    return 0;
+}
+
 // Lets a few seeds end with a drill. The drill about space needs a log small enough to be cut meanwhile.
 void draw_drill(RunPlan& plan) {
     const Swarm w(plan.seed, Concern::drill);
-    const int64_t point = w.between(10, 1, 64);
-    constexpr std::array<int64_t, 28> drills = {1, 2, 3, 3, 4, 4, 4, 4,  5,  5,  7,  7,  7,  7,
-                                                7, 8, 8, 9, 9, 9, 9, 10, 10, 12, 13, 14, 15, 16};
-    if (point > static_cast<int64_t>(drills.size())) return;
-    plan.drill = drills[static_cast<size_t>(point - 1)];
+    plan.drill = drill_of_lot(w.between(10, 1, drill_lots), &DrillKind::after_faults);
     const bool soon_cut = plan.segment_kib <= 256 && plan.snapshot_entries <= 2'000;
-    if (plan.drill == 4 && !soon_cut) plan.drill = 0;
+    if (plan.drill == static_cast<int64_t>(Drill::churn) && !soon_cut) plan.drill = 0;
 }
 
 // Takes all faults out of a plan. Judges are strictest where nothing is in the way, and drills of one group need sound
@@ -242,15 +247,12 @@ void make_calm(RunPlan& plan, const Swarm& w) {
     plan.faults.faults.clear();
     plan.fault_points = 0;
     plan.chaos_ms = std::min<int64_t>(plan.chaos_ms, 10'000);
-    using enum Drill;
-    constexpr std::array drills = {none,      none,          none,         none,      none,  none,
-                                   none,      leader_dies,   hand_over,    hand_over, sleep, sleep,
-                                   lost_head, rotten_body,   rotten_body,  paths,     doubt, stale_cache,
-                                   thrift,    scattered_rot, scattered_rot};
-    plan.drill = static_cast<int64_t>(drills[static_cast<size_t>(w.between(11, 1, drills.size()) - 1)]);
-    if (plan.drill < static_cast<int64_t>(paths) || plan.drill == static_cast<int64_t>(scattered_rot)) return;
-    // These drills need machines that are only balancers, quick hardware, or a log that is cut soon.
-    plan.balancers = std::max<int64_t>(plan.balancers, 2);
+    int64_t lots = 0;
+    for (const DrillKind& kind : drill_kinds) lots += kind.calm;
+    plan.drill = drill_of_lot(w.between(11, 1, lots), &DrillKind::calm);
+    const DrillKind& kind = kind_of(static_cast<Drill>(plan.drill));
+    if (kind.balancers == 0) return;
+    plan.balancers = std::max(plan.balancers, kind.balancers);
     plan.latency_us = std::min<int64_t>(plan.latency_us, 500);
     plan.sync_us = std::min<int64_t>(plan.sync_us, 1'000);
     plan.segment_kib = std::min<int64_t>(plan.segment_kib, 256);
@@ -279,7 +281,7 @@ void add_extras(RunPlan& plan, uint32_t hostile) {
     plan.probes = 1;
     // The longest runs wait for retention, which they would not reach as calm ones.
     const bool usual = !plan.faults.faults.empty() && plan.attacks.empty() && plan.drill == 0 && plan.chaos_ms < 90'000;
-    const bool calm = usual && w.between(10, 1, 5) == 1;
+    const bool calm = usual && w.between(10, 1, 4) == 1;
     if (calm) make_calm(plan, w);
     std::vector<sim::Fault>& faults = plan.faults.faults;
     if (!faults.empty()) plan.late_answers = w.one_of(1, {0, 0, 0, 0, 3, 30});

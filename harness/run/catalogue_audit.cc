@@ -4,6 +4,8 @@ namespace quern::harness {
 
 namespace {
 
+constexpr size_t records_max = 16;  // that an audit looks at
+
 std::string bytes_of(const metadata::Catalogue& catalogue) {
     std::string bytes;
     for (const Buffer& chunk : catalogue.snapshot(1 << 20)) bytes.append(chunk.data(), chunk.data() + chunk.size());
@@ -29,8 +31,25 @@ void check_catalogues(TestBed& bed, const std::vector<sim::Machine*>& storage) {
     }
 }
 
+std::string record_differs(const queue::GroupState& group, const metadata::Catalogue& catalogue) {
+    for (const metadata::QueueRecord* record : catalogue.list_queues(metadata::default_account, "", "", records_max)) {
+        if (!group.has_queue(record->id) || group.record_version(record->id) != record->version) continue;
+        if (group.owner(record->id) != record->owner) return "another owner of the queue " + record->name.name;
+        if (*group.attributes(record->id) != record->attributes) return "other attributes of " + record->name.name;
+    }
+    return {};
+}
+
+bool one_user_owns_too_much(const metadata::Catalogue& catalogue, size_t queues_max) {
+    if (queues_max == limits::queues_max) return false;  // no run has so many
+    std::map<UserId, size_t> owned;
+    for (const metadata::QueueRecord* record : catalogue.list_queues(metadata::default_account, "", "", queues_max)) {
+        if (2 * ++owned[record->owner] > queues_max + 1) return true;
+    }
+    return false;
+}
+
 std::string outdated_record(const metadata::MetadataCache& cache, const metadata::Catalogue& catalogue) {
-    constexpr size_t records_max = 16;
     if (cache.version() != catalogue.version()) return {};
     for (const metadata::UserRecord* user : catalogue.list_users("", records_max)) {
         for (const metadata::AccessKey& key : user->keys) {

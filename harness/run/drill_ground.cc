@@ -108,18 +108,26 @@ raft::Status DrillGround::status_on(const sim::Machine& machine, GroupId group) 
     return host->groups().at(group)->status();
 }
 
-PlannedOperation DrillGround::small_send() const {
+PlannedOperation DrillGround::send_of(uint32_t body_bytes) const {
     PlannedOperation send;
     send.queue = calm();
-    send.bodies.push_back({64, 0});
+    send.bodies.push_back({body_bytes, 0});
     return send;
 }
 
-bool DrillGround::send_one() { return ask(small_send()) != 0; }
+PlannedOperation DrillGround::receive(uint64_t queue, int64_t visibility_ms) {
+    PlannedOperation receive;
+    receive.kind = OpKind::receive;
+    receive.queue = queue;
+    receive.visibility_ms = visibility_ms;
+    return receive;
+}
 
-std::shared_ptr<const std::optional<bool>> DrillGround::begin_send(client::CallOptions options) {
+bool DrillGround::send_one() { return ask(send_of(64)) != 0; }
+
+std::shared_ptr<const std::optional<bool>> DrillGround::begin_send(client::CallOptions options, uint32_t body_bytes) {
     const auto accepted = std::make_shared<std::optional<bool>>();
-    PlannedOperation send = small_send();
+    PlannedOperation send = send_of(body_bytes);
     send.ordinal = ordinals_++;
     auto keep = [accepted](const Operation& op) { *accepted = op.ok(); };
     crew_.first().ask(send, keep, options);

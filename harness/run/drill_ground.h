@@ -42,8 +42,10 @@ public:
     // Repeats one call of the first client until it is ok. Returns the call's number, by which its receipts are
     // named; 0 if it never succeeded.
     uint32_t ask(PlannedOperation planned, client::CallOptions options = {});
+    // Returns a receive for ask().
+    static PlannedOperation receive(uint64_t queue, int64_t visibility_ms);
     // Begins one send of the first client to the calm queue. Once it has ended, the result says whether it was accepted.
-    std::shared_ptr<const std::optional<bool>> begin_send(client::CallOptions options);
+    std::shared_ptr<const std::optional<bool>> begin_send(client::CallOptions options, uint32_t body_bytes = 64);
 
     // Lets time pass and records it as a phase of the history.
     void phase(const char* name, Duration length, std::string subject = {});
@@ -65,7 +67,7 @@ public:
     Duration election_time() const;
 
 private:
-    PlannedOperation small_send() const;
+    PlannedOperation send_of(uint32_t body_bytes) const;
 
     TestBed& bed_;
     Supervisor& supervisor_;

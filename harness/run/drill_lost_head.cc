@@ -26,13 +26,6 @@ std::vector<const storage::Head*> batches_with_copies(const storage::ParsedSegme
     return heads;
 }
 
-void cut_off(const GroupDrill& drill, const sim::Machine& machine, bool cut) {
-    sim::World& world = drill.bed.world();
-    for (uint32_t other = 0; other < world.machine_count(); ++other) {
-        if (other != machine.index()) drill.cut(machine, world.machine(other), cut);
-    }
-}
-
 }  // namespace
 
 bool drill_lost_head(const GroupDrill& drill) {
@@ -53,7 +46,7 @@ bool drill_lost_head(const GroupDrill& drill) {
     const storage::Head& head = *heads[bounded(draw(drill.bed.plan().seed, Concern::drill, 0, 6), heads.size())];
     // Only the fixed part of the head goes, since payloads may follow in the same sector.
     log->blank(head.offset_bytes, storage::head_fixed_bytes);
-    cut_off(drill, victim, true);
+    drill.cut_off(victim, true);
     victim.start();
     const std::string what =
         fmt::format("{} has its whole log again, without the head of batch {}", victim.name(), head.sequence);
@@ -61,7 +54,7 @@ bool drill_lost_head(const GroupDrill& drill) {
         const raft::Status status = drill.status(&victim);
         return status.last >= before.persisted && !status.recovering;
     });
-    cut_off(drill, victim, false);
+    drill.cut_off(victim, false);
     return true;
 }
 

@@ -72,12 +72,9 @@ void follow_the_leader(const GroupDrill& drill, Administrator& administrator) {
 
 // The checkers demand that the next leader's very first answer knows of the end of these leases (L4).
 void let_leases_end_without_leader(const GroupDrill& drill) {
-    PlannedOperation receive;
-    receive.kind = OpKind::receive;
-    receive.queue = drill.ground.calm();
+    PlannedOperation receive = DrillGround::receive(drill.ground.calm(), 50);
     receive.messages_max = 100;
     receive.wait_ms = 0;
-    receive.visibility_ms = 50;
     sim::Machine& leader = *drill.voters[1];
     drill.ground.ask(receive);
     leader.pause();

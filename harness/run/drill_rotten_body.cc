@@ -44,12 +44,9 @@ bool drill_rotten_body(const GroupDrill& drill, WorkClient& client) {
     if (rot_copies(leader, content.text().substr(0, 64)) == 0) return false;
 
     // The queue begins with the message that every group drill sends, and these three.
-    PlannedOperation receive;
-    receive.kind = OpKind::receive;
-    receive.queue = drill.ground.calm();
+    PlannedOperation receive = DrillGround::receive(drill.ground.calm(), 1'000);
     receive.messages_max = 4;
     receive.wait_ms = 0;
-    receive.visibility_ms = 1'000;
     const size_t before = drill.bed.history().operations.size();
     drill.ground.ask(receive);
     if (!drill.bed.clock().time_left()) return false;

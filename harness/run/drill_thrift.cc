@@ -41,6 +41,8 @@ void check_log_is_closed(const GroupDrill& drill) {
 }
 
 void judge_steady_load(const GroupDrill& drill) {
+    // Faults may have emptied a cache. The next look at an idle client then reads its user once.
+    drill.supervisor.wait(drill.bed.cluster().shape().tuning.progress_interval);
     SteadyLoad& steady = drill.ground.load(drill.ground.calm(), DrillGround::usual_interval, 256);
     steady.start();
     ask_for_records(drill);
@@ -97,9 +99,7 @@ uint64_t fill_the_log(const GroupDrill& drill) {
 }
 
 void judge_garbage(const GroupDrill& drill) {
-    PlannedOperation receive;
-    receive.kind = OpKind::receive;
-    receive.queue = drill.ground.calm();
+    PlannedOperation receive = DrillGround::receive(drill.ground.calm(), -1);
     receive.messages_max = 15;
     receive.wait_ms = 0;
     for (uint64_t batches = fill_the_log(drill); batches > 0; --batches) {

@@ -9,6 +9,12 @@ void GroupDrill::cut(const sim::Machine& one, const sim::Machine& other, bool cu
     }
 }
 
+void GroupDrill::cut_off(const sim::Machine& machine, bool cut) const {
+    for (uint32_t other = 0; other < bed.world().machine_count(); ++other) {
+        if (other != machine.index()) this->cut(machine, bed.world().machine(other), cut);
+    }
+}
+
 void GroupDrill::restart(sim::Machine& voter) const {
     bed.clock().run_until([&] { return !voter.disk().write_pending(); }, Duration::seconds(1));
     const bool at_rest = !voter.disk().write_pending();

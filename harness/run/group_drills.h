@@ -21,6 +21,8 @@ struct GroupDrill {
     NodeId node(const sim::Machine* voter) const { return bed.cluster().host_on(*voter)->self(); }
     // Cuts the link between two machines in both directions, or lifts that cut.
     void cut(const sim::Machine& one, const sim::Machine& other, bool cut) const;
+    // The same between this machine and all others.
+    void cut_off(const sim::Machine& machine, bool cut) const;
     // Kills the voter and starts it again. Its disk is sound, so it must find nothing amiss there (R18).
     void restart(sim::Machine& voter) const;
     // Returns how many attempts all balancers have repeated so far.
@@ -47,5 +49,13 @@ bool drill_stale_cache(const GroupDrill& drill, Administrator& administrator, Wo
 bool drill_thrift(const GroupDrill& drill);
 // R21: each voter loses another message, and the group none.
 bool drill_scattered_rot(const GroupDrill& drill, FaultInjector& faults, const WorkClient& client);
+// L25: the client library gets past balancers that are dead, stand still or reach no node.
+bool drill_lost_balancer(const GroupDrill& drill, Administrator& administrator);
+// L26: calls wait for a leader without a storm of retries, and go on as soon as there is one.
+bool drill_outage(const GroupDrill& drill, Administrator& administrator);
+// Q25: no cache, receive or consumer is misled by an answer that comes late or twice.
+bool drill_late_answers(const GroupDrill& drill, Administrator& administrator);
+// R22: the second voter starts again and again, on a full disk, and with damage in its very last batch.
+bool drill_last_batch(const GroupDrill& drill, FaultInjector& faults);
 
 }  // namespace quern::harness

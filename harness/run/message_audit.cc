@@ -70,7 +70,8 @@ void MessageAudit::arrives(NodeId self, const raft::Message& message) {
 }
 
 const char* MessageAudit::sign_of_trouble(const raft::Message& message) {
-    if (message.kind == raft::MessageKind::pre_vote_request) return "missed its leader";
+    // A replica with an empty log has just been placed, and has had no leader to miss.
+    if (message.kind == raft::MessageKind::pre_vote_request && message.index) return "missed its leader";
     if (message.kind == raft::MessageKind::timeout_now) return "handed its leadership over";
     if (message.kind == raft::MessageKind::append_response && message.reject) return "refused entries";
     if (message.recovering) return "said that its log is damaged";

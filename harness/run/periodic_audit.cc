@@ -43,6 +43,10 @@ void PeriodicAudit::check_node(NodeId node) {
     if (host == nullptr) return;
     ++checks_;
     if (host->node_storage() != nullptr) host->node_storage()->check_invariants();
+    host->catalogue().check_invariants();
+    if (one_user_owns_too_much(host->catalogue(), cluster_.shape().tables.catalogue.queues_max)) {
+        cluster_.found("H7", "one user owns more than half of the queues that the cluster can have");
+    }
     for (const auto& [group, replica] : host->groups()) {
         if (!replica->started()) continue;
         replica->core().check_invariants();
@@ -55,6 +59,8 @@ void PeriodicAudit::check_node(NodeId node) {
         const replica::QueueService* data = host->data(group);
         if (data == nullptr) continue;
         data->state().check_invariants();
+        const std::string differs = record_differs(data->state(), host->catalogue());
+        if (!differs.empty()) cluster_.found("Q24", replica_name(node, group) + " has " + differs);
         check_polls(node, group);
     }
 }

@@ -26,6 +26,20 @@ std::vector<std::string> work_done(TestBed& bed, const std::vector<sim::Machine*
     return done;
 }
 
+// Returns the open work of all these nodes, by machine and kind.
+std::map<std::pair<std::string, std::string_view>, uint64_t> open_work(sim::Cluster& cluster,
+                                                                       const std::vector<sim::Machine*>& machines) {
+    std::map<std::pair<std::string, std::string_view>, uint64_t> all;
+    for (const sim::Machine* machine : machines) {
+        node::Node* node = cluster.node_on(*machine);
+        OpenWork work;
+        if (node != nullptr && node->balancer() != nullptr) node->balancer()->list_work(work);
+        if (node != nullptr && node->host() != nullptr) node->host()->list_work(work);
+        for (const auto& [what, amount] : work.amounts()) all[{machine->name(), what}] = amount;
+    }
+    return all;
+}
+
 bool shows_reachable(const std::optional<wire::Response>& answer, const std::string& host) {
     const auto* status = answer ? std::get_if<wire::ClusterStatusResponse>(&answer->body) : nullptr;
     return status != nullptr && std::any_of(status->nodes.begin(), status->nodes.end(), [&host](const auto& node) {
@@ -48,6 +62,21 @@ void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines) {
         if (bed.now() >= limit)
             return bed.found("L20", "no client asks for anything, but there is no rest: " + *differs);
     }
+}
+
+// Pings and watches come and go. So each kind of work has to be gone once, not all at the same time.
+void check_work_ends(TestBed& bed, const std::vector<sim::Machine*>& machines) {
+    const sim::SimTime limit = bed.now() + rest_within;
+    auto left = open_work(bed.cluster(), machines);
+    while (!left.empty() && bed.now() < limit && bed.clock().time_left()) {
+        bed.clock().run_for(Duration::milliseconds(37));  // no period of a node is a multiple of this
+        const auto now = open_work(bed.cluster(), machines);
+        std::erase_if(left, [&now](const auto& work) { return !now.contains(work.first); });
+    }
+    if (left.empty() || !bed.clock().time_left()) return;
+    const auto& [machine, what] = left.begin()->first;
+    bed.found("L24", fmt::format("no client asks for anything, but {} never gets rid of its {} ({})", machine, what,
+                                 left.begin()->second));
 }
 
 void check_reach(TestBed& bed, client::Client& client, const std::vector<sim::Machine*>& machines) {

@@ -13,5 +13,7 @@ void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines);
 // Each balancer among these machines hears from each storage node among them. Requests find other ways, so a connection
 // may be dead for long without anybody noticing. `client` is an administrator's.
 void check_reach(TestBed& bed, client::Client& client, const std::vector<sim::Machine*>& machines);
+// L24: whatever these nodes have begun comes to an end (system/base/open_work.h).
+void check_work_ends(TestBed& bed, const std::vector<sim::Machine*>& machines);
 
 }  // namespace quern::harness

@@ -7,6 +7,7 @@
 #include "harness/plan/concerns.h"
 #include "harness/run/group_drills.h"
 #include "harness/run/hostile_run.h"
+#include "harness/run/judging.h"
 #include "harness/run/replica_difference.h"
 
 namespace quern::harness {
@@ -45,7 +46,11 @@ bool RunDrill::perform() {
         case Drill::doubt:
         case Drill::stale_cache:
         case Drill::thrift:
-        case Drill::scattered_rot: one_group(drill); break;
+        case Drill::scattered_rot:
+        case Drill::lost_balancer:
+        case Drill::outage:
+        case Drill::late_answers:
+        case Drill::last_batch: one_group(drill); break;
         case Drill::count: break;
     }
     judged_ = judged_ || phases_tell(bed_.history());
@@ -87,6 +92,12 @@ void RunDrill::one_group(Drill drill) {
     if (drill == Drill::stale_cache) judged_ = drill_stale_cache(on, administrator, crew_.first());
     if (drill == Drill::thrift && all_is_well()) judged_ = drill_thrift(on);
     if (drill == Drill::scattered_rot && all_is_well()) judged_ = drill_scattered_rot(on, faults_, crew_.first());
+    if (all_is_well() && has_quick_hardware(bed_.plan())) {
+        if (drill == Drill::lost_balancer) judged_ = drill_lost_balancer(on, administrator);
+        if (drill == Drill::outage) judged_ = drill_outage(on, administrator);
+        if (drill == Drill::late_answers) judged_ = drill_late_answers(on, administrator);
+        if (drill == Drill::last_batch) judged_ = drill_last_batch(on, faults_);
+    }
     ground_.stop_loads();
     settling_.await_answers();
 }

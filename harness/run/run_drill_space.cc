@@ -25,10 +25,7 @@ bool RunDrill::hold_one() {
     PlannedOperation send;
     send.queue = ground_.other();
     send.bodies.push_back({64, 0});
-    PlannedOperation receive;
-    receive.kind = OpKind::receive;
-    receive.queue = ground_.other();
-    receive.visibility_ms = old_lease_ms;
+    PlannedOperation receive = DrillGround::receive(ground_.other(), old_lease_ms);
     held_ = ground_.ask(send) != 0 ? ground_.ask(receive) : 0;
     return held_ != 0;
 }

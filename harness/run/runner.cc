@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/run/freed_memory.h"
 #include "harness/run/run.h"
 
 namespace quern::harness {
@@ -26,7 +27,10 @@ std::vector<OpKind> RunResult::kinds_without_success() const {
     return kinds;
 }
 
+constexpr uint64_t poisoned_one_in = 8;  // of the seeds, since it takes time
+
 RunResult run(const RunPlan& plan, RunOptions options) {
+    poison_freed_memory(plan.seed % poisoned_one_in == 0);
     Run one(plan, std::move(options));
     return one.execute();
 }

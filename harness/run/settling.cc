@@ -110,6 +110,7 @@ void Settling::converge() {
         if (std::find(core.begin(), core.end(), machine) != core.end()) running.push_back(machine);
     }
     check_rest(bed_, running);
+    check_work_ends(bed_, running);
     check_reach(bed_, crew_.first().library(), running);
 }
 

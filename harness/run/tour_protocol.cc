@@ -49,6 +49,17 @@ void Tours::handshakes() {
         client.say(wire::encode_frame(kind, 1, nonsense));
         expect(client.ends_with(ErrorCode::protocol_error), "a frame that makes no sense does not end its connection");
     }
+    std::vector<wire::Request> absurd = {
+        on_queue(wire::SendRequest{{{.content = {}, .body_bytes = 1}}}),
+        on_queue(wire::SendRequest{{{.content = {}, .delay_ms = -2}}}), on_queue(wire::ReceiveRequest{1, -2, -1}),
+        on_queue(wire::ReceiveRequest{1, 0, -2}), on_queue(wire::ChangeVisibilityRequest{{{{}, -1}}})};
+    absurd.emplace_back(on_queue(wire::PeekRequest{})).deadline_ms = -1;
+    absurd.emplace_back(on_queue(wire::PeekRequest{})).begun.ms = -1;
+    for (const wire::Request& request : absurd) {
+        Conversation client = converse();
+        client.say(1, request);
+        expect(client.ends_with(ErrorCode::protocol_error), "a request with a negative time or length is taken");
+    }
 }
 
 void Tours::frames() {

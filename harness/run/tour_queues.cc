@@ -167,8 +167,11 @@ void Tours::cluster() {
         expect(leader != nullptr && leader->self() == group.leader && group.term && group.commit &&
                    std::ssize(group.replicas) == (group.id == metadata_group ? plan.storage_nodes : plan.replication),
                "the cluster's status has a group wrong");
+        // A follower hears of its group's first commit with a heartbeat, and may skip one.
+        const bool just_begun = bed_.now().ns < (bed_.cluster().shape().heartbeat_interval * 4).ns;
         for (const auto& replica : group.replicas) {
-            expect(replica.reachable && replica.applied && replica.leader == (replica.node == group.leader),
+            expect(replica.reachable && (replica.applied || just_begun) &&
+                       replica.leader == (replica.node == group.leader),
                    "the cluster's status has a replica wrong");
         }
     }

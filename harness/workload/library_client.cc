@@ -52,6 +52,7 @@ LibraryClient::LibraryClient(Env& env, client::Options options, uint64_t seed, J
 
 void LibraryClient::start() {
     consumer_.start();
+    if (client_.calls_under_way() > consuming_.polls_max) judges_.found("C4", "a consumer polls more than it may");
     send_burst();
 }
 
@@ -68,6 +69,10 @@ void LibraryClient::later(uint64_t ms_max, Callback<void()> what) {
 
 void LibraryClient::send_burst() {
     if (finishing_) return;
+    // Of an idle producer it is known when its first batch has to leave.
+    bool gathers = sends_open_ == 0;
+    size_t bytes = 0;
+    const size_t calls = client_.calls_under_way();
     for (uint32_t left = any_of(random_, {1, 2, 8}); left > 0; --left) {
         std::string content = fmt::format("{:016x}", random_.next());
         content.resize(any_of(random_, {16, 16, 200, 200, 1'024, 1'025}), '.');
@@ -82,6 +87,12 @@ void LibraryClient::send_burst() {
         awaits_room_ = !producer_.send(client::OutgoingMessage::of(std::move(body)), done);
         if (awaits_room_) break;
         if (++sends_open_ > producing_.messages_max) judges_.found("C4", "a producer takes more messages than it may");
+        bytes += content.size();
+        const bool full = sends_open_ >= producing_.batch_entries_max || bytes >= producing_.batch_bytes_max;
+        if (gathers && full != (client_.calls_under_way() > calls)) {
+            judges_.found("C4", full ? "a producer keeps a full batch" : "a producer does not wait to fill its batch");
+        }
+        gathers = gathers && !full;
     }
     auto go_on = [this] {
         awaits_room_ = false;

@@ -54,6 +54,7 @@ public:
     Stats stats() const;
     const metadata::MetadataCache& cache() const { return catalogue_.cache(); }
     void check_invariants() const;
+    void list_work(OpenWork& work) const;
 
 private:
     link::Acceptor::Options acceptor_options() const;
@@ -285,6 +286,18 @@ void Balancer::Impl::check_invariants() const {
     QUERN_ASSERT(acceptor_.greetings() <= options_.greetings_max);
     QUERN_ASSERT(budget_.polls() <= options_.polls_max);
     for (const auto& [number, session] : sessions_) session->check_invariants();
+    upstreams_.check_invariants();
+}
+
+void Balancer::Impl::list_work(OpenWork& work) const {
+    work.add("ended sessions of clients", sessions_ended_.size());
+    for (const auto& [number, session] : sessions_) session->list_work(work);
+    acceptor_.list_work(work);
+    upstreams_.list_work(work);
+    leader_wait_.list_work(work);
+    budget_.list_work(work);
+    catalogue_.list_work(work);
+    janitor_.list_work(work);
 }
 
 // ------------------------------------------------------------------------------------------------------
@@ -299,5 +312,6 @@ const Endpoint& Balancer::client_endpoint() const { return impl_->endpoint(); }
 Stats Balancer::stats() const { return impl_->stats(); }
 const metadata::MetadataCache& Balancer::cache() const { return impl_->cache(); }
 void Balancer::check_invariants() const { impl_->check_invariants(); }
+void Balancer::list_work(OpenWork& work) const { impl_->list_work(work); }
 
 }  // namespace quern::balancer

@@ -15,6 +15,7 @@
 #include "system/base/audit_log.h"
 #include "system/base/client_limits.h"
 #include "system/base/cluster_keys.h"
+#include "system/base/open_work.h"
 #include "system/base/recent_users.h"
 #include "system/io/env.h"
 #include "system/metadata/cache.h"
@@ -66,6 +67,7 @@ public:
     const metadata::MetadataCache& cache() const;
     // Asserts that bounds hold, and that each connection's memory is counted. Takes time in proportion to all requests.
     void check_invariants() const;
+    void list_work(OpenWork& work) const;
 
 private:
     class Impl;

@@ -11,6 +11,7 @@
 #include <tuple>
 
 #include "system/base/ids.h"
+#include "system/base/open_work.h"
 #include "system/base/rate_shares.h"
 #include "system/base/result.h"
 #include "system/base/retry_budget.h"
@@ -81,6 +82,8 @@ public:
 
     uint64_t memory_bytes() const { return memory_.total(); }
     uint64_t polls() const { return polls_.total(); }
+
+    void list_work(OpenWork& work) const { work.add("places of polls", parked_.size() + polls_.total()); }
 
 private:
     const Tuning& tuning_;

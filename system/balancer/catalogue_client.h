@@ -25,6 +25,7 @@
 #include "system/balancer/permit_renewals.h"
 #include "system/balancer/places.h"
 #include "system/base/cluster_time_estimate.h"
+#include "system/base/open_work.h"
 #include "system/metadata/cache.h"
 
 namespace quern::balancer {
@@ -92,6 +93,13 @@ public:
     void learned_queue(const metadata::QueueRecord& record, CatalogueVersion version);
     void learned_deletion(const metadata::QueueRecord& record, CatalogueVersion version);
     void forget_queue(const metadata::QueueName& name) { cache_.forget_queue(name); }
+
+    void list_work(OpenWork& work) const {
+        work.add("reads of the catalogue", fetches_.size());
+        work.add("waits for the catalogue", waiting_.size() + deadlines_.size() + refreshing_.size());
+        work.add("places of those who wait for the catalogue", users_.count() + strangers_.count());
+        renewals_.list_work(work);
+    }
 
 private:
     using Key = std::variant<metadata::QueueName, QueueId, std::string>;  // string: an access key id

@@ -6,6 +6,7 @@
 
 #include "system/balancer/budget.h"
 #include "system/balancer/leader_table.h"
+#include "system/base/planted_bug.h"
 #include "system/base/prng.h"
 #include "system/base/tuning.h"
 
@@ -261,7 +262,7 @@ Instant GroupCall::last_moment() const {
 void GroupCall::wait_then_ask() {
     QUERN_ASSERT(!awaits_leader_);
     const Instant now = context_.env.clock.now();
-    if (now >= last_moment()) {
+    if (now >= last_moment() || PLANTED(balancer_waits_for_no_leader)) {
         // The call must not end inside begin(), where the caller is still starting it.
         state_ = State::waiting;
         return timer_.start(now, [this] { give_up(); });

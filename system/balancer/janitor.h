@@ -11,6 +11,7 @@
 #include <deque>
 
 #include "system/balancer/group_call.h"
+#include "system/base/open_work.h"
 
 namespace quern::balancer {
 
@@ -18,6 +19,8 @@ class Janitor {
 public:
     explicit Janitor(const Context& context);
     void start() { rest(); }
+
+    void list_work(OpenWork& work) const { work.add("deletions to finish", deleting_.size()); }
 
 private:
     void rest();

@@ -7,6 +7,7 @@
 
 #include "system/base/callback.h"
 #include "system/base/ids.h"
+#include "system/base/open_work.h"
 #include "system/io/env.h"
 
 namespace quern::balancer {
@@ -27,6 +28,8 @@ public:
     Place wait(GroupId group, UserId user, Callback<void()> go_on);
     void leave(GroupId group, const Place& place);
     void leader_found(GroupId group);
+
+    void list_work(OpenWork& work) const { work.add("calls that wait for a leader", lines_.size() + news_.size()); }
 
 private:
     struct Waiting {

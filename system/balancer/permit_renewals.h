@@ -7,6 +7,7 @@
 #include <map>
 
 #include "system/base/ids.h"
+#include "system/base/open_work.h"
 #include "system/io/env.h"
 
 namespace quern::balancer {
@@ -35,6 +36,8 @@ public:
     void followed(CatalogueVersion policy_version);
     // Returns the last such change that the copy has.
     CatalogueVersion policy_version() const { return policy_version_; }
+
+    void list_work(OpenWork& work) const { work.add("permits to keep up to date", holders_.size() + renewing_); }
 
 private:
     void schedule();

@@ -67,7 +67,7 @@ protected:
         forward.header.principal = granted().user;
         forward.header.kind = kind;
         forward.header.attributes = record.attributes;
-        forward.header.owner = record.owner;
+        if (!PLANTED(group_knows_no_owner)) forward.header.owner = record.owner;
         GroupCall::Options options;
         options.group = record.group;
         options.deadline = arrived_.deadline;

@@ -18,6 +18,7 @@
 #include <memory>
 
 #include "system/balancer/active_request.h"
+#include "system/base/open_work.h"
 #include "system/link/frame_connection.h"
 
 namespace quern::balancer {
@@ -55,6 +56,8 @@ public:
     void check_progress();
     // Holds between two turns of the loop, until the session has ended.
     void check_invariants() const;
+
+    void list_work(OpenWork& work) const { work.add("requests of clients", active_.size() + requests_bytes_); }
 
 private:
     enum class State : uint8_t { open, draining, ended };

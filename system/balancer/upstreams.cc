@@ -86,12 +86,14 @@ void Upstreams::set_nodes(const std::map<NodeId, metadata::NodeRecord>& nodes) {
         if (is_local(id) || (node.link != nullptr && !moved)) continue;
         dial_anew(node);
     }
-    check_invariants();
 }
 
 // All nodes but the storage of this process have a link.
 void Upstreams::check_invariants() const {
-    for (const auto& [id, node] : nodes_) QUERN_ASSERT((node.link == nullptr) == is_local(id));
+    for (const auto& [id, node] : nodes_) {
+        QUERN_ASSERT((node.link == nullptr) == is_local(id));
+        if (node.link != nullptr) node.link->check_invariants();
+    }
 }
 
 std::unique_ptr<link::Link> Upstreams::make_link(const metadata::NodeRecord& record) {

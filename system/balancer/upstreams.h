@@ -11,6 +11,7 @@
 
 #include "system/balancer/balancer.h"
 #include "system/balancer/node_health.h"
+#include "system/base/open_work.h"
 #include "system/io/deadlines.h"
 #include "system/link/link.h"
 #include "system/wire/peer_messages.h"
@@ -69,6 +70,14 @@ public:
     // Cancels a request: `done` does not run. The node is notified that nobody waits for the answer.
     void cancel(RequestId call);
 
+    void check_invariants() const;
+    void list_work(OpenWork& work) const {
+        work.add("requests to nodes", pending_.size() + local_deadlines_.size());
+        for (const auto& [id, node] : nodes_) {
+            if (node.link != nullptr) node.link->list_work(work);
+        }
+    }
+
 private:
     struct Node {
         explicit Node(const Tuning& tuning) : health(tuning) {}
@@ -109,7 +118,6 @@ private:
     void pinged(NodeId id, Instant asked, const Result<wire::Frame>& frame);
     void dial_anew(Node& node);
     void expire_locally(RequestId call, Instant deadline);
-    void check_invariants() const;
     void arm_local_timer();
     void on_local_deadlines_due();
 

@@ -386,5 +386,21 @@
     X(late_user_record_cached, "metadata", \
       "a record that was read before a change of users enters the cache after it") \
     X(refused_tick_not_repeated, "replica", \
-      "no tick is proposed again after one was refused")
+      "no tick is proposed again after one was refused") \
+    X(ended_sessions_kept, "replica", \
+      "the sessions of nodes that have left are never cleared up") \
+    X(only_two_endpoints_tried, "client", \
+      "a client whose first two balancers say nothing dials no third") \
+    X(poll_keeps_silent_balancer, "client", \
+      "a client with only polls under way never pings its balancer") \
+    X(balancer_waits_for_no_leader, "balancer", \
+      "a balancer gives up at once when no replica leads") \
+    X(successor_not_named, "raft", \
+      "a leader tells no follower that it is to succeed") \
+    X(extension_counted_from_answer, "client", \
+      "a consumer counts a longer lease from when it was confirmed") \
+    X(unreadable_batch_is_torn, "storage", \
+      "a last batch with an unreadable sector counts as never acknowledged") \
+    X(group_knows_no_owner, "balancer", \
+      "a group is not told who owns a queue")
 // clang-format on

@@ -133,7 +133,7 @@ void Leases::take(Held& held, ClusterTime asked_at, ErrorCode result) const {
     held.refused = result;
     if (result == ErrorCode::ok || (PLANTED(failed_extension_believed) && result != ErrorCode::receipt_stale)) {
         // The extension was applied when it was asked for or later, so the lease lasts at least until then.
-        held.until = asked_at.plus_ms(held.length_ms);
+        held.until = (PLANTED(extension_counted_from_answer) ? time() : asked_at).plus_ms(held.length_ms);
         held.extend_at = middle(asked_at, held.until);
         return;
     }

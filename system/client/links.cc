@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "system/base/planted_bug.h"
 #include "system/base/prng.h"
 
 namespace quern::client {
@@ -74,6 +75,7 @@ void Links::look_further() {
         const size_t other = (preferred_ + step) % slots_.size();
         if (slots_[other].started) continue;
         want(other);
+        if (PLANTED(only_two_endpoints_tried)) return;
         return unanswered_.start(env_.clock.now() + silence_min, [this] { look_further(); });
     }
 }
@@ -108,7 +110,7 @@ void Links::judge_silence(Slot& slot) {
 
 void Links::expect_later(size_t endpoint) {
     Slot& slot = slots_[endpoint];
-    if (slots_.size() == 1 || slot.pings.pending()) return;
+    if (slots_.size() == 1 || slot.pings.pending() || PLANTED(poll_keeps_silent_balancer)) return;
     slot.pings.start(env_.clock.now() + pinged_every, [this, &slot] { see_if_alive(slot); });
 }
 

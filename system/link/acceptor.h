@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "system/base/client_limits.h"
+#include "system/base/open_work.h"
 #include "system/base/seldom_log.h"
 #include "system/base/shares.h"
 #include "system/io/env.h"
@@ -62,6 +63,8 @@ public:
     const Endpoint& local() const;
     // Returns how many connections have not logged in yet.
     size_t greetings() const { return greetings_.size(); }
+
+    void list_work(OpenWork& work) const { work.add("handshakes", greetings_.size()); }
 
 private:
     class Greeting;

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "system/base/backoff.h"
+#include "system/base/open_work.h"
 #include "system/io/env.h"
 #include "system/link/frame_connection.h"
 #include "system/link/pending_requests.h"
@@ -108,6 +109,9 @@ public:
     Duration greeting_took() const { return greeting_took_; }
     // Returns the reason of the last failure, for error texts.
     const Error& last_error() const { return last_error_; }
+
+    void check_invariants() const;
+    void list_work(OpenWork& work) const { work.add("requests on links", outstanding()); }
 
 private:
     enum class State : uint8_t { idle, dialing, greeting, proving, up, waiting, stopped };

@@ -115,7 +115,7 @@ void Raft::send_heartbeats(uint64_t context, Instant spare_since) {
     const bool hibernate = context == 0 && may_hibernate();
     for (Progress& peer : peers_) {
         peer.hibernates = false;
-        const bool successor = peer.id == successor_;
+        const bool successor = peer.id == successor_ && !PLANTED(successor_not_named);
         const bool news = successor != peer.successor;
         if (!hibernate && !news && peer.last_request >= spare_since && peer.caught_up(log_.last())) continue;
         peer.successor = successor;

@@ -32,6 +32,13 @@ public:
     void erase(const BodyRef& body);
     void clear();
     size_t size() const { return size_; }
+    // Calls `visit` with each slot, in order.
+    template <typename Visit>
+    void for_each(Visit visit) const {
+        for (const auto& [key, chunk] : chunks_) {
+            for (const BodySlot& slot : chunk) visit(slot);
+        }
+    }
     // Visits the slots after `after` up to `through` in order; the visitor returns false for slots
     // to erase.
     template <typename Visit>

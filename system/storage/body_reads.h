@@ -6,6 +6,7 @@
 // Handing out may also wait: for the user's turn on the loop (io/user_turns.h).
 #pragma once
 
+#include "system/base/open_work.h"
 #include "system/storage/body_reader.h"
 #include "system/storage/body_store.h"
 #include "system/storage/log_reader.h"
@@ -20,6 +21,8 @@ public:
     // See NodeStorage::read_bodies.
     void read(GroupId group, std::vector<BodyRef> bodies, BodyReader reader,
               Callback<void(std::vector<Result<Buffer>>)> done);
+
+    void list_work(OpenWork& work) const { turns_.list_work(work); }
 
 private:
     class Request;

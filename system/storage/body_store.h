@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "system/base/open_work.h"
 #include "system/storage/group_bodies.h"
 #include "system/storage/log_reader.h"
 
@@ -34,6 +35,14 @@ public:
 
     void on_bodies_failed(const Error& error) override { listener_.on_bodies_failed(error); }
     void on_rewrite_wanted(GroupId group) override;
+
+    void check_invariants() const {
+        for (const auto& [group, bodies] : bodies_) bodies->check_invariants();
+    }
+    void list_work(OpenWork& work) const {
+        work.add("rewrites of bodies", rewrites_wanted_.size() + rewriting_);
+        for (const auto& [group, bodies] : bodies_) bodies->list_work(work);
+    }
 
 private:
     class Recovery;

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <vector>
 
+#include "system/base/open_work.h"
 #include "system/io/env.h"
 #include "system/storage/group_log.h"
 
@@ -20,6 +21,9 @@ public:
     // Reads one payload. `file` is the segment that `position` names; null if it is gone. corrupt if the entry is
     // damaged or cannot be read.
     void read(std::shared_ptr<File> file, const Position& position, Callback<void(Result<Buffer>)> done);
+
+    void check_invariants() const;
+    void list_work(OpenWork& work) const { work.add("reads of entries", under_way_.size()); }
 
 private:
     // Segment, unit, size, checksum: where all agree it is the same payload.

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 
+#include "system/base/open_work.h"
 #include "system/io/env.h"
 #include "system/storage/body_format.h"
 #include "system/storage/body_index.h"
@@ -62,6 +63,9 @@ public:
     uint64_t file_bytes() const;
     uint64_t live_bytes() const;
     size_t count() const { return index_.size(); }
+
+    void check_invariants() const;
+    void list_work(OpenWork& work) const { work.add("writes of bodies", jobs_.size() + unwritten_.size() + busy_); }
 
 private:
     struct Segment {

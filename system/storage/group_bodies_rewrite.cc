@@ -110,4 +110,17 @@ void GroupBodies::rewrite_end(const std::shared_ptr<Rewrite>& rewrite, const Res
     done();
 }
 
+// Rewrites go by what each segment counts as alive, so that has to be what the index says.
+void GroupBodies::check_invariants() const {
+    std::map<uint32_t, uint64_t> live_bytes;
+    size_t slots = 0;
+    index_.for_each([&](const BodySlot& slot) {
+        live_bytes[slot.segment] += body_record_bytes(slot.size_bytes);
+        ++slots;
+    });
+    QUERN_ASSERT(slots == index_.size());
+    for (const auto& [number, segment] : segments_) QUERN_ASSERT(live_bytes[number] == segment.live_bytes);
+    QUERN_ASSERT(live_bytes.size() == segments_.size());
+}
+
 }  // namespace quern::storage

@@ -36,4 +36,12 @@ void HeadLedger::add(Buffer head, uint64_t batch_bytes) {
     current_bytes_ += batch_bytes;
 }
 
+void HeadLedger::check_invariants() const {
+    uint64_t bytes = 0;
+    for (const std::vector<Buffer>* heads : {&waiting_, &current_}) {
+        for (const Buffer& head : *heads) bytes += head.size();
+    }
+    QUERN_ASSERT(bytes == held_bytes_);
+}
+
 }  // namespace quern::storage

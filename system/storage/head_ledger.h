@@ -20,6 +20,8 @@ public:
     // Remembers the head of the batch that was just built, to repeat it later.
     void add(Buffer head, uint64_t batch_bytes);
 
+    void check_invariants() const;
+
 private:
     std::vector<Buffer> waiting_;  // of the window before the current one
     std::vector<Buffer> current_;

@@ -1,6 +1,7 @@
 // Reads entries back: from the cache of recent payloads or from the segment files.
 #pragma once
 
+#include "system/base/open_work.h"
 #include "system/storage/entry_reads.h"
 #include "system/storage/payload_cache.h"
 #include "system/storage/wal_writer.h"
@@ -22,6 +23,12 @@ public:
     void payload(GroupId group, LogIndex index, Callback<void(Result<Buffer>)> done);
     // Called when something became durable: goes on with the loads that wait for it.
     void on_batch_durable();
+
+    void check_invariants() const { reads_.check_invariants(); }
+    void list_work(OpenWork& work) const {
+        work.add("loads that wait for a write", waiting_.size());
+        reads_.list_work(work);
+    }
 
 private:
     struct Load;

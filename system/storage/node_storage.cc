@@ -179,6 +179,9 @@ uint64_t NodeStorage::room_bytes() const {
 
 void NodeStorage::check_invariants() const {
     cache_.check_invariants();
+    writer_.check_invariants();
+    reader_.check_invariants();
+    bodies_.check_invariants();
     for (const auto& [group, log] : groups_) {
         const Buffer* payload = cache_.find(group, log.last());
         const Position* at = log.at(log.last());

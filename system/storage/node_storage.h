@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "system/base/callback.h"
+#include "system/base/open_work.h"
 #include "system/base/result.h"
 #include "system/io/env.h"
 #include "system/storage/body_reads.h"
@@ -111,6 +112,14 @@ public:
 
     // Takes time in proportion to the cached entries.
     void check_invariants() const;
+
+    void list_work(OpenWork& work) const {
+        writer_.list_work(work);
+        reader_.list_work(work);
+        bodies_.list_work(work);
+        body_reads_.list_work(work);
+        space_.list_work(work);
+    }
 
 private:
     class Opening;

@@ -13,6 +13,7 @@
 
 #include "system/base/callback.h"
 #include "system/base/ids.h"
+#include "system/base/open_work.h"
 
 namespace quern::storage {
 
@@ -27,6 +28,8 @@ public:
     // Ends a turn that next() began.
     void ended(UserId reader, uint64_t bytes);
     uint64_t bytes_under_way() const { return under_way_; }
+
+    void list_work(OpenWork& work) const { work.add("readers of bodies", readers_.size() + line_.size() + under_way_); }
 
 private:
     struct Waiting {

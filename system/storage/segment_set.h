@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "system/base/open_work.h"
 #include "system/io/env.h"
 
 namespace quern::storage {
@@ -66,6 +67,11 @@ public:
     // Sets whether old files are kept to be used again. If not, they are removed, since others need the room.
     void keep_old(bool keep);
     uint64_t used_bytes() const;
+
+    void list_work(OpenWork& work) const {
+        work.add("segments to remove", doomed_.size() + removing_);
+        work.add("spares being made", making_);
+    }
 
 private:
     void make_spare();

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "system/base/open_work.h"
 #include "system/io/env.h"
 #include "system/storage/types.h"
 
@@ -22,6 +23,8 @@ public:
     }
     // Returns how many bytes may still be written before the state is `hard`.
     uint64_t room_bytes() const { return room_bytes_ - std::min(room_bytes_, grown_bytes()); }
+
+    void list_work(OpenWork& work) const { work.add("looks at the free space", looking_); }
 
 private:
     uint64_t grown_bytes() const { return log_bytes_ - std::min(log_bytes_, looked_bytes_); }

@@ -136,7 +136,7 @@ ParsedSegment parse_segment(Buffer bytes, uint64_t number, uint64_t tag, uint64_
         parsed.batches.push_back(check_payloads(std::move(*decoded), all));
         // What the disk does not give back was given to it whole: a torn write leaves old bytes or new ones.
         ParsedBatch& batch = parsed.batches.back();
-        if (unreadable_end > batch.head.offset_bytes) batch.could_be_torn = false;
+        if (unreadable_end > batch.head.offset_bytes) batch.could_be_torn = PLANTED(unreadable_batch_is_torn);
     }
     parsed.more_follows = parsed.used_bytes < all.size() && !all_zero(all.subspan(parsed.used_bytes));
     // Even if it is the segment's first batch: spares are filled with zeros.

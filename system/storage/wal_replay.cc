@@ -240,7 +240,12 @@ Buffer WalReplay::payload_of(const Head& head, const EntryRecord& entry) const {
 
 std::vector<Buffer> WalReplay::recent_heads() const {
     std::vector<Buffer> heads;
-    for (const Head& head : recent_) heads.push_back(encode_head(head));
+    uint64_t bytes = 0;
+    for (const Head& head : recent_) {
+        heads.push_back(encode_head(head));
+        bytes += head.batch_bytes;
+    }
+    QUERN_ASSERT(bytes == recent_bytes_);
     return heads;
 }
 

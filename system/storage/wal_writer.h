@@ -13,6 +13,7 @@
 
 #include <vector>
 
+#include "system/base/open_work.h"
 #include "system/storage/batch_builder.h"
 #include "system/storage/payload_cache.h"
 #include "system/storage/segment_set.h"
@@ -49,6 +50,15 @@ public:
     void fail_for_good(const Error& error);
 
     void on_spare(Result<void> made) override;
+
+    void check_invariants() const { ledger_.check_invariants(); }
+    void list_work(OpenWork& work) const {
+        work.add("writes in a batch", in_flight_.size());
+        // No segment is begun for an empty batch alone.
+        work.add("last batches that none has closed", !closed_ && choose_batch(room_bytes(), {}).bytes > 0);
+        queue_.list_work(work);
+        segments_.list_work(work);
+    }
 
 private:
     enum class State : uint8_t { stopped, idle, writing, waiting_for_spare, rolling, failed };

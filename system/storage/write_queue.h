@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "system/base/callback.h"
+#include "system/base/open_work.h"
 #include "system/base/tuning.h"
 #include "system/storage/wal_groups.h"
 
@@ -70,6 +71,11 @@ public:
     };
     // Takes out the first `count` writes.
     Taken take(size_t count);
+
+    void list_work(OpenWork& work) const {
+        work.add("writes that wait for a batch", writes_.size() + cuts_);
+        work.add("ends of logs that are not durable", ends_.size());
+    }
 
 private:
     struct Write {

@@ -1,6 +1,7 @@
 // Notes what a replica is doing, and reports to the observer when an activity begins or ends.
 #pragma once
 
+#include "system/base/open_work.h"
 #include "system/replica/observer.h"
 
 namespace quern::replica {
@@ -26,6 +27,8 @@ public:
     void written(uint64_t write) {
         if (write >= truncation_) set(Activity::truncating, false);
     }
+
+    void list_work(OpenWork& work) const { work.add("activities of a replica", under_way_); }
 
 private:
     ReplicaObserver* observer_;

@@ -4,6 +4,7 @@
 
 #include <deque>
 
+#include "system/base/open_work.h"
 #include "system/io/env.h"
 #include "system/raft/raft.h"
 #include "system/replica/group/group_host.h"
@@ -29,6 +30,11 @@ public:
     const raft::Configuration& configuration() const { return configuration_; }
     bool waits() const { return !entries_.empty(); }
     bool loading() const { return loading_; }
+
+    void list_work(OpenWork& work) const {
+        work.add("entries to apply", entries_.size());
+        work.add("loads of entries to apply", loading_);
+    }
 
 private:
     void load_payloads();

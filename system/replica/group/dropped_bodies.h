@@ -8,6 +8,7 @@
 
 #include "system/base/assert.h"
 #include "system/base/body_ref.h"
+#include "system/base/open_work.h"
 
 namespace quern::replica {
 
@@ -39,6 +40,10 @@ public:
         return std::find(dropped_.begin(), dropped_.end(), body) != dropped_.end();
     }
     size_t size() const { return dropped_.size(); }
+
+    void list_work(OpenWork& work) const {
+        work.add("notes of bodies that were dropped during a read", operations_.size() + dropped_.size());
+    }
 
 private:
     static constexpr uint64_t over = UINT64_MAX;

@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "system/base/open_work.h"
 #include "system/replica/group/dropped_bodies.h"
 #include "system/replica/group/group_host.h"
 #include "system/replica/group/state_machine.h"
@@ -34,6 +35,11 @@ public:
     void retain_live(LogIndex through);
     // Begins to fetch the missing bodies, if there are any. Called after reads that may have found damage.
     void repair_later();
+
+    void list_work(OpenWork& work) const {
+        work.add("repairs of bodies", repairing_);
+        dropped_while_gathering_.list_work(work);
+    }
 
 private:
     std::vector<BodyRef> live() const;  // sorted

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "system/base/open_work.h"
 #include "system/replica/group/activities.h"
 #include "system/replica/group/applier.h"
 #include "system/replica/group/group_bodies.h"
@@ -127,6 +128,16 @@ public:
     std::vector<raft::PeerStatus> peers() const { return raft_->peers(); }
     StateMachine& machine() { return applier_.machine(); }
     const raft::Configuration& configuration() const { return raft_->configuration(); }
+
+    void list_work(OpenWork& work) const {
+        work.add("replicas to flush", dirty_);
+        activities_.list_work(work);
+        reads_.list_work(work);
+        repair_.list_work(work);
+        applier_.list_work(work);
+        bodies_.list_work(work);
+        snapshots_.list_work(work);
+    }
 
 private:
     // These are the states of a replica and the transitions between them:

@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "system/base/open_work.h"
 #include "system/replica/group/activities.h"
 #include "system/replica/group/group_bodies.h"
 #include "system/replica/group/local_snapshot.h"
@@ -33,6 +34,11 @@ public:
     // again at the end.
     void body_dropped(const BodyRef& body) {
         if (task_ != nullptr) dropped_meanwhile_.insert(body);
+    }
+
+    void list_work(OpenWork& work) const {
+        work.add("snapshots being written", task_ != nullptr);
+        work.add("bodies dropped during a snapshot", dropped_meanwhile_.size());
     }
 
 private:

@@ -8,6 +8,7 @@
 
 #include <deque>
 
+#include "system/base/open_work.h"
 #include "system/io/env.h"
 #include "system/storage/node_storage.h"
 #include "system/wire/repair_messages.h"
@@ -29,6 +30,8 @@ public:
     // Asks peers for bodies that are damaged here. `done` gets a result for each: its content, or `corrupt` if no peer
     // has it. With `keep` the bodies are also stored here again, except those dropped meanwhile.
     void fetch(std::vector<BodyRef> bodies, bool keep, Callback<void(Bodies)> done);
+
+    void list_work(OpenWork& work) const { work.add("repairs of entries", asking_); }
 
 private:
     struct Fetch;

@@ -10,6 +10,7 @@
 
 #include "system/base/callback.h"
 #include "system/base/ids.h"
+#include "system/base/open_work.h"
 #include "system/base/result.h"
 
 namespace quern::replica {
@@ -55,6 +56,10 @@ public:
         Done done = std::move(proved_.begin()->second);
         proved_.erase(proved_.begin());
         done({});
+    }
+
+    void list_work(OpenWork& work) const {
+        work.add("reads at their barrier", unproved_.size() + proved_.size() + refused_.size());
     }
 
 private:

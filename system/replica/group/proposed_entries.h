@@ -8,6 +8,7 @@
 #include "system/base/assert.h"
 #include "system/base/callback.h"
 #include "system/base/ids.h"
+#include "system/base/open_work.h"
 #include "system/base/result.h"
 
 namespace quern::replica {
@@ -53,6 +54,8 @@ public:
             for (Applied& applied : entry.applied) tell(std::move(applied));
         }
     }
+
+    void list_work(OpenWork& work) const { work.add("proposed entries", entries_.size()); }
 
 private:
     struct Entry {

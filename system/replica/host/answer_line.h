@@ -9,6 +9,7 @@
 #include "system/base/client_limits.h"
 #include "system/base/fair_queue.h"
 #include "system/base/ids.h"
+#include "system/base/open_work.h"
 #include "system/base/shares.h"
 #include "system/base/tuning.h"
 #include "system/link/frame_connection.h"
@@ -31,6 +32,10 @@ public:
     void send(UserId user, uint64_t request, bool changed, BufferChain frame);
     // Sends answers that wait, since the connection has room again.
     void go_on();
+
+    void list_work(OpenWork& work) const {
+        work.add("answers that wait for their connection", !waiting_.empty() + shares_.total());
+    }
 
 private:
     struct Waiting {

@@ -17,6 +17,7 @@
 #include <memory>
 #include <vector>
 
+#include "system/base/open_work.h"
 #include "system/replica/host/hosted_groups.h"
 #include "system/replica/host/leadership.h"
 #include "system/replica/host/options.h"
@@ -64,6 +65,15 @@ public:
     const metadata::Catalogue& catalogue() const { return groups_.catalogue(); }
     const QueueService* data(GroupId group) const { return groups_.data(group); }
     const storage::NodeStorage* node_storage() const { return storage_.get(); }
+
+    void list_work(OpenWork& work) const {
+        if (storage_ != nullptr) storage_->list_work(work);
+        groups_.list_work(work);
+        turn_.list_work(work);
+        snapshots_.list_work(work);
+        requests_.list_work(work);
+        port_.list_work(work);
+    }
 
 private:
     void open_storage(Callback<void(Result<void>)> ready);

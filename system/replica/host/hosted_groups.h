@@ -10,6 +10,7 @@
 #include <memory>
 #include <vector>
 
+#include "system/base/open_work.h"
 #include "system/replica/group/group_replica.h"
 #include "system/replica/host/options.h"
 #include "system/replica/service/catalogue_service.h"
@@ -44,6 +45,13 @@ public:
     // True if the catalogue is there and all groups know their leaders.
     bool healthy() const;
     wire::GroupStatusAnswer status() const;
+
+    void list_work(OpenWork& work) const {
+        work.add("groups that load", loading_);
+        metadata_.list_work(work);
+        for (const auto& [group, service] : data_) service->list_work(work);
+        for (const auto& [group, replica] : replicas_) replica->list_work(work);
+    }
 
 private:
     void start_group(GroupId group, const Uuid& incarnation, const std::vector<NodeId>& voters,

@@ -63,6 +63,11 @@ bool PeerPort::heard_from(NodeId node, Instant since) const {
     });
 }
 
+void PeerPort::list_work(OpenWork& work) const {
+    work.add("ended sessions of nodes", sessions_ended_.size());
+    for (const auto& [id, session] : sessions_) session->list_work(work);
+}
+
 void PeerPort::end_sessions(const Error& reason) {
     while (!sessions_.empty()) sessions_.begin()->second->end(reason);
 }
@@ -116,7 +121,7 @@ void PeerPort::tell_leading(const wire::Leading& news) {
 void PeerPort::session_ended(uint64_t session) {
     const auto found = sessions_.find(session);
     if (found == sessions_.end()) return;
-    if (sessions_ended_.empty()) env_.loop.post(guard_.wrap([this] { clear_up(); }));
+    if (sessions_ended_.empty() && !PLANTED(ended_sessions_kept)) env_.loop.post(guard_.wrap([this] { clear_up(); }));
     const std::optional<link::NodeName> node = link::parse_node_name(found->second->name());
     sessions_ended_.push_back(std::move(found->second));
     sessions_.erase(found);

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "system/base/open_work.h"
 #include "system/link/acceptor.h"
 #include "system/metadata/catalogue.h"
 #include "system/replica/host/leading_notices.h"
@@ -45,6 +46,8 @@ public:
     void status_changed(GroupId group, const raft::Status& status) { leading_.status_changed(group, status); }
     // Notifies the balancer in the same process, which has no connection, in the same way.
     void watch_leading(Callback<void(const wire::Leading&)> told) { on_leading_ = std::move(told); }
+
+    void list_work(OpenWork& work) const;
 
 private:
     wire::HelloReply greeting() override;

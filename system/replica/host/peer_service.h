@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "system/base/open_work.h"
 #include "system/base/tuning.h"
 #include "system/replica/host/hosted_groups.h"
 #include "system/replica/host/peer_requests.h"
@@ -37,6 +38,8 @@ public:
     void snapshot_offer(const wire::SnapshotOffer& offer, SnapshotExchange::Answer done) override;
     void snapshot_chunk(wire::SnapshotChunk chunk, SnapshotExchange::Answer done) override;
     void repair(const wire::RepairRequest& request, RepairServer::Answer done) override;
+
+    void list_work(OpenWork& work) const { routes_.list_work(work); }
 
 private:
     GroupReplica* started_replica(GroupId group) const;

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "system/base/open_work.h"
 #include "system/replica/host/answer_line.h"
 #include "system/replica/host/peer_requests.h"
 
@@ -25,6 +26,11 @@ public:
     Instant heard() const { return connection_->heard(); }
     // Cancels one request of an ended session that was under way. Returns false if there is none.
     bool withdraw_one();
+
+    void list_work(OpenWork& work) const {
+        work.add("requests of balancers", forwards_.size());
+        answers_.list_work(work);
+    }
 
 private:
     void on_frame(link::FrameConnection& connection, wire::Frame frame) override;

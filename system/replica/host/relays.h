@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "system/base/limits.h"
+#include "system/base/open_work.h"
 #include "system/base/shares.h"
 #include "system/replica/peers/peer_links.h"
 #include "system/wire/relay_messages.h"
@@ -26,6 +27,10 @@ public:
     void begin(uint64_t id, wire::Relay relay, Done done);
     // Cancels a request. Does nothing if there is none of this number.
     void cancel(uint64_t id);
+
+    void list_work(OpenWork& work) const {
+        work.add("relayed requests", relayed_.size() + by_user_.size() + room_.total());
+    }
 
 private:
     struct Relayed {

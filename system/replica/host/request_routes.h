@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "system/base/open_work.h"
 #include "system/base/tuning.h"
 #include "system/replica/host/relays.h"
 #include "system/replica/service/queue_service.h"
@@ -23,6 +24,11 @@ public:
     uint64_t relay(wire::Relay relay, Relays::Done done);
     // Cancels a request, since nobody waits for its answer any more.
     void cancel(uint64_t request);
+
+    void list_work(OpenWork& work) const {
+        work.add("requests in groups", forwarded_.size());
+        relays_.list_work(work);
+    }
 
 private:
     struct Forwarded {

@@ -6,6 +6,7 @@
 #include <deque>
 #include <vector>
 
+#include "system/base/open_work.h"
 #include "system/replica/group/group_replica.h"
 
 namespace quern::replica {
@@ -30,6 +31,8 @@ public:
     // True if a write has been under way for more than three seconds. When that begins or ends, it is logged and the
     // metric disk_stuck changes.
     bool disk_is_stuck();
+
+    void list_work(OpenWork& work) const { work.add("writes of the log", writes_begun_.size()); }
 
 private:
     struct Write {

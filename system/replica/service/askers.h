@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "system/base/open_work.h"
 #include "system/base/shares.h"
 #include "system/io/env.h"
 #include "system/io/user_turns.h"
@@ -41,6 +42,10 @@ public:
     // is not done.
     template <typename Work>
     std::optional<Error> in_turn(UserTurns& turns, uint64_t id, size_t bytes, Work work);
+
+    void list_work(OpenWork& work) const {
+        work.add("requests that wait for their answer", askers_.size() + waiting_.total());
+    }
 
 private:
     struct Asker {

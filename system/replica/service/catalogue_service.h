@@ -5,6 +5,7 @@
 #include <map>
 
 #include "system/base/fair_queue.h"
+#include "system/base/open_work.h"
 #include "system/base/shares.h"
 #include "system/io/user_turns.h"
 #include "system/metadata/catalogue.h"
@@ -45,6 +46,13 @@ public:
     // GroupService
     void flush() override;
     void status_changed(const raft::Status& status) override;
+
+    void list_work(OpenWork& work) const {
+        work.add("listings that wait", lists_waiting_.size());
+        work.add("commands that wait for the catalogue", !pending_.empty() + pending_shares_.total());
+        proposed_.list_work(work);
+        refusals_.list_work(work);
+    }
 
 private:
     struct Pending {

@@ -5,6 +5,7 @@
 
 #include <deque>
 
+#include "system/base/open_work.h"
 #include "system/replica/service/askers.h"
 #include "system/replica/service/long_polls.h"
 #include "system/replica/service/proposals.h"
@@ -26,6 +27,10 @@ public:
 
     // Hands the receive to the long polls, at once or after a tick.
     void receive(PollPtr poll);
+
+    void list_work(OpenWork& work) const {
+        work.add("receives that wait for a tick", behind_.size() + ticked_.size() + ticking_);
+    }
 
 private:
     struct Ticked {

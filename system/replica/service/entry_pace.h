@@ -9,6 +9,7 @@
 #include <deque>
 
 #include "system/base/assert.h"
+#include "system/base/open_work.h"
 #include "system/base/time.h"
 #include "system/base/tuning.h"
 
@@ -62,6 +63,8 @@ public:
         return entries_.size() >= tuning_.entries_at_once &&
                (load_.bytes >= tuning_.busy_entry_bytes || load_.messages >= tuning_.busy_entry_messages);
     }
+
+    void list_work(OpenWork& work) const { work.add("entries under way", entries_.size() + load_.bytes); }
 
 private:
     // Entries that leave early while users wait for each other have room, too.

@@ -18,6 +18,7 @@
 #include <tuple>
 #include <vector>
 
+#include "system/base/open_work.h"
 #include "system/io/env.h"
 #include "system/queue/group_state.h"
 #include "system/replica/service/outdated_polls.h"
@@ -70,6 +71,13 @@ public:
     size_t parked() const { return polls_.size(); }
     // Checks the parked polls between two turns of the loop. Returns what is wrong with them, or nullptr.
     const char* violated() const;
+
+    void list_work(OpenWork& work) const {
+        work.add("polls whose receives are under way", asked_.size() + woken_);
+        work.add("polls to end or to wake", dropped_.size() + !to_wake_.empty() + repeated_.size());
+        work.add("polls at their barrier", unconfirmed_.size() + confirmed_.size());
+        polls_.list_work(work);
+    }
 
 private:
     using AppliedToken = std::tuple<UserId, SessionId, uint64_t>;

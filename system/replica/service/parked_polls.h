@@ -12,6 +12,7 @@
 #include <tuple>
 #include <utility>
 
+#include "system/base/open_work.h"
 #include "system/base/shares.h"
 #include "system/io/deadlines.h"
 #include "system/queue/command.h"
@@ -51,6 +52,11 @@ public:
     Instant earliest_deadline() const;
     // Returns the next queue after `after` for which a poll is parked; 0 if there is none.
     QueueId next_queue(QueueId after) const;
+
+    void list_work(OpenWork& work) const {
+        work.add("parked polls",
+                 polls_.size() + by_queue_.size() + by_user_.size() + by_token_.size() + shares_.total());
+    }
 
 private:
     void check_invariants() const;

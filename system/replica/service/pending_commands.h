@@ -13,6 +13,7 @@
 
 #include "system/base/callback.h"
 #include "system/base/fair_queue.h"
+#include "system/base/open_work.h"
 #include "system/base/shares.h"
 #include "system/base/tuning.h"
 #include "system/queue/command.h"
@@ -54,6 +55,11 @@ public:
     bool users_wait() const;
     // Returns how many bytes this user has waiting beyond the next entry.
     uint64_t waiting_bytes(UserId principal) const { return shares_.held(principal); }
+
+    void list_work(OpenWork& work) const {
+        work.add("commands for the next entry", first_.size() + first_bytes_);
+        work.add("commands for later entries", backlog_count_ + shares_.total());
+    }
 
 private:
     // One line of waiting commands. A user has two, so that commands with a reserved place do not wait behind his

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "system/base/open_work.h"
 #include "system/replica/group/group_replica.h"
 #include "system/replica/group/proposed_entries.h"
 #include "system/replica/peers/cluster_clock.h"
@@ -49,6 +50,13 @@ public:
     void resolve(LogIndex index, Term term, std::vector<queue::Reply>& replies);
     // Refuses all commands, since leadership was lost. The outcome of those already proposed is unknown.
     void give_up();
+
+    void list_work(OpenWork& work) const {
+        pending_.list_work(work);
+        proposed_.list_work(work);
+        pace_.list_work(work);
+        refusals_.list_work(work);
+    }
 
 private:
     // The next entry, while its commands are gathered.

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "system/base/cluster_keys.h"
+#include "system/base/open_work.h"
 #include "system/base/table_sizes.h"
 #include "system/io/user_turns.h"
 #include "system/queue/group_state.h"
@@ -59,6 +60,14 @@ public:
     // GroupService
     void flush() override { proposals_.flush(); }
     void status_changed(const raft::Status& status) override;
+
+    void list_work(OpenWork& work) const {
+        proposals_.list_work(work);
+        ticks_.list_work(work);
+        askers_.list_work(work);
+        polls_.list_work(work);
+        catch_up_.list_work(work);
+    }
 
 private:
     // A request on its way in: where its answer goes, and the command that it may become.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "system/base/callback.h"
+#include "system/base/open_work.h"
 #include "system/io/env.h"
 
 namespace quern::replica {
@@ -19,6 +20,8 @@ public:
     void add(Callback<void(Result<Reply>)> applied, Error error) {
         add([applied = std::move(applied), error = std::move(error)]() mutable { applied(fail(std::move(error))); });
     }
+
+    void list_work(OpenWork& work) const { work.add("refusals to tell", refused_.size()); }
 
 private:
     void add(Callback<void()> tell);

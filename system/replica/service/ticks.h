@@ -2,6 +2,7 @@
 // proposed when something is due and no other command comes.
 #pragma once
 
+#include "system/base/open_work.h"
 #include "system/queue/group_state.h"
 #include "system/replica/service/proposals.h"
 
@@ -24,6 +25,8 @@ public:
         return proposals_.leading() && state_.next_deadline() != ClusterTime::never() && !under_way_ &&
                !timer_.pending();
     }
+
+    void list_work(OpenWork& work) const { work.add("ticks", under_way_); }
 
 private:
     void due();

@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "system/base/open_work.h"
 #include "system/base/tuning.h"
 #include "system/replica/peers/peer_links.h"
 #include "system/replica/transfer/snapshot_receiver.h"
@@ -30,6 +31,11 @@ public:
     void chunk(GroupReplica* group, wire::SnapshotChunk chunk, Answer answer);
     // Drops what was received of snapshots that their groups no longer want.
     void forget_overtaken();
+
+    void list_work(OpenWork& work) const {
+        work.add("snapshots being sent", senders_.size());
+        work.add("snapshots being received", receivers_.size());
+    }
 
 private:
     void sent(GroupReplica& group, NodeId peer, LogIndex index, bool ok);

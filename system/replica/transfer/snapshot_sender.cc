@@ -102,6 +102,7 @@ void SnapshotSender::send_bodies(std::vector<BodyRef> bodies) {
                                    if (code == ErrorCode::corrupt) group_.note_left_out(bodies[i]);
                                    chunk.absent.push_back(bodies[i]);
                                }
+                               QUERN_ASSERT(bodies.size() == 1 || bytes.size() <= env_.tuning.body_bytes_per_chunk);
                                chunk.ordinal = ordinal_++;
                                chunk.bytes = bytes.flatten();
                                last_sent_ = chunk.last;

@@ -1,0 +1,146 @@
+// Drill 18 judges what calls do while their group has no leader, and how soon they go on (L26). In other runs the
+// client library asks again and again, which hides whatever a balancer does.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "harness/run/drill_guest.h"
+
+namespace quern::harness {
+
+namespace {
+
+constexpr Duration outage_length = Duration::seconds(4);
+constexpr uint64_t crowd = 200;
+// A budget pays for a hundred retries at once, ten a second, and one for ten calls. The first retry of a call is free.
+constexpr uint64_t rounds_max = 2 * crowd + 100 + 10 * 4 + crowd / 10;
+
+sim::Machine* leader_of(const GroupDrill& drill, GroupId group) {
+    for (sim::Machine* machine : drill.bed.cluster().storage_machines()) {
+        if (drill.ground.status_on(*machine, group).leader_ready) return machine;
+    }
+    return nullptr;
+}
+
+uint64_t requests_taken(const GroupDrill& drill) {
+    uint64_t sum = 0;
+    for (const sim::Machine* machine : drill.bed.cluster().balancer_machines()) {
+        node::Node* node = drill.bed.cluster().node_on(*machine);
+        if (node != nullptr) sum += node->balancer()->stats().requests;
+    }
+    return sum;
+}
+
+// Parts the replicas of the guest's group. All other groups go on.
+void part(DrillGuest& guest, bool parted) {
+    const GroupDrill& drill = guest.drill();
+    for (sim::Machine* machine : drill.bed.cluster().storage_machines()) {
+        machine->fault_points().set_cut_groups(parted ? std::set{guest.group()} : std::set<GroupId>{});
+    }
+    drill.ground.expect("L26", parted ? "a leader without followers steps down" : "a group has a leader again",
+                        drill.bed.cluster().shape().election_timeout * 10,
+                        [&] { return (leader_of(drill, guest.group()) == nullptr) == parted; });
+}
+
+void begin_outage(DrillGuest& guest) {
+    guest.succeeds(guest.begin(DrillGuest::one_message()), "a send wakes its group", Duration::seconds(1));
+    part(guest, true);
+}
+
+void balancer_waits(DrillGuest& guest) {
+    const GroupDrill& drill = guest.drill();
+    Conversation client = guest.converse(0);
+    begin_outage(guest);
+    const sim::SimTime asked = drill.bed.now();
+    client.say(1, guest.stamped(DrillGuest::one_message(), Duration::milliseconds(800)));
+    client.say(2, guest.stamped(DrillGuest::one_message(), Duration::seconds(30)));
+    const std::optional<wire::Response> refusal = client.answer(1);
+    guest.expect(refusal && refusal->error.code != ErrorCode::ok && refusal->error.outcome == Outcome::not_applied,
+                 "a send that no leader has seen is not refused as certainly not done");
+    guest.expect(drill.bed.now() - asked >= Duration::milliseconds(700), "a balancer does not wait for a leader");
+    part(guest, false);
+    const sim::SimTime led = drill.bed.now();
+    const std::optional<wire::Response> done = client.answer(2);
+    guest.expect(done && done->error.code == ErrorCode::ok && drill.bed.now() - led <= drill.ground.election_time(),
+                 "a send that waits at its balancer does not go on when there is a leader");
+}
+
+// With short attempts the client library repeats the calls, and with long ones the balancer.
+void crowd_waits(DrillGuest& guest, bool short_attempts) {
+    const GroupDrill& drill = guest.drill();
+    guest.new_client(short_attempts ? Duration::milliseconds(100) : Duration::seconds(25));
+    begin_outage(guest);
+    const uint64_t requests = requests_taken(drill);
+    const uint64_t retries = drill.retries();
+    std::vector<DrillGuest::Call> calls;
+    while (calls.size() < crowd) calls.push_back(guest.begin(DrillGuest::one_message()));
+    drill.supervisor.wait(outage_length);
+    // In each round a balancer asks each replica, and follows up to three hints.
+    const uint64_t asked = short_attempts ? requests_taken(drill) - requests : drill.retries() - retries;
+    const uint64_t asked_max = short_attempts ? rounds_max : rounds_max * (drill.voters.size() + 3);
+    const std::string text = fmt::format("{} calls were asked {} times of at most {}", crowd, asked, asked_max);
+    drill.bed.tell("drill", text);
+    guest.expect(asked <= asked_max, text);
+    part(guest, false);
+    // A balancer tells its calls of the leader. In the library each success pays for the next retry.
+    const Duration within = short_attempts ? Duration::seconds(6) : drill.ground.election_time() * 2;
+    drill.ground.expect("L26", "all calls that waited go on", within, [&] {
+        return std::ranges::all_of(
+            calls, [](const auto& call) { return call->answer() && call->answer()->error.code == ErrorCode::ok; });
+    });
+}
+
+// The balancer hears of the new leader, finds the old one silent, and moves the poll.
+void poll_follows_the_leader(DrillGuest& guest) {
+    const GroupDrill& drill = guest.drill();
+    guest.purge();
+    sim::Machine* leader = leader_of(drill, guest.group());
+    if (leader == nullptr) return;
+    Conversation client = guest.converse(0);
+    client.say(1, guest.stamped(wire::ReceiveRequest{1, 20'000, 60'000}, Duration::seconds(5)));
+    drill.supervisor.wait(Duration::milliseconds(300));
+    leader->pause();
+    guest.put_message();
+    const sim::SimTime sent = drill.bed.now();
+    const bool came = messages_in(client.answer(1)) == 1;
+    guest.expect(came && drill.bed.now() - sent <= Duration::milliseconds(100) + drill.ground.election_time(),
+                 "a poll stays with a leader that stands still");
+    leader->resume();
+}
+
+// Those who were not named wait 30 ms. A disk may be slow now and then, so the best of three counts.
+void successor_stands_at_once(DrillGuest& guest) {
+    const GroupDrill& drill = guest.drill();
+    Duration best = Duration::seconds(1);
+    for (int round = 0; round < 3 && guest.good(); ++round) {
+        drill.supervisor.wait(drill.bed.cluster().shape().ping_interval * 8);
+        guest.put_message();
+        drill.supervisor.wait(drill.bed.cluster().shape().heartbeat_interval * 3);
+        sim::Machine* leader = leader_of(drill, guest.group());
+        if (leader == nullptr) return;
+        const sim::SimTime died = drill.bed.now();
+        leader->kill();
+        drill.bed.clock().run_until([&] { return leader_of(drill, guest.group()) != nullptr; }, best);
+        best = std::min(best, drill.bed.now() - died);
+        leader->start();
+    }
+    const std::string text = fmt::format("a dead leader is replaced after {} ms at best", best.to_milliseconds());
+    drill.bed.tell("drill", text);
+    guest.expect(best < Duration::milliseconds(30), text);
+}
+
+}  // namespace
+
+bool drill_outage(const GroupDrill& drill, Administrator& administrator) {
+    if (drill.bed.cluster().balancer_machines().empty()) return false;
+    DrillGuest guest(drill, administrator, "L26");
+    return guest.visit([&] {
+        balancer_waits(guest);
+        crowd_waits(guest, false);
+        crowd_waits(guest, true);
+        poll_follows_the_leader(guest);
+        successor_stands_at_once(guest);
+    });
+}
+
+}  // namespace quern::harness
