@@ -22,6 +22,8 @@ struct Tuning {
     size_t body_reads_at_once = 8;                      // of one request
     size_t carry_step_bytes = 1024 * 1024;              // of bodies that are copied out of the log
     size_t rewrite_step_bytes = 1024 * 1024;            // of a body segment that is mostly garbage
+    size_t rewrite_step_records = 4096;                 // the same, alive or not; a megabyte holds 20,000 tiny ones
+    size_t body_segment_records_max = 256 * 1024;       // then it is full, since its footer is encoded in one turn
     size_t blank_step_bytes = 512 * 1024;               // of zeros for a spare; a durable write waits for no more
     size_t hurried_blank_step_bytes = 8 * 1024 * 1024;  // the same while there is no other spare
     Duration spare_retry_interval = Duration::milliseconds(500);  // while the disk is full
@@ -82,6 +84,7 @@ struct Tuning {
     // Snapshots.
     size_t written_chunk_bytes = 1u << 20;
     size_t bodies_carried_at_once = 1024;
+    size_t bodies_dropped_per_turn = 4096;  // after a snapshot, of those that died while it was written
     Duration snapshot_retry_pause = Duration::milliseconds(500);  // after one that failed
     size_t catalogue_chunk_bytes = 1u << 20;
     size_t snapshots_sent_at_once = 4;  // to one peer

@@ -1,5 +1,6 @@
 #include "system/storage/body_format.h"
 
+#include <algorithm>
 #include <cstdio>
 
 #include "system/base/checksum.h"
@@ -154,10 +155,16 @@ std::optional<std::vector<BodyLine>> decode_body_footer(ByteSpan footer, uint32_
     return result;
 }
 
-BodyScan scan_body_segment(ByteSpan file, uint32_t tag) {
+BodyScan scan_body_segment(ByteSpan file, uint32_t tag, const BodyScanPart& part) {
     BodyScan scan;
     bool skipped = false;
-    for (uint64_t at = body_header_bytes; at + body_record_header_bytes <= file.size();) {
+    scan.end_bytes = file.size();
+    const uint64_t begin = std::max<uint64_t>(part.from_bytes, body_header_bytes);
+    for (uint64_t at = begin; at + body_record_header_bytes <= file.size();) {
+        if (at - begin >= part.bytes_max || scan.lines.size() >= part.records_max) {
+            scan.end_bytes = at;
+            break;
+        }
         const auto header = decode_record_header(file.subspan(at), tag);
         if (!header) {
             skipped = true;

@@ -57,10 +57,16 @@ std::optional<std::vector<BodyLine>> decode_body_footer(ByteSpan footer, uint32_
 
 struct BodyScan {
     std::vector<BodyLine> lines;
-    bool damaged = false;  // a record fails its checksum, or other bytes lie between records
+    bool damaged = false;    // a record fails its checksum, or other bytes lie between records
+    uint64_t end_bytes = 0;  // where the next part begins; the file's size if there is none
 };
-// Finds the records in a whole segment, for a segment without a good footer. What lies behind the last good record is
-// an unfinished write.
-BodyScan scan_body_segment(ByteSpan file, uint32_t tag);
+// Says how much of a segment is scanned at a time. A part ends with the record that reaches one of the bounds.
+struct BodyScanPart {
+    uint64_t from_bytes = 0;
+    uint64_t bytes_max = UINT64_MAX;
+    size_t records_max = SIZE_MAX;
+};
+// Finds the records of a segment without its footer. What lies behind the last good record is an unfinished write.
+BodyScan scan_body_segment(ByteSpan file, uint32_t tag, const BodyScanPart& part = {});
 
 }  // namespace quern::storage

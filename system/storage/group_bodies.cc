@@ -89,6 +89,7 @@ bool GroupBodies::seal_early() const {
 
 bool GroupBodies::current_full(uint64_t bytes) const {
     const Segment& current = segments_.at(current_);
+    if (current.lines.size() >= env_.tuning.body_segment_records_max) return true;
     return current.bytes > body_header_bytes && current.bytes + bytes > segment_bytes_;
 }
 

@@ -12,8 +12,7 @@ struct GroupBodies::Rewrite {
     uint32_t number = 0;
     Buffer bytes;
     uint32_t tag = 0;
-    std::vector<BodyLine> lines;
-    size_t next = 0;
+    uint64_t scanned_bytes = 0;
     Callback<void()> done;
 };
 
@@ -64,30 +63,30 @@ void GroupBodies::rewrite(Callback<void()> done) {
 void GroupBodies::rewrite_read(const std::shared_ptr<Rewrite>& rewrite, Result<WholeFile> file) {
     if (!file) return rewrite_end(rewrite, fail(file.error()));
     rewrite->bytes = std::move(file->bytes);
-    rewrite->lines = scan_body_segment(rewrite->bytes.span(), rewrite->tag).lines;
     rewrite_step(rewrite);
 }
 
+// Copies what lives in the next part of the segment. Where nothing does, the job is empty and only ends the turn.
 void GroupBodies::rewrite_step(const std::shared_ptr<Rewrite>& rewrite) {
+    if (rewrite->scanned_bytes == rewrite->bytes.size()) {
+        return sync([this, rewrite](const Result<void>& synced) { rewrite_end(rewrite, synced); });
+    }
+    const uint64_t step_bytes = std::min(env_.tuning.rewrite_step_bytes, segment_bytes_);
+    const BodyScan part = scan_body_segment(rewrite->bytes.span(), rewrite->tag,
+                                            {rewrite->scanned_bytes, step_bytes, env_.tuning.rewrite_step_records});
+    QUERN_ASSERT(part.end_bytes > rewrite->scanned_bytes);
+    QUERN_ASSERT(part.lines.size() <= env_.tuning.rewrite_step_records);
+    if (!part.lines.empty())
+        QUERN_ASSERT((part.lines.back().unit - part.lines.front().unit) * body_align_bytes < step_bytes);
+    rewrite->scanned_bytes = part.end_bytes;
     Job job;
     job.moved_from = rewrite->number;
-    uint64_t bytes = 0;
-    const uint64_t step_bytes = std::min(env_.tuning.rewrite_step_bytes, segment_bytes_);
-    while (rewrite->next < rewrite->lines.size() && bytes < step_bytes) {
-        const BodyLine& line = rewrite->lines[rewrite->next++];
+    for (const BodyLine& line : part.lines) {
         const BodySlot* slot = index_.find(line.body);
         if (slot == nullptr || slot->segment != rewrite->number || slot->unit != line.unit) continue;
         const uint64_t from = line.unit * body_align_bytes + body_record_header_bytes;
         job.items.push_back({line.body, rewrite->bytes.slice(from, line.body.size_bytes)});
-        bytes += line.body.size_bytes;
     }
-    if (job.items.empty()) {
-        sync([this, rewrite](const Result<void>& synced) { rewrite_end(rewrite, synced); });
-        return;
-    }
-    uint64_t before_last = 0;
-    for (size_t i = 0; i + 1 < job.items.size(); ++i) before_last += job.items[i].body.size_bytes;
-    QUERN_ASSERT(before_last < step_bytes);
     job.done = [this, rewrite](const Result<void>& written) {
         if (!written) return rewrite_end(rewrite, written);
         rewrite_step(rewrite);

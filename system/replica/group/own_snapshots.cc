@@ -25,12 +25,20 @@ void OwnSnapshots::take(const raft::SnapshotMeta& meta, StateMachine& machine) {
     task_->start();
 }
 
+// Bodies that were dropped after the state was frozen may have been copied all the same. After a purge they are
+// millions, so some go in each turn.
+void OwnSnapshots::drop_again() {
+    for (size_t n = 0; n < host_.env().tuning.bodies_dropped_per_turn && !dropped_meanwhile_.empty(); ++n) {
+        host_.storage().drop_body(group_, dropped_meanwhile_.extract(dropped_meanwhile_.begin()).value());
+    }
+    if (!dropped_meanwhile_.empty()) host_.env().loop.post(guard_.wrap([this] { drop_again(); }));
+}
+
 void OwnSnapshots::ended(const Result<raft::SnapshotMeta>& result) {
     task_.reset();
     activities_.set(Activity::writing_snapshot, false);
-    // Bodies that were dropped after the state was frozen may have been copied all the same.
-    for (const BodyRef& body : std::exchange(dropped_meanwhile_, {})) host_.storage().drop_body(group_, body);
-    // So may bodies that a received snapshot no longer refers to.
+    drop_again();
+    // Bodies that a received snapshot no longer refers to may have been copied, too.
     if (std::exchange(restored_meanwhile_, false)) bodies_.retain_live(index_);
     if (!result) {
         bodies_.repair_later();  // it may have found damage, and a quiet group takes no other snapshot

@@ -23,8 +23,10 @@ public:
           activities_(activities),
           taken_(std::move(taken)) {}
 
-    // True if a snapshot may begin: none is under way, and none has failed within the last half second.
-    bool may_take() const { return task_ == nullptr && host_.env().clock.now() >= not_before_; }
+    // True if a snapshot may begin: none is under way or being cleared up, and none has failed lately.
+    bool may_take() const {
+        return task_ == nullptr && dropped_meanwhile_.empty() && host_.env().clock.now() >= not_before_;
+    }
     void take(const raft::SnapshotMeta& meta, StateMachine& machine);
     // The index of the newest snapshot, whether written here or received from a peer.
     LogIndex index() const { return index_; }
@@ -43,6 +45,7 @@ public:
 
 private:
     void ended(const Result<raft::SnapshotMeta>& result);
+    void drop_again();
 
     GroupHost& host_;
     GroupId group_;
@@ -55,6 +58,7 @@ private:
     std::unique_ptr<LocalSnapshotTask> task_;
     Instant not_before_;
     bool restored_meanwhile_ = false;
+    LifeGuard guard_;
 };
 
 }  // namespace quern::replica

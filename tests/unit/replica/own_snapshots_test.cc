@@ -45,6 +45,25 @@ TEST_F(OwnSnapshotsTest, a_message_that_goes_while_one_is_written_goes_from_the_
     EXPECT_EQ(read(second), content('b'));
 }
 
+// As after a purge.
+TEST_F(OwnSnapshotsTest, very_many_that_went_meanwhile_are_dropped_over_several_turns) {
+    const BodyRef first = send('a');
+    life->group->take_snapshot();
+    for (uint32_t i = 1; i <= 10'000; ++i) life->group->drop_body({first.index, first.offset_bytes + i, 1});
+    const auto left = [this] {
+        OpenWork work;
+        life->group->list_work(work);
+        const auto found = work.amounts().find("bodies dropped during a snapshot");
+        return found == work.amounts().end() ? 0 : found->second;
+    };
+    for (const uint64_t expected : {10'000 - 4096, 10'000 - 2 * 4096, 0}) {
+        const uint64_t before = left();
+        ASSERT_TRUE(world.run_until([&] { return left() < before; }, Duration::seconds(1)));
+        EXPECT_EQ(left(), expected);
+    }
+    EXPECT_EQ(read(first), content('a'));
+}
+
 TEST_F(OwnSnapshotsTest, a_damaged_message_comes_from_a_peer_before_the_log_is_cut) {
     const BodyRef first = send('a');
     ASSERT_TRUE(spoil("wal/", 'a'));
