@@ -56,6 +56,9 @@ Result<void> WalReplay::finish() {
         return fail(ErrorCode::corrupt, "the last WAL batches are damaged, or cannot be read");
     }
     held_.clear();
+    // Lost batches may have replaced entries. The cache then still has the payloads of the old ones.
+    for (const auto& [group, log] : groups_)
+        cache_.cut(group, log.faulty_from() ? log.faulty_from() : log.last().next());
     if (illegible_ && next_sequence_ == 0) {
         return fail(ErrorCode::corrupt, "no WAL segment has a legible batch");
     }

@@ -79,6 +79,29 @@ TEST_F(Damage, three_chunks_in_a_row_near_the_start_are_located) {
     EXPECT_EQ(groups[0].voted_for, NodeId(2));
 }
 
+// Only the next segment's checkpoint says that entry 3 was replaced. A peer that asked for it got the old payload under
+// the new term.
+TEST_F(Damage, an_entry_whose_replacement_is_lost_is_not_served_from_the_cache) {
+    write(1, 3);
+    GroupChange replacement = entries(1, 3, 5, {"new"});
+    replacement.truncate_from = LogIndex(3);
+    ASSERT_TRUE(world.commit(*node, {replacement}).has_value());
+    const std::string old_segment = segment();
+    const uint64_t from = parsed().batches.back().head.offset_bytes;
+    world.run_for(Duration::milliseconds(100));
+    ASSERT_EQ(restart(), ErrorCode::ok);
+    stop();
+    const Head start = parsed().batches.front().head;
+    for (uint64_t at = head_bytes(start.records); at < start.payload_start; at += 16) world.disk.flip(segment(), at);
+    Inode& lost = world.disk.inode(old_segment);
+    std::fill(lost.bytes.begin() + static_cast<int64_t>(from), lost.bytes.end(), 0x55);
+    lost.durable = lost.bytes;
+    ASSERT_EQ(restart(), ErrorCode::ok);
+    ASSERT_EQ(groups.at(0).faulty_from, LogIndex(3));
+    EXPECT_EQ(load(2), ErrorCode::ok);
+    EXPECT_EQ(load(3), ErrorCode::corrupt);
+}
+
 TEST_F(Damage, lost_batches_that_no_copy_names_stop_the_node) {
     write(1, 9);
     stop();
