@@ -34,7 +34,7 @@
 #include <new>
 #include <span>
 
-#include "harness/run/freed_memory.h"
+#include "harness/run/poisoned_memory.h"
 
 extern "C" {
 void* __libc_malloc(size_t size);                      // NOLINT: glibc's names
@@ -84,8 +84,10 @@ constexpr bool classes_fit() {
 static_assert(classes_fit());
 
 struct Free {
-    Free* next;
+    uintptr_t link;  // the address of the next one, and `poisoned` if the rest of this one is
 };
+constexpr uintptr_t poisoned = 1;
+constexpr uint64_t poison_word = 0xdead'dead'dead'dead;  // no address begins so
 
 struct Cache {
     std::array<Free*, class_count> free;
@@ -147,13 +149,13 @@ std::span<uint64_t> poisoned_part(Free* block, size_t index) {
 }
 
 [[gnu::noinline]] void poison(Free* block, size_t index) {
-    for (uint64_t& word : poisoned_part(block, index)) word = quern::harness::freed_memory_mark;
+    block->link |= poisoned;
+    for (uint64_t& word : poisoned_part(block, index)) word = poison_word;
 }
 
 [[gnu::noinline]] void check_poison(Free* block, size_t index) {
     const std::span<uint64_t> words = poisoned_part(block, index);
-    const auto marks = static_cast<size_t>(std::count(words.begin(), words.end(), quern::harness::freed_memory_mark));
-    if (marks == 0 || marks == words.size()) return;
+    if (std::count(words.begin(), words.end(), poison_word) == std::ssize(words)) return;
     std::fputs("memory was written after it had been freed; replay the seed in a build with sanitizers\n", stderr);
     abort();
 }
@@ -166,8 +168,8 @@ std::span<uint64_t> poisoned_part(Free* block, size_t index) {
     const size_t index = class_of(size);
     Free* block = cache.free[index];
     if (block == nullptr) return refill(index, size);
-    if (quern::harness::freed_memory_mark != 0) check_poison(block, index);
-    Free* next = block->next;
+    if ((block->link & poisoned) != 0) check_poison(block, index);
+    auto* next = reinterpret_cast<Free*>(block->link & ~poisoned);
     cache.free[index] = next;
     // The next block may have been free for long. Without this its user would wait for memory.
     __builtin_prefetch(next, 1);
@@ -185,8 +187,8 @@ void free(void* block) {
     const auto offset = static_cast<size_t>(static_cast<const char*>(block) - range);
     const size_t index = span_class[offset / span_bytes];
     auto* freed = static_cast<Free*>(block);
-    if (quern::harness::freed_memory_mark != 0) poison(freed, index);
-    freed->next = cache.free[index];
+    freed->link = reinterpret_cast<uintptr_t>(cache.free[index]);
+    if (quern::harness::poison_freed_memory) poison(freed, index);
     cache.free[index] = freed;
 }
 

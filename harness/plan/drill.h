@@ -31,6 +31,7 @@ enum class Drill : uint8_t {
     outage,
     late_answers,
     last_batch,
+    succession,
     count
 };
 
@@ -41,8 +42,10 @@ struct DrillKind {
     std::string_view name;
     int64_t after_faults = 0;  // in so many of `drill_lots` seeds with faults
     int64_t calm = 0;          // its weight among calm seeds
-    // If not 0, a calm plan gets at least so many machines that are only balancers, quick hardware and short segments.
+    // What a calm plan is given, so that all of the drill can run: so many machines that are only balancers, and quick
+    // hardware with short segments of the log.
     int64_t balancers = 0;
+    bool quick = false;
 };
 
 constexpr int64_t drill_lots = 64;
@@ -59,15 +62,16 @@ constexpr std::array<DrillKind, drill_count> drill_kinds = {{
     {"sleep", 4, 2},
     {"lost head", 2, 1},
     {"rotten body", 0, 2},
-    {"paths", 1, 1, 2},
-    {"doubt", 1, 1, 2},
-    {"stale cache", 1, 1, 2},
-    {"thrift", 1, 1, 2},
+    {"paths", 1, 1, 2, true},
+    {"doubt", 1, 1, 1, true},
+    {"stale cache", 1, 1, 2, true},
+    {"thrift", 1, 1, 2, true},
     {"scattered rot", 1, 2},
-    {"lost balancer", 0, 1, 3},
-    {"outage", 0, 1, 1},
-    {"late answers", 0, 1, 2},
-    {"last batch", 0, 1, 1},
+    {"lost balancer", 0, 2, 3, true},
+    {"outage", 0, 1, 1, true},
+    {"late answers", 0, 1, 2, true},
+    {"last batch", 0, 2, 0, true},
+    {"succession", 0, 2, 1, true},
 }};
 
 constexpr const DrillKind& kind_of(Drill drill) { return drill_kinds[static_cast<size_t>(drill)]; }

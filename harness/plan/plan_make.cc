@@ -251,8 +251,8 @@ void make_calm(RunPlan& plan, const Swarm& w) {
     for (const DrillKind& kind : drill_kinds) lots += kind.calm;
     plan.drill = drill_of_lot(w.between(11, 1, lots), &DrillKind::calm);
     const DrillKind& kind = kind_of(static_cast<Drill>(plan.drill));
-    if (kind.balancers == 0) return;
     plan.balancers = std::max(plan.balancers, kind.balancers);
+    if (!kind.quick) return;
     plan.latency_us = std::min<int64_t>(plan.latency_us, 500);
     plan.sync_us = std::min<int64_t>(plan.sync_us, 1'000);
     plan.segment_kib = std::min<int64_t>(plan.segment_kib, 256);

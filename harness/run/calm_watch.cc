@@ -1,10 +1,24 @@
 #include "harness/run/calm_watch.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "harness/run/tours.h"
 
 namespace quern::harness {
+
+namespace {
+
+// Entries go on being applied while a snapshot is written.
+bool lacks_snapshot(const replica::ReplicaHost& host, uint64_t snapshot_entries) {
+    return std::ranges::any_of(host.groups(), [&](const auto& group) {
+        const LogIndex snapshot = host.node_storage()->log_of(group.first).snapshot_index;
+        return group.second->started() && group.second->status().applied > snapshot.plus(2 * snapshot_entries + 300);
+    });
+}
+
+}  // namespace
 
 CalmWatch::CalmWatch(TestBed& bed) : bed_(bed) {
     for (const sim::Machine* machine : bed.cluster().machines()) {
@@ -23,6 +37,10 @@ void CalmWatch::judge() {
     for (size_t i = 0; i < machines.size(); ++i) {
         const sim::SimLog& log = machines[i]->log();
         if (log.warnings() > warnings_[i]) found(machines[i]->name() + " warned: " + log.last_warning());
+        const replica::ReplicaHost* host = bed_.cluster().host_on(*machines[i]);
+        if (host != nullptr && lacks_snapshot(*host, bed_.cluster().shape().snapshot_entries)) {
+            found(machines[i]->name() + " has not taken a snapshot that was due long ago");
+        }
     }
     // Tours log in again and again. All others need one connection for each of their roles.
     const std::string tourist = fmt::format("c{}", Tours::client_number);

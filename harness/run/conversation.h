@@ -31,4 +31,8 @@ private:
     hostile::RawConnection connection_;
 };
 
+inline bool has_code(const std::optional<wire::Response>& answer, ErrorCode code) {
+    return answer && answer->error.code == code;
+}
+
 }  // namespace quern::harness

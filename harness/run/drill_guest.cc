@@ -17,6 +17,19 @@ bool DrillGuest::visit(Callback<void()> script) {
 
 sim::Machine& DrillGuest::machine() const { return drill_.bed.host().machine(client_numbers::guest); }
 
+sim::Machine* DrillGuest::leader() const {
+    for (sim::Machine* machine : drill_.bed.cluster().storage_machines()) {
+        if (drill_.ground.status_on(*machine, group_).leader_ready) return machine;
+    }
+    return nullptr;
+}
+
+sim::Machine* DrillGuest::await_leader() const {
+    drill_.ground.expect(invariant_, "a group has a leader", drill_.bed.cluster().shape().election_timeout * 10,
+                         [this] { return leader() != nullptr; });
+    return leader();
+}
+
 void DrillGuest::expect(bool holds, const std::string& otherwise) const {
     if (!holds && good()) drill_.bed.found(invariant_, otherwise);
 }
@@ -31,11 +44,9 @@ client::Client& DrillGuest::new_client(Duration attempt_timeout) {
     return *client_;
 }
 
-Conversation DrillGuest::converse(size_t endpoint) const {
-    return {drill_.bed,
-            drill_.bed.host().client_env(client_numbers::guest),
-            drill_.bed.cluster().client_endpoints()[endpoint],
-            {sim::admin_key_id, sim::admin_secret}};
+Conversation DrillGuest::converse(size_t endpoint, hostile::Credentials as) const {
+    return {drill_.bed, drill_.bed.host().client_env(client_numbers::guest),
+            drill_.bed.cluster().client_endpoints()[endpoint], std::move(as)};
 }
 
 wire::Request DrillGuest::request(wire::Operation operation) {

@@ -23,6 +23,10 @@ public:
     Administrator& administrator() const { return administrator_; }
     sim::Machine& machine() const;
     GroupId group() const { return group_; }
+    // Returns the machine that leads the queue's group; null if none does.
+    sim::Machine* leader() const;
+    // Waits for one. Returns null only after a violation, or if the run is over.
+    sim::Machine* await_leader() const;
     // False once the run is over, or something went wrong. Then what follows would only go wrong as well.
     bool good() const { return drill_.bed.verdict().good() && drill_.bed.clock().time_left(); }
     void expect(bool holds, const std::string& otherwise) const;
@@ -30,7 +34,7 @@ public:
     // Replaces the client by one that has no connection yet. No call may be under way.
     client::Client& new_client(Duration attempt_timeout = client::Options{}.attempt_timeout);
     // Returns a connection without the library, which would hide a wrong first answer.
-    Conversation converse(size_t endpoint) const;
+    Conversation converse(size_t endpoint, hostile::Credentials as = {sim::admin_key_id, sim::admin_secret}) const;
 
     static wire::Request request(wire::Operation operation);
     // The same with a token, for a conversation.

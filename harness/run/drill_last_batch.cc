@@ -2,6 +2,7 @@
 // mend what recovery gets wrong before anybody looks.
 #include <fmt/format.h>
 
+#include "harness/plan/concerns.h"
 #include "harness/run/footprint.h"
 #include "harness/run/group_drills.h"
 #include "harness/run/resting_log.h"
@@ -14,7 +15,7 @@ constexpr uint32_t body_bytes = 12'000;  // its middle is in another block than 
 
 // Kills the victim as soon as it has stored an entry, so that no later batch proves that this one was whole.
 raft::Status kill_after_entry(const GroupDrill& drill, sim::Machine& victim) {
-    const LogIndex before = drill.status(drill.voters[0]).last;
+    const LogIndex before = drill.status(&victim).last;
     drill.ground.begin_send({}, body_bytes);
     drill.bed.clock().run_until([&] { return drill.status(&victim).persisted > before; }, Duration::seconds(1));
     const raft::Status stored = drill.status(&victim);
@@ -61,6 +62,33 @@ bool damage_last_entry(const GroupDrill& drill, FaultInjector& faults, bool unre
     return sector.has_value();
 }
 
+// No later batch has a copy of this head, so the node cannot know what it has promised. It starts when the bit is right
+// again.
+bool rot_last_head(const GroupDrill& drill, FaultInjector& faults) {
+    sim::Machine& victim = *drill.voters[1];
+    kill_after_entry(drill, victim);
+    const std::optional<RestingLog> log = RestingLog::of(victim);
+    if (!log || log->segment.batches.back().head.records.empty() || log->segment.batches.size() == 1) {
+        victim.start();
+        return false;
+    }
+    const storage::Head& head = log->segment.batches.back().head;
+    const uint64_t random = draw(drill.bed.plan().seed, Concern::drill, 0, 10);
+    const uint64_t record_bits = 8 * (storage::head_bytes(head.records) - storage::head_fixed_bytes);
+    const uint64_t bit = 8 * (head.offset_bytes + storage::head_fixed_bytes) + bounded(random, record_bits);
+    faults.excuse_stops(victim);
+    log->flip(bit);
+    const size_t failures = drill.bed.cluster().start_failures().size();
+    victim.start();
+    drill.ground.expect("R22", "a node whose last head has rotted refuses to start", Duration::seconds(1),
+                        [&] { return drill.bed.cluster().start_failures().size() > failures; });
+    if (!drill.bed.verdict().good()) return true;
+    log->flip(bit);
+    drill.ground.expect("R22", "it starts with that head as it was", Duration::seconds(5),
+                        [&] { return static_cast<bool>(drill.status(&victim).leader); });
+    return true;
+}
+
 // Each start begins a segment. It takes a spare as long as there is one.
 void start_again_and_again(const GroupDrill& drill, sim::Machine& victim) {
     const uint64_t segment_bytes = drill.bed.cluster().shape().segment_bytes;
@@ -75,25 +103,26 @@ void start_again_and_again(const GroupDrill& drill, sim::Machine& victim) {
     if (after > before + 2 * segment_bytes) drill.bed.found("R22", text);
     victim.disk().set_full(true);
     for (int start = 0; start < 6 && drill.bed.verdict().good(); ++start) drill.restart(victim);
+    const LogIndex last = drill.status(&victim).last;
     victim.disk().set_full(false);
     drill.cut_off(victim, false);
     drill.ground.send_one();
-    const LogIndex last = drill.status(drill.voters[0]).commit;
     drill.ground.expect("R22", "a node that started on a full disk writes again when there is room",
-                        Duration::seconds(10), [&] { return drill.status(&victim).persisted >= last; });
+                        Duration::seconds(10), [&] { return drill.status(&victim).persisted > last; });
 }
 
 }  // namespace
 
 bool drill_last_batch(const GroupDrill& drill, FaultInjector& faults) {
     start_again_and_again(drill, *drill.voters[1]);
-    bool judged = false;
-    for (const bool unreadable : {false, true, false, true}) {
+    // Another batch may be under way when the victim is killed, so each kind of damage may take some attempts.
+    int done = 0;
+    for (int attempt = 0; attempt < 12 && done < 3; ++attempt) {
         drill.supervisor.wait(Duration::seconds(1));
-        if (!drill.bed.verdict().good() || !drill.status(drill.voters[0]).leader_ready) break;
-        judged |= damage_last_entry(drill, faults, unreadable);
+        if (!drill.bed.verdict().good() || !drill.bed.clock().time_left()) break;
+        if (done == 0 ? rot_last_head(drill, faults) : damage_last_entry(drill, faults, done == 1)) ++done;
     }
-    return judged;
+    return done == 3;
 }
 
 }  // namespace quern::harness

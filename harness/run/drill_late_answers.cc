@@ -15,49 +15,80 @@ constexpr size_t late = 0;
 constexpr size_t other = 1;
 constexpr metadata::ActionSet peek = metadata::action_bit(metadata::Action::peek);
 // Each answer is held back for 1 ms to a second, so about half of them are overtaken.
-constexpr int rounds = 5;
+constexpr int rounds = 10;
 
-// Has the balancer read a record for `asked`, and holds the answer back while `change` is made. Returns what `asked`
-// gets when all that is over.
-ErrorCode overtake(DrillGuest& guest, const hostile::Credentials& as, wire::Request asked, wire::Request change) {
+// Lets the balancer read a key or a queue that is new to it, and holds the answer back while `change` is made.
+void overtake(DrillGuest& guest, const hostile::Credentials& key, const wire::Request& change) {
     TestBed& bed = guest.drill().bed;
-    Env& env = bed.host().client_env(client_numbers::guest);
-    const Endpoint to = bed.cluster().client_endpoints()[late];
     sim::FaultPointBoard& board = bed.world().fault_points();
     Conversation changer = guest.converse(other);
-    Conversation first(bed, env, to, as);
-    first.say(1, asked);
-    const uint64_t held = board.fired(FaultPoint::answer_held_back);
+    changer.say(1, DrillGuest::request(wire::PeekRequest{}));
+    changer.answer(1);
+    Conversation first = guest.converse(late, key);
+    wire::Request look = DrillGuest::request(wire::PeekRequest{});
+    look.queue_name = change.queue_name;
+    first.say(1, look);
+    const uint64_t before = board.fired(FaultPoint::answer_held_back);
     board.set(FaultPoint::answer_held_back, 1'000'000);
-    bed.clock().run_until([&] { return board.fired(FaultPoint::answer_held_back) > held; }, Duration::seconds(1));
+    const auto held = [&] { return board.fired(FaultPoint::answer_held_back) > before; };
+    guest.expect(bed.clock().run_until(held, Duration::seconds(1)), "a balancer does not read what is new to it");
     board.set(FaultPoint::answer_held_back, 0);
-    changer.say(1, change);
-    const std::optional<wire::Response> changed = changer.answer(1);
+    changer.say(2, change);
     guest.drill().supervisor.wait(Duration::seconds(3));
-    if (!changed || changed->error.code != ErrorCode::ok) return ErrorCode::timed_out;
-    Conversation second(bed, env, to, as);
-    second.say(1, asked);
-    const std::optional<wire::Response> answer = second.answer(1);
-    return answer ? answer->error.code : ErrorCode::unauthenticated;
+    guest.expect(has_code(changer.answer(2), ErrorCode::ok), "a user or queue cannot be changed");
 }
 
 void user_changes_meanwhile(DrillGuest& guest, int round) {
     const std::string user = fmt::format("overtaken{}", round);
     hostile::Credentials key;
-    if (!guest.administrator().create_user(user, key) || !guest.administrator().grant(user, "", peek)) return;
-    const wire::Request change =
-        round % 2 == 0 ? Administrator::revocation(user, "", peek) : DrillGuest::request(wire::DeleteUserRequest{user});
-    guest.expect(overtake(guest, key, DrillGuest::request(wire::PeekRequest{}), change) != ErrorCode::ok,
+    guest.expect(guest.administrator().create_user(user, key) && guest.administrator().grant(user, "", peek),
+                 "no user can be made");
+    if (!guest.good()) return;
+    const bool deleted = round % 2 == 1;
+    overtake(guest, key,
+             deleted ? DrillGuest::request(wire::DeleteUserRequest{user}) : Administrator::revocation(user, "", peek));
+    Conversation second = guest.converse(late, key);
+    second.say(1, DrillGuest::request(wire::PeekRequest{}));
+    // A refused login ends the connection, so there is no answer.
+    const std::optional<wire::Response> answer = second.answer(1);
+    guest.expect(deleted ? !answer : has_code(answer, ErrorCode::access_denied),
                  "a balancer goes by a record of a user that a change has overtaken");
 }
 
-// The answer "no such queue" is overtaken by the queue's creation.
-void queue_comes_meanwhile(DrillGuest& guest, int round) {
-    wire::Request asked = DrillGuest::request(wire::PeekRequest{});
+void queue_goes_meanwhile(DrillGuest& guest, int round) {
     wire::Request change = DrillGuest::request(wire::CreateQueueRequest{});
-    asked.queue_name = change.queue_name = fmt::format("{}{}", DrillGuest::queue, round);
-    const ErrorCode code = overtake(guest, {sim::admin_key_id, sim::admin_secret}, asked, change);
-    guest.expect(code != ErrorCode::queue_does_not_exist, "a balancer goes by an absence that a change has overtaken");
+    change.queue_name += std::to_string(round);
+    Conversation maker = guest.converse(other);
+    maker.say(1, change);
+    guest.expect(has_code(maker.answer(1), ErrorCode::ok), "no queue can be made");
+    guest.drill().supervisor.wait(Duration::seconds(1));
+    change.operation = wire::DeleteQueueRequest{};
+    overtake(guest, {sim::admin_key_id, sim::admin_secret}, change);
+    sim::Cluster& cluster = guest.drill().bed.cluster();
+    const metadata::MetadataCache& cache = cluster.node_on(*cluster.balancer_machines()[late])->balancer()->cache();
+    guest.expect(cache.last_known_queue(metadata::QueueName{metadata::default_account, change.queue_name}) == nullptr,
+                 "a balancer keeps the record of a queue that a deletion has overtaken");
+}
+
+// A purge by name is repeated after its queue was deleted and made again. The balancer has started since, and has to
+// learn from the catalogue that the name was freed.
+void purge_is_repeated(DrillGuest& guest) {
+    const GroupDrill& drill = guest.drill();
+    wire::Request purge = guest.stamped(wire::PurgeRequest{}, Duration::milliseconds(800));
+    purge.begun = ClusterTime{drill.bed.world().wall_now().ns / 1'000'000};
+    guest.expect(
+        guest.administrator().delete_queues(DrillGuest::queue) && guest.administrator().create_queue(DrillGuest::queue),
+        "a queue cannot be made anew");
+    sim::Machine& balancer = *drill.bed.cluster().balancer_machines()[late];
+    balancer.kill();
+    balancer.start();
+    drill.supervisor.wait(Duration::seconds(2));
+    for (const size_t endpoint : {late, other}) {
+        Conversation client = guest.converse(endpoint);
+        client.say(1, purge);
+        guest.expect(has_code(client.answer(1), ErrorCode::queue_does_not_exist),
+                     "a repeated purge is not kept from a queue that was made since");
+    }
 }
 
 // The same poll waits at two balancers, and is repeated later, as by a client that got no answer.
@@ -81,7 +112,7 @@ void receive_is_repeated(DrillGuest& guest) {
     cuts.set_cut_groups({metadata_group});
     drill.supervisor.wait(Duration::milliseconds(600));  // a question that was under way is answered
     two.say(2, DrillGuest::request(wire::DeleteQueueRequest{}));
-    two.answer(2);
+    guest.expect(has_code(two.answer(2), ErrorCode::ok), "a queue cannot be deleted");
     poll.queue = first->queue;
     one.say(3, poll);
     drill.supervisor.wait(drill.ground.election_time());
@@ -90,7 +121,6 @@ void receive_is_repeated(DrillGuest& guest) {
     const std::optional<wire::Response> last = one.answer(3);
     guest.expect(last && (last->error.code == ErrorCode::ok || last->error.outcome == Outcome::unknown || !last->index),
                  "a receive that has leased a message is called not applied, once its queue is gone");
-    if (last) drill.bed.tell("drill", "a receive is repeated without its queue: " + last->error.to_string());
 }
 
 struct Holder final : client::ConsumerHandler {
@@ -139,9 +169,10 @@ bool drill_late_answers(const GroupDrill& drill, Administrator& administrator) {
     if (drill.bed.cluster().balancer_machines().size() <= other) return false;
     DrillGuest guest(drill, administrator, "Q25");
     return guest.visit([&] {
-        for (int round = 0; round < 2 * rounds && guest.good(); ++round) user_changes_meanwhile(guest, round);
-        for (int round = 0; round < rounds && guest.good(); ++round) queue_comes_meanwhile(guest, round);
+        for (int round = 0; round < rounds && guest.good(); ++round) user_changes_meanwhile(guest, round);
+        for (int round = 0; round < rounds / 2 && guest.good(); ++round) queue_goes_meanwhile(guest, round);
         extension_is_confirmed_late(guest);
+        purge_is_repeated(guest);
         receive_is_repeated(guest);
     });
 }

@@ -36,6 +36,7 @@ public:
 
     void stands_still() {
         sim::Machine& used = connect();
+        rest();
         used.pause();
         send("a client leaves a balancer that stands still", silence * 2 + quick_);
         send("the next call does not try that balancer", quick_);
@@ -81,6 +82,7 @@ public:
         used.fault_points().set_cut_groups({guest_.group()});
         const auto call = guest_.begin(DrillGuest::one_message());
         drill_.supervisor.wait(Duration::seconds(3));
+        guest_.expect(!call->answer(), "a call ends although its balancer cannot reach the group");
         used.fault_points().set_cut_groups({});
         guest_.succeeds(call, "a slow balancer answers", silence + quick_);
         guest_.expect(connections() == made, "a client gives up a balancer that answers its pings");
@@ -105,6 +107,39 @@ public:
         guest_.succeeds(patient, "a call goes on once a balancer is back", backoff_max * 2 + quick_);
         for (size_t i = 0; i + 1 < balancers_.size(); ++i) balancers_[i]->start();
         rest();
+    }
+
+    // Nodes tell each new connection which groups they lead.
+    void need_not_guess() {
+        const uint64_t retries = drill_.retries();
+        for (size_t i = 0; i < balancers_.size(); ++i) {
+            guest_.succeeds(guest_.begin(DrillGuest::one_message(), {{}, i}), "a balancer that was dead serves",
+                            backoff_max * 2);
+        }
+        guest_.expect(drill_.retries() == retries, "a balancer that has just started has to guess who leads");
+    }
+
+    // The client does not know how long the queue lets polls wait, and must allow for the longest time.
+    void queue_waits_long() {
+        guest_.purge();
+        const Duration wait = Duration::seconds(20);
+        const wire::SetAttributesRequest change{{.receive_wait_ms = wait.to_milliseconds()}, 1u << 7};
+        guest_.succeeds(guest_.begin(change), "a queue's wait is set", quick_);
+        const uint64_t requests = drill_.requests();
+        guest_.succeeds(guest_.begin(wire::ReceiveRequest{1, -1, 60'000}), "a poll ends with the queue's wait",
+                        wait + quick_);
+        guest_.expect(drill_.requests() == requests + 1, "a poll that waits as long as its queue says is sent again");
+    }
+
+    void poll_is_cancelled() {
+        auto poll = guest_.begin(wire::ReceiveRequest{1, 10'000, 60'000});
+        rest();
+        poll.reset();
+        rest();
+        guest_.put_message();
+        const wire::Response got =
+            guest_.succeeds(guest_.begin(wire::ReceiveRequest{1, 0, 60'000}), "a receive ends", quick_);
+        guest_.expect(messages_in(got) == 1, "a poll that its program has cancelled takes a message");
     }
 
 private:
@@ -156,6 +191,9 @@ bool drill_lost_balancer(const GroupDrill& drill, Administrator& administrator) 
         lost.has_no_nodes();
         lost.is_only_slow();
         lost.all_are_dead();
+        lost.need_not_guess();
+        lost.queue_waits_long();
+        lost.poll_is_cancelled();
     });
 }
 

@@ -15,22 +15,6 @@ constexpr uint64_t crowd = 200;
 // A budget pays for a hundred retries at once, ten a second, and one for ten calls. The first retry of a call is free.
 constexpr uint64_t rounds_max = 2 * crowd + 100 + 10 * 4 + crowd / 10;
 
-sim::Machine* leader_of(const GroupDrill& drill, GroupId group) {
-    for (sim::Machine* machine : drill.bed.cluster().storage_machines()) {
-        if (drill.ground.status_on(*machine, group).leader_ready) return machine;
-    }
-    return nullptr;
-}
-
-uint64_t requests_taken(const GroupDrill& drill) {
-    uint64_t sum = 0;
-    for (const sim::Machine* machine : drill.bed.cluster().balancer_machines()) {
-        node::Node* node = drill.bed.cluster().node_on(*machine);
-        if (node != nullptr) sum += node->balancer()->stats().requests;
-    }
-    return sum;
-}
-
 // Parts the replicas of the guest's group. All other groups go on.
 void part(DrillGuest& guest, bool parted) {
     const GroupDrill& drill = guest.drill();
@@ -39,7 +23,7 @@ void part(DrillGuest& guest, bool parted) {
     }
     drill.ground.expect("L26", parted ? "a leader without followers steps down" : "a group has a leader again",
                         drill.bed.cluster().shape().election_timeout * 10,
-                        [&] { return (leader_of(drill, guest.group()) == nullptr) == parted; });
+                        [&] { return (guest.leader() == nullptr) == parted; });
 }
 
 void begin_outage(DrillGuest& guest) {
@@ -61,7 +45,7 @@ void balancer_waits(DrillGuest& guest) {
     part(guest, false);
     const sim::SimTime led = drill.bed.now();
     const std::optional<wire::Response> done = client.answer(2);
-    guest.expect(done && done->error.code == ErrorCode::ok && drill.bed.now() - led <= drill.ground.election_time(),
+    guest.expect(has_code(done, ErrorCode::ok) && drill.bed.now() - led <= drill.ground.election_time(),
                  "a send that waits at its balancer does not go on when there is a leader");
 }
 
@@ -70,13 +54,13 @@ void crowd_waits(DrillGuest& guest, bool short_attempts) {
     const GroupDrill& drill = guest.drill();
     guest.new_client(short_attempts ? Duration::milliseconds(100) : Duration::seconds(25));
     begin_outage(guest);
-    const uint64_t requests = requests_taken(drill);
+    const uint64_t requests = drill.requests();
     const uint64_t retries = drill.retries();
     std::vector<DrillGuest::Call> calls;
     while (calls.size() < crowd) calls.push_back(guest.begin(DrillGuest::one_message()));
     drill.supervisor.wait(outage_length);
     // In each round a balancer asks each replica, and follows up to three hints.
-    const uint64_t asked = short_attempts ? requests_taken(drill) - requests : drill.retries() - retries;
+    const uint64_t asked = short_attempts ? drill.requests() - requests : drill.retries() - retries;
     const uint64_t asked_max = short_attempts ? rounds_max : rounds_max * (drill.voters.size() + 3);
     const std::string text = fmt::format("{} calls were asked {} times of at most {}", crowd, asked, asked_max);
     drill.bed.tell("drill", text);
@@ -85,48 +69,8 @@ void crowd_waits(DrillGuest& guest, bool short_attempts) {
     // A balancer tells its calls of the leader. In the library each success pays for the next retry.
     const Duration within = short_attempts ? Duration::seconds(6) : drill.ground.election_time() * 2;
     drill.ground.expect("L26", "all calls that waited go on", within, [&] {
-        return std::ranges::all_of(
-            calls, [](const auto& call) { return call->answer() && call->answer()->error.code == ErrorCode::ok; });
+        return std::ranges::all_of(calls, [](const auto& call) { return has_code(call->answer(), ErrorCode::ok); });
     });
-}
-
-// The balancer hears of the new leader, finds the old one silent, and moves the poll.
-void poll_follows_the_leader(DrillGuest& guest) {
-    const GroupDrill& drill = guest.drill();
-    guest.purge();
-    sim::Machine* leader = leader_of(drill, guest.group());
-    if (leader == nullptr) return;
-    Conversation client = guest.converse(0);
-    client.say(1, guest.stamped(wire::ReceiveRequest{1, 20'000, 60'000}, Duration::seconds(5)));
-    drill.supervisor.wait(Duration::milliseconds(300));
-    leader->pause();
-    guest.put_message();
-    const sim::SimTime sent = drill.bed.now();
-    const bool came = messages_in(client.answer(1)) == 1;
-    guest.expect(came && drill.bed.now() - sent <= Duration::milliseconds(100) + drill.ground.election_time(),
-                 "a poll stays with a leader that stands still");
-    leader->resume();
-}
-
-// Those who were not named wait 30 ms. A disk may be slow now and then, so the best of three counts.
-void successor_stands_at_once(DrillGuest& guest) {
-    const GroupDrill& drill = guest.drill();
-    Duration best = Duration::seconds(1);
-    for (int round = 0; round < 3 && guest.good(); ++round) {
-        drill.supervisor.wait(drill.bed.cluster().shape().ping_interval * 8);
-        guest.put_message();
-        drill.supervisor.wait(drill.bed.cluster().shape().heartbeat_interval * 3);
-        sim::Machine* leader = leader_of(drill, guest.group());
-        if (leader == nullptr) return;
-        const sim::SimTime died = drill.bed.now();
-        leader->kill();
-        drill.bed.clock().run_until([&] { return leader_of(drill, guest.group()) != nullptr; }, best);
-        best = std::min(best, drill.bed.now() - died);
-        leader->start();
-    }
-    const std::string text = fmt::format("a dead leader is replaced after {} ms at best", best.to_milliseconds());
-    drill.bed.tell("drill", text);
-    guest.expect(best < Duration::milliseconds(30), text);
 }
 
 }  // namespace
@@ -138,8 +82,6 @@ bool drill_outage(const GroupDrill& drill, Administrator& administrator) {
         balancer_waits(guest);
         crowd_waits(guest, false);
         crowd_waits(guest, true);
-        poll_follows_the_leader(guest);
-        successor_stands_at_once(guest);
     });
 }
 

@@ -15,22 +15,13 @@ void expect_quick_send(const GroupDrill& drill, size_t endpoint, const std::stri
                         [&] { return accepted->value_or(false); });
 }
 
-void add_latency(const GroupDrill& drill, const sim::Machine& one, const sim::Machine& other, Duration more) {
-    sim::Fabric& fabric = drill.bed.world().fabric();
-    for (const auto& [from, to] : {std::pair{one.index(), other.index()}, std::pair{other.index(), one.index()}}) {
-        sim::LinkOptions options = fabric.link_options(from, to);
-        options.latency.least = options.latency.least + more;
-        fabric.set_link(from, to, options);
-    }
-}
-
 void go_around(const GroupDrill& drill, const sim::Machine& balancer) {
     const sim::Machine& leader = *drill.voters[0];
     const Duration one_way = Duration::milliseconds(450);
-    add_latency(drill, balancer, leader, one_way);
+    drill.add_latency(balancer, leader, one_way);
     drill.supervisor.wait(GroupDrill::link_noticed_within);
     for (int i = 0; i < 3; ++i) expect_quick_send(drill, 0, "the direct way to the leader is too slow");
-    add_latency(drill, balancer, leader, Duration::zero() - one_way);
+    drill.add_latency(balancer, leader, Duration::zero() - one_way);
     drill.cut(balancer, leader, true);
     drill.supervisor.wait(GroupDrill::link_noticed_within);
     for (int i = 0; i < 3; ++i) expect_quick_send(drill, 0, "the direct way to the leader is cut");

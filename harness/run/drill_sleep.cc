@@ -1,4 +1,4 @@
-// Drill 9 judges a group that hibernates. No client asks anything, so the group has to help itself.
+// Drill 9 judges a group that hibernates. No client asks anything after the first step, so the group has to help itself.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -42,6 +42,9 @@ bool drill_sleep(const GroupDrill& drill) {
     sim::Machine& follower = *drill.voters[1];
     if (!drill.status(&leader).leader_ready) return false;
     const Term term = drill.status(&leader).term;
+    drill.ground.send_one();
+    expect_same_term(drill, "a client woke it", term);
+    if (!drill.bed.verdict().good() || !drill.bed.clock().time_left()) return true;
     const uint64_t way = draw(drill.bed.plan().seed, Concern::drill, 0, 5) % 4;
     if (way == 0) {
         leader.kill();

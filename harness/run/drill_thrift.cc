@@ -21,12 +21,15 @@ uint64_t sum_of(const GroupDrill& drill, const char* counter) {
     return sum;
 }
 
-// Asks each balancer for the queue's record, which it has to look up.
+// Asks each balancer for the queues' records, which it has to look up.
 void ask_for_records(const GroupDrill& drill) {
     PlannedOperation status;
     status.kind = OpKind::status;
-    status.queue = drill.ground.calm();
-    for (size_t i = 0; i < drill.bed.cluster().client_endpoints().size(); ++i) drill.ground.ask(status, {{}, i});
+    // The other queue is the catalogue's latest change.
+    for (const uint64_t queue : {drill.ground.calm(), drill.ground.other()}) {
+        status.queue = queue;
+        for (size_t i = 0; i < drill.bed.cluster().client_endpoints().size(); ++i) drill.ground.ask(status, {{}, i});
+    }
 }
 
 // Without an empty batch behind it, damage to the last batch would pass for a write that never ended.

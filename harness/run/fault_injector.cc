@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "harness/plan/concerns.h"
+#include "harness/run/disk_audit.h"
 #include "harness/run/resting_log.h"
 #include "sim/faults/plan_generate.h"
 
@@ -59,6 +60,7 @@ void FaultInjector::follow_nodes() {
     });
     bed_.cluster().on_boot([this](const sim::Machine& machine, bool over) {
         if (machine.name()[0] != 's') return;
+        if (over && run_ && is_sound(machine)) check_no_damage_found(bed_, machine);
         if (over) return states_.ends(ProtocolState::recovery, machine.index(), bed_.now().ns);
         const std::vector<sim::Machine*>& storage = bed_.cluster().storage_machines();
         lose_last_syncs(NodeId(static_cast<uint32_t>(std::ranges::find(storage, &machine) - storage.begin()) + 1));
@@ -181,7 +183,7 @@ bool FaultInjector::damaged(const sim::Machine& machine) const {
 }
 
 void FaultInjector::fail_sync(sim::Machine& machine) {
-    failing_.push_back(machine.name());
+    excuse_stops(machine);
     machine.disk().fail_syncs(1, "wal");
 }
 

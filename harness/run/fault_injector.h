@@ -29,10 +29,14 @@ public:
     bool damaged(const sim::Machine& machine) const;
     // Notes that data on this disk was destroyed, though by no fault of the plan.
     void note_damage(const sim::Machine& machine) { also_damaged_.push_back(machine.name()); }
+    // Notes that this machine's node is given a reason to stop, though by no fault of the plan.
+    void excuse_stops(const sim::Machine& machine) { failing_.push_back(machine.name()); }
     // Lets the next sync of the machine's log fail.
     void fail_sync(sim::Machine& machine);
     // Returns whether the machine's disk gives its node no reason to stop. Being full or slow is no such reason.
     bool disk_is_good(const std::string& machine) const;
+    // Returns whether nothing but crashes has happened to the data on the machine's disk. Only after start().
+    bool is_sound(const sim::Machine& machine) const { return !damaged(machine) && disk_is_good(machine.name()); }
 
     const Coverage& coverage() const { return coverage_; }
     uint64_t aims_met() const { return aims_ ? aims_->met() : 0; }
@@ -58,7 +62,7 @@ private:
     bool healed_ = false;
     bool disks_lie_ = false;
     std::vector<std::string> also_damaged_;  // see note_damage()
-    std::vector<std::string> failing_;       // see fail_sync()
+    std::vector<std::string> failing_;       // see excuse_stops()
 };
 
 }  // namespace quern::harness

@@ -15,6 +15,15 @@ void GroupDrill::cut_off(const sim::Machine& machine, bool cut) const {
     }
 }
 
+void GroupDrill::add_latency(const sim::Machine& one, const sim::Machine& other, Duration more) const {
+    sim::Fabric& fabric = bed.world().fabric();
+    for (const auto& [from, to] : {std::pair{one.index(), other.index()}, std::pair{other.index(), one.index()}}) {
+        sim::LinkOptions options = fabric.link_options(from, to);
+        options.latency.least = options.latency.least + more;
+        fabric.set_link(from, to, options);
+    }
+}
+
 void GroupDrill::restart(sim::Machine& voter) const {
     bed.clock().run_until([&] { return !voter.disk().write_pending(); }, Duration::seconds(1));
     const bool at_rest = !voter.disk().write_pending();
@@ -29,11 +38,11 @@ void GroupDrill::restart(sim::Machine& voter) const {
     }
 }
 
-uint64_t GroupDrill::retries() const {
+uint64_t GroupDrill::sum_of(uint64_t balancer::Stats::*figure) const {
     uint64_t sum = 0;
     for (const sim::Machine* machine : bed.cluster().machines()) {
         node::Node* node = bed.cluster().node_on(*machine);
-        if (node != nullptr && node->balancer() != nullptr) sum += node->balancer()->stats().retries;
+        if (node != nullptr && node->balancer() != nullptr) sum += node->balancer()->stats().*figure;
     }
     return sum;
 }

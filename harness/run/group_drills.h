@@ -23,10 +23,14 @@ struct GroupDrill {
     void cut(const sim::Machine& one, const sim::Machine& other, bool cut) const;
     // The same between this machine and all others.
     void cut_off(const sim::Machine& machine, bool cut) const;
+    // Makes the link between two machines slower in both directions, or quicker again.
+    void add_latency(const sim::Machine& one, const sim::Machine& other, Duration more) const;
     // Kills the voter and starts it again. Its disk is sound, so it must find nothing amiss there (R18).
     void restart(sim::Machine& voter) const;
-    // Returns how many attempts all balancers have repeated so far.
-    uint64_t retries() const;
+    // These return how many requests all balancers have taken so far, and how many attempts they have repeated.
+    uint64_t requests() const { return sum_of(&balancer::Stats::requests); }
+    uint64_t retries() const { return sum_of(&balancer::Stats::retries); }
+    uint64_t sum_of(uint64_t balancer::Stats::*figure) const;
 };
 
 // L16: leadership goes where an administrator sends it, and leaves a node with a cut link or a full disk.
@@ -53,6 +57,8 @@ bool drill_scattered_rot(const GroupDrill& drill, FaultInjector& faults, const W
 bool drill_lost_balancer(const GroupDrill& drill, Administrator& administrator);
 // L26: calls wait for a leader without a storm of retries, and go on as soon as there is one.
 bool drill_outage(const GroupDrill& drill, Administrator& administrator);
+// L27: a leader is replaced as soon as the network allows, and polls follow.
+bool drill_succession(const GroupDrill& drill, Administrator& administrator);
 // Q25: no cache, receive or consumer is misled by an answer that comes late or twice.
 bool drill_late_answers(const GroupDrill& drill, Administrator& administrator);
 // R22: the second voter starts again and again, on a full disk, and with damage in its very last batch.

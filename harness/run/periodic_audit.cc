@@ -42,8 +42,7 @@ void PeriodicAudit::check_node(NodeId node) {
     replica::ReplicaHost* host = cluster_.host(node);
     if (host == nullptr) return;
     ++checks_;
-    if (host->node_storage() != nullptr) host->node_storage()->check_invariants();
-    host->catalogue().check_invariants();
+    host->check_invariants();
     if (one_user_owns_too_much(host->catalogue(), cluster_.shape().tables.catalogue.queues_max)) {
         cluster_.found("H7", "one user owns more than half of the queues that the cluster can have");
     }

@@ -36,4 +36,13 @@ void RestingLog::blank(uint64_t offset_bytes, uint64_t size_bytes) const {
     }
 }
 
+void RestingLog::flip(uint64_t bit) const {
+    const uint64_t number = bit / 8 / sim::sector_bytes;
+    std::array<uint8_t, sim::sector_bytes> sector{};
+    const bool readable = file->read(number * sim::sector_bytes, sector);
+    QUERN_ASSERT(readable);
+    sector[bit / 8 % sim::sector_bytes] ^= static_cast<uint8_t>(1u << bit % 8);
+    file->replace_sector(number, sector);
+}
+
 }  // namespace quern::harness

@@ -16,6 +16,8 @@ struct RestingLog {
     static std::optional<RestingLog> of(sim::Machine& machine);
     // Turns these bytes back into the zeros that a spare segment holds. They begin at a sector.
     void blank(uint64_t offset_bytes, uint64_t size_bytes) const;
+    // Turns one bit of the file around.
+    void flip(uint64_t bit) const;
 };
 
 }  // namespace quern::harness

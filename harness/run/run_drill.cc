@@ -50,7 +50,8 @@ bool RunDrill::perform() {
         case Drill::lost_balancer:
         case Drill::outage:
         case Drill::late_answers:
-        case Drill::last_batch: one_group(drill); break;
+        case Drill::last_batch:
+        case Drill::succession: one_group(drill); break;
         case Drill::count: break;
     }
     judged_ = judged_ || phases_tell(bed_.history());
@@ -97,6 +98,7 @@ void RunDrill::one_group(Drill drill) {
         if (drill == Drill::outage) judged_ = drill_outage(on, administrator);
         if (drill == Drill::late_answers) judged_ = drill_late_answers(on, administrator);
         if (drill == Drill::last_batch) judged_ = drill_last_batch(on, faults_);
+        if (drill == Drill::succession) judged_ = drill_succession(on, administrator);
     }
     ground_.stop_loads();
     settling_.await_answers();

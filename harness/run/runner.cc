@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "harness/run/freed_memory.h"
+#include "harness/run/poisoned_memory.h"
 #include "harness/run/run.h"
 
 namespace quern::harness {
@@ -30,7 +30,7 @@ std::vector<OpKind> RunResult::kinds_without_success() const {
 constexpr uint64_t poisoned_one_in = 8;  // of the seeds, since it takes time
 
 RunResult run(const RunPlan& plan, RunOptions options) {
-    poison_freed_memory(plan.seed % poisoned_one_in == 0);
+    poison_freed_memory = plan.seed % poisoned_one_in == 0;
     Run one(plan, std::move(options));
     return one.execute();
 }

@@ -6,6 +6,7 @@
 
 #include "harness/run/catalogue_audit.h"
 #include "harness/run/core.h"
+#include "harness/run/disk_audit.h"
 #include "harness/run/leftovers.h"
 #include "harness/run/replica_difference.h"
 #include "harness/run/rest.h"
@@ -111,6 +112,9 @@ void Settling::converge() {
     }
     check_rest(bed_, running);
     check_work_ends(bed_, running);
+    for (sim::Machine* machine : storage_of(core, bed_, faults_)) {
+        if (faults_.is_sound(*machine)) check_log_files(bed_, *machine);
+    }
     check_reach(bed_, crew_.first().library(), running);
 }
 

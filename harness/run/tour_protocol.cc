@@ -18,10 +18,6 @@ Buffer unknown_operation() {
     return Buffer::copy_of(one);
 }
 
-bool has_code(const std::optional<wire::Response>& answer, ErrorCode code) {
-    return answer && answer->error.code == code;
-}
-
 }  // namespace
 
 void Tours::handshakes() {

@@ -143,8 +143,16 @@ void Tours::permissions() {
     await_revocation();
     try_actions(user, allow.actions & ~taken.actions);
     ask(wire::GrantRequest{name_, taken, !revoke});
-    try_actions(user, revoke ? allow.actions | taken.actions : allow.actions);
-    ask<wire::QueueResponse>(wire::DeleteQueueRequest{});
+    const metadata::ActionSet allowed = revoke ? allow.actions | taken.actions : allow.actions;
+    try_actions(user, allowed);
+    const QueueId gone = ask<wire::QueueResponse>(wire::DeleteQueueRequest{}).record.id;
+    // Only a user who could have used the name is told that it has no queue. Of an id, one who may list all is, too.
+    const bool may_peek = (allowed & action_bit(Action::peek)) != 0;
+    call(user, wire::PeekRequest{}, {may_peek ? ErrorCode::queue_does_not_exist : ErrorCode::access_denied});
+    ask(wire::GrantRequest{name_, {metadata::Effect::allow, action_bit(Action::list_queues), ""}});
+    queue_id_ = gone;
+    call(user, wire::PeekRequest{}, {ErrorCode::queue_does_not_exist});
+    queue_id_ = {};
     ask(wire::DeleteUserRequest{name_});
 }
 

@@ -75,6 +75,9 @@ wire::Response Tours::call(client::Client& client, wire::Operation operation, st
     }
     const Error& error = answer->error;
     bed_.tell("tour", fmt::format("{} {}: {}", asked, queue_, error.to_string()));
+    const auto* record = std::get_if<wire::QueueResponse>(&answer->body);
+    expect(record == nullptr || (answer->queue == record->record.id && answer->group == record->record.group),
+           "an answer names another queue or group than the record in it");
     if (std::find(codes.begin(), codes.end(), error.code) != codes.end()) return std::move(*answer);
     if (!explained(error)) {
         bed_.found("Q23", fmt::format("{} of {} got {}; expected {}", asked, name_, error.to_string(),

@@ -70,6 +70,7 @@ public:
     // Cancels a request: `done` does not run. The node is notified that nobody waits for the answer.
     void cancel(RequestId call);
 
+    // Holds only between turns of the loop.
     void check_invariants() const;
     void list_work(OpenWork& work) const {
         work.add("requests to nodes", pending_.size() + local_deadlines_.size());

@@ -251,9 +251,10 @@ void Link::send_waiting() {
 void Link::check_invariants() const {
     const bool connected = state_ == State::greeting || state_ == State::proving || state_ == State::up;
     QUERN_ASSERT(connected == (connection_ != nullptr));
-    QUERN_ASSERT(state_ == State::up || pending_.size() == 0);
-    QUERN_ASSERT(state_ == State::up || state_ == State::idle || state_ == State::stopped || timer_.pending());
-    QUERN_ASSERT(pending_.size() == 0 || pending_.earliest_deadline() == Instant::never() || deadline_timer_.pending());
+    if (state_ != State::up) QUERN_ASSERT(pending_.size() == 0);
+    const bool connecting = state_ != State::up && state_ != State::idle && state_ != State::stopped;
+    if (connecting) QUERN_ASSERT(timer_.pending());
+    if (pending_.earliest_deadline() != Instant::never()) QUERN_ASSERT(deadline_timer_.pending());
     // Requests wait only while the window is full.
     if (pending_.any_waits() && connection_->open()) {
         QUERN_ASSERT(connection_->queued_bytes() >= env_.tuning.link_window_bytes);

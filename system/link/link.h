@@ -110,6 +110,7 @@ public:
     // Returns the reason of the last failure, for error texts.
     const Error& last_error() const { return last_error_; }
 
+    // Holds only between turns of the loop.
     void check_invariants() const;
     void list_work(OpenWork& work) const { work.add("requests on links", outstanding()); }
 

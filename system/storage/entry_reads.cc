@@ -55,7 +55,9 @@ void EntryReads::keep(const Place& place, const Buffer& payload) {
 void EntryReads::check_invariants() const {
     uint64_t bytes = 0;
     for (const Kept& kept : kept_) bytes += kept.payload.size();
-    QUERN_ASSERT(bytes == kept_bytes_ && bytes <= kept_bytes_max_ && kept_.size() <= env_.tuning.read_entries_kept);
+    QUERN_ASSERT(bytes == kept_bytes_);
+    QUERN_ASSERT(bytes <= kept_bytes_max_);
+    QUERN_ASSERT(kept_.size() <= env_.tuning.read_entries_kept);
 }
 
 void EntryReads::answer(Callback<void(Result<Buffer>)> done, Result<Buffer> payload) {

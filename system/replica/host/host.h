@@ -66,8 +66,15 @@ public:
     const QueueService* data(GroupId group) const { return groups_.data(group); }
     const storage::NodeStorage* node_storage() const { return storage_.get(); }
 
+    // Holds only between turns of the loop.
+    void check_invariants() const {
+        if (storage_ != nullptr) storage_->check_invariants();
+        links_.check_invariants();
+        catalogue().check_invariants();
+    }
     void list_work(OpenWork& work) const {
         if (storage_ != nullptr) storage_->list_work(work);
+        links_.list_work(work);
         groups_.list_work(work);
         turn_.list_work(work);
         snapshots_.list_work(work);

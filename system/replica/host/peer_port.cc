@@ -65,6 +65,7 @@ bool PeerPort::heard_from(NodeId node, Instant since) const {
 
 void PeerPort::list_work(OpenWork& work) const {
     work.add("ended sessions of nodes", sessions_ended_.size());
+    if (acceptor_ != nullptr) acceptor_->list_work(work);
     for (const auto& [id, session] : sessions_) session->list_work(work);
 }
 

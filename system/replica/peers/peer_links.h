@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "system/base/cluster_keys.h"
+#include "system/base/open_work.h"
 #include "system/base/room.h"
 #include "system/base/seldom_log.h"
 #include "system/link/link.h"
@@ -87,6 +88,18 @@ public:
     Outbox& outbox() { return outbox_; }
     // How long a peer may take to answer a ping. After that, no answer is expected.
     Duration ping_patience() const { return options_.ping_interval * 3; }
+
+    // Holds only between turns of the loop.
+    void check_invariants() const {
+        for (const auto& [id, peer] : peers_) {
+            if (peer.link != nullptr) peer.link->check_invariants();
+        }
+    }
+    void list_work(OpenWork& work) const {
+        for (const auto& [id, peer] : peers_) {
+            if (peer.link != nullptr) peer.link->list_work(work);
+        }
+    }
 
 private:
     struct Peer {

@@ -1,0 +1,33 @@
+// Tests that the simulator's allocator shows the use of freed memory.
+#include "harness/run/poisoned_memory.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+namespace quern::harness {
+namespace {
+
+// The compiler must not know what these do, or it would leave the mistakes out.
+void* (*volatile const allocate)(size_t) = std::malloc;
+void (*volatile const release)(void*) = std::free;
+
+// Frees a block, changes its last byte if `mistake`, and takes a block of the same size.
+void reuse(size_t bytes, bool mistake) {
+    poison_freed_memory = true;
+    auto* block = static_cast<char*>(allocate(bytes));
+    release(block);
+    if (mistake) block[bytes - 1] = 1;
+    release(allocate(bytes));
+    poison_freed_memory = false;
+}
+
+TEST(PoisonedMemory, a_write_to_a_freed_block_ends_the_program) {
+    for (const size_t bytes : {16, 200, 2048}) {
+        reuse(bytes, false);
+        EXPECT_DEATH(reuse(bytes, true), "after it had been freed|heap-use-after-free") << bytes;
+    }
+}
+
+}  // namespace
+}  // namespace quern::harness
