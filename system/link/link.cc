@@ -173,8 +173,9 @@ void Link::on_answer_lost() {
         while (left > 0 && line_up(lost)) --left;
         if (left == 0) break;
         if (!lost.line.empty()) {
-            std::optional<PendingRequests::Request> request = lost.requests.take(lost.line.pop());
-            if (request) post_error(std::move(*request), lost.reason);
+            const uint64_t id = lost.line.pop();
+            std::optional<PendingRequests::Request> request = lost.requests.take(id);
+            if (request) fail_request(id, std::move(*request), lost.reason);
         }
         if (lost.line.empty()) lost_.pop_front();
     }
@@ -190,12 +191,18 @@ bool Link::line_up(Lost& lost) {
     return true;
 }
 
+void Link::fail_request(uint64_t id, PendingRequests::Request request, const Error& if_sent) {
+    const bool sent = request.waits == 0;
+    post_error(id, {std::move(request.done), sent}, sent ? if_sent : full());
+}
+
 // Posts the error: the owner may be inside request() on another link, and must not be called there.
-void Link::post_error(PendingRequests::Request request, const Error& if_sent) {
-    env_.loop.post(
-        guard_.wrap([done = std::move(request.done), error = request.waits == 0 ? if_sent : full()]() mutable {
-            done(fail(std::move(error)));
-        }));
+void Link::post_error(uint64_t id, Failed request, Error error) {
+    failed_.emplace(id, std::move(request));
+    env_.loop.post(guard_.wrap([this, id, error = std::move(error)]() mutable {
+        auto failed = failed_.extract(id);
+        if (failed) failed.mapped().done(fail(std::move(error)));
+    }));
 }
 
 size_t Link::outstanding() const {
@@ -218,10 +225,9 @@ uint64_t Link::request(wire::FrameKind kind, wire::Encoded message, Instant dead
                        Callback<void(Result<wire::Frame>)> done, UserId user) {
     const uint64_t id = next_request_++;
     if (state_ != State::up) {
-        env_.loop.post(guard_.wrap([this, done = std::move(done)]() mutable {
-            done(fail(Error(ErrorCode::connection_refused,
-                            "not connected to " + options_.endpoint.to_string() + ": " + last_error_.detail)));
-        }));
+        post_error(id, {std::move(done)},
+                   Error(ErrorCode::connection_refused,
+                         "not connected to " + options_.endpoint.to_string() + ": " + last_error_.detail));
         return id;
     }
     pending_.add(id, {env_.clock.now(), deadline, std::move(done), user});
@@ -269,6 +275,7 @@ void Link::probe(Instant deadline) {
 }
 
 bool Link::cancel(uint64_t request) {
+    if (const auto failed = failed_.extract(request)) return failed.mapped().sent;
     std::optional<PendingRequests::Request> cancelled = pending_.take(request);
     for (auto lost = lost_.begin(); !cancelled && lost != lost_.end(); ++lost) cancelled = lost->requests.take(request);
     return !cancelled || cancelled->waits == 0;
@@ -291,7 +298,7 @@ void Link::on_deadlines_due() {
         if (!due) break;
         PendingRequests::Request request = *pending_.take(*due);
         gone = gone || (request.waits == 0 && silent(request));
-        post_error(std::move(request), reason);
+        fail_request(*due, std::move(request), reason);
     }
     arm_deadline_timer();
     if (gone) drop(Error(ErrorCode::timed_out, "the peer has stopped answering"), false);

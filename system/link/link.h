@@ -14,6 +14,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -112,7 +113,7 @@ public:
 
     // Holds only between turns of the loop.
     void check_invariants() const;
-    void list_work(OpenWork& work) const { work.add("requests on links", outstanding()); }
+    void list_work(OpenWork& work) const { work.add("requests on links", outstanding() + failed_.size()); }
 
 private:
     enum class State : uint8_t { idle, dialing, greeting, proving, up, waiting, stopped };
@@ -121,6 +122,11 @@ private:
         Error reason;
         uint64_t last = 0;                   // the last request that got a place in the line
         FairQueue<UserId, uint64_t> line{};  // requests in the order in which they get their error
+    };
+    // A request whose error is posted. It can still be cancelled.
+    struct Failed {
+        Callback<void(Result<wire::Frame>)> done;
+        bool sent = false;
     };
 
     void dial();
@@ -134,7 +140,8 @@ private:
     void fail_pending(const Error& reason);
     void on_answer_lost();
     static bool line_up(Lost& lost);
-    void post_error(PendingRequests::Request request, const Error& if_sent);
+    void fail_request(uint64_t id, PendingRequests::Request request, const Error& if_sent);
+    void post_error(uint64_t id, Failed request, Error error);
     Error full() const;
     Error late() const;
     void send_waiting();
@@ -160,7 +167,8 @@ private:
     uint64_t attempt_ = 0;  // of dialing
     uint64_t next_request_ = 1;
     PendingRequests pending_;
-    std::deque<Lost> lost_;      // requests of lost connections that still have to get their error
+    std::deque<Lost> lost_;  // requests of lost connections that still have to get their error
+    std::map<uint64_t, Failed> failed_;
     OwnedTimer timer_;           // backoff, dialing and handshake
     OwnedTimer deadline_timer_;  // the earliest deadline of pending requests, or earlier
     LifeGuard guard_;

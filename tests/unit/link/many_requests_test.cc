@@ -106,6 +106,20 @@ TEST_F(ManyRequests, that_are_cancelled_hear_nothing_though_the_connection_was_l
     EXPECT_EQ(link.outstanding(), 0u);
 }
 
+// The client library cancels a call by destroying it, so a later callback would run on freed memory.
+TEST_F(ManyRequests, that_are_cancelled_hear_nothing_though_their_error_is_on_its_way) {
+    const uint64_t lost = ask();
+    const uint64_t late = ask(a.env().clock.now() + Duration::milliseconds(10));
+    ASSERT_TRUE(world.run_until([&] { return link.outstanding() == 1; }, Duration::seconds(1)));
+    EXPECT_TRUE(link.cancel(late));
+    session.reset();
+    ASSERT_TRUE(world.run_until([&] { return !link.up(); }, Duration::seconds(5)));
+    EXPECT_TRUE(link.cancel(lost));
+    EXPECT_FALSE(link.cancel(ask()));
+    world.run_for(Duration::milliseconds(1));
+    EXPECT_TRUE(codes.empty());
+}
+
 // The first request that is due is answered; the others end at their own times.
 TEST_F(ManyRequests, end_at_their_own_deadlines) {
     const Instant now = a.env().clock.now();
