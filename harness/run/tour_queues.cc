@@ -150,8 +150,17 @@ void Tours::messages() {
 
 void Tours::cluster() {
     const RunPlan& plan = bed_.plan();
+    const auto counted = [this] {
+        const replica::ReplicaHost* leader = bed_.cluster().leader_of(metadata_group);
+        return leader == nullptr ? std::pair{CatalogueVersion{}, size_t{0}}
+                                 : std::pair{leader->catalogue().version(), leader->catalogue().queue_count()};
+    };
+    const auto before = counted();
+    // Other nodes hear of the latest change with a heartbeat, and may skip one.
+    wait(bed_.cluster().shape().heartbeat_interval * 4);
     const auto status = ask<wire::ClusterStatusResponse>(wire::ClusterStatusRequest{});
     if (!calm() || !has_usual_limits(plan)) return;
+    expect(counted() != before || status.queues == before.second, "the cluster's status counts the queues wrong");
     expect(std::ssize(status.nodes) == plan.storage_nodes && std::ssize(status.groups) == plan.data_groups + 1 &&
                status.healthy && status.version && status.users > 0 && status.cluster != ClusterId{},
            "the cluster's status lacks nodes, groups or users, or is not healthy");
@@ -167,11 +176,8 @@ void Tours::cluster() {
         expect(leader != nullptr && leader->self() == group.leader && group.term && group.commit &&
                    std::ssize(group.replicas) == (group.id == metadata_group ? plan.storage_nodes : plan.replication),
                "the cluster's status has a group wrong");
-        // A follower hears of its group's first commit with a heartbeat, and may skip one.
-        const bool just_begun = bed_.now().ns < (bed_.cluster().shape().heartbeat_interval * 4).ns;
         for (const auto& replica : group.replicas) {
-            expect(replica.reachable && (replica.applied || just_begun) &&
-                       replica.leader == (replica.node == group.leader),
+            expect(replica.reachable && replica.applied && replica.leader == (replica.node == group.leader),
                    "the cluster's status has a replica wrong");
         }
     }

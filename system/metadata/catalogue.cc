@@ -69,6 +69,8 @@ std::vector<const UserRecord*> Catalogue::list_users(const std::string& after, s
     return found;
 }
 
+size_t Catalogue::queue_count() const { return impl_->names.size(); }
+
 size_t Catalogue::user_count() const { return impl_->users.size(); }
 
 std::vector<NodeRecord> Catalogue::nodes() const {

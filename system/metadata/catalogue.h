@@ -70,6 +70,7 @@ public:
     // Returns users of all accounts with name > after, in name order.
     std::vector<const UserRecord*> list_users(const std::string& after, size_t count_max) const;
     size_t user_count() const;
+    size_t queue_count() const;  // of active ones
     const NodeRecord* find_node(NodeId id) const;
     std::vector<NodeRecord> nodes() const;    // by id
     std::vector<GroupRecord> groups() const;  // by id; group 0 included

@@ -159,7 +159,7 @@ wire::GroupStatusAnswer HostedGroups::status() const {
         answer.groups.push_back(
             {id, status.term, status.leader, status.role == raft::Role::leader, status.commit, status.applied});
     }
-    for (const auto& [id, data] : data_) answer.queues += data->state().queue_count();
+    answer.queues = catalogue().queue_count();
     answer.users = catalogue().user_count();
     answer.secrets = secret_fingerprints(*options_.keys);
     return answer;
