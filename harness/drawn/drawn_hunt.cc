@@ -70,6 +70,17 @@ std::vector<DrawnOutcome> DrawnHunt::run(uint64_t seed, const DrawnOutcome& usua
     return runner_(runs);
 }
 
+// A bug that needs the right timing fails in one company and not in the next. But this seed has what it needs, such as
+// a drill or a small limit, so it may well fail alone.
+void DrawnHunt::try_each_alone(uint64_t seed, const DrawnOutcome& usual, const Company& company) {
+    std::vector<Company> singles;
+    for (const size_t bug : company) singles.push_back({bug});
+    const std::vector<DrawnOutcome> outcomes = run(seed, usual, singles);
+    for (size_t i = 0; i < singles.size(); ++i) {
+        if (!outcomes[i].checker.empty()) look_into(seed, usual, singles[i], outcomes[i]);
+    }
+}
+
 void DrawnHunt::look_into(uint64_t seed, const DrawnOutcome& usual, const Company& company,
                           const DrawnOutcome& outcome) {
     const bool failed = !outcome.checker.empty();
@@ -77,8 +88,9 @@ void DrawnHunt::look_into(uint64_t seed, const DrawnOutcome& usual, const Compan
     if (!failed && (first.changes_runs || outcome.trace_hash == usual.trace_hash)) return;
     if (company.size() == 1) {
         first.changes_runs = true;
+        if (!failed) return;
         first.checker = outcome.checker;
-        if (failed) first.failing_seed = seed;
+        first.failing_seed = seed;
         return;
     }
     const auto middle = company.begin() + static_cast<std::ptrdiff_t>(company.size() / 2);
@@ -89,6 +101,7 @@ void DrawnHunt::look_into(uint64_t seed, const DrawnOutcome& usual, const Compan
             ++fates_[bug].failures_in_company;
             company_[bug] = company.size() / 2;
         }
+        try_each_alone(seed, usual, company);
     }
     for (size_t half = 0; half < halves.size(); ++half) look_into(seed, usual, halves[half], outcomes[half]);
 }

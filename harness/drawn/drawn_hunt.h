@@ -3,7 +3,7 @@
 //
 // Each seed runs once without any bug. That shows which bugs it meets; the others cannot change it. A bug runs alone at
 // first, and with more and more others the longer it survives. When such a run shows something new, its bugs are halved
-// until one is left (group testing, Dorfman 1943).
+// until one is left (group testing, Dorfman 1943). If neither half fails, each of its bugs tries that seed alone.
 //
 // A bug counts as caught only if a seed fails with it alone, and passes without it. Others may hide it, or shift the
 // timing so that the seed does not fail again with it alone. So the number caught errs towards too few.
@@ -64,6 +64,7 @@ private:
     void try_seed(uint64_t seed, const DrawnOutcome& usual);
     std::vector<Company> companies(uint64_t seed, const DrawnOutcome& usual);
     std::vector<DrawnOutcome> run(uint64_t seed, const DrawnOutcome& usual, const std::vector<Company>& companies);
+    void try_each_alone(uint64_t seed, const DrawnOutcome& usual, const Company& company);
     void look_into(uint64_t seed, const DrawnOutcome& usual, const Company& company, const DrawnOutcome& outcome);
 
     std::vector<DrawnFate> fates_;

@@ -58,6 +58,15 @@ TEST(DrawnHunt, blames_no_bug_for_what_only_two_do_together) {
     EXPECT_EQ(hunt_with(together, 1).fates()[3].failures_in_company, 0u);
 }
 
+TEST(DrawnHunt, finds_a_bug_that_fails_in_some_companies_only) {
+    const DrawnHunt hunt = hunt_with([](const DrawnRun& run, DrawnOutcome& outcome) {
+        const bool right_timing = run.bugs.size() == 1 || run.bugs.size() > 16;
+        if (run.seed == 50 && has(run, 9) && right_timing) outcome.checker = "Q25";
+    });
+    EXPECT_EQ(hunt.fates()[9].checker, "Q25");
+    EXPECT_EQ(hunt.left(), bug_count - 1);
+}
+
 TEST(DrawnHunt, leaves_out_seeds_that_fail_anyway) {
     const DrawnHunt hunt = hunt_with([](const DrawnRun& run, DrawnOutcome& outcome) {
         if (run.seed == 4) outcome.checker = "L3";
