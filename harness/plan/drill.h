@@ -32,6 +32,7 @@ enum class Drill : uint8_t {
     late_answers,
     last_batch,
     succession,
+    repetitions,
     count
 };
 
@@ -72,6 +73,7 @@ constexpr std::array<DrillKind, drill_count> drill_kinds = {{
     {"late answers", 0, 1, 2, true},
     {"last batch", 0, 2, 0, true},
     {"succession", 0, 2, 1, true},
+    {"repetitions", 0, 1, 2, true},
 }};
 
 constexpr const DrillKind& kind_of(Drill drill) { return drill_kinds[static_cast<size_t>(drill)]; }

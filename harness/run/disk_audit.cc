@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "harness/run/resting_log.h"
-#include "system/storage/segment_set.h"
 
 namespace quern::harness {
 
@@ -20,11 +19,21 @@ void check_no_damage_found(TestBed& bed, const sim::Machine& machine) {
     }
 }
 
+void check_disk_is_known(TestBed& bed, const sim::Machine& machine) {
+    const auto known = [&] {
+        const replica::ReplicaHost* host = bed.cluster().host_on(machine);
+        const metadata::NodeRecord* record = host == nullptr ? nullptr : host->catalogue().find_node(host->self());
+        return record == nullptr || (record->uuid && record->uuid == host->node_storage()->superblock().node_uuid);
+    };
+    if (bed.clock().run_until(known, Duration::seconds(30)) || !bed.clock().time_left()) return;
+    bed.found("R11", "the catalogue does not know the disk of " + machine.name() + ", so it would take any other");
+}
+
 void check_log_files(TestBed& bed, sim::Machine& machine) {
     for (const std::string& path : machine.disk().platter().paths()) {
         if (!path.starts_with("wal/")) continue;
-        const std::string name = path.substr(4);
-        if (storage::segment_number(name, ".seg") != 0 || storage::segment_number(name, ".new") != 0) continue;
+        const size_t digits_end = path.find_first_not_of("0123456789", 4);
+        if (digits_end == 14 && (path.substr(14) == ".seg" || path.substr(14) == ".new")) continue;
         bed.found("L7", fmt::format("{} has a file {}, which no start would remove", machine.name(), path));
     }
     const std::optional<RestingLog> log = RestingLog::of(machine);

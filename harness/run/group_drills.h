@@ -59,8 +59,10 @@ bool drill_lost_balancer(const GroupDrill& drill, Administrator& administrator);
 bool drill_outage(const GroupDrill& drill, Administrator& administrator);
 // L27: a leader is replaced as soon as the network allows, and polls follow.
 bool drill_succession(const GroupDrill& drill, Administrator& administrator);
-// Q25: no cache, receive or consumer is misled by an answer that comes late or twice.
+// Q25: no cache or parked poll goes by a record that a change has overtaken.
 bool drill_late_answers(const GroupDrill& drill, Administrator& administrator);
+// Q25: a purge or receive that comes twice takes effect once, and no consumer is misled by a late answer.
+bool drill_repetitions(const GroupDrill& drill, Administrator& administrator);
 // R22: the second voter starts again and again, on a full disk, and with damage in its very last batch.
 bool drill_last_batch(const GroupDrill& drill, FaultInjector& faults);
 

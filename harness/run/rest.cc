@@ -35,7 +35,11 @@ std::map<std::pair<std::string, std::string_view>, uint64_t> open_work(sim::Clus
         OpenWork work;
         if (node != nullptr && node->balancer() != nullptr) node->balancer()->list_work(work);
         if (node != nullptr && node->host() != nullptr) node->host()->list_work(work);
-        for (const auto& [what, amount] : work.amounts()) all[{machine->name(), what}] = amount;
+        for (const auto& [what, amount] : work.amounts()) {
+            // On a slow link the next ping leaves before the last one is answered, so two may always be under way.
+            const bool only_pings = what == "requests on links" && amount <= 2 * cluster.storage_machines().size();
+            if (!only_pings) all[{machine->name(), what}] = amount;
+        }
     }
     return all;
 }

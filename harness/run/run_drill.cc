@@ -51,7 +51,8 @@ bool RunDrill::perform() {
         case Drill::outage:
         case Drill::late_answers:
         case Drill::last_batch:
-        case Drill::succession: one_group(drill); break;
+        case Drill::succession:
+        case Drill::repetitions: one_group(drill); break;
         case Drill::count: break;
     }
     judged_ = judged_ || phases_tell(bed_.history());
@@ -99,6 +100,7 @@ void RunDrill::one_group(Drill drill) {
         if (drill == Drill::late_answers) judged_ = drill_late_answers(on, administrator);
         if (drill == Drill::last_batch) judged_ = drill_last_batch(on, faults_);
         if (drill == Drill::succession) judged_ = drill_succession(on, administrator);
+        if (drill == Drill::repetitions) judged_ = drill_repetitions(on, administrator);
     }
     ground_.stop_loads();
     settling_.await_answers();

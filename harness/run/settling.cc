@@ -113,7 +113,9 @@ void Settling::converge() {
     check_rest(bed_, running);
     check_work_ends(bed_, running);
     for (sim::Machine* machine : storage_of(core, bed_, faults_)) {
-        if (faults_.is_sound(*machine)) check_log_files(bed_, *machine);
+        if (!faults_.is_sound(*machine)) continue;
+        check_disk_is_known(bed_, *machine);
+        check_log_files(bed_, *machine);
     }
     check_reach(bed_, crew_.first().library(), running);
 }

@@ -50,7 +50,7 @@ void Tours::bounds() {
     ask<wire::ListQueuesResponse>(wire::ListQueuesRequest{"", "", 1000});
     ask<wire::ListUsersResponse>(wire::ListUsersRequest{"", 500});
 
-    wrong(wire::SendRequest{}, ErrorCode::batch_empty);
+    expect(!call(administrator_, wire::SendRequest{}, {ErrorCode::batch_empty}).index, "an empty send reaches the log");
     wrong(wire::DeleteRequest{}, ErrorCode::batch_empty);
     wrong(wire::ChangeVisibilityRequest{}, ErrorCode::batch_empty);
     wrong(wire::SendRequest{std::vector<queue::SendEntry>(1001)}, ErrorCode::batch_too_large);
@@ -67,6 +67,12 @@ void Tours::bounds() {
                results[0].limit == 1024 && results[0].actual == 1025 && results[1].error == ErrorCode::ok,
            "the largest message is refused, or a larger one is not refused with its size and the limit");
     ask<wire::ReceiveResponse>(wire::ReceiveRequest{1000, 0, 12 * 3'600'000});
+    // A send that cannot have been done before needs no note in the log to be refused.
+    ask<wire::QueueResponse>(wire::SetAttributesRequest{{.queue_messages_max = 1}, 2});
+    const wire::Response full = call(administrator_, wire::SendRequest{{queue::SendEntry{}}}, {ErrorCode::ok});
+    const auto* refusal = std::get_if<wire::SendResponse>(&full.body);
+    expect(refusal != nullptr && refusal->results.at(0).error == ErrorCode::queue_full, "a full queue takes a message");
+    expect(!may_converse() || !full.index, "a full queue refuses a first attempt by way of the log");
     ask<wire::QueueResponse>(wire::DeleteQueueRequest{});
 }
 

@@ -152,7 +152,7 @@ void Tours::tokens() {
     reuse(wire::SetShareRequest{name_, 50}, {wire::SetShareRequest{twin, 50}, wire::SetShareRequest{name_, 51}});
     reuse(wire::SetOwnerRequest{name_}, {wire::SetOwnerRequest{twin}});
     reuse(wire::DeleteUserRequest{name_}, {wire::DeleteUserRequest{twin}});
-    ask<wire::QueueResponse>(wire::DeleteQueueRequest{});
+    reuse_token(client, on_queue(wire::DeleteQueueRequest{}), {on_twin(wire::DeleteQueueRequest{})});
 }
 
 }  // namespace quern::harness

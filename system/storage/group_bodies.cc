@@ -136,6 +136,7 @@ void GroupBodies::on_opened(Result<std::unique_ptr<File>> file) {
 void GroupBodies::write_job() {
     const Job& job = jobs_.front();
     Segment& current = segments_.at(current_);
+    if (current.bytes > body_header_bytes) QUERN_ASSERT(current.bytes + job.bytes <= segment_bytes_);
     BufferChain chain;
     if (current.bytes == 0) chain.append(encode_body_header(id_));
     std::vector<uint32_t> units;
