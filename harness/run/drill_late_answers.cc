@@ -9,7 +9,7 @@ namespace quern::harness {
 namespace {
 
 constexpr metadata::ActionSet peek = metadata::action_bit(metadata::Action::peek);
-// Each answer is held back for 1 ms to a second, so about half of them are overtaken.
+// An answer is held back for 1 ms to a second, so not every round overtakes it.
 constexpr int rounds = 10;
 
 // Lets the balancer read a key or a queue that is new to it, and holds the answer back while `change` is made.
