@@ -18,6 +18,7 @@ public:
 
     void say(BufferChain bytes) { connection_.send(std::move(bytes)); }
     void say(uint64_t id, const wire::Request& request);
+    bool has_heard() const { return !heard_.empty(); }
     // These wait for at most a second.
     std::optional<wire::Frame> next();
     // Returns nothing unless the next frame is the answer to this request.

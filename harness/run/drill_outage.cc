@@ -35,13 +35,18 @@ void balancer_waits(DrillGuest& guest) {
     const GroupDrill& drill = guest.drill();
     Conversation client = guest.converse(0);
     begin_outage(guest);
-    const sim::SimTime asked = drill.bed.now();
     client.say(1, guest.stamped(DrillGuest::one_message(), Duration::milliseconds(800)));
     client.say(2, guest.stamped(DrillGuest::one_message(), Duration::seconds(30)));
+    drill.bed.clock().run_for(Duration::milliseconds(700));
+    guest.expect(!client.has_heard(), "a balancer does not wait for a leader");
+    drill.bed.clock().run_for(Duration::milliseconds(95));
+    const uint64_t retries = drill.retries();
     const std::optional<wire::Response> refusal = client.answer(1);
-    guest.expect(refusal && refusal->error.code != ErrorCode::ok && refusal->error.outcome == Outcome::not_applied,
-                 "a send that no leader has seen is not refused as certainly not done");
-    guest.expect(drill.bed.now() - asked >= Duration::milliseconds(700), "a balancer does not wait for a leader");
+    // The answer to an attempt of the last milliseconds may come too late. Then the balancer cannot know the outcome.
+    const bool in_doubt = drill.retries() > retries && has_code(refusal, ErrorCode::outcome_unknown);
+    guest.expect(
+        in_doubt || (refusal && refusal->error.code != ErrorCode::ok && refusal->error.outcome == Outcome::not_applied),
+        "a send that no leader has seen is not refused as certainly not done");
     part(guest, false);
     const sim::SimTime led = drill.bed.now();
     const std::optional<wire::Response> done = client.answer(2);
