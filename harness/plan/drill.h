@@ -33,6 +33,7 @@ enum class Drill : uint8_t {
     last_batch,
     succession,
     repetitions,
+    snapshots,
     count
 };
 
@@ -74,6 +75,7 @@ constexpr std::array<DrillKind, drill_count> drill_kinds = {{
     {"last batch", 0, 2, 0, true},
     {"succession", 0, 2, 1, true},
     {"repetitions", 0, 1, 2, true},
+    {"snapshots", 0, 2, 0, true},
 }};
 
 constexpr const DrillKind& kind_of(Drill drill) { return drill_kinds[static_cast<size_t>(drill)]; }

@@ -30,8 +30,7 @@ public:
     sim::Machine* leader() const;
     // Waits for one. Returns null only after a violation, or if the run is over.
     sim::Machine* await_leader() const;
-    // False once the run is over, or something went wrong. Then what follows would only go wrong as well.
-    bool good() const { return drill_.bed.verdict().good() && drill_.bed.clock().time_left(); }
+    bool good() const { return drill_.good(); }
     void expect(bool holds, const std::string& otherwise) const;
 
     // Replaces the client by one that has no connection yet. No call may be under way.

@@ -119,7 +119,7 @@ bool drill_last_batch(const GroupDrill& drill, FaultInjector& faults) {
     int done = 0;
     for (int attempt = 0; attempt < 12 && done < 3; ++attempt) {
         drill.supervisor.wait(Duration::seconds(1));
-        if (!drill.bed.verdict().good() || !drill.bed.clock().time_left()) break;
+        if (!drill.good()) break;
         if (done == 0 ? rot_last_head(drill, faults) : damage_last_entry(drill, faults, done == 1)) ++done;
     }
     return done == 3;

@@ -104,8 +104,8 @@ void permission_goes_meanwhile(DrillGuest& guest, bool key_goes) {
     changer.say(1, key_goes ? DrillGuest::request(wire::RemoveKeyRequest{user, key.key_id})
                             : Administrator::revocation(user, "", receive));
     guest.drill().supervisor.wait(Duration::seconds(1));
-    const std::optional<wire::Frame> end = loser.next();
-    guest.expect(end.has_value(), "a poll stays parked after its user has lost the right to it");
+    guest.expect(has_code(loser.answer(1), key_goes ? ErrorCode::unauthenticated : ErrorCode::access_denied),
+                 "a poll is not refused after its user has lost the right to it");
     guest.drill().supervisor.wait(wait);
     guest.expect(has_code(bystander.answer(1), ErrorCode::ok), "a poll fails since another user has lost a right");
 }

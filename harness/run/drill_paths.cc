@@ -18,6 +18,9 @@ void expect_quick_send(const GroupDrill& drill, size_t endpoint, const std::stri
 void go_around(const GroupDrill& drill, const sim::Machine& balancer) {
     const sim::Machine& leader = *drill.voters[0];
     const Duration one_way = Duration::milliseconds(450);
+    // A login may have to ask the catalogue, so the client connects while that is quick.
+    drill.ground.begin_send({{}, 0});
+    drill.supervisor.wait(Duration::seconds(1));
     drill.add_latency(balancer, leader, one_way);
     drill.supervisor.wait(GroupDrill::link_noticed_within);
     for (int i = 0; i < 3; ++i) expect_quick_send(drill, 0, "the direct way to the leader is too slow");
@@ -27,6 +30,20 @@ void go_around(const GroupDrill& drill, const sim::Machine& balancer) {
     for (int i = 0; i < 3; ++i) expect_quick_send(drill, 0, "the direct way to the leader is cut");
     drill.cut(balancer, leader, false);
     drill.supervisor.wait(GroupDrill::link_noticed_within);
+}
+
+// Each follower gets two appends in one turn. Nothing follows that would make up for a missing acknowledgement.
+void send_twice_at_once(const GroupDrill& drill) {
+    const Duration held = Duration::milliseconds(10);
+    for (size_t i = 1; i < drill.voters.size(); ++i) {
+        drill.bed.world().fabric().clog(drill.voters[0]->index(), drill.voters[i]->index(), drill.bed.now() + held);
+    }
+    const auto first = drill.ground.begin_send({});
+    drill.bed.clock().run_for(held / 2);
+    const auto second = drill.ground.begin_send({});
+    drill.ground.expect("L22", "two sends that reach the followers together are accepted",
+                        held + drill.ground.election_time(),
+                        [&] { return first->value_or(false) && second->value_or(false); });
 }
 
 // Followers wait for three heartbeats.
@@ -81,9 +98,11 @@ bool drill_paths(const GroupDrill& drill, Administrator& administrator) {
     const std::vector<sim::Machine*>& balancers = drill.bed.cluster().balancer_machines();
     if (!balancers.empty()) go_around(drill, *balancers.front());
     if (!drill.status(drill.voters[0]).leader_ready) return false;
+    drill.ground.send_one();
+    for (int i = 0; i < 3; ++i) send_twice_at_once(drill);
     outlast_a_short_pause(drill);
     follow_the_leader(drill, administrator);
-    if (drill.bed.verdict().good() && drill.bed.clock().time_left()) let_leases_end_without_leader(drill);
+    if (drill.good()) let_leases_end_without_leader(drill);
     return true;
 }
 

@@ -33,6 +33,17 @@ void expect_same_term(const GroupDrill& drill, const char* trouble, Term term) {
     drill.bed.found("L17", fmt::format("a group that hibernated held an election, only because {}", trouble));
 }
 
+// Links to the dead node fail again and again, which is no business of the group.
+void sleep_through_a_strangers_death(const GroupDrill& drill) {
+    for (sim::Machine* machine : drill.bed.cluster().storage_machines()) {
+        if (std::ranges::count(drill.voters, machine) > 0 || drill.bed.cluster().host_on(*machine) == nullptr) continue;
+        machine->kill();
+        drill.supervisor.wait(drill.bed.cluster().shape().election_timeout * 2);
+        falls_asleep(drill);
+        return machine->start();
+    }
+}
+
 }  // namespace
 
 bool drill_sleep(const GroupDrill& drill) {
@@ -44,7 +55,7 @@ bool drill_sleep(const GroupDrill& drill) {
     const Term term = drill.status(&leader).term;
     drill.ground.send_one();
     expect_same_term(drill, "a client woke it", term);
-    if (!drill.bed.verdict().good() || !drill.bed.clock().time_left()) return true;
+    if (!drill.good()) return true;
     const uint64_t way = draw(drill.bed.plan().seed, Concern::drill, 0, 5) % 4;
     if (way == 0) {
         leader.kill();
@@ -65,6 +76,7 @@ bool drill_sleep(const GroupDrill& drill) {
         follower.resume();
         drill.supervisor.wait(shape.ping_interval * 2);
         expect_same_term(drill, "a follower stood still", term);
+        if (drill.good()) sleep_through_a_strangers_death(drill);
     }
     return true;
 }

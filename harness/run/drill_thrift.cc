@@ -122,12 +122,33 @@ void judge_garbage(const GroupDrill& drill) {
                         [&] { return std::ranges::all_of(drill.voters, is_lean); });
 }
 
+// Each call says which replies its client has, also while other calls are under way.
+void judge_kept_replies(const GroupDrill& drill) {
+    constexpr uint64_t calls = 400;
+    constexpr uint64_t reply_bytes_min = 16;
+    const RunPlan& plan = drill.bed.plan();
+    const auto kept_bytes = [&] {
+        return drill.bed.cluster().host_on(*drill.voters[0])->data(drill.group)->state().session_memory_bytes();
+    };
+    const uint64_t before = kept_bytes();
+    for (uint64_t call = 0; call < calls; ++call) {
+        drill.ground.begin_send({});
+        drill.bed.clock().run_for(Duration::microseconds(plan.latency_us + plan.sync_us / 2));
+    }
+    drill.supervisor.wait(Duration::milliseconds(200));
+    const std::string text =
+        fmt::format("{} sends take the kept replies from {} to {} bytes", calls, before, kept_bytes());
+    drill.bed.tell("drill", text);
+    if (kept_bytes() > before + calls * reply_bytes_min) drill.bed.found("L23", text);
+}
+
 }  // namespace
 
 bool drill_thrift(const GroupDrill& drill) {
     if (!has_quick_hardware(drill.bed.plan())) return false;
     judge_steady_load(drill);
     if (drill.bed.cluster().shape().segment_bytes <= 256 << 10) judge_garbage(drill);
+    if (drill.good()) judge_kept_replies(drill);
     drill.restart(*drill.voters[1]);
     return true;
 }

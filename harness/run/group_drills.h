@@ -19,6 +19,8 @@ struct GroupDrill {
 
     raft::Status status(const sim::Machine* voter) const { return ground.status_on(*voter, group); }
     NodeId node(const sim::Machine* voter) const { return bed.cluster().host_on(*voter)->self(); }
+    // False once the run is over, or something went wrong. Then what follows would only go wrong as well.
+    bool good() const { return bed.verdict().good() && bed.clock().time_left(); }
     // Cuts the link between two machines in both directions, or lifts that cut.
     void cut(const sim::Machine& one, const sim::Machine& other, bool cut) const;
     // The same between this machine and all others.
@@ -65,5 +67,7 @@ bool drill_late_answers(const GroupDrill& drill, Administrator& administrator);
 bool drill_repetitions(const GroupDrill& drill, Administrator& administrator);
 // R22: the second voter starts again and again, on a full disk, and with damage in its very last batch.
 bool drill_last_batch(const GroupDrill& drill, FaultInjector& faults);
+// L28: snapshots are broken off, or meet a full disk or a rotten body. Logs are cut all the same.
+bool drill_snapshots(const GroupDrill& drill, FaultInjector& faults, const WorkClient& client);
 
 }  // namespace quern::harness

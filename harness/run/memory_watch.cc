@@ -19,7 +19,13 @@ void MemoryWatch::look_at(sim::Machine& machine) {
     const sim::ClusterShape& shape = bed_.cluster().shape();
     node::Node* node = bed_.cluster().node_on(machine);
     if (node == nullptr || node_told_) return;
-    const uint64_t held = node->balancer() == nullptr ? 0 : node->balancer()->stats().memory_bytes;
+    const balancer::Stats stats = node->balancer() == nullptr ? balancer::Stats{} : node->balancer()->stats();
+    node_told_ = stats.sessions > shape.tables.connections_max;
+    if (node_told_) {
+        return bed_.found("H4", fmt::format("{} has {} connections of clients; {} are configured", machine.name(),
+                                            stats.sessions, shape.tables.connections_max));
+    }
+    const uint64_t held = stats.memory_bytes;
     node_told_ = held > shape.client_memory_bytes;
     if (node_told_) {
         return bed_.found("H4", fmt::format("{} holds {} bytes for its clients; {} are configured", machine.name(),

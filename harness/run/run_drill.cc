@@ -52,7 +52,8 @@ bool RunDrill::perform() {
         case Drill::late_answers:
         case Drill::last_batch:
         case Drill::succession:
-        case Drill::repetitions: one_group(drill); break;
+        case Drill::repetitions:
+        case Drill::snapshots: one_group(drill); break;
         case Drill::count: break;
     }
     judged_ = judged_ || phases_tell(bed_.history());
@@ -101,6 +102,7 @@ void RunDrill::one_group(Drill drill) {
         if (drill == Drill::last_batch) judged_ = drill_last_batch(on, faults_);
         if (drill == Drill::succession) judged_ = drill_succession(on, administrator);
         if (drill == Drill::repetitions) judged_ = drill_repetitions(on, administrator);
+        if (drill == Drill::snapshots) judged_ = drill_snapshots(on, faults_, crew_.first());
     }
     ground_.stop_loads();
     settling_.await_answers();

@@ -12,7 +12,7 @@ TEST(GroupDrills, come_to_what_they_judge) {
     for (const Drill drill :
          {Drill::hand_over, Drill::sleep, Drill::lost_head, Drill::rotten_body, Drill::paths, Drill::doubt,
           Drill::stale_cache, Drill::thrift, Drill::scattered_rot, Drill::lost_balancer, Drill::outage,
-          Drill::late_answers, Drill::last_batch, Drill::succession, Drill::repetitions}) {
+          Drill::late_answers, Drill::last_batch, Drill::succession, Drill::repetitions, Drill::snapshots}) {
         const auto number = static_cast<size_t>(drill);
         for (uint64_t seed = 1; seed <= 6; ++seed) {
             const Story story = story_of(
