@@ -57,7 +57,7 @@ std::optional<std::vector<BodyLine>> decode_body_footer(ByteSpan footer, uint32_
 
 struct BodyScan {
     std::vector<BodyLine> lines;
-    bool damaged = false;    // a record fails its checksum, or other bytes lie between records
+    bool damaged = false;    // a record fails its checksum, or other bytes lie between records of this part
     uint64_t end_bytes = 0;  // where the next part begins; the file's size if there is none
 };
 // Says how much of a segment is scanned at a time. A part ends with the record that reaches one of the bounds.
@@ -66,7 +66,7 @@ struct BodyScanPart {
     uint64_t bytes_max = UINT64_MAX;
     size_t records_max = SIZE_MAX;
 };
-// Finds the records of a segment without its footer. What lies behind the last good record is an unfinished write.
+// Finds the records of a segment, not using its footer. What lies behind the last good one is an unfinished write.
 BodyScan scan_body_segment(ByteSpan file, uint32_t tag, const BodyScanPart& part = {});
 
 }  // namespace quern::storage

@@ -53,7 +53,7 @@ void Relays::begin(uint64_t id, wire::Relay relay, Done done) {
     const Instant deadline = env_.clock.now() + Duration::milliseconds(relay.deadline_ms);
     const uint64_t number =
         link->request(relay.kind, std::move(message), deadline, guard_.wrap([this, id](Result<wire::Frame> frame) {
-            // When a link's connection is lost, it also reports to those who have cancelled.
+            // Nobody waits for a request that was cancelled.
             if (!relayed_.contains(id)) return;
             take(id).done(std::move(frame));
         }),
