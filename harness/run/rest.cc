@@ -26,18 +26,29 @@ std::vector<std::string> work_done(TestBed& bed, const std::vector<sim::Machine*
     return done;
 }
 
+// On a slow link the next ping leaves before the last one is answered, so two may always be under way.
+uint64_t lasting_pings(TestBed& bed, const sim::Machine& from) {
+    const sim::ClusterShape& shape = bed.cluster().shape();
+    const Duration interval = std::min(shape.ping_interval, shape.tuning.balancer_ping_interval);
+    const auto one_way = [&](const sim::Machine& one, const sim::Machine& other) {
+        return bed.world().fabric().link_options(one.index(), other.index()).latency.least;
+    };
+    return 2 * std::ranges::count_if(bed.cluster().storage_machines(), [&](const sim::Machine* to) {
+               return (one_way(from, *to) + one_way(*to, from)) * 4 >= interval;
+           });
+}
+
 // Returns the open work of all these nodes, by machine and kind.
-std::map<std::pair<std::string, std::string_view>, uint64_t> open_work(sim::Cluster& cluster,
+std::map<std::pair<std::string, std::string_view>, uint64_t> open_work(TestBed& bed,
                                                                        const std::vector<sim::Machine*>& machines) {
     std::map<std::pair<std::string, std::string_view>, uint64_t> all;
     for (const sim::Machine* machine : machines) {
-        node::Node* node = cluster.node_on(*machine);
+        node::Node* node = bed.cluster().node_on(*machine);
         OpenWork work;
         if (node != nullptr && node->balancer() != nullptr) node->balancer()->list_work(work);
         if (node != nullptr && node->host() != nullptr) node->host()->list_work(work);
         for (const auto& [what, amount] : work.amounts()) {
-            // On a slow link the next ping leaves before the last one is answered, so two may always be under way.
-            const bool only_pings = what == "requests on links" && amount <= 2 * cluster.storage_machines().size();
+            const bool only_pings = what == "requests on links" && amount <= lasting_pings(bed, *machine);
             if (!only_pings) all[{machine->name(), what}] = amount;
         }
     }
@@ -71,10 +82,10 @@ void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines) {
 // Pings and watches come and go. So each kind of work has to be gone once, not all at the same time.
 void check_work_ends(TestBed& bed, const std::vector<sim::Machine*>& machines) {
     const sim::SimTime limit = bed.now() + rest_within;
-    auto left = open_work(bed.cluster(), machines);
+    auto left = open_work(bed, machines);
     while (!left.empty() && bed.now() < limit && bed.clock().time_left()) {
         bed.clock().run_for(Duration::milliseconds(37));  // no period of a node is a multiple of this
-        const auto now = open_work(bed.cluster(), machines);
+        const auto now = open_work(bed, machines);
         std::erase_if(left, [&now](const auto& work) { return !now.contains(work.first); });
     }
     if (left.empty() || !bed.clock().time_left()) return;
