@@ -12,8 +12,8 @@ class DrillGuest {
 public:
     static constexpr const char* queue = "visited";
     // Where a drill lets a balancer fall behind, that is the first one. Changes go through the second.
-    static constexpr size_t late = 0;
-    static constexpr size_t other = 1;
+    static constexpr size_t late_balancer = 0;
+    static constexpr size_t other_balancer = 1;
     using Call = std::unique_ptr<AwaitedCall>;
 
     // Both must outlive this object. What goes wrong is a violation of `invariant`.

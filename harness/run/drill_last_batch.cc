@@ -111,18 +111,24 @@ void start_again_and_again(const GroupDrill& drill, sim::Machine& victim) {
                         Duration::seconds(10), [&] { return drill.status(&victim).persisted > last; });
 }
 
+// Another batch may be under way when the victim is killed, so each kind of damage may take some attempts.
+bool in_some_attempts(const GroupDrill& drill, Callback<bool()> damage) {
+    for (int attempt = 0; attempt < 8; ++attempt) {
+        drill.supervisor.wait(Duration::seconds(1));
+        if (!drill.good()) return false;
+        if (damage()) return true;
+    }
+    return false;
+}
+
 }  // namespace
 
 bool drill_last_batch(const GroupDrill& drill, FaultInjector& faults) {
     start_again_and_again(drill, *drill.voters[1]);
-    // Another batch may be under way when the victim is killed, so each kind of damage may take some attempts.
-    int done = 0;
-    for (int attempt = 0; attempt < 12 && done < 3; ++attempt) {
-        drill.supervisor.wait(Duration::seconds(1));
-        if (!drill.good()) break;
-        if (done == 0 ? rot_last_head(drill, faults) : damage_last_entry(drill, faults, done == 1)) ++done;
-    }
-    return done == 3;
+    const bool head = in_some_attempts(drill, [&] { return rot_last_head(drill, faults); });
+    const bool unreadable = in_some_attempts(drill, [&] { return damage_last_entry(drill, faults, true); });
+    const bool rotten = in_some_attempts(drill, [&] { return damage_last_entry(drill, faults, false); });
+    return head && unreadable && rotten;
 }
 
 }  // namespace quern::harness

@@ -16,10 +16,10 @@ constexpr int rounds = 10;
 void overtake(DrillGuest& guest, const hostile::Credentials& key, const wire::Request& change) {
     TestBed& bed = guest.drill().bed;
     sim::FaultPointBoard& board = bed.world().fault_points();
-    Conversation changer = guest.converse(DrillGuest::other);
+    Conversation changer = guest.converse(DrillGuest::other_balancer);
     changer.say(1, DrillGuest::request(wire::PeekRequest{}));
     changer.answer(1);
-    Conversation first = guest.converse(DrillGuest::late, key);
+    Conversation first = guest.converse(DrillGuest::late_balancer, key);
     wire::Request look = DrillGuest::request(wire::PeekRequest{});
     look.queue_name = change.queue_name;
     first.say(1, look);
@@ -31,7 +31,7 @@ void overtake(DrillGuest& guest, const hostile::Credentials& key, const wire::Re
     changer.say(2, change);
     guest.expect(has_code(changer.answer(2), ErrorCode::ok), "a user or queue cannot be changed");
     // For a listing the balancer asks for the latest changes at once.
-    Conversation lister = guest.converse(DrillGuest::late);
+    Conversation lister = guest.converse(DrillGuest::late_balancer);
     lister.say(1, DrillGuest::request(wire::ListQueuesRequest{"", "", 1}));
     guest.drill().supervisor.wait(Duration::seconds(3));
 }
@@ -45,7 +45,7 @@ void user_changes_meanwhile(DrillGuest& guest, int round) {
     const bool deleted = round % 2 == 1;
     overtake(guest, key,
              deleted ? DrillGuest::request(wire::DeleteUserRequest{user}) : Administrator::revocation(user, "", peek));
-    Conversation second = guest.converse(DrillGuest::late, key);
+    Conversation second = guest.converse(DrillGuest::late_balancer, key);
     second.say(1, DrillGuest::request(wire::PeekRequest{}));
     // A refused login ends the connection, so there is no answer.
     const std::optional<wire::Response> answer = second.answer(1);
@@ -56,7 +56,7 @@ void user_changes_meanwhile(DrillGuest& guest, int round) {
 void queue_goes_meanwhile(DrillGuest& guest, int round) {
     wire::Request change = DrillGuest::request(wire::CreateQueueRequest{});
     change.queue_name += std::to_string(round);
-    Conversation maker = guest.converse(DrillGuest::other);
+    Conversation maker = guest.converse(DrillGuest::other_balancer);
     maker.say(1, change);
     guest.expect(has_code(maker.answer(1), ErrorCode::ok), "no queue can be made");
     guest.drill().supervisor.wait(Duration::seconds(1));
@@ -64,15 +64,15 @@ void queue_goes_meanwhile(DrillGuest& guest, int round) {
     overtake(guest, {sim::admin_key_id, sim::admin_secret}, change);
     sim::Cluster& cluster = guest.drill().bed.cluster();
     const metadata::MetadataCache& cache =
-        cluster.node_on(*cluster.balancer_machines()[DrillGuest::late])->balancer()->cache();
+        cluster.node_on(*cluster.balancer_machines()[DrillGuest::late_balancer])->balancer()->cache();
     guest.expect(cache.last_known_queue(metadata::QueueName{metadata::default_account, change.queue_name}) == nullptr,
                  "a balancer keeps the record of a queue that a deletion has overtaken");
 }
 
 // The balancer still has the record of the old queue when the send comes.
 void queue_is_made_anew(DrillGuest& guest) {
-    Conversation sender = guest.converse(DrillGuest::late);
-    Conversation changer = guest.converse(DrillGuest::other);
+    Conversation sender = guest.converse(DrillGuest::late_balancer);
+    Conversation changer = guest.converse(DrillGuest::other_balancer);
     for (int round = 0; round < 3; ++round) {
         sender.say(1, guest.stamped(DrillGuest::one_message(), Duration::milliseconds(800)));
         guest.expect(has_code(sender.answer(1), ErrorCode::ok),
@@ -94,9 +94,9 @@ void permission_goes_meanwhile(DrillGuest& guest, bool key_goes) {
                  "no user can be made");
     if (!guest.good()) return;
     const Duration wait = Duration::seconds(40);
-    Conversation loser = guest.converse(DrillGuest::late, key);
-    Conversation bystander = guest.converse(DrillGuest::late);
-    Conversation changer = guest.converse(DrillGuest::other);
+    Conversation loser = guest.converse(DrillGuest::late_balancer, key);
+    Conversation bystander = guest.converse(DrillGuest::late_balancer);
+    Conversation changer = guest.converse(DrillGuest::other_balancer);
     for (Conversation* client : {&loser, &bystander}) {
         client->say(1, DrillGuest::request(wire::ReceiveRequest{1, wait.to_milliseconds(), 60'000}));
     }
@@ -113,7 +113,7 @@ void permission_goes_meanwhile(DrillGuest& guest, bool key_goes) {
 }  // namespace
 
 bool drill_late_answers(const GroupDrill& drill, Administrator& administrator) {
-    if (drill.bed.cluster().balancer_machines().size() <= DrillGuest::other) return false;
+    if (drill.bed.cluster().balancer_machines().size() < 2) return false;
     DrillGuest guest(drill, administrator, "Q25");
     return guest.visit([&] {
         for (int round = 0; round < rounds && guest.good(); ++round) user_changes_meanwhile(guest, round);

@@ -126,8 +126,10 @@ public:
         const wire::SetAttributesRequest change{{.receive_wait_ms = wait.to_milliseconds()}, 1u << 7};
         guest_.succeeds(guest_.begin(change), "a queue's wait is set", quick_);
         const uint64_t requests = drill_.requests();
+        const sim::SimTime asked = drill_.bed.now();
         guest_.succeeds(guest_.begin(wire::ReceiveRequest{1, -1, 60'000}), "a poll ends with the queue's wait",
                         wait + quick_);
+        guest_.expect(drill_.bed.now() - asked >= wait - quick_, "a poll does not wait as long as its queue says");
         guest_.expect(drill_.requests() == requests + 1, "a poll that waits as long as its queue says is sent again");
     }
 

@@ -36,7 +36,6 @@ void balancer_waits(DrillGuest& guest) {
     Conversation client = guest.converse(0);
     begin_outage(guest);
     client.say(1, guest.stamped(DrillGuest::one_message(), Duration::milliseconds(800)));
-    client.say(2, guest.stamped(DrillGuest::one_message(), Duration::seconds(30)));
     drill.bed.clock().run_for(Duration::milliseconds(700));
     guest.expect(!client.has_heard(), "a balancer does not wait for a leader");
     drill.bed.clock().run_for(Duration::milliseconds(95));
@@ -47,6 +46,8 @@ void balancer_waits(DrillGuest& guest) {
     guest.expect(
         in_doubt || (refusal && refusal->error.code != ErrorCode::ok && refusal->error.outcome == Outcome::not_applied),
         "a send that no leader has seen is not refused as certainly not done");
+    client.say(2, guest.stamped(DrillGuest::one_message(), Duration::seconds(30)));
+    drill.bed.clock().run_for(Duration::milliseconds(800));
     part(guest, false);
     const sim::SimTime led = drill.bed.now();
     const std::optional<wire::Response> done = client.answer(2);

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "harness/run/group_drills.h"
-#include "harness/run/judging.h"
 
 namespace quern::harness {
 
@@ -94,7 +93,6 @@ void let_leases_end_without_leader(const GroupDrill& drill) {
 }  // namespace
 
 bool drill_paths(const GroupDrill& drill, Administrator& administrator) {
-    if (!has_quick_hardware(drill.bed.plan())) return false;
     const std::vector<sim::Machine*>& balancers = drill.bed.cluster().balancer_machines();
     if (!balancers.empty()) go_around(drill, *balancers.front());
     if (!drill.status(drill.voters[0]).leader_ready) return false;

@@ -1,5 +1,5 @@
-// Drill 22 judges calls that come twice, and an extension that is confirmed late (Q25). Faults cause such calls, too, but
-// the client library hides what the first answer was.
+// Drill 22 judges calls that come twice, and an extension that is confirmed late (Q25). Faults cause such calls, too,
+// but the client library hides what the first answer was.
 #include "harness/run/client_numbers.h"
 #include "harness/run/drill_guest.h"
 #include "harness/workload/lease_holder.h"
@@ -17,11 +17,11 @@ void purge_is_repeated(DrillGuest& guest) {
     guest.expect(
         guest.administrator().delete_queues(DrillGuest::queue) && guest.administrator().create_queue(DrillGuest::queue),
         "a queue cannot be made anew");
-    sim::Machine& balancer = *drill.bed.cluster().balancer_machines()[DrillGuest::late];
+    sim::Machine& balancer = *drill.bed.cluster().balancer_machines()[DrillGuest::late_balancer];
     balancer.kill();
     balancer.start();
     drill.supervisor.wait(Duration::seconds(2));
-    for (const size_t endpoint : {DrillGuest::late, DrillGuest::other}) {
+    for (const size_t endpoint : {DrillGuest::late_balancer, DrillGuest::other_balancer}) {
         Conversation client = guest.converse(endpoint);
         client.say(1, purge);
         guest.expect(has_code(client.answer(1), ErrorCode::queue_does_not_exist),
@@ -33,8 +33,8 @@ void purge_is_repeated(DrillGuest& guest) {
 void receive_is_repeated(DrillGuest& guest) {
     const GroupDrill& drill = guest.drill();
     wire::Request poll = guest.stamped(wire::ReceiveRequest{1, 10'000, 60'000}, Duration::seconds(5));
-    Conversation one = guest.converse(DrillGuest::late);
-    Conversation two = guest.converse(DrillGuest::other);
+    Conversation one = guest.converse(DrillGuest::late_balancer);
+    Conversation two = guest.converse(DrillGuest::other_balancer);
     one.say(1, poll);
     two.say(1, poll);
     drill.supervisor.wait(Duration::milliseconds(200));
@@ -46,7 +46,7 @@ void receive_is_repeated(DrillGuest& guest) {
     guest.expect(messages_in(one.answer(2)) == 1, "a repeated receive does not get the message that it has leased");
     if (!guest.good()) return;
     // Only a balancer that has not heard of the deletion passes the repetition on to the group.
-    sim::SimFaultPoints& cuts = drill.bed.cluster().balancer_machines()[DrillGuest::late]->fault_points();
+    sim::SimFaultPoints& cuts = drill.bed.cluster().balancer_machines()[DrillGuest::late_balancer]->fault_points();
     cuts.set_cut_groups({metadata_group});
     drill.supervisor.wait(Duration::milliseconds(600));  // a question that was under way is answered
     two.say(2, DrillGuest::request(wire::DeleteQueueRequest{}));
@@ -66,7 +66,7 @@ void extension_is_confirmed_late(DrillGuest& guest) {
     const GroupDrill& drill = guest.drill();
     const Duration lease = Duration::seconds(4);
     client::Options options;
-    options.endpoints = {drill.bed.cluster().client_endpoints()[DrillGuest::late]};
+    options.endpoints = {drill.bed.cluster().client_endpoints()[DrillGuest::late_balancer]};
     options.key_id = sim::admin_key_id;
     options.secret = sim::admin_secret;
     LeaseHolder holder(drill.bed.host().client_env(client_numbers::guest), options, DrillGuest::queue, lease);
@@ -74,7 +74,7 @@ void extension_is_confirmed_late(DrillGuest& guest) {
     holder.start();
     if (!drill.ground.expect("Q25", "a consumer gets a message", lease / 8, [&] { return holder.holds(); })) return;
     const sim::SimTime ends = drill.bed.now() + lease / 2 + lease;
-    sim::Machine& balancer = *drill.bed.cluster().balancer_machines()[DrillGuest::late];
+    sim::Machine& balancer = *drill.bed.cluster().balancer_machines()[DrillGuest::late_balancer];
     drill.bed.world().fabric().clog(balancer.index(), guest.machine().index(), drill.bed.now() + lease * 7 / 8);
     drill.supervisor.wait(lease * 3 / 4);
     balancer.fault_points().set_cut_groups({guest.group()});
@@ -92,7 +92,7 @@ void extension_is_confirmed_late(DrillGuest& guest) {
 }  // namespace
 
 bool drill_repetitions(const GroupDrill& drill, Administrator& administrator) {
-    if (drill.bed.cluster().balancer_machines().size() <= DrillGuest::other) return false;
+    if (drill.bed.cluster().balancer_machines().size() < 2) return false;
     DrillGuest guest(drill, administrator, "Q25");
     return guest.visit([&] {
         extension_is_confirmed_late(guest);

@@ -1,4 +1,4 @@
-// Drill 9 judges a group that hibernates. No client asks anything after the first step, so the group has to help itself.
+// Drill 9 judges a group that hibernates. No client asks anything after the first step, so the group helps itself.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -34,12 +34,12 @@ void expect_same_term(const GroupDrill& drill, const char* trouble, Term term) {
 }
 
 // Links to the dead node fail again and again, which is no business of the group.
-void sleep_through_a_strangers_death(const GroupDrill& drill) {
+void sleep_through_a_strangers_death(const GroupDrill& drill, Term term) {
     for (sim::Machine* machine : drill.bed.cluster().storage_machines()) {
         if (std::ranges::count(drill.voters, machine) > 0 || drill.bed.cluster().host_on(*machine) == nullptr) continue;
         machine->kill();
         drill.supervisor.wait(drill.bed.cluster().shape().election_timeout * 2);
-        falls_asleep(drill);
+        expect_same_term(drill, "a node outside it died", term);
         return machine->start();
     }
 }
@@ -76,7 +76,7 @@ bool drill_sleep(const GroupDrill& drill) {
         follower.resume();
         drill.supervisor.wait(shape.ping_interval * 2);
         expect_same_term(drill, "a follower stood still", term);
-        if (drill.good()) sleep_through_a_strangers_death(drill);
+        if (drill.good()) sleep_through_a_strangers_death(drill, term);
     }
     return true;
 }

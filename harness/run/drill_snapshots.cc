@@ -19,6 +19,12 @@ constexpr uint64_t segments_until_snapshot_max = 16;
 
 uint64_t segment_bytes(const GroupDrill& drill) { return drill.bed.cluster().shape().segment_bytes; }
 
+// At each ping the groups that hold the oldest segment take snapshots, and the drill's group may come last.
+Duration snapshot_time(const GroupDrill& drill) {
+    const sim::ClusterShape& shape = drill.bed.cluster().shape();
+    return Duration::seconds(5) + shape.ping_interval * (shape.data_groups + 1);
+}
+
 // Returns the sizes of the group's files of bodies on this machine.
 std::vector<uint64_t> body_files(const GroupDrill& drill, const sim::Machine& machine) {
     const sim::Platter& platter = machine.disk().platter();
@@ -49,7 +55,7 @@ void expect_snapshot(const GroupDrill& drill, const sim::Machine& voter, const s
     const auto is_cut = [&, last = drill.status(&voter).last] { return drill.status(&voter).first > last; };
     send_until(drill, segments_until_snapshot_max, is_cut);
     if (!drill.good()) return;
-    drill.ground.expect("L28", fmt::format("{} cuts its log although {}", voter.name(), although), Duration::seconds(5),
+    drill.ground.expect("L28", fmt::format("{} cuts its log although {}", voter.name(), although), snapshot_time(drill),
                         is_cut);
 }
 
@@ -63,7 +69,7 @@ void fill_the_receivers_disk(const GroupDrill& drill, sim::Machine& receiver, ui
     receiver.disk().set_full(false);
 }
 
-void break_off_a_transfer(const GroupDrill& drill) {
+bool break_off_a_transfer(const GroupDrill& drill) {
     sim::Machine& sender = *drill.voters[0];
     sim::Machine& receiver = *drill.voters[1];
     // The receiver keeps the bodies of its own, older state, and the garbage in their files.
@@ -75,7 +81,7 @@ void break_off_a_transfer(const GroupDrill& drill) {
     const LogIndex last = drill.status(&sender).commit;
     receiver.start();
     const auto half_done = [&] { return stored_bytes(drill, receiver) > own_bytes; };
-    if (!drill.good() || !drill.bed.clock().run_until(half_done, Duration::seconds(10))) return;
+    if (!drill.good() || !drill.bed.clock().run_until(half_done, Duration::seconds(10))) return false;
     const uint64_t way = draw(drill.bed.plan().seed, Concern::drill, 0, 11) % 6;
     if (way < 2) {
         sim::Machine& victim = way == 0 ? sender : receiver;
@@ -90,33 +96,36 @@ void break_off_a_transfer(const GroupDrill& drill) {
     }
     drill.ground.expect("L28", "a follower catches up although its snapshot was broken off", Duration::seconds(15),
                         [&] { return drill.status(&receiver).applied >= last; });
+    return true;
 }
 
-void fill_the_disk_under_a_snapshot(const GroupDrill& drill) {
+bool fill_the_disk_under_a_snapshot(const GroupDrill& drill) {
     sim::Machine& victim = *drill.voters[2];
     drill.supervisor.wait(Duration::seconds(1));
     const auto carries = [&, before = stored_bytes(drill, victim)] { return stored_bytes(drill, victim) > before; };
     send_until(drill, segments_until_snapshot_max, carries);
-    if (!drill.bed.clock().run_until(carries, Duration::seconds(5))) return;
+    if (!drill.bed.clock().run_until(carries, snapshot_time(drill))) return false;
     victim.disk().set_full(true);
     drill.supervisor.wait(Duration::seconds(1));
     victim.disk().set_full(false);
     drill.supervisor.wait(Duration::seconds(2));
     expect_snapshot(drill, victim, "its disk was full during a snapshot");
+    return true;
 }
 
 // Nobody receives the message, so only the snapshot can find the damage.
-void rot_before_a_snapshot(const GroupDrill& drill, FaultInjector& faults, const WorkClient& client) {
+bool rot_before_a_snapshot(const GroupDrill& drill, FaultInjector& faults, const WorkClient& client) {
     sim::Machine& victim = *drill.voters[2];
     PlannedOperation send;
     send.queue = drill.ground.calm();
     send.bodies.push_back({1'000, 0});
     const uint32_t ordinal = drill.ground.ask(send);
     drill.supervisor.wait(Duration::milliseconds(500));
-    if (ordinal == 0 || !drill.good()) return;
+    if (ordinal == 0 || !drill.good()) return false;
     faults.note_damage(victim);
-    rot_copies(victim, client.content(ordinal, 0, 1'000).text().substr(0, 64));
+    if (rot_copies(victim, client.content(ordinal, 0, 1'000).text().substr(0, 64)) == 0) return false;
     expect_snapshot(drill, victim, "a body in it has rotted");
+    return true;
 }
 
 // Garbage is given back file by file, so one large file would keep all of it.
@@ -134,11 +143,11 @@ void check_sizes_of_files(const GroupDrill& drill) {
 
 bool drill_snapshots(const GroupDrill& drill, FaultInjector& faults, const WorkClient& client) {
     if (segment_bytes(drill) > 256 << 10) return false;
-    break_off_a_transfer(drill);
-    if (drill.good()) fill_the_disk_under_a_snapshot(drill);
-    if (drill.good()) rot_before_a_snapshot(drill, faults, client);
+    const bool broken_off = break_off_a_transfer(drill);
+    const bool filled = drill.good() && fill_the_disk_under_a_snapshot(drill);
+    const bool rotted = drill.good() && rot_before_a_snapshot(drill, faults, client);
     check_sizes_of_files(drill);
-    return true;
+    return broken_off && filled && rotted;
 }
 
 }  // namespace quern::harness

@@ -1,11 +1,12 @@
 // Drill 15 judges what a healthy cluster spends (L23). A cache that never hits, or garbage that stays, gives every
 // client the right answer.
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "harness/run/calm_watch.h"
 #include "harness/run/footprint.h"
 #include "harness/run/group_drills.h"
-#include "harness/run/judging.h"
 #include "harness/run/resting_log.h"
 
 namespace quern::harness {
@@ -125,30 +126,30 @@ void judge_garbage(const GroupDrill& drill) {
 // Each call says which replies its client has, also while other calls are under way.
 void judge_kept_replies(const GroupDrill& drill) {
     constexpr uint64_t calls = 400;
-    constexpr uint64_t reply_bytes_min = 16;
+    constexpr uint64_t reply_bytes_min = 32;
     const RunPlan& plan = drill.bed.plan();
     const auto kept_bytes = [&] {
         return drill.bed.cluster().host_on(*drill.voters[0])->data(drill.group)->state().session_memory_bytes();
     };
     const uint64_t before = kept_bytes();
+    // A slow sync lets calls pile up for a moment, so the least of the second half counts.
+    uint64_t least = UINT64_MAX;
     for (uint64_t call = 0; call < calls; ++call) {
         drill.ground.begin_send({});
-        drill.bed.clock().run_for(Duration::microseconds(plan.latency_us + plan.sync_us / 2));
+        drill.bed.clock().run_for(Duration::microseconds(100 + plan.latency_us + plan.sync_us / 2));
+        if (call >= calls / 2) least = std::min(least, kept_bytes());
     }
-    drill.supervisor.wait(Duration::milliseconds(200));
-    const std::string text =
-        fmt::format("{} sends take the kept replies from {} to {} bytes", calls, before, kept_bytes());
-    drill.bed.tell("drill", text);
-    if (kept_bytes() > before + calls * reply_bytes_min) drill.bed.found("L23", text);
+    if (least <= before + calls / 2 * reply_bytes_min || !drill.good()) return;
+    drill.bed.found("L23", fmt::format("calls that overlap take the kept replies from {} to {} bytes", before, least));
 }
 
 }  // namespace
 
 bool drill_thrift(const GroupDrill& drill) {
-    if (!has_quick_hardware(drill.bed.plan())) return false;
     judge_steady_load(drill);
     if (drill.bed.cluster().shape().segment_bytes <= 256 << 10) judge_garbage(drill);
     if (drill.good()) judge_kept_replies(drill);
+    drill.supervisor.wait(Duration::milliseconds(200));
     drill.restart(*drill.voters[1]);
     return true;
 }

@@ -63,6 +63,9 @@ void MessageAudit::leaves(const raft::Message& message) {
 
 void MessageAudit::arrives(NodeId self, const raft::Message& message) {
     if (!bursts_.empty()) bursts_.erase({message.group, self, message.from});
+    if (watching_ && message.kind == raft::MessageKind::append_response) {
+        sent_.try_emplace({message.group, message.term, message.from});
+    }
     if (message.to == self && left_[hash_of(message) % hashes]) return;
     cluster_.found("R19",
                    fmt::format("{} takes a message of kind {} that s{} never sent like that",
@@ -76,8 +79,10 @@ const char* MessageAudit::sign_of_trouble(const raft::Message& message) {
     if (message.kind == raft::MessageKind::append_response && message.reject) return "refused entries";
     if (message.recovering) return "said that its log is damaged";
     if (message.entries.empty()) return nullptr;
-    const LogIndex before =
-        std::exchange(sent_[{message.group, message.term, message.to}], message.entries.back().index);
+    // Until a follower has answered an append, each answer to a heartbeat makes its leader probe again.
+    const auto sent = sent_.find({message.group, message.term, message.to});
+    if (sent == sent_.end()) return nullptr;
+    const LogIndex before = std::exchange(sent->second, message.entries.back().index);
     return message.entries.front().index <= before ? "sent entries a second time" : nullptr;
 }
 

@@ -39,7 +39,7 @@ private:
     std::vector<bool> left_ = std::vector<bool>(hashes);
     bool watching_ = false;
     std::string trouble_;
-    std::map<std::tuple<GroupId, Term, NodeId>, LogIndex> sent_;   // the last entry that went to each follower
+    std::map<std::tuple<GroupId, Term, NodeId>, LogIndex> sent_;  // the last entry that went to a follower that answers
     std::map<std::tuple<GroupId, NodeId, NodeId>, Burst> bursts_;  // by leader and follower
 };
 

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "harness/plan/concerns.h"
-#include "harness/run/group_drills.h"
 #include "harness/run/hostile_run.h"
 #include "harness/run/judging.h"
 #include "harness/run/replica_difference.h"
@@ -38,23 +37,7 @@ bool RunDrill::perform() {
         case Drill::full_disks: full_disks(); break;
         case Drill::hostile: hostile(); break;
         case Drill::leader_dies: leader_dies(); break;
-        case Drill::hand_over:
-        case Drill::sleep:
-        case Drill::lost_head:
-        case Drill::rotten_body:
-        case Drill::paths:
-        case Drill::doubt:
-        case Drill::stale_cache:
-        case Drill::thrift:
-        case Drill::scattered_rot:
-        case Drill::lost_balancer:
-        case Drill::outage:
-        case Drill::late_answers:
-        case Drill::last_batch:
-        case Drill::succession:
-        case Drill::repetitions:
-        case Drill::snapshots: one_group(drill); break;
-        case Drill::count: break;
+        default: one_group(drill);
     }
     judged_ = judged_ || phases_tell(bed_.history());
     return bed_.clock().time_left();
@@ -85,27 +68,33 @@ void RunDrill::one_group(Drill drill) {
     const auto damaged = [this](const sim::Machine* voter) { return faults_.damaged(*voter); };
     if (on.voters.size() < 3) return;
     if (drill == Drill::lost_head ? damaged(on.voters[1]) : std::ranges::any_of(on.voters, damaged)) return;
-    Administrator administrator(bed_, supervisor_, crew_);
-    if (drill == Drill::hand_over) judged_ = drill_hand_over(on, administrator);
-    if (drill == Drill::sleep) judged_ = drill_sleep(on);
-    if (drill == Drill::lost_head) judged_ = drill_lost_head(on);
-    if (drill == Drill::rotten_body) judged_ = drill_rotten_body(on, crew_.first());
-    if (drill == Drill::paths && all_is_well()) judged_ = drill_paths(on, administrator);
-    if (drill == Drill::doubt) judged_ = drill_doubt(on, crew_.first());
-    if (drill == Drill::stale_cache) judged_ = drill_stale_cache(on, administrator, crew_.first());
-    if (drill == Drill::thrift && all_is_well()) judged_ = drill_thrift(on);
-    if (drill == Drill::scattered_rot && all_is_well()) judged_ = drill_scattered_rot(on, faults_, crew_.first());
-    if (all_is_well() && has_quick_hardware(bed_.plan())) {
-        if (drill == Drill::lost_balancer) judged_ = drill_lost_balancer(on, administrator);
-        if (drill == Drill::outage) judged_ = drill_outage(on, administrator);
-        if (drill == Drill::late_answers) judged_ = drill_late_answers(on, administrator);
-        if (drill == Drill::last_batch) judged_ = drill_last_batch(on, faults_);
-        if (drill == Drill::succession) judged_ = drill_succession(on, administrator);
-        if (drill == Drill::repetitions) judged_ = drill_repetitions(on, administrator);
-        if (drill == Drill::snapshots) judged_ = drill_snapshots(on, faults_, crew_.first());
-    }
+    judged_ = perform_on(on, drill);
     ground_.stop_loads();
     settling_.await_answers();
+}
+
+bool RunDrill::perform_on(const GroupDrill& on, Drill drill) {
+    Administrator administrator(bed_, supervisor_, crew_);
+    const auto at_its_best = [this] { return all_is_well() && has_quick_hardware(bed_.plan()); };
+    switch (drill) {
+        case Drill::hand_over: return drill_hand_over(on, administrator);
+        case Drill::sleep: return drill_sleep(on);
+        case Drill::lost_head: return drill_lost_head(on);
+        case Drill::rotten_body: return drill_rotten_body(on, crew_.first());
+        case Drill::paths: return at_its_best() && drill_paths(on, administrator);
+        case Drill::doubt: return drill_doubt(on, crew_.first());
+        case Drill::stale_cache: return drill_stale_cache(on, administrator, crew_.first());
+        case Drill::thrift: return at_its_best() && drill_thrift(on);
+        case Drill::scattered_rot: return all_is_well() && drill_scattered_rot(on, faults_, crew_.first());
+        case Drill::lost_balancer: return at_its_best() && drill_lost_balancer(on, administrator);
+        case Drill::outage: return at_its_best() && drill_outage(on, administrator);
+        case Drill::late_answers: return at_its_best() && drill_late_answers(on, administrator);
+        case Drill::last_batch: return at_its_best() && drill_last_batch(on, faults_);
+        case Drill::succession: return at_its_best() && drill_succession(on, administrator);
+        case Drill::repetitions: return at_its_best() && drill_repetitions(on, administrator);
+        case Drill::snapshots: return at_its_best() && drill_snapshots(on, faults_, crew_.first());
+        default: QUERN_ASSERT_MSG(false, "a drill has no script"); return false;
+    }
 }
 
 // True if no disk is damaged, and every replica has caught up.

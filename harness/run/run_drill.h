@@ -7,6 +7,7 @@
 
 #include "harness/plan/drill.h"
 #include "harness/run/drill_ground.h"
+#include "harness/run/group_drills.h"
 #include "harness/run/settling.h"
 
 namespace quern::harness {
@@ -36,6 +37,7 @@ private:
     void leader_dies();  // L1: the leader of a loaded group is killed, stands still, or looks dead to one follower
 
     void one_group(Drill drill);  // group_drills.h
+    bool perform_on(const GroupDrill& on, Drill drill);
 
     sim::Machine* leading_nothing();
     void slow(sim::Machine& machine, bool on);
