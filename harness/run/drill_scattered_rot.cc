@@ -18,10 +18,14 @@ bool is_whole(const GroupDrill& drill, const sim::Machine* voter) {
     return status.leader && !status.recovering && host->node_storage()->missing_bodies(drill.group).empty();
 }
 
-// Lets each voter write a snapshot, which moves the bodies out of the log.
-void cut_the_logs(const GroupDrill& drill) {
-    for (const sim::Machine* voter : drill.voters) {
-        drill.bed.cluster().host_on(*voter)->groups().at(drill.group)->take_snapshot();
+// Lets all voters, none or some write a snapshot, which moves the bodies out of the log. Those that have written none
+// may then be sent one that lacks a body which they have.
+void cut_logs(const GroupDrill& drill) {
+    const uint64_t random = draw(drill.bed.plan().seed, Concern::drill, 0, 9);
+    const uint64_t chosen = random % 4 == 0 ? UINT64_MAX : random % 4 == 1 ? 0 : random >> 8;
+    for (size_t i = 0; i < drill.voters.size(); ++i) {
+        if ((chosen >> i & 1) == 0) continue;
+        drill.bed.cluster().host_on(*drill.voters[i])->groups().at(drill.group)->take_snapshot();
     }
     drill.supervisor.wait(Duration::seconds(1));
 }
@@ -54,7 +58,7 @@ bool drill_scattered_rot(const GroupDrill& drill, FaultInjector& faults, const W
     }
     drill.ground.send_one();
     drill.supervisor.wait(Duration::seconds(1));
-    if (draw(drill.bed.plan().seed, Concern::drill, 0, 9) % 2 == 0) cut_the_logs(drill);
+    cut_logs(drill);
     bool all_rotted = true;
     for (size_t i = 0; i < drill.voters.size(); ++i) {
         drill.voters[i]->kill();
