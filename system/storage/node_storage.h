@@ -67,6 +67,8 @@ public:
         Term term;
     };
     std::vector<LostEntry> lost_entries(GroupId group, size_t count_max) const;
+    // Returns the log's last entry that is known to have this term, damaged or not; 0: none.
+    LogIndex last_of_term(GroupId group, Term term) const;
 
     // Reads bodies from wherever they lie. Gives one result for each, in order: not_found if the body was dropped,
     // corrupt if it is damaged here. A request that has to read from disk waits for its turn: all such requests

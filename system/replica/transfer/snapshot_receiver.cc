@@ -1,5 +1,6 @@
 #include "system/replica/transfer/snapshot_receiver.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "system/base/planted_bug.h"
@@ -81,11 +82,14 @@ void SnapshotReceiver::store_bodies(wire::SnapshotChunk chunk, Done done) {
 }
 
 // Notes bodies that the sender lacks and this node's log may hold. They must be copied, since the log goes when the
-// snapshot is installed. Entries not committed here are left out: they may differ from the sender's.
+// snapshot is installed, and may hold the last good copy. Entries that may differ from the sender's are left out.
 void SnapshotReceiver::keep_own(const std::vector<BodyRef>& absent) {
-    const LogIndex commit = group_.status().commit;
+    if (absent.empty()) return;
+    // After a restart this node does not know how much is committed. But one leader wrote all entries of the snapshot's
+    // term, so a log that has one of them equals the sender's up to there.
+    const LogIndex same = std::max(group_.status().commit, storage_.last_of_term(group_.group(), offer_.meta.term));
     for (const BodyRef& body : absent) {
-        if (body.index <= commit) own_.push_back(body);
+        if (body.index <= same) own_.push_back(body);
     }
 }
 

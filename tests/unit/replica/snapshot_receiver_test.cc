@@ -9,6 +9,7 @@ namespace {
 struct SnapshotReceiverTest : MailboxTest {
     static constexpr const char* their_state = "9 2 3000 8 3000";
     static constexpr BodyRef common{LogIndex(2), 0, 3000};
+    static constexpr BodyRef third{LogIndex(3), 0, 3000};
     static constexpr BodyRef theirs{LogIndex(8), 0, 3000};
 
     void SetUp() override {
@@ -40,6 +41,14 @@ struct SnapshotReceiverTest : MailboxTest {
         const wire::SnapshotReply last = send_chunk(chunk(9, 2, ""));
         EXPECT_TRUE(last.accepted && last.done);
     }
+    void receive_without_bodies() {
+        EXPECT_TRUE(send_chunk(chunk(9, 0, "9 2 3000 3 3000")).accepted);
+        wire::SnapshotChunk absent = chunk(9, 1, "");
+        absent.last = false;
+        absent.absent = {common, third};
+        EXPECT_TRUE(send_chunk(absent).accepted);
+        EXPECT_TRUE(send_chunk(chunk(9, 2, "")).done);
+    }
 
     std::optional<SnapshotReceiver> receiver;
 };
@@ -66,16 +75,22 @@ TEST_F(SnapshotReceiverTest, what_is_said_to_be_installed_outlives_a_power_cut) 
     EXPECT_EQ(read(theirs), content('x'));
 }
 
-// Only a committed entry of the own log is certainly the message that the sender lacks.
-TEST_F(SnapshotReceiverTest, of_the_own_log_what_is_not_committed_is_not_kept) {
-    EXPECT_TRUE(send_chunk(chunk(9, 0, "9 2 3000 3 3000")).accepted);
-    wire::SnapshotChunk absent = chunk(9, 1, "");
-    absent.last = false;
-    absent.absent = {common, {LogIndex(3), 0, 3000}};
-    EXPECT_TRUE(send_chunk(absent).accepted);
-    EXPECT_TRUE(send_chunk(chunk(9, 2, "")).done);
+// The follower does not know that its third entry is committed. The leader that wrote it wrote the snapshot's last one.
+TEST_F(SnapshotReceiverTest, an_own_entry_of_the_snapshots_term_gives_the_body_that_the_sender_lacks) {
+    receive_without_bodies();
     EXPECT_EQ(read(common), content('c'));
-    EXPECT_NE(read({LogIndex(3), 0, 3000}), content('d'));
+    EXPECT_EQ(read(third), content('d'));
+}
+
+// A later leader may have written another entry there.
+TEST_F(SnapshotReceiverTest, an_own_entry_of_an_earlier_term_gives_it_only_if_it_is_committed) {
+    wire::SnapshotOffer later = offer(9, 2);
+    later.meta.term = Term(2);
+    receiver.emplace(storage(), *life->group, later);
+    ASSERT_TRUE(reply_to([this](auto done) { receiver->start(std::move(done)); }).accepted);
+    receive_without_bodies();
+    EXPECT_EQ(read(common), content('c'));
+    EXPECT_NE(read(third), content('d'));
 }
 
 TEST_F(SnapshotReceiverTest, a_chunk_out_of_order_ends_it_and_leaves_nothing_behind) {
