@@ -145,6 +145,9 @@ void Raft::on_deadline(Instant now) {
     if (is_leader()) {
         leader_deadline();
     } else if (may_campaign() && now_ >= election_deadline_ && !listens_first()) {
+        // Our requests for votes still wait for the disk. If it is stuck, each further term would only end the
+        // elections of others.
+        if (hard_.voted_for == options_.self && hard_persisted_ != hard_) return arm_election_deadline();
         if (role_ == Role::pre_candidate && hurries()) {
             arm_election_deadline();
             return ask_for_pre_votes();  // what was granted still counts

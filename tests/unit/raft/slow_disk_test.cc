@@ -79,6 +79,27 @@ TEST(SlowDisk, candidates_have_time_for_their_votes) {
     }
 }
 
+// The others would learn of each new term when they ask for pre-votes, and begin to wait again.
+TEST(SlowDisk, a_candidate_whose_vote_is_not_written_begins_no_further_term) {
+    const NodeId stuck(2);
+    Cluster cluster;
+    for (const NodeId id : ids({1, 2, 3})) cluster.add(id, {ids({1, 2, 3}), {}, {}});
+    cluster.campaign(dead);
+    cluster.settle();
+    cluster.crash(dead);
+    const Term before = cluster.raft(stuck).term();
+    cluster.node(stuck).disk_held = true;
+    for (int i = 0; i < 200; ++i) {
+        cluster.skip(Duration::milliseconds(100));
+        cluster.fire_due(stuck);
+        cluster.settle();
+    }
+    EXPECT_EQ(cluster.raft(stuck).term(), before.next());
+    cluster.persist_all(stuck);
+    cluster.settle();
+    EXPECT_EQ(cluster.raft(stuck).role(), Role::leader);
+}
+
 // Each time a link comes up, a node that knows no leader could stand at once, and overtake the candidate that has its
 // vote.
 TEST(SlowDisk, a_peer_that_comes_and_goes_keeps_nobody_from_being_elected) {
