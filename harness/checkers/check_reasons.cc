@@ -1,5 +1,7 @@
 #include "harness/checkers/check_reasons.h"
 
+#include <algorithm>
+
 namespace quern::harness {
 
 namespace {
@@ -15,6 +17,14 @@ bool has_reason(const Operation& op, const Reasons& reasons, bool faults) {
         case ErrorCode::protocol_error: return reasons.corrupt_bytes;
         default: return faults && comes_of_faults(op.error);
     }
+}
+
+// Each time its queue is made anew, a call starts again after a longer pause.
+bool chased_its_queue(const History& history, const Operation& call) {
+    return 2 <= std::ranges::count_if(history.operations, [&call](const Operation& op) {
+               return op.kind == OpKind::create_queue && op.ok() && op.queue == call.queue &&
+                      op.invoked_ns <= call.returned_ns && op.returned_ns >= call.invoked_ns;
+           });
 }
 
 }  // namespace
@@ -44,6 +54,7 @@ void check_reasons(const History& history, const Reasons& reasons, Verdict& verd
         if (!has_reason(op, reasons, faults)) {
             verdict.add("Q21", "a call was refused for a reason that was not there: " + to_string(op), op.returned_ns);
         } else if (!faults && took_ms > op.wait_ms + slack_ms) {
+            if (took_ms <= op.wait_ms + Reasons{}.call_ms_max && chased_its_queue(history, op)) continue;
             verdict.add("L2", "a call was slow though nothing was in its way: " + to_string(op), op.returned_ns);
         }
     }

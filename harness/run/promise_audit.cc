@@ -142,6 +142,9 @@ void PromiseAudit::check_kept(NodeId self, GroupId group) {
     const bool has = status.last >= promised.index &&
                      (promised.index < status.first || raft->term_at(promised.index) == promised.term);
     if (has) return;
+    // A leader between the entry's term and the one that committed it may lack it, and its appends may come late.
+    const LogPosition last{raft->term_at(status.last), status.last};
+    if (last.term > promised.term && status.commit < promised.index && !cluster_.is_truth(group, last)) return;
     cluster_.found(fresh ? "R10" : "R7",
                    fmt::format("{} acknowledged entry {} (term {}), which is committed; {} its log ends at {} and it "
                                "does not know of any damage",

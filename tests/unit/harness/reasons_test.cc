@@ -40,6 +40,18 @@ TEST(Reasons, a_poll_ends_with_its_wait) {
     EXPECT_TRUE(passes(written, {.faults = true}));
 }
 
+TEST(Reasons, a_call_has_more_time_if_its_queue_is_made_anew_twice_meanwhile) {
+    WrittenHistory written;
+    written.add(OpKind::send, 10, 310);
+    written.add(OpKind::create_queue, 20, 21);
+    written.add(OpKind::create_queue, 400, 401);
+    EXPECT_FALSE(passes(written, {.call_ms_max = 250}));
+    written.add(OpKind::create_queue, 100, 101);
+    EXPECT_TRUE(passes(written, {.call_ms_max = 250}));
+    written.add(OpKind::send, 10, 1'011);
+    EXPECT_FALSE(passes(written, {.call_ms_max = 250}));
+}
+
 TEST(Reasons, faults_excuse_nothing_that_ended_before_them) {
     WrittenHistory written;
     const int64_t returned_ns = written.add(OpKind::send, 10, 210).returned_ns;
