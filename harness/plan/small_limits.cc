@@ -77,8 +77,8 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(woken_polls_max, 1),
     QUERN_LIMIT(poll_refusal_pause, 1),
     QUERN_LIMIT(tick_retry_pause, 2),
-    QUERN_LIMIT(catalogue_entry_commands_max, 1),
-    QUERN_LIMIT(catalogue_entry_bytes_target, 1),
+    QUERN_THROTTLE(catalogue_entry_commands_max, 1),  // the catalogue has one entry under way at a time
+    QUERN_THROTTLE(catalogue_entry_bytes_target, 1),
     QUERN_LIMIT(changes_per_answer_max, 1),
     QUERN_LIMIT(queues_per_answer_max, 1),
     QUERN_LIMIT(users_per_answer_max, 1),
