@@ -281,6 +281,10 @@ void Call::retry(const Error& why) {
 void Call::on_retry_due() {
     const Instant now = context_.env().clock.now();
     if (now >= last_moment()) return deadline_passed();
+    // The balancer that has just failed might use up another attempt, and the next one is about to be connected.
+    if (!options_.endpoint && context_.links().stands_in(endpoint_)) {
+        return timer_.start(std::min(now + Duration::milliseconds(5), last_moment()), [this] { on_retry_due(); });
+    }
     const bool paid = context_.budget().take(retries_, context_.calls_under_way(), now);
     ++retries_;
     const bool found_no_room = last_error_.code == ErrorCode::over_limit && now >= wait_ends();

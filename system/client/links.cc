@@ -125,8 +125,17 @@ void Links::failed(size_t endpoint) {
     if (endpoint == preferred_) prefer_next(endpoint);
 }
 
+bool Links::stands_in(size_t endpoint) {
+    if (!unanswered_.pending() || endpoint == preferred_) return false;
+    const Choice choice = choose(std::nullopt);
+    return choice.link != nullptr && choice.endpoint == endpoint;
+}
+
 void Links::prefer_next(size_t after) {
     preferred_ = (after + 1) % slots_.size();
+    if (!slots_[preferred_].started && up_count() > 0) {
+        unanswered_.start(env_.clock.now() + silence_min, [this] { look_further(); });
+    }
     want(preferred_);
 }
 

@@ -36,6 +36,8 @@ public:
     Choice choose(std::optional<size_t> endpoint);
     // Notes that a request to this endpoint failed or was not answered. Another one is then preferred.
     void failed(size_t endpoint);
+    // True if choose() would give this endpoint only because the preferred one has been dialed a moment ago.
+    bool stands_in(size_t endpoint);
     // Expects an answer soon to what was just sent there. `bytes` is how much this client has under way. If nothing at
     // all comes, not even the answer to a ping, the connection is given up: its machine stands still or is out of
     // reach.
@@ -80,7 +82,7 @@ private:
     LinksHandler& handler_;
     std::deque<Slot> slots_;
     size_t preferred_;
-    OwnedTimer unanswered_;  // runs while calls wait for the first link
+    OwnedTimer unanswered_;  // runs while calls wait for a link that is dialed for the first time
     Error last_error_{ErrorCode::connection_refused, "no connection was tried yet"};
 };
 

@@ -157,6 +157,31 @@ TEST_F(Failover, a_balancer_that_finds_no_answer_is_left_for_another) {
     }
 }
 
+TEST_F(Failover, a_retry_waits_a_moment_for_the_next_balancer_but_not_for_one_that_stands_still) {
+    const auto finds_none_at_first = [](FakeBalancer& b, const Seen& seen) {
+        if (b.seen.size() > 1) return b.answer_send(seen);
+        b.answer_error(seen, Error(ErrorCode::outcome_unknown).with_outcome(Outcome::unknown));
+    };
+    for (const bool stands_still : {false, true}) {
+        FakeBalancer one(w.b1, finds_none_at_first);
+        FakeBalancer two(w.b2, finds_none_at_first);
+        Options options = w.options(true);
+        options.backoff_min = Duration::microseconds(2);  // the retry is due before a handshake can end
+        Client client(w.host.env(), options);
+        send(client);
+        ASSERT_TRUE(w.wait([&] { return one.seen.size() + two.seen.size() == 1; }, Duration::seconds(1)));
+        FakeBalancer& first = one.seen.empty() ? two : one;
+        FakeBalancer& second = one.seen.empty() ? one : two;
+        sim::Machine& other = one.seen.empty() ? w.b1 : w.b2;
+        second.behaviour_ = answer_send;
+        if (stands_still) other.pause();
+        EXPECT_TRUE(w.wait([&] { return sent.done(); }, Duration::milliseconds(250)));
+        EXPECT_EQ(first.seen.size(), stands_still ? 2u : 1u);
+        if (stands_still) other.resume();
+        w.world.run_for(Duration::seconds(1));
+    }
+}
+
 // The token counts only in the queue to which it was sent, not in another one of the same name.
 TEST_F(Failover, what_may_be_done_in_a_queue_is_not_asked_of_its_successor) {
     FakeBalancer balancer(w.b1, answer_send);
