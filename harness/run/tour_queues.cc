@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/plan/small_limits.h"
 #include "harness/run/judging.h"
 #include "harness/run/tours.h"
 #include "system/metadata/validate.h"
@@ -116,6 +117,9 @@ void Tours::messages() {
     // A receive that takes all and is repeated finds the queue empty, and must get its messages all the same.
     const auto count = static_cast<uint32_t>(random_.below(2) == 0 ? sent.size() : 1 + random_.below(sent.size()));
     const auto received = ask<wire::ReceiveResponse>(wire::ReceiveRequest{count, 0, -1}).messages;
+    // If its session was pushed out meanwhile, the repetition looks like a new receive.
+    const RunPlan& plan = bed_.plan();
+    if (received.empty() && (plan.sessions_max != 0 || plan.small_tables != 0 || throttles(plan.limits))) lost_ = true;
     expect_shown(received, {sent.begin(), sent.begin() + count});
     if (lost_) return;
     const auto peeked = ask<wire::PeekResponse>(wire::PeekRequest{results[0].seq, 1000}).messages;
