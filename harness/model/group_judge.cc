@@ -31,6 +31,8 @@ void GroupJudge::found(const char* invariant, const std::string& text) const {
 }
 
 void GroupJudge::begin(LogIndex index, ClusterTime time, int64_t now_ns) {
+    // A node that is still starting reports only entries with commands. The others have no time, but end what is due.
+    while (index_ && index_.next() < index) begin(index_.next(), time_, now_ns);
     now_ns_ = now_ns;
     index_ = index;
     if (time < time_) {
