@@ -4,6 +4,16 @@
 
 namespace quern::replica {
 
+namespace {
+
+bool is_success(const wire::Frame& frame) {
+    const Result<wire::QueryReply> reply = wire::decode_query_reply(frame);
+    const auto* answer = reply ? std::get_if<wire::ChangeAnswer>(&reply->answer) : nullptr;
+    return answer != nullptr && std::holds_alternative<metadata::NodeRecord>(answer->reply.result);
+}
+
+}  // namespace
+
 void Registration::bootstrap_if_needed() {
     if (bootstrapping_ || groups_.catalogue().bootstrapped()) return;
     Env& env = host_.env();
@@ -35,6 +45,7 @@ void Registration::register_disk() {
         return host_.storage_failed(Error(
             ErrorCode::data_foreign, fmt::format("node {} joined the cluster with another disk", options_.self.value)));
     }
+    if (registered_) return;
     metadata::NodeRecord record = *known;
     record.uuid = own;
     metadata::Command command;
@@ -44,7 +55,10 @@ void Registration::register_disk() {
     link::Link* link = links_.connected(leader);
     if (link == nullptr) return;
     link->request(wire::FrameKind::query, wire::encode(wire::Query(wire::Change{std::move(command)})),
-                  host_.env().clock.now() + options_.ping_interval, [](auto) {});
+                  host_.env().clock.now() + options_.ping_interval,
+                  guard_.wrap([this](const Result<wire::Frame>& frame) {
+                      if (frame && is_success(*frame)) registered_ = true;
+                  }));
 }
 
 }  // namespace quern::replica

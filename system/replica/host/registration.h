@@ -25,6 +25,7 @@ private:
     HostedGroups& groups_;
     PeerLinks& links_;
     bool bootstrapping_ = false;
+    bool registered_ = false;  // the leader has said so; the catalogue here may lag behind for long
     LifeGuard guard_;
 };
 
