@@ -43,6 +43,14 @@ Result<void> reconcile(GroupLog& log, const CheckpointRecord& cp, const Loss& lo
 
 }  // namespace
 
+bool replaces_log(const GroupLogs& groups, const Record& record) {
+    const auto* snapshot = record.as<SnapshotRecord>();
+    const auto log = snapshot == nullptr ? groups.end() : groups.find(record.group);
+    if (log == groups.end() || snapshot->index <= log->second.snapshot_index) return false;
+    const Position* last = log->second.at(snapshot->index);
+    return last == nullptr || last->term() != snapshot->term;
+}
+
 Result<void> apply_record(GroupLogs& groups, const Record& r, uint64_t segment, uint64_t batch_offset, bool damaged) {
     if (auto sane = check_indices(r); !sane) return sane;
     if (const auto* create = r.as<CreateRecord>()) {

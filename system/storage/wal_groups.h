@@ -21,6 +21,9 @@ struct Loss {
 // Applies one record that is not part of a checkpoint. corrupt: it cannot follow what came before.
 Result<void> apply_record(GroupLogs& groups, const Record& record, uint64_t segment, uint64_t batch_offset,
                           bool damaged);
+// True for a snapshot whose last entry the log lacks, before the record is applied. The log's entries may then differ
+// from those that the snapshot was made of.
+bool replaces_log(const GroupLogs& groups, const Record& record);
 
 // Makes `groups` agree with the checkpoint in a segment's first batch, which is the truth about
 // hard states, snapshots and the logs' ends. After a loss, what may have been cut and rewritten in

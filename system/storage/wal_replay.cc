@@ -262,6 +262,7 @@ Result<void> WalReplay::apply(const ParsedBatch& batch) {
     for (size_t i = 0; i < head.records.size(); ++i) {
         const Record& r = head.records[i];
         const bool damaged = batch.damaged[i];
+        if (replaces_log(groups_, r)) cache_.forget(r.group);
         auto done = apply_record(groups_, r, head.segment, head.offset_bytes, damaged);
         if (!done) return done;
         if (const auto* truncate = r.as<TruncateRecord>()) cache_.cut(r.group, truncate->index);
