@@ -50,7 +50,7 @@ void SnapshotReceiver::chunk(wire::SnapshotChunk chunk, Done done) {
         return reply(done, fail(ErrorCode::protocol_error), false);
     }
     ++next_ordinal_;
-    keep_own(chunk.absent);
+    own_.insert(own_.end(), chunk.absent.begin(), chunk.absent.end());
     if (!chunk.bodies.empty()) return store_bodies(std::move(chunk), std::move(done));
     if (chunk.last) return finish(std::move(done));
     if (chunk.bytes.empty()) return reply(done, {}, false);
@@ -81,20 +81,23 @@ void SnapshotReceiver::store_bodies(wire::SnapshotChunk chunk, Done done) {
     }
 }
 
-// Notes bodies that the sender lacks and this node's log may hold. They must be copied, since the log goes when the
-// snapshot is installed, and may hold the last good copy. Entries that may differ from the sender's are left out.
-void SnapshotReceiver::keep_own(const std::vector<BodyRef>& absent) {
-    if (absent.empty()) return;
+// Leaves in `own_` the bodies that the sender lacks and this node's log may hold. They must be copied, since the log
+// goes when the snapshot is installed, and may hold the last good copy.
+void SnapshotReceiver::leave_out_unproven() {
+    if (own_.empty()) return;
+    LogIndex same = group_.status().commit;
     // After a restart this node does not know how much is committed. But one leader wrote all entries of the snapshot's
-    // term, so a log that has one of them equals the sender's up to there.
-    const LogIndex same = std::max(group_.status().commit, storage_.last_of_term(group_.group(), offer_.meta.term));
-    for (const BodyRef& body : absent) {
-        if (body.index <= same) own_.push_back(body);
+    // term, so a log that has one of them equals the sender's up to there. Once the log has the sender's term, no
+    // earlier leader can change that.
+    if (storage_.log_of(group_.group()).term >= offer_.term) {
+        same = std::max(same, storage_.last_of_term(group_.group(), offer_.meta.term));
     }
+    std::erase_if(own_, [same](const BodyRef& body) { return body.index > same; });
 }
 
 void SnapshotReceiver::finish(Done done) {
     begin();
+    leave_out_unproven();
     if (own_.empty()) return sync_bodies(std::move(done));
     stored_.insert(stored_.end(), own_.begin(), own_.end());
     // Bodies that cannot be copied are lost here as they are at the sender.

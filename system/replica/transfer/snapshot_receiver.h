@@ -31,7 +31,7 @@ private:
     void begin();
     void append(Buffer bytes, Done done);
     void store_bodies(wire::SnapshotChunk chunk, Done done);
-    void keep_own(const std::vector<BodyRef>& absent);
+    void leave_out_unproven();
     void finish(Done done);
     void sync_bodies(Done done);
     void finish_file(Done done);

@@ -15,7 +15,15 @@ struct SnapshotReceiverTest : MailboxTest {
     void SetUp() override {
         MailboxTest::SetUp();
         ASSERT_NO_FATAL_FAILURE(follow());
-        receiver.emplace(storage(), *life->group, offer(9));
+        begin_with(offer(9));
+    }
+    static wire::SnapshotOffer of_second_term() {
+        wire::SnapshotOffer later = offer(9, 2);
+        later.meta.term = Term(2);
+        return later;
+    }
+    void begin_with(const wire::SnapshotOffer& offered) {
+        receiver.emplace(storage(), *life->group, offered);
         ASSERT_TRUE(reply_to([this](auto done) { receiver->start(std::move(done)); }).accepted);
     }
     wire::SnapshotReply reply_to(const std::function<void(SnapshotReceiver::Done)>& ask) {
@@ -40,6 +48,17 @@ struct SnapshotReceiverTest : MailboxTest {
         EXPECT_EQ(state.applied, LogIndex(2));
         const wire::SnapshotReply last = send_chunk(chunk(9, 2, ""));
         EXPECT_TRUE(last.accepted && last.done);
+    }
+    void restart_with_a_cache() {
+        machine.kill();
+        receiver.reset();
+        end();
+        machine.start();
+        options.payload_cache_bytes = 1 << 20;
+        life = live(machine.env());
+        ASSERT_NE(life, nullptr);
+        life->start(state, nullptr, {NodeId(1), NodeId(2), NodeId(3)});
+        run(Duration::seconds(5));
     }
     void receive_without_bodies() {
         EXPECT_TRUE(send_chunk(chunk(9, 0, "9 2 3000 3 3000")).accepted);
@@ -84,13 +103,36 @@ TEST_F(SnapshotReceiverTest, an_own_entry_of_the_snapshots_term_gives_the_body_t
 
 // A later leader may have written another entry there.
 TEST_F(SnapshotReceiverTest, an_own_entry_of_an_earlier_term_gives_it_only_if_it_is_committed) {
-    wire::SnapshotOffer later = offer(9, 2);
-    later.meta.term = Term(2);
-    receiver.emplace(storage(), *life->group, later);
-    ASSERT_TRUE(reply_to([this](auto done) { receiver->start(std::move(done)); }).accepted);
+    receive(NodeId(2), Term(2), {});
+    run();
+    begin_with(of_second_term());
     receive_without_bodies();
     EXPECT_EQ(read(common), content('c'));
     EXPECT_NE(read(third), content('d'));
+}
+
+// Until the follower has heard of the sender's term, a leader in between may still replace the entry.
+TEST_F(SnapshotReceiverTest, an_own_entry_gives_nothing_while_an_earlier_leader_may_replace_it) {
+    begin_with(offer(9, 3));
+    receive_without_bodies();
+    EXPECT_EQ(read(common), content('c'));
+    EXPECT_NE(read(third), content('d'));
+}
+
+// The follower's fourth entry was never committed, and is still in its cache. The snapshot has another message there.
+TEST_F(SnapshotReceiverTest, a_message_of_the_snapshot_is_not_read_from_the_entry_that_it_replaced) {
+    ASSERT_NO_FATAL_FAILURE(restart_with_a_cache());
+    const BodyRef fourth{LogIndex(4), 0, 3000};
+    hear({command(4)}, LogIndex(3), LogIndex(2));
+    begin_with(of_second_term());
+    EXPECT_TRUE(send_chunk(chunk(9, 0, "9 4 3000")).accepted);
+    wire::SnapshotChunk bodies = body_chunk(1);
+    bodies.bodies = {fourth};
+    EXPECT_TRUE(send_chunk(bodies).accepted);
+    EXPECT_TRUE(send_chunk(chunk(9, 2, "")).done);
+    EXPECT_EQ(read(fourth), content('x'));
+    ASSERT_NO_FATAL_FAILURE(restart_with_a_cache());
+    EXPECT_EQ(read(fourth), content('x'));
 }
 
 TEST_F(SnapshotReceiverTest, a_chunk_out_of_order_ends_it_and_leaves_nothing_behind) {
