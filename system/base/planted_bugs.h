@@ -402,5 +402,9 @@
     X(unreadable_batch_is_torn, "storage", \
       "a last batch with an unreadable sector counts as never acknowledged") \
     X(group_knows_no_owner, "balancer", \
-      "a group is not told who owns a queue")
+      "a group is not told who owns a queue") \
+    X(cache_outlives_its_log, "storage", \
+      "entries that a peer's snapshot has replaced stay in the cache") \
+    X(earlier_terms_ignored, "raft", \
+      "a follower keeps a body that a snapshot lacks only if it is of the snapshot's term")
 // clang-format on

@@ -17,7 +17,14 @@ public:
         // An entry may be larger than a step: then its first body makes one.
         while (next_ < live_.size() && (items_.empty() || bytes_ < store_.env_.tuning.carry_step_bytes)) {
             const BodyRef& body = live_[next_];
-            if (body.size_bytes == 0 || bodies_.holds(body)) {
+            if (body.size_bytes == 0 || bodies_.is_written(body)) {
+                ++next_;
+                continue;
+            }
+            // Another write of it is under way, but may fail.
+            if (const Buffer* bytes = bodies_.unwritten(body)) {
+                items_.push_back({body, *bytes});
+                bytes_ += bytes->size();
                 ++next_;
                 continue;
             }

@@ -43,14 +43,15 @@ void GroupBodies::finish_recovery() {
     for (const uint32_t number : numbers) after_release(number);
 }
 
-bool GroupBodies::holds(const BodyRef& body) { return unwritten_.contains(body) || index_.find(body) != nullptr; }
+bool GroupBodies::holds(const BodyRef& body) { return unwritten_.contains(body) || is_written(body); }
 
 void GroupBodies::append(std::vector<Item> items, Callback<void(Result<void>)> written) {
     Job job;
+    job.number = ++appends_;
     for (Item& item : items) {
         QUERN_ASSERT(item.bytes.size() == item.body.size_bytes);
-        if (item.bytes.empty() || holds(item.body)) continue;
-        unwritten_.emplace(item.body, item.bytes);
+        if (item.bytes.empty() || is_written(item.body)) continue;
+        unwritten_[item.body] = {item.bytes, job.number};
         job.items.push_back(std::move(item));
     }
     job.done = std::move(written);
@@ -210,7 +211,8 @@ void GroupBodies::on_synced(Result<void> done) {
 void GroupBodies::give_up(Error error) {
     const Job& job = jobs_.front();
     for (const Item& item : job.items) {
-        if (job.moved_from == 0) unwritten_.erase(item.body);
+        const auto it = unwritten_.find(item.body);
+        if (it != unwritten_.end() && it->second.last_job == job.number) unwritten_.erase(it);
     }
     if (error.code != ErrorCode::no_space || job.is_sync) {
         error = Error(ErrorCode::io_failed, "storing bodies failed: " + error.detail);
@@ -231,7 +233,7 @@ void GroupBodies::finish_job(Result<void> result) {
 void GroupBodies::read(const BodyRef& body, Callback<void(Result<Buffer>)> done) {
     Result<Buffer> at_once;
     if (const auto it = unwritten_.find(body); it != unwritten_.end()) {
-        at_once = it->second;
+        at_once = it->second.bytes;
     } else if (const BodySlot* slot = index_.find(body)) {
         const auto segment = segments_.find(slot->segment);
         QUERN_ASSERT(segment != segments_.end());

@@ -40,9 +40,16 @@ public:
                        bool damaged);
     void finish_recovery();
 
+    // True if the body can be read here. Its write may still fail, unless is_written() is true as well.
     bool holds(const BodyRef& body);
+    bool is_written(const BodyRef& body) { return index_.find(body) != nullptr; }
+    // Returns the bytes of a body whose write is under way; null if there is none.
+    const Buffer* unwritten(const BodyRef& body) const {
+        const auto it = unwritten_.find(body);
+        return it == unwritten_.end() ? nullptr : &it->second.bytes;
+    }
     const std::set<BodyRef>& missing() const { return missing_; }
-    // Bodies that are here already are skipped. `written` runs when all are handed to the system.
+    // Bodies that are written already are skipped. `written` runs when all are handed to the system.
     void append(std::vector<Item> items, Callback<void(Result<void>)> written);
     // Makes everything durable that was appended before. It is so when `done` runs.
     void sync(Callback<void(Result<void>)> done);
@@ -79,11 +86,16 @@ private:
         std::vector<BodyLine> lines;  // for the footer, until sealed
     };
     struct Job {
+        uint64_t number = 0;  // appends count from 1; other jobs have 0
         bool is_sync = false;
         std::vector<Item> items;
         uint64_t bytes = 0;
         uint32_t moved_from = 0;  // rewriting: the segment the items come from
         Callback<void(Result<void>)> done;
+    };
+    struct Unwritten {
+        Buffer bytes;
+        uint64_t last_job = 0;  // that will try to write it
     };
     struct Rewrite;
 
@@ -115,7 +127,8 @@ private:
     uint64_t segment_bytes_;
     Listener& listener_;
     BodyIndex index_;
-    std::map<BodyRef, Buffer> unwritten_;
+    std::map<BodyRef, Unwritten> unwritten_;
+    uint64_t appends_ = 0;
     std::map<uint32_t, Segment> segments_;
     uint32_t next_number_ = 1;
     uint32_t current_ = 0;  // 0: none

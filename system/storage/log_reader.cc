@@ -108,6 +108,16 @@ void LogReader::payload(GroupId group, LogIndex index, Callback<void(Result<Buff
         guard_.wrap([done = std::move(done), payload = std::move(payload)]() mutable { done(std::move(payload)); }));
 }
 
+void LogReader::entry(GroupId group, LogIndex index, Callback<void(Term, Result<Buffer>)> done) {
+    const WriteQueue::Entry queued = writer_.queue().entry(group, index);
+    const Position* at = position(group, index);
+    const Term term = queued.decides || at == nullptr ? queued.term : at->term();
+    const Buffer* held = term ? payload_in_memory(group, index) : nullptr;
+    auto give = [term, done = std::move(done)](Result<Buffer> bytes) mutable { done(term, std::move(bytes)); };
+    if (held == nullptr) return payload(group, index, std::move(give));
+    env_.loop.post(guard_.wrap([give = std::move(give), bytes = *held]() mutable { give(std::move(bytes)); }));
+}
+
 void LogReader::read(const Position& position, Callback<void(Result<Buffer>)> done) {
     reads_.read(writer_.segments().file_of(position.segment_number()), position, std::move(done));
 }

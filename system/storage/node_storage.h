@@ -58,6 +58,12 @@ public:
     void load_entries(GroupId group, LogIndex from, LogIndex to, size_t bytes_max,
                       Callback<void(Result<std::vector<WalEntry>>)> done);
 
+    // Gives the term and payload of the entry that the log has at this index with all queued entries and truncations,
+    // without waiting for them. not_found if there is none, corrupt if it is damaged.
+    void read_entry(GroupId group, LogIndex index, Callback<void(Term, Result<Buffer>)> done) {
+        reader_.entry(group, index, std::move(done));
+    }
+
     // Returns what recovery would find of the group's log now, without payloads.
     RecoveredGroup log_of(GroupId group) const;
     // Entries of the log that are damaged here: index and term (0: not known), the first few of
@@ -69,6 +75,8 @@ public:
     std::vector<LostEntry> lost_entries(GroupId group, size_t count_max) const;
     // Returns the log's last entry that is known to have this term, damaged or not; 0: none.
     LogIndex last_of_term(GroupId group, Term term) const;
+    // Returns the payload that reads of this entry would take from the cache; null if there is none.
+    const Buffer* cached_payload(GroupId group, LogIndex index) const { return cache_.find(group, index); }
 
     // Reads bodies from wherever they lie. Gives one result for each, in order: not_found if the body was dropped,
     // corrupt if it is damaged here. A request that has to read from disk waits for its turn: all such requests

@@ -30,6 +30,13 @@ void PayloadCache::cut(GroupId group, LogIndex from) {
     }
 }
 
+void PayloadCache::forget_through(GroupId group, LogIndex last) {
+    const auto it = windows_.find(group);
+    if (it == windows_.end()) return;
+    Window& window = it->second;
+    while (!window.payloads.empty() && window.first <= last) drop_front(window);
+}
+
 void PayloadCache::forget(GroupId group) {
     const auto it = windows_.find(group);
     if (it == windows_.end()) return;
@@ -42,11 +49,8 @@ void PayloadCache::trim() {
     while (!arrivals_.empty() && (bytes_ > bytes_max_ || arrivals_.size() > arrivals_max)) {
         const Arrival oldest = arrivals_.front();
         arrivals_.pop_front();
-        const auto it = windows_.find(oldest.group);
-        if (it == windows_.end()) continue;
-        Window& window = it->second;
         // Evicting from the front keeps the window whole; what stands before `oldest` is older.
-        while (!window.payloads.empty() && window.first <= oldest.index) drop_front(window);
+        forget_through(oldest.group, oldest.index);
     }
 }
 

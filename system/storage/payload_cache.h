@@ -21,6 +21,8 @@ public:
     void put_absent(GroupId group, LogIndex index) { add(group, index, std::nullopt); }
     // Forgets entries at and above `from`.
     void cut(GroupId group, LogIndex from);
+    // Forgets entries at and below `last`.
+    void forget_through(GroupId group, LogIndex last);
     void forget(GroupId group);
     void trim();
 

@@ -56,9 +56,12 @@ Result<void> WalReplay::finish() {
         return fail(ErrorCode::corrupt, "the last WAL batches are damaged, or cannot be read");
     }
     held_.clear();
-    // Lost batches may have replaced entries. The cache then still has the payloads of the old ones.
-    for (const auto& [group, log] : groups_)
+    // A peer's snapshot, or batches that are lost, may have replaced entries. The cache keeps only what the log vouches
+    // for.
+    for (const auto& [group, log] : groups_) {
         cache_.cut(group, log.faulty_from() ? log.faulty_from() : log.last().next());
+        cache_.forget_through(group, log.snapshot_index);
+    }
     if (illegible_ && next_sequence_ == 0) {
         return fail(ErrorCode::corrupt, "no WAL segment has a legible batch");
     }
@@ -262,7 +265,6 @@ Result<void> WalReplay::apply(const ParsedBatch& batch) {
     for (size_t i = 0; i < head.records.size(); ++i) {
         const Record& r = head.records[i];
         const bool damaged = batch.damaged[i];
-        if (replaces_log(groups_, r)) cache_.forget(r.group);
         auto done = apply_record(groups_, r, head.segment, head.offset_bytes, damaged);
         if (!done) return done;
         if (const auto* truncate = r.as<TruncateRecord>()) cache_.cut(r.group, truncate->index);

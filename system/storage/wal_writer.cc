@@ -98,7 +98,7 @@ void WalWriter::write_batch(size_t count, std::vector<Record> checkpoint) {
 void WalWriter::apply_batch(const Batch& batch, const std::vector<Buffer>& payloads) {
     size_t next_payload = 0;
     for (const Record& r : batch.head.records) {
-        if (replaces_log(groups_, r)) cache_.forget(r.group);
+        if (replaces_log(groups_, r) && !PLANTED(cache_outlives_its_log)) cache_.forget(r.group);
         const auto applied = apply_record(groups_, r, batch.head.segment, batch.head.offset_bytes, false);
         QUERN_ASSERT(applied.has_value());
         if (const auto* entry = r.as<EntryRecord>()) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "system/storage/wal_groups.h"
+
 namespace quern::storage {
 
 namespace {
@@ -27,6 +29,8 @@ Result<void> WriteQueue::add(const std::vector<GroupChange>& changes, Durable& d
             const auto pending = ends_.find(change.group);
             at->second = pending != ends_.end() ? pending->second : log_ends(groups_, change.group);
         }
+        // After damage Raft's log is shorter than this one, so it overwrites entries without a truncation.
+        if (!change.entries.empty() && change.entries.front().index <= at->second.last) ++write.cuts;
         Result<void> checked = check_change(at->second, change);
         if (!checked) return checked;
         append_change(write.content, change);
@@ -52,7 +56,7 @@ WriteQueue::Entry WriteQueue::entry(GroupId group, LogIndex index) const {
             const auto* entry = record->as<EntryRecord>();
             if (entry) --payload;
             if (record->group != group) continue;
-            if (entry && entry->index == index) return {true, &payloads[payload]};
+            if (entry && entry->index == index) return {true, &payloads[payload], entry->term};
             const auto* truncate = record->as<TruncateRecord>();
             if ((truncate && truncate->index <= index) || ends_a_log(*record)) return {true, nullptr};
         }
@@ -145,9 +149,9 @@ bool WriteQueue::is_urgent(const Write& write, const std::set<GroupId>& passed) 
     const std::vector<Record>& records = write.content.records;
     return records.size() == write.groups.size() &&
            std::all_of(records.begin(), records.end(), [this](const Record& r) {
-               const auto log = groups_.find(r.group);
                const auto* snapshot = r.as<SnapshotRecord>();
-               return snapshot != nullptr && log != groups_.end() && snapshot->index <= log->second.last();
+               return snapshot != nullptr && snapshot->keep_suffix && groups_.contains(r.group) &&
+                      !replaces_log(groups_, r);
            });
 }
 

@@ -36,9 +36,10 @@ public:
     struct Entry {
         bool decides = false;
         const Buffer* payload = nullptr;  // null: the index is cut off
+        Term term = {};
     };
     Entry entry(GroupId group, LogIndex index) const;
-    // True if a queued write truncates a log. Otherwise the queue only appends.
+    // True if a queued write truncates a log or overwrites an entry. Otherwise the queue only appends.
     bool cuts() const { return cuts_ > 0; }
     // True if something of the group is not durable yet.
     bool pending(GroupId group) const { return ends_.contains(group); }

@@ -335,6 +335,35 @@ TEST_F(Bodies, those_of_a_group_just_created_stay) {
     EXPECT_EQ(read(ref(7, 3)), "abc");
 }
 
+// Whoever relied on the other's write would cut the log, and the body would be nowhere.
+TEST_F(Bodies, a_body_is_carried_over_although_another_write_of_it_is_about_to_fail) {
+    send(1, 3);
+    world.disk.capacity_bytes = world.disk.used_bytes();
+    node->store_body(GroupId(1), ref(1, 3), Buffer::copy_of(content(1, 3)), [this](const Result<void>& done) {
+        EXPECT_FALSE(done);
+        world.disk.capacity_bytes = UINT64_MAX;
+    });
+    ASSERT_EQ(carry({ref(1, 3)}), ErrorCode::ok);
+    EXPECT_TRUE(node->stores_body(GroupId(1), ref(1, 3)));
+}
+
+TEST_F(Bodies, an_entry_is_read_while_its_write_waits) {
+    send(1, 3);
+    send(2, 3);
+    node->write({entries(1, 3, 1, {"replaced", "cut"})}, [](const Result<void>&) {});
+    GroupChange replacing = entries(1, 2, 2, {"overwritten", "queued"});
+    replacing.truncate_from = LogIndex(2);
+    node->write({replacing}, [](const Result<void>&) {});
+    std::string found;
+    for (uint64_t index = 1; index <= 4; ++index) {
+        node->read_entry(GroupId(1), LogIndex(index), [&](Term term, const Result<Buffer>& payload) {
+            found += std::to_string(term.value) + ":" + std::string(payload ? payload->text() : "none") + " ";
+        });
+    }
+    world.run();
+    EXPECT_EQ(found, "1:headbbb 2:overwritten 2:queued 0:none ");
+}
+
 TEST_F(Bodies, a_full_disk_refuses_and_later_accepts) {
     world.disk.capacity_bytes = world.disk.used_bytes();
     EXPECT_EQ(store(ref(7, 3), "abc"), ErrorCode::no_space);

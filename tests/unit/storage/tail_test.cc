@@ -15,6 +15,20 @@ TEST_F(WalTail, a_rotten_head_at_the_end_stops_the_node) {
     EXPECT_EQ(restart(), ErrorCode::corrupt);
 }
 
+// A start writes the last batch once more, so the next start replays it twice.
+TEST_F(WalTail, entries_that_a_snapshot_replaced_are_not_cached_when_their_batch_is_repeated) {
+    write(1, 2);
+    GroupChange replacing = snapshot_at(1, 4);
+    replacing.snapshot_term = Term(5);
+    replacing.keep_suffix = false;
+    ASSERT_TRUE(world.commit(*node, {entries(1, 3, 4, {"c", "d", "e"}), replacing}).has_value());
+    for (int starts = 0; starts < 4; ++starts) {
+        for (const uint64_t index : {3, 4, 5})
+            EXPECT_EQ(node->cached_payload(GroupId(1), LogIndex(index)), nullptr) << starts;
+        ASSERT_EQ(restart(), ErrorCode::ok);
+    }
+}
+
 // No later batch repeats this head yet. So damage may stop the node, but it must never lose the entry silently. Once
 // nothing of a damaged head looked like one (seed 8589 of a campaign).
 TEST_F(WalTail, rot_in_the_head_of_the_last_batch_is_told) {

@@ -77,12 +77,46 @@ TEST_F(WriteQueueTest, votes_pass_entries_that_wait_for_room) {
     EXPECT_EQ(take_all(), "vAw");
 }
 
+// Entries that came behind a snapshot that replaces their log would leave a gap, or follow what they never followed.
+TEST_F(WriteQueueTest, a_snapshot_passes_entries_of_its_group_only_if_it_was_made_of_that_log) {
+    const auto passes = [](uint64_t index, uint64_t term, bool keep_suffix) {
+        GroupLogs on_disk;
+        const EntryRecord first{.index = LogIndex(1), .term = Term(1)};
+        EXPECT_TRUE(on_disk[GroupId(1)].put(first.index, Position::make(first, 1, 0, false)));
+        WriteQueue writes(on_disk, usual_tuning);
+        GroupChange entry, snapshot;
+        entry.group = snapshot.group = GroupId(1);
+        entry.entries.push_back({entry.group, LogIndex(2), Term(1), 0, Buffer::copy_of("b")});
+        snapshot.snapshot_index = LogIndex(index);
+        snapshot.snapshot_term = Term(term);
+        snapshot.keep_suffix = keep_suffix;
+        WriteQueue::Durable durable;
+        EXPECT_TRUE(writes.add({entry}, durable) && writes.add({snapshot}, durable));
+        return writes.let_urgent_pass().most == 1;
+    };
+    EXPECT_TRUE(passes(1, 1, true));
+    EXPECT_FALSE(passes(1, 1, false));
+    EXPECT_FALSE(passes(1, 2, true));
+    EXPECT_FALSE(passes(2, 1, true));
+}
+
 TEST_F(WriteQueueTest, a_batch_is_bounded_by_the_room_and_by_its_target) {
     for (char name = 'a'; name < 'k'; ++name) write(name, 1, 1'000'000);
     EXPECT_EQ(queue.choose(1'000, 999, queue.all()).bytes, 0u);
     EXPECT_EQ(queue.choose(1'000, 3'500'000, queue.all()).count, 3u);
     EXPECT_EQ(queue.choose(1'000, UINT64_MAX, queue.all()).count, usual_tuning.wal_batch_bytes_target / 1'000'000);
     EXPECT_EQ(queue.choose(1'000, UINT64_MAX, {6, 10}).count, 6u);
+}
+
+// Reads would else take the old payload from the cache until the write begins.
+TEST_F(WriteQueueTest, an_entry_that_overwrites_another_counts_as_a_cut) {
+    write('a', 1, 10);
+    EXPECT_FALSE(queue.cuts());
+    last[1] = 0;
+    write('b', 1, 20);
+    EXPECT_TRUE(queue.cuts());
+    EXPECT_EQ(take_all(), "ab");
+    EXPECT_FALSE(queue.cuts());
 }
 
 TEST_F(WriteQueueTest, knows_what_the_log_will_hold) {
