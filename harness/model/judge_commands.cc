@@ -60,6 +60,9 @@ void GroupJudge::receive(QueueId id, ReferenceQueue& queue, const queue::Receive
     }
     if (visibility > twelve_hours_ms && !reply.deliveries.empty()) found("Q15", "a lease of more than twelve hours");
     if (reply.deliveries.size() > receive.messages_max) found("Q4", "more messages than asked for");
+    uint64_t bytes = 0;
+    for (const queue::Delivery& d : reply.deliveries) bytes += d.content.size_bytes;
+    if (reply.deliveries.size() > 1 && bytes > receive.bytes_max) found("Q4", "more bytes than a receive may bring");
     for (const queue::Delivery& d : reply.deliveries) {
         const std::string name = fmt::format("message {} of queue {}", d.seq.value, id.value);
         const ReferenceQueue::Message* m = queue.find(d.seq);

@@ -6,9 +6,18 @@
 
 namespace quern::harness {
 
+// What an operator gives a node; see sim::ClusterShape. INT64_MAX: the plan does not say.
+struct NodeResources {
+    size_t message_memory_bytes = INT64_MAX;
+    size_t client_memory_bytes = INT64_MAX;
+    size_t body_read_bytes = INT64_MAX;
+    size_t descriptors_max = INT64_MAX;
+};
+
 struct NodeLimits {
     Tuning tuning{};
     TableSizes tables{};
+    NodeResources resources{};
 };
 
 }  // namespace quern::harness

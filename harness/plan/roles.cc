@@ -51,6 +51,7 @@ std::vector<RolePattern> role_patterns() {
         {of_links, {"@clients"}, {"@balancer", "@balancers"}},
         {of_links, {"@balancer", "@balancers"}, {"@clients"}},
         {{short_reads, short_writes, back_pressure}, {"@clients"}, {}},
+        {{refuse}, {"@balancer", "@balancers", "@leader"}, {}},
     };
 }
 

@@ -26,6 +26,7 @@ void set_limit(Duration& limit, int64_t value) { limit = Duration::milliseconds(
 #define QUERN_LIMIT(name, least) {#name, least, QUERN_SETTER(tuning.name), false}
 #define QUERN_THROTTLE(name, least) {#name, least, QUERN_SETTER(tuning.name), true}
 #define QUERN_BOUND(name, member, least, throttles) {#name, least, QUERN_SETTER(tables.member), throttles}
+#define QUERN_RESOURCE(name, least, throttles) {#name, least, QUERN_SETTER(resources.name), throttles}
 // clang-format on
 
 constexpr Limit all_limits[] = {
@@ -214,6 +215,13 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(leader_moves_forgotten_after, 1),
     QUERN_LIMIT(audit_kinds_max, 1),
     QUERN_LIMIT(audit_keys_max, 1),
+    QUERN_LIMIT(earlier_terms_kept, 1),
+    QUERN_THROTTLE(received_bytes_max, 4096),
+    QUERN_THROTTLE(cache_lease, 600),
+    QUERN_RESOURCE(message_memory_bytes, 32768, true),
+    QUERN_RESOURCE(client_memory_bytes, 16777216, true),
+    QUERN_RESOURCE(body_read_bytes, 1, false),
+    QUERN_RESOURCE(descriptors_max, 256, true),
     QUERN_BOUND(swept_per_entry_max, group.swept_per_entry_max, 1, true),
     QUERN_BOUND(removals_per_entry_max, group.removals_per_entry_max, 1, true),
     QUERN_BOUND(removals_per_message_min, group.removals_per_message_min, 1, true),
@@ -238,7 +246,7 @@ constexpr Limit all_limits[] = {
     QUERN_BOUND(connections_max, connections_max, 32, true),
 };
 static_assert(sizeof(NodeLimits) == std::size(all_limits) * sizeof(int64_t),
-              "each member of Tuning and TableSizes needs a line above");
+              "each member of NodeLimits needs a line above");
 
 }  // namespace
 

@@ -30,6 +30,7 @@ Footprint footprint_of(sim::Cluster& cluster, const sim::Machine& machine) {
         footprint.memory_bytes += data->state().memory_bytes() - data->state().session_memory_bytes();
         for (const QueueId queue : data->state().queues()) {
             footprint.live_bytes += data->state().counters(queue).live_bytes;
+            footprint.live_messages += data->state().counters(queue).live();
         }
     }
     return footprint;

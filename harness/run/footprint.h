@@ -10,6 +10,7 @@ struct Footprint {
     uint64_t snapshot_bytes = 0;
     uint64_t body_bytes = 0;
     uint64_t live_bytes = 0;  // of messages that exist
+    uint64_t live_messages = 0;
     // Memory of queues and their messages. Remembered answers to clients are not included, since they stay until the
     // clients acknowledge them, nor are caches of fixed size.
     uint64_t memory_bytes = 0;

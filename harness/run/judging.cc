@@ -5,6 +5,7 @@
 
 #include "harness/checkers/check_reasons.h"
 #include "harness/model/group_judge.h"
+#include "harness/plan/node_limits.h"
 #include "harness/run/group_drills.h"
 
 namespace quern::harness {
@@ -39,6 +40,12 @@ bool undisturbed(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
 // call is under way, and each time the call starts again after a pause.
 int64_t call_ms_max(const RunPlan& plan) { return has_quick_hardware(plan) ? 250 : Reasons{}.call_ms_max; }
 
+bool has_little_memory(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    return limits.resources.message_memory_bytes != NodeResources{}.message_memory_bytes;
+}
+
 Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, int64_t drill_ns) {
     const auto has = [&faults](sim::FaultKind kind) {
         return std::any_of(faults.begin(), faults.end(),
@@ -48,7 +55,8 @@ Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, i
     const bool hurried = plan.tours != 0 && plan.request_timeout_ms < call_ms_max(plan);
     return {.faults = hurried || !undisturbed(plan, faults),
             .full_disks = has(sim::FaultKind::disk_full) || plan.disk_mib < RunPlan{}.disk_mib ||
-                          plan.drill == static_cast<int64_t>(Drill::full_disks) || hand_over_fills_disk(plan),
+                          plan.drill == static_cast<int64_t>(Drill::full_disks) || hand_over_fills_disk(plan) ||
+                          has_little_memory(plan),
             .corrupt_bytes = has(sim::FaultKind::corrupt_bytes),
             .faults_from_ns = !hurried && undisturbed_before_drill(plan, faults) ? drill_ns : 0,
             .call_ms_max = call_ms_max(plan),

@@ -7,6 +7,7 @@
 #include "harness/run/catalogue_audit.h"
 #include "harness/run/core.h"
 #include "harness/run/disk_audit.h"
+#include "harness/run/footprint.h"
 #include "harness/run/leftovers.h"
 #include "harness/run/replica_difference.h"
 #include "harness/run/rest.h"
@@ -20,6 +21,14 @@ constexpr Duration answer_grace = Duration::seconds(5);
 constexpr Duration probe_timeout = Duration::seconds(20);
 constexpr uint32_t first_probe_ordinal = 1'000'000;
 constexpr Duration slice = Duration::milliseconds(100);
+
+// True if messages take three quarters of a node's memory for them. No queue has used up its share before four fifths.
+bool is_memory_crowded(sim::Cluster& cluster) {
+    return std::ranges::any_of(cluster.storage_machines(), [&cluster](const sim::Machine* machine) {
+        const uint64_t held = footprint_of(cluster, *machine).live_messages * replica::MessageRoom::message_bytes;
+        return held >= cluster.shape().message_memory_bytes / 4 * 3;
+    });
+}
 
 }  // namespace
 
@@ -40,17 +49,22 @@ void Settling::await_answers() {
 
 void Settling::probe() {
     uint32_t count = 0;
+    const bool crowded = is_memory_crowded(bed_.cluster());
     const auto send = [&](WorkClient& client, std::optional<size_t> endpoint) {
         PlannedOperation planned;
         planned.kind = OpKind::send;
         planned.ordinal = first_probe_ordinal + count;
         planned.queue = count++ % static_cast<uint64_t>(bed_.plan().queues);
         planned.bodies.emplace_back().size_bytes = 32;
-        auto judge = [this](const Operation& op) {
+        auto judge = [this, crowded](const Operation& op) {
             // Other judges know whether these are true.
             const bool decided = op.error == ErrorCode::queue_does_not_exist || op.error == ErrorCode::access_denied ||
                                  (op.error == ErrorCode::session_expired && op.outcome == OpOutcome::info);
-            if (!op.ok() && !decided) bed_.found("L15", "a call failed that began after the heal: " + to_string(op));
+            // The client repeats such a send, so its last attempt may be under way at the deadline.
+            const bool no_room = (crowded || is_memory_crowded(bed_.cluster())) &&
+                                 (op.error == ErrorCode::insufficient_storage || op.error == ErrorCode::timed_out);
+            if (!op.ok() && !decided && !no_room)
+                bed_.found("L15", "a call failed that began after the heal: " + to_string(op));
         };
         client.ask(planned, judge, {probe_timeout, endpoint});
     };

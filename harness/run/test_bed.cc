@@ -40,8 +40,14 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
     shape.segment_bytes = static_cast<uint64_t>(plan.segment_kib) * 1024;
     shape.payload_cache_bytes = static_cast<uint64_t>(plan.payload_cache_kib) * 1024;
     if (plan.small_tables != 0) make_tables_small(shape);
-    NodeLimits limits{.tables = shape.tables};
+    NodeLimits limits{.tables = shape.tables,
+                      .resources = {shape.message_memory_bytes, shape.client_memory_bytes, shape.body_read_bytes,
+                                    shape.descriptors_max}};
     set_limits(plan.limits, limits);
+    shape.message_memory_bytes = limits.resources.message_memory_bytes;
+    shape.client_memory_bytes = limits.resources.client_memory_bytes;
+    shape.body_read_bytes = limits.resources.body_read_bytes;
+    shape.descriptors_max = limits.resources.descriptors_max;
     shape.tuning = limits.tuning;
     shape.tables = limits.tables;
     if (plan.sessions_max > 0) shape.tables.group.sessions.sessions_max = static_cast<size_t>(plan.sessions_max);

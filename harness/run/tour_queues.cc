@@ -25,6 +25,17 @@ constexpr std::pair<int64_t, int64_t> ranges[] = {{1'024, 1 << 20},
                                                   {0, 20'000},
                                                   {1, 1'000'000'000}};
 
+// Returns how many of the first `asked` messages a receive brings.
+uint32_t count_that_fits(const std::vector<queue::SendEntry>& sent, uint32_t asked, uint64_t bytes_max) {
+    uint64_t bytes = sent[0].content.size();
+    uint32_t count = 1;
+    for (; count < asked; ++count) {
+        bytes += sent[count].content.size();
+        if (bytes > bytes_max) break;
+    }
+    return count;
+}
+
 }  // namespace
 
 void Tours::records() {
@@ -115,8 +126,9 @@ void Tours::messages() {
     wait(Duration::milliseconds(static_cast<int64_t>(random_.below(2'000))));  // for snapshots and restarts
 
     // A receive that takes all and is repeated finds the queue empty, and must get its messages all the same.
-    const auto count = static_cast<uint32_t>(random_.below(2) == 0 ? sent.size() : 1 + random_.below(sent.size()));
-    const auto received = ask<wire::ReceiveResponse>(wire::ReceiveRequest{count, 0, -1}).messages;
+    const auto asked = static_cast<uint32_t>(random_.below(2) == 0 ? sent.size() : 1 + random_.below(sent.size()));
+    const auto received = ask<wire::ReceiveResponse>(wire::ReceiveRequest{asked, 0, -1}).messages;
+    const uint32_t count = count_that_fits(sent, asked, bed_.cluster().shape().tuning.received_bytes_max);
     // If its session was pushed out meanwhile, the repetition looks like a new receive.
     const RunPlan& plan = bed_.plan();
     if (received.empty() && (plan.sessions_max != 0 || plan.small_tables != 0 || throttles(plan.limits))) lost_ = true;

@@ -47,7 +47,8 @@ CatalogueClient::CatalogueClient(const Context& context)
                                               .users_max = context.env.tuning.cached_users_max,
                                               .bytes_max = context.env.tuning.cached_bytes_max,
                                               .absences_max = context.env.tuning.cached_absences_max,
-                                              .tombstones_max = context.env.tuning.cache_tombstones_max}),
+                                              .tombstones_max = context.env.tuning.cache_tombstones_max,
+                                              .lease = context.env.tuning.cache_lease}),
       freed_names_(context.env.tuning.freed_names_max),
       time_(context.env.tuning.time_estimate_period),
       watch_(context),
@@ -228,7 +229,7 @@ bool CatalogueClient::answer(Waiter waiter, const wire::QueryReply& reply, Insta
     auto found = waiting_.find(waiter);
     if (found == waiting_.end()) return true;
     QUERN_ASSERT(found->second.key.has_value());
-    if (found->second.came - read_from > metadata::MetadataCache::Options{}.lease) return false;
+    if (found->second.came - read_from > context_.env.tuning.cache_lease) return false;
     const bool came_late = found->second.came > read_from;
     if (std::holds_alternative<QueueDone>(found->second.done)) {
         FoundQueue answer{active_queue(reply), reply.version, read_from};

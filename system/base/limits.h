@@ -68,6 +68,7 @@ constexpr size_t proposals_pending_max = 16 * 1024;
 constexpr size_t append_inflight_bytes_max = 8 * 1024 * 1024;
 constexpr size_t append_inflight_messages_max = 64;
 constexpr size_t append_bytes_max = 2 * 1024 * 1024;
+constexpr size_t earlier_terms_max = 256;  // that a snapshot names
 
 // Sessions (client tokens) and remembered replies of one group, the metadata group included. When there is no
 // room left, the user who holds most loses the session that he has not used for longest.

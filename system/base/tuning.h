@@ -87,7 +87,8 @@ struct Tuning {
     size_t bodies_dropped_per_turn = 4096;  // after a snapshot, of those that died while it was written
     Duration snapshot_retry_pause = Duration::milliseconds(500);  // after one that failed
     size_t catalogue_chunk_bytes = 1u << 20;
-    size_t snapshots_sent_at_once = 4;  // to one peer
+    size_t earlier_terms_kept = limits::earlier_terms_max;  // see raft::SnapshotMeta
+    size_t snapshots_sent_at_once = 4;                      // to one peer
     size_t sent_chunk_bytes = 1u << 20;
     // Each chunk takes a round trip, and a queue may hold a million messages of one byte.
     size_t bodies_per_chunk = 1024;
@@ -115,6 +116,7 @@ struct Tuning {
     size_t large_commands_bytes_max = 6u << 20;         // large commands wait while so much of one group is under way
     Duration shared_group_time = Duration::seconds(1);  // so long a small command shows that its user is still there
     size_t pending_command_bytes_max = 64u << 20;       // of one group, beyond its next entry
+    size_t received_bytes_max = limits::receive_bytes_max;  // of the bodies of one receive
     size_t refusals_per_turn = 256;
     // An entry is applied in one turn, and so many messages take about 2 ms. A quarter would slow down consumers that
     // receive and delete a hundred at a time.
@@ -144,6 +146,7 @@ struct Tuning {
     size_t cached_users_max = 10'000;
     size_t cached_absences_max = 4096;
     size_t cache_tombstones_max = 4096;
+    Duration cache_lease = Duration::seconds(2);  // the promise of how soon a revocation counts rests on no longer one
     size_t freed_names_max = 100'000;
     size_t deleted_queues_max = 4096;                       // beyond it the oldest ids are forgotten
     size_t readers_told_per_turn = 128;                     // of those who wait for the catalogue

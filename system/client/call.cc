@@ -6,6 +6,7 @@
 
 #include "system/base/client_limits.h"
 #include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::client {
 
@@ -283,7 +284,8 @@ void Call::on_retry_due() {
     if (now >= last_moment()) return deadline_passed();
     // The balancer that has just failed might use up another attempt, and the next one is about to be connected.
     if (!options_.endpoint && context_.links().stands_in(endpoint_)) {
-        return timer_.start(std::min(now + Duration::milliseconds(5), last_moment()), [this] { on_retry_due(); });
+        return timer_.start(std::min(now + context_.env().tuning.call_backoff_min, last_moment()),
+                            [this] { on_retry_due(); });
     }
     const bool paid = context_.budget().take(retries_, context_.calls_under_way(), now);
     ++retries_;

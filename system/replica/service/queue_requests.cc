@@ -126,7 +126,7 @@ void QueueService::handle(IncomingRequest call, wire::Operation& operation) {
 }
 
 void QueueService::handle_receive(IncomingRequest call, const wire::ReceiveRequest& request) {
-    const queue::Receive receive{request.messages_max, request.visibility_ms};
+    const queue::Receive receive{request.messages_max, request.visibility_ms, host_.env().tuning.received_bytes_max};
     // The state machine would see the receive only once a message is ready.
     if (Result<void> valid = queue::check_receive(receive); !valid && !PLANTED(receive_checked_late)) {
         return respond_error(call.id, call.base.queue, std::move(valid.error()));
