@@ -1,4 +1,6 @@
 // The layout is that of docs/formats/raft.md.
+#include <algorithm>
+
 #include "system/raft/quorum.h"
 #include "system/raft/raft.h"
 
@@ -41,6 +43,11 @@ Buffer encode_configuration(const Configuration& configuration) {
     out = put(out, configuration.voters_old);
     put(out, configuration.learners);
     return std::move(buffer).freeze();
+}
+
+size_t leading_configuration_bytes(ByteSpan bytes) {
+    if (bytes.size() < header_bytes) return bytes.size();
+    return std::min(bytes.size(), header_bytes + (size_t{bytes[1]} + bytes[2] + bytes[3]) * id_bytes);
 }
 
 Result<Configuration> decode_configuration(ByteSpan bytes) {

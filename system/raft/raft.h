@@ -433,5 +433,7 @@ private:
 // Entry payload of EntryKind::configuration; fixed little-endian layout, docs/formats/raft.md.
 Buffer encode_configuration(const Configuration& configuration);
 Result<Configuration> decode_configuration(ByteSpan bytes);
+// Returns how many of these bytes belong to the encoded configuration that they begin with.
+size_t leading_configuration_bytes(ByteSpan bytes);
 
 }  // namespace quern::raft

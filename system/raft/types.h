@@ -40,11 +40,25 @@ struct Configuration {
     bool joint() const { return !voters_old.empty(); }
 };
 
+// The last committed entry of a term.
+struct TermEnd {
+    Term term;
+    LogIndex index;
+    bool operator==(const TermEnd&) const = default;
+};
+
 // Names a snapshot: state after applying `index`.
 struct SnapshotMeta {
     LogIndex index;
     Term term;
     Configuration configuration;
+    std::vector<TermEnd> earlier_terms = {};  // the last ones before `term` that have entries, oldest first
+
+    // Makes this the state after the next committed entry. Keeps so many earlier terms. The caller sets the configuration.
+    void advance(Term of_entry, size_t terms_kept);
+    // True if this entry is known to be one of those that the snapshot was made of. One leader wrote all entries of a
+    // term, so it is enough that the term has a committed entry at this index or a higher one.
+    bool includes(LogIndex entry_index, Term entry_term) const;
 };
 
 enum class MessageKind : uint8_t {

@@ -64,17 +64,6 @@ std::vector<NodeStorage::LostEntry> NodeStorage::lost_entries(GroupId group, siz
     return lost;
 }
 
-LogIndex NodeStorage::last_of_term(GroupId group, Term term) const {
-    const auto it = groups_.find(group);
-    if (it == groups_.end()) return {};
-    const GroupLog& log = it->second;
-    for (LogIndex index = log.last(); index > log.snapshot_index; index = index.prev()) {
-        const Term known = log.at(index)->term();
-        if (known && known <= term) return known == term ? index : LogIndex{};
-    }
-    return {};
-}
-
 std::map<GroupId, LogIndex> NodeStorage::snapshot_indexes() const {
     std::map<GroupId, LogIndex> indexes;
     for (const auto& [group, log] : groups_) indexes[group] = log.snapshot_index;

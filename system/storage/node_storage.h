@@ -73,8 +73,6 @@ public:
         Term term;
     };
     std::vector<LostEntry> lost_entries(GroupId group, size_t count_max) const;
-    // Returns the log's last entry that is known to have this term, damaged or not; 0: none.
-    LogIndex last_of_term(GroupId group, Term term) const;
     // Returns the payload that reads of this entry would take from the cache; null if there is none.
     const Buffer* cached_payload(GroupId group, LogIndex index) const { return cache_.find(group, index); }
 

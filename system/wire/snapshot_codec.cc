@@ -1,3 +1,4 @@
+#include "system/base/limits.h"
 #include "system/wire/peer_codec_internal.h"
 #include "system/wire/peer_messages.h"
 #include "system/wire/records_internal.h"
@@ -18,10 +19,14 @@ Encoded encode(const SnapshotOffer& message) {
     const auto voters = make_nodes(builder, configuration.voters);
     const auto voters_old = make_nodes(builder, configuration.voters_old);
     const auto learners = make_nodes(builder, configuration.learners);
+    const std::vector<raft::TermEnd>& ends = message.meta.earlier_terms;
+    const auto terms = builder.CreateVectorOfStructs<fb::TermEnd>(ends.size(), [&ends](size_t i, fb::TermEnd* to) {
+        *to = fb::TermEnd(ends[i].term.value, ends[i].index.value);
+    });
     const fb::Uuid incarnation = make_uuid(message.incarnation);
     const auto root =
         fb::CreateSnapshotOffer(builder, message.group.value, &incarnation, message.from.value, message.term.value,
-                                message.meta.index.value, message.meta.term.value, voters, voters_old, learners);
+                                message.meta.index.value, message.meta.term.value, voters, voters_old, learners, terms);
     return {finish(builder, root, snapshot_offer_identifier), {}};
 }
 
@@ -40,6 +45,11 @@ Result<SnapshotOffer> decode_snapshot_offer(const Frame& frame) {
     offer.meta.configuration.voters = read_nodes(reader, from.voters());
     offer.meta.configuration.voters_old = read_nodes(reader, from.voters_old());
     offer.meta.configuration.learners = read_nodes(reader, from.learners());
+    offer.meta.earlier_terms.resize(reader.count(from.earlier_terms(), limits::earlier_terms_max));
+    for (size_t i = 0; i < offer.meta.earlier_terms.size(); ++i) {
+        const fb::TermEnd& end = *from.earlier_terms()->Get(Reader::index(i));
+        offer.meta.earlier_terms[i] = {Term(end.term()), LogIndex(end.index())};
+    }
     if (!reader.ok()) return reader.failure();
     return offer;
 }

@@ -14,7 +14,7 @@ bool payload_missing(const raft::Entry& entry) { return entry.kind != raft::Entr
 
 void Applier::add(std::vector<raft::Entry> committed) {
     for (raft::Entry& entry : committed) {
-        QUERN_ASSERT(entry.index == (entries_.empty() ? applied_ : entries_.back().index).next());
+        QUERN_ASSERT(entry.index == (entries_.empty() ? applied() : entries_.back().index).next());
         entries_.push_back(std::move(entry));
     }
 }
@@ -28,15 +28,15 @@ bool Applier::apply(Instant until) {
         }
         const raft::Entry entry = std::move(entries_.front());
         entries_.pop_front();
-        QUERN_ASSERT(entry.index == applied_.next());
+        QUERN_ASSERT(entry.index == applied().next());
         if (entry.kind == raft::EntryKind::configuration) {
             Result<raft::Configuration> configuration = raft::decode_configuration(entry.payload.span());
             QUERN_ASSERT(configuration.has_value());  // the core took it from the same bytes
-            configuration_ = std::move(*configuration);
+            applied_.configuration = std::move(*configuration);
         }
         machine_.apply(entry);
-        applied_ = entry.index;
-        QUERN_ASSERT(machine_.index() == applied_);
+        applied_.advance(entry.term, host_.env().tuning.earlier_terms_kept);
+        QUERN_ASSERT(machine_.index() == applied());
         if (ReplicaObserver* observer = host_.observer()) {
             observer->applied(host_.self(), group_, entry, machine_.rolling_hash());
         }
@@ -70,10 +70,9 @@ void Applier::load_payloads() {
 
 void Applier::restored(const raft::SnapshotMeta& meta) {
     QUERN_ASSERT(!loading_);  // what comes would belong to other entries
-    QUERN_ASSERT(meta.index >= applied_);
+    QUERN_ASSERT(meta.index >= applied());
     while (!entries_.empty() && entries_.front().index <= meta.index) entries_.pop_front();
-    applied_ = meta.index;
-    configuration_ = meta.configuration;
+    applied_ = meta;
 }
 
 }  // namespace quern::replica

@@ -16,7 +16,7 @@ class Applier {
 public:
     // `wake` runs when missing payloads were read, so that apply() can go on.
     Applier(GroupHost& host, GroupId group, StateMachine& machine, raft::Configuration initial, Callback<void()> wake)
-        : host_(host), group_(group), machine_(machine), configuration_(std::move(initial)), wake_(std::move(wake)) {}
+        : host_(host), group_(group), machine_(machine), wake_(std::move(wake)), applied_{{}, {}, std::move(initial)} {}
 
     void add(std::vector<raft::Entry> committed);
     // Applies one entry, and more until the time `until`. Returns false if it has to wait for payloads from the log.
@@ -26,8 +26,10 @@ public:
 
     StateMachine& machine() const { return machine_; }
     // The index of the last applied entry, and the configuration that holds after it.
-    LogIndex applied() const { return applied_; }
-    const raft::Configuration& configuration() const { return configuration_; }
+    LogIndex applied() const { return applied_.index; }
+    const raft::Configuration& configuration() const { return applied_.configuration; }
+    // Returns the name that a snapshot of the present state has.
+    const raft::SnapshotMeta& meta() const { return applied_; }
     bool waits() const { return !entries_.empty(); }
     bool loading() const { return loading_; }
 
@@ -42,9 +44,8 @@ private:
     GroupHost& host_;
     GroupId group_;
     StateMachine& machine_;
-    raft::Configuration configuration_;
     Callback<void()> wake_;
-    LogIndex applied_;
+    raft::SnapshotMeta applied_;
     std::deque<raft::Entry> entries_;  // committed, not applied yet
     bool loading_ = false;
     LifeGuard guard_;

@@ -111,7 +111,7 @@ public:
     // Takes a local snapshot, so that the log can be cut. Does nothing if one is under way, has just failed, or would
     // hold nothing new.
     void take_snapshot();
-    raft::SnapshotMeta applied_meta() const;
+    const raft::SnapshotMeta& applied_meta() const { return applier_.meta(); }
 
     // Drops the body of a message that the state machine no longer holds.
     void drop_body(const BodyRef& body);

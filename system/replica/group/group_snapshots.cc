@@ -29,6 +29,13 @@ void GroupReplica::install_snapshot(const raft::SnapshotMeta& meta, NodeId from,
         }
         return install_first({std::move(change)}, std::move(done));
     }
+    // A start refuses a log with a later term than it remembers, so the sender's term must not be stored after this.
+    if (term > raft_->status().term) {
+        change.has_hard_state = true;
+        change.term = term;
+    } else if (dirty_ && meta.term > host_.storage().log_of(group()).term) {
+        return done(fail(ErrorCode::cancelled));  // the core has learnt the term in this very turn
+    }
     change.keep_suffix = raft_->keeps_suffix(meta);
     // Until the record is durable the core stands still, so that it and the WAL see the same order.
     set_state(State::installing);
@@ -57,10 +64,6 @@ void GroupReplica::snapshot_sent(NodeId peer, LogIndex index, bool ok) {
 
 void GroupReplica::note_left_out(const BodyRef& body) {
     if (ReplicaObserver* observer = host_.observer()) observer->body_left_out(host_.self(), group(), body);
-}
-
-raft::SnapshotMeta GroupReplica::applied_meta() const {
-    return {applier_.applied(), raft_->term_at(applier_.applied()), applier_.configuration()};
 }
 
 void GroupReplica::drop_body(const BodyRef& body) {

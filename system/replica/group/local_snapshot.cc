@@ -1,7 +1,8 @@
 #include "system/replica/group/local_snapshot.h"
 
-#include <cstring>
+#include <algorithm>
 
+#include "system/base/limits.h"
 #include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
 
@@ -17,6 +18,17 @@ uint64_t load_le64(const uint8_t* p) {
 
 void store_le64(uint8_t* p, uint64_t value) {
     for (int i = 0; i < 8; ++i) p[i] = static_cast<uint8_t>(value >> (8 * i));
+}
+
+constexpr size_t position_bytes = 16;
+constexpr size_t count_bytes = 8;
+
+raft::TermEnd load_position(const uint8_t* in) { return {Term(load_le64(in + 8)), LogIndex(load_le64(in))}; }
+
+uint8_t* store_position(uint8_t* out, const raft::TermEnd& position) {
+    store_le64(out, position.index.value);
+    store_le64(out + 8, position.term.value);
+    return out + position_bytes;
 }
 
 // The state of reading a snapshot's chunks, one after another until the end.
@@ -46,24 +58,37 @@ void read_next(std::shared_ptr<Reading> reading) {
 
 }  // namespace
 
-// The header holds index and term (8 bytes each, little endian), then the configuration as in docs/formats/raft.md.
+// The layout is that of docs/formats/snapshot.md.
 Buffer encode_snapshot_header(const raft::SnapshotMeta& meta) {
     const Buffer configuration = raft::encode_configuration(meta.configuration);
-    MutableBuffer bytes(16 + configuration.size());
-    store_le64(bytes.data(), meta.index.value);
-    store_le64(bytes.data() + 8, meta.term.value);
-    if (!configuration.empty()) {
-        std::memcpy(bytes.data() + 16, configuration.data(), configuration.size());
-    }
+    const size_t terms = meta.earlier_terms.size();
+    MutableBuffer bytes(position_bytes * (1 + terms) + configuration.size() + (terms > 0 ? count_bytes : 0));
+    uint8_t* out = store_position(bytes.data(), {meta.term, meta.index});
+    out = std::copy_n(configuration.data(), configuration.size(), out);
+    if (terms == 0) return std::move(bytes).freeze();
+    store_le64(out, terms);
+    out += count_bytes;
+    for (const raft::TermEnd& end : meta.earlier_terms) out = store_position(out, end);
     return std::move(bytes).freeze();
 }
 
 Result<raft::SnapshotMeta> decode_snapshot_header(const Buffer& chunk) {
-    if (chunk.size() < 16) return fail(ErrorCode::corrupt, "a snapshot's header is too short");
-    Result<raft::Configuration> configuration = raft::decode_configuration(chunk.span().subspan(16));
+    if (chunk.size() < position_bytes) return fail(ErrorCode::corrupt, "a snapshot's header is too short");
+    const ByteSpan rest = chunk.span().subspan(position_bytes);
+    const size_t configuration_bytes = raft::leading_configuration_bytes(rest);
+    Result<raft::Configuration> configuration = raft::decode_configuration(rest.first(configuration_bytes));
     if (!configuration) return fail(std::move(configuration.error()));
-    return raft::SnapshotMeta{LogIndex(load_le64(chunk.data())), Term(load_le64(chunk.data() + 8)),
-                              std::move(*configuration)};
+    const raft::TermEnd last = load_position(chunk.data());
+    raft::SnapshotMeta meta{last.index, last.term, std::move(*configuration)};
+    const ByteSpan terms = rest.subspan(configuration_bytes);
+    if (terms.empty()) return meta;
+    const uint64_t count = terms.size() < count_bytes ? 0 : load_le64(terms.data());
+    if (count == 0 || count > limits::earlier_terms_max || terms.size() != count_bytes + count * position_bytes) {
+        return fail(ErrorCode::corrupt, "a snapshot's header has a wrong length");
+    }
+    for (size_t i = 0; i < count; ++i)
+        meta.earlier_terms.push_back(load_position(&terms[count_bytes + i * position_bytes]));
+    return meta;
 }
 
 void read_local_snapshot(storage::NodeStorage& storage, GroupId group, Callback<void(Result<LoadedSnapshot>)> done) {

@@ -1,5 +1,5 @@
 // Snapshots on the node's own disk: writes one while the group goes on, and reads it back at start.
-// The file's first chunk is a header (index, term, configuration); the rest is the machine's state.
+// The file's first chunk is a header (raft::SnapshotMeta); the rest is the machine's state.
 #pragma once
 
 #include <memory>

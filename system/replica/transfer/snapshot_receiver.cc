@@ -50,63 +50,82 @@ void SnapshotReceiver::chunk(wire::SnapshotChunk chunk, Done done) {
         return reply(done, fail(ErrorCode::protocol_error), false);
     }
     ++next_ordinal_;
-    own_.insert(own_.end(), chunk.absent.begin(), chunk.absent.end());
-    if (!chunk.bodies.empty()) return store_bodies(std::move(chunk), std::move(done));
+    if (!chunk.bodies.empty() || !chunk.absent.empty()) return take_bodies(std::move(chunk), std::move(done));
     if (chunk.last) return finish(std::move(done));
     if (chunk.bytes.empty()) return reply(done, {}, false);
     chunks_.push_back(chunk.bytes);
     append(std::move(chunk.bytes), std::move(done));
 }
 
-void SnapshotReceiver::store_bodies(wire::SnapshotChunk chunk, Done done) {
+void SnapshotReceiver::take_bodies(wire::SnapshotChunk chunk, Done done) {
+    begin();
+    std::vector<Body> bodies;
+    size_t offset = 0;
+    for (const BodyRef& body : chunk.bodies) {
+        bodies.push_back({body, chunk.bytes.slice(offset, body.size_bytes)});  // sizes were checked by the decoder
+        offset += body.size_bytes;
+    }
+    absent_ = std::move(chunk.absent);
+    std::sort(absent_.begin(), absent_.end());
+    store(std::move(bodies), std::move(done));
+}
+
+// Stores these bodies, and then goes on with those that the sender lacks.
+void SnapshotReceiver::store(std::vector<Body> bodies, Done done) {
     struct Storing {
         size_t left;
         Result<void> result;
         Done done;
     };
-    begin();
-    auto storing = std::make_shared<Storing>(Storing{chunk.bodies.size(), {}, std::move(done)});
-    size_t offset = 0;
-    for (const BodyRef& body : chunk.bodies) {
+    if (bodies.empty()) return read_own_entry(std::move(done));
+    auto storing = std::make_shared<Storing>(Storing{bodies.size(), {}, std::move(done)});
+    for (auto& [body, bytes] : bodies) {
         stored_.push_back(body);
-        Buffer bytes = chunk.bytes.slice(offset, body.size_bytes);  // sizes were checked by the decoder
-        offset += body.size_bytes;
         storage_.store_body(group_.group(), body, std::move(bytes), guard_.wrap([this, storing](Result<void> stored) {
             QUERN_ASSERT(storing->left > 0);
             if (!stored) storing->result = std::move(stored);
             if (--storing->left > 0) return;
+            if (storing->result) return read_own_entry(std::move(storing->done));
             busy_ = false;
             reply(storing->done, std::move(storing->result), false);
         }));
     }
 }
 
-// Leaves in `own_` the bodies that the sender lacks and this node's log may hold. They must be copied, since the log
-// goes when the snapshot is installed, and may hold the last good copy.
-void SnapshotReceiver::leave_out_unproven() {
-    if (own_.empty()) return;
-    LogIndex same = group_.status().commit;
-    // After a restart this node does not know how much is committed. But one leader wrote all entries of the snapshot's
-    // term, so a log that has one of them equals the sender's up to there. Once the log has the sender's term, no
-    // earlier leader can change that.
-    if (storage_.log_of(group_.group()).term >= offer_.term) {
-        same = std::max(same, storage_.last_of_term(group_.group(), offer_.meta.term));
+// Looks in this node's log for the next bodies that the sender lacks. They must be copied, since the log goes when the
+// snapshot is installed, and may hold the last good copy.
+void SnapshotReceiver::read_own_entry(Done done) {
+    if (absent_.empty()) {
+        busy_ = false;
+        return reply(done, {}, false);
     }
-    std::erase_if(own_, [same](const BodyRef& body) { return body.index > same; });
+    const LogIndex index = absent_.back().index;
+    storage_.read_entry(group_.group(), index,
+                        guard_.wrap([this, index, done = std::move(done)](Term term, Result<Buffer> payload) mutable {
+                            const bool usable = payload && is_committed(index, term);
+                            store(take_absent(index, usable ? *payload : Buffer()), std::move(done));
+                        }));
+}
+
+// Takes the bodies of this entry off the list, and returns those that lie in its payload.
+std::vector<SnapshotReceiver::Body> SnapshotReceiver::take_absent(LogIndex index, const Buffer& payload) {
+    std::vector<Body> bodies;
+    for (; !absent_.empty() && absent_.back().index == index; absent_.pop_back()) {
+        const BodyRef& body = absent_.back();
+        if (uint64_t{body.offset_bytes} + body.size_bytes > payload.size()) continue;
+        bodies.push_back({body, payload.slice(body.offset_bytes, body.size_bytes)});
+    }
+    return bodies;
+}
+
+// The commit index alone does not tell: it is not known after a restart, and runs ahead of what storage holds.
+bool SnapshotReceiver::is_committed(LogIndex index, Term term) const {
+    if (offer_.meta.includes(index, term)) return true;
+    return index <= group_.status().commit && group_.core().term_at(index) == term;
 }
 
 void SnapshotReceiver::finish(Done done) {
     begin();
-    leave_out_unproven();
-    if (own_.empty()) return sync_bodies(std::move(done));
-    stored_.insert(stored_.end(), own_.begin(), own_.end());
-    // Bodies that cannot be copied are lost here as they are at the sender.
-    storage_.carry_over(
-        group_.group(), std::move(own_),
-        guard_.wrap([this, done = std::move(done)](const Result<void>&) mutable { sync_bodies(std::move(done)); }));
-}
-
-void SnapshotReceiver::sync_bodies(Done done) {
     storage_.sync_bodies(group_.group(), guard_.wrap([this, done = std::move(done)](Result<void> synced) mutable {
         if (!synced) return reply(done, std::move(synced), false);
         finish_file(std::move(done));

@@ -28,12 +28,19 @@ public:
     void give_up();
 
 private:
+    struct Body {
+        BodyRef place;
+        Buffer bytes;
+    };
+
     void begin();
     void append(Buffer bytes, Done done);
-    void store_bodies(wire::SnapshotChunk chunk, Done done);
-    void leave_out_unproven();
+    void take_bodies(wire::SnapshotChunk chunk, Done done);
+    void store(std::vector<Body> bodies, Done done);
+    void read_own_entry(Done done);
+    std::vector<Body> take_absent(LogIndex index, const Buffer& payload);
+    bool is_committed(LogIndex index, Term term) const;
     void finish(Done done);
-    void sync_bodies(Done done);
     void finish_file(Done done);
     void install(Done done);
     void reply(Done& done, Result<void> result, bool finished);
@@ -45,7 +52,7 @@ private:
     std::unique_ptr<storage::SnapshotWriter> writer_;
     std::vector<Buffer> chunks_;
     std::vector<BodyRef> stored_;
-    std::vector<BodyRef> own_;  // bodies that the sender lacks, to be copied from the log here
+    std::vector<BodyRef> absent_;  // those of the present chunk that are still to be looked for in the log; sorted
     uint64_t next_ordinal_ = 0;
     bool busy_ = false;
     bool installing_ = false;

@@ -111,12 +111,61 @@ TEST_F(SnapshotReceiverTest, an_own_entry_of_an_earlier_term_gives_it_only_if_it
     EXPECT_NE(read(third), content('d'));
 }
 
-// Until the follower has heard of the sender's term, a leader in between may still replace the entry.
-TEST_F(SnapshotReceiverTest, an_own_entry_gives_nothing_while_an_earlier_leader_may_replace_it) {
-    begin_with(offer(9, 3));
+// The follower has restarted, and an election has passed since. Only the sender can tell what is committed.
+TEST_F(SnapshotReceiverTest, an_own_entry_gives_it_if_the_snapshot_names_its_term_that_far) {
+    ASSERT_NO_FATAL_FAILURE(restart_with_a_cache());
+    wire::SnapshotOffer offered = of_second_term();
+    offered.meta.earlier_terms = {{Term(1), LogIndex(2)}};
+    begin_with(offered);
     receive_without_bodies();
     EXPECT_EQ(read(common), content('c'));
     EXPECT_NE(read(third), content('d'));
+}
+
+// The core knows that another third entry is committed, while storage still has the old one.
+TEST_F(SnapshotReceiverTest, an_own_entry_gives_nothing_while_it_is_being_replaced) {
+    begin_with(of_second_term());
+    EXPECT_TRUE(send_chunk(chunk(9, 0, "9 3 3000")).accepted);
+    wire::SnapshotChunk absent = chunk(9, 1, "");
+    absent.last = false;
+    absent.absent = {third};
+    raft::Message append;
+    append.kind = raft::MessageKind::append_request;
+    append.group = group;
+    append.from = NodeId(2);
+    append.to = NodeId(1);
+    append.term = Term(2);
+    append.index = LogIndex(2);
+    append.log_term = Term(1);
+    append.commit = LogIndex(3);
+    append.entries = {{LogIndex(3), Term(2), raft::EntryKind::command, Buffer::copy_of(content('y'))}};
+    life->group->receive(std::move(append));
+    EXPECT_TRUE(send_chunk(absent).accepted);
+    EXPECT_TRUE(send_chunk(chunk(9, 2, "")).done);
+    EXPECT_NE(read(third), content('d'));
+}
+
+// The follower has not heard of the snapshot's term before, and is killed as soon as it has installed it.
+TEST_F(SnapshotReceiverTest, its_term_and_the_earlier_ones_are_known_after_a_restart) {
+    wire::SnapshotOffer offered = of_second_term();
+    offered.meta.earlier_terms = {{Term(1), LogIndex(3)}};
+    begin_with(offered);
+    receive_all({});
+    ASSERT_NO_FATAL_FAILURE(restart_with_a_cache());
+    EXPECT_TRUE(life->ready);
+    EXPECT_EQ(life->group->applied_meta().earlier_terms, offered.meta.earlier_terms);
+}
+
+TEST_F(SnapshotReceiverTest, it_is_refused_if_there_is_no_room_for_the_last_copy_of_a_body) {
+    EXPECT_TRUE(send_chunk(chunk(9, 0, their_state)).accepted);
+    machine.disk().set_full(true);
+    wire::SnapshotChunk absent = chunk(9, 1, "");
+    absent.last = false;
+    absent.absent = {common};
+    EXPECT_FALSE(send_chunk(absent).accepted);
+    machine.disk().set_full(false);
+    EXPECT_FALSE(send_chunk(chunk(9, 2, "")).done);
+    EXPECT_EQ(read(common), content('c'));
 }
 
 // The follower's fourth entry was never committed, and is still in its cache. The snapshot has another message there.

@@ -2,6 +2,8 @@
 
 #include "tests/unit/wire/samples.h"
 
+#include "system/base/limits.h"
+
 namespace quern::wire {
 namespace {
 
@@ -156,6 +158,9 @@ TEST(PeerRoundTrip, snapshots) {
     offer.from = NodeId(4);
     offer.term = Term(5);
     offer.meta = {LogIndex(6), Term(7), {{NodeId(1), NodeId(2)}, {NodeId(3)}, {NodeId(9)}}};
+    offer.meta.earlier_terms.assign(limits::earlier_terms_max + 1, {Term(3), LogIndex(4)});
+    EXPECT_FALSE(decode_snapshot_offer(samples::frame_of(FrameKind::snapshot_offer, encode(offer))));
+    offer.meta.earlier_terms.pop_back();
     const auto offered = decode_snapshot_offer(samples::frame_of(FrameKind::snapshot_offer, encode(offer)));
     ASSERT_TRUE(offered);
     EXPECT_EQ(offered->incarnation, offer.incarnation);
@@ -163,6 +168,7 @@ TEST(PeerRoundTrip, snapshots) {
     EXPECT_EQ(offered->meta.index, offer.meta.index);
     EXPECT_EQ(offered->meta.term, offer.meta.term);
     EXPECT_EQ(offered->meta.configuration, offer.meta.configuration);
+    EXPECT_EQ(offered->meta.earlier_terms, offer.meta.earlier_terms);
     offer.meta.configuration.voters = {NodeId(2), NodeId(1)};
     EXPECT_FALSE(decode_snapshot_offer(samples::frame_of(FrameKind::snapshot_offer, encode(offer))));
 
