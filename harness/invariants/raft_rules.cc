@@ -114,6 +114,13 @@ void RaftRules::sent(Who who, LogIndex index, Term term, uint64_t payload_hash) 
     bytes(who, index, term, payload_hash, "sends");
 }
 
+void RaftRules::cached(Who who, LogIndex index, uint64_t payload_hash) {
+    const std::vector<First>& entries = groups_[who.group].entries;
+    if (index.value > entries.size() || entries[index.value - 1].entry.payload_hash == payload_hash) return;
+    found("R15",
+          fmt::format("{} has other bytes in its cache than the committed entry {}", replica_name(who), index.value));
+}
+
 uint64_t RaftRules::first_payload(GroupId group, LogIndex index, Term term, uint64_t if_new) {
     constexpr uint64_t usual_max = 1'000'000;
     Group& g = groups_[group];

@@ -63,6 +63,8 @@ public:
     void applied(Who who, const Applied& entry);
     // Checks R15 for an entry that the server sends to others, from its memory or its disk.
     void sent(Who who, LogIndex index, Term term, uint64_t payload_hash);
+    // Checks R15 for a payload that the server has cached at a committed index.
+    void cached(Who who, LogIndex index, uint64_t payload_hash);
     // Checks R14 for a state that was restored from a snapshot.
     void restored(Who who, LogIndex index, uint64_t rolling_hash);
     // Checks R9 for an answer to a client. There are two sets of voters in a joint configuration, else one.

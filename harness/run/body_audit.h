@@ -7,6 +7,9 @@
 // A body may also be missing because a fault has destroyed it at the snapshot's sender, and no peer gave a good copy.
 // The snapshot is sent all the same, or else one bad sector would stop the whole group. That excuses the replicas which
 // had no copy of their own; L18 demands that they get one.
+//
+// R15: what such a replica has cached up to the snapshot's index is what was committed there. Reads of bodies ask the
+// cache first, but a client would see wrong bytes only if this replica came to lead before they are evicted.
 #pragma once
 
 #include "harness/run/audited_cluster.h"
@@ -28,6 +31,7 @@ private:
         LogIndex snapshot;
         LogIndex from;
     };
+    void check_cache(replica::ReplicaHost& host, GroupId group, LogIndex snapshot);
     void check(replica::ReplicaHost& host, GroupId group, LogIndex snapshot);
 
     AuditedCluster& cluster_;

@@ -1,6 +1,7 @@
 // Drill 16 judges repair by itself (R21). In other runs a majority of disks is sound, so a leader sends whatever a
 // replica lacks. Here each disk has lost another message, and no replica can lead before it has asked its peers.
 #include <algorithm>
+#include <span>
 
 #include "harness/plan/concerns.h"
 #include "harness/run/group_drills.h"
@@ -43,6 +44,43 @@ bool stops_after_failed_sync(const GroupDrill& drill, FaultInjector& faults) {
     });
 }
 
+// A follower that is down has the last good copy of a body, in its log. It comes back after an election, and is sent a
+// snapshot without that body.
+bool leave_one_copy(const GroupDrill& drill, const Buffer& content) {
+    sim::Machine& keeper = *drill.voters.back();
+    const std::span others(drill.voters.begin(), drill.voters.end() - 1);
+    const Duration within = Duration::seconds(5) + drill.bed.cluster().shape().election_timeout * 10;
+    const auto others_apply = [&](const char* what) {
+        const LogIndex before = drill.status(others[0]).last;
+        drill.ground.begin_send({within, std::nullopt}, body_bytes);
+        return drill.ground.expect("R21", what, within, [&] {
+            return std::ranges::all_of(others,
+                                       [&](const sim::Machine* voter) { return drill.status(voter).applied > before; });
+        });
+    };
+    keeper.kill();
+    if (!others_apply("a group goes on without one follower")) return false;
+    for (const sim::Machine* voter : others) {
+        drill.bed.cluster().host_on(*voter)->groups().at(drill.group)->take_snapshot();
+    }
+    drill.supervisor.wait(Duration::seconds(1));
+    bool all_rotted = true;
+    for (sim::Machine* voter : others) {
+        voter->kill();
+        all_rotted &= rot_copies(*voter, content.text().substr(0, 64)) > 0;
+        voter->start();
+    }
+    drill.supervisor.wait(Duration::seconds(1));
+    if (!others_apply("a group with a rotten body goes on")) return false;
+    const LogIndex commit = drill.status(others[0]).commit;
+    keeper.start();
+    drill.ground.expect("R21", "each replica gets a body from the one that still has it", within, [&] {
+        return drill.status(&keeper).applied >= commit &&
+               std::ranges::all_of(drill.voters, [&](const sim::Machine* voter) { return is_whole(drill, voter); });
+    });
+    return all_rotted;
+}
+
 }  // namespace
 
 bool drill_scattered_rot(const GroupDrill& drill, FaultInjector& faults, const WorkClient& client) {
@@ -73,7 +111,9 @@ bool drill_scattered_rot(const GroupDrill& drill, FaultInjector& faults, const W
     drill.ground.expect("R21", "each replica gets from its peers what its disk has lost", within, [&] {
         return std::ranges::all_of(drill.voters, [&](const sim::Machine* voter) { return is_whole(drill, voter); });
     });
-    return all_rotted;
+    const uint32_t last = drill.good() ? drill.ground.ask(send) : 0;
+    drill.supervisor.wait(Duration::milliseconds(500));
+    return last != 0 && leave_one_copy(drill, client.content(last, 0, body_bytes)) && all_rotted;
 }
 
 }  // namespace quern::harness

@@ -128,6 +128,34 @@ bool rot_before_a_snapshot(const GroupDrill& drill, FaultInjector& faults, const
     return true;
 }
 
+// The leader is parted from its followers while it takes messages that will never be committed. It comes back when the
+// others have cut their logs. The auditor judges what it keeps of its own (R15).
+bool replace_a_deposed_leaders_log(const GroupDrill& drill) {
+    std::vector<sim::Machine*> others = drill.voters;
+    const auto leader = std::find_if(others.begin(), others.end(), [&drill](const sim::Machine* voter) {
+        return drill.status(voter).role == raft::Role::leader;
+    });
+    if (leader == others.end()) return false;
+    sim::Machine& deposed = **leader;
+    others.erase(leader);
+    // At first balancers still reach it.
+    for (const sim::Machine* other : others) drill.cut(deposed, *other, true);
+    drill.ground.begin_send({}, 1'000);
+    drill.supervisor.wait(drill.bed.cluster().shape().election_timeout / 2);
+    drill.cut_off(deposed, true);
+    for (const sim::Machine* other : others) drill.cut(deposed, *other, false);
+    drill.supervisor.wait(GroupDrill::link_noticed_within + drill.bed.cluster().shape().election_timeout * 4);
+    for (const sim::Machine* other : others) expect_snapshot(drill, *other, "its leader was deposed");
+    const LogIndex last = drill.status(others[0]).commit;
+    // Without a restart, appends that wait in its old connections would replace its entries.
+    deposed.kill();
+    deposed.start();
+    drill.cut_off(deposed, false);
+    drill.ground.expect("L28", "a deposed leader catches up by a snapshot", Duration::seconds(15),
+                        [&] { return drill.status(&deposed).applied >= last; });
+    return true;
+}
+
 // Garbage is given back file by file, so one large file would keep all of it.
 void check_sizes_of_files(const GroupDrill& drill) {
     // The bodies of one step go into one file, and a step has at least one.
@@ -146,8 +174,9 @@ bool drill_snapshots(const GroupDrill& drill, FaultInjector& faults, const WorkC
     const bool broken_off = break_off_a_transfer(drill);
     const bool filled = drill.good() && fill_the_disk_under_a_snapshot(drill);
     const bool rotted = drill.good() && rot_before_a_snapshot(drill, faults, client);
+    const bool replaced = drill.good() && replace_a_deposed_leaders_log(drill);
     check_sizes_of_files(drill);
-    return broken_off && filled && rotted;
+    return broken_off && filled && rotted && replaced;
 }
 
 }  // namespace quern::harness

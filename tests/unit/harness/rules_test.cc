@@ -75,6 +75,15 @@ TEST(RaftRules, an_entry_keeps_its_bytes) {
     EXPECT_TRUE(first.only("R15"));
 }
 
+TEST(RaftRules, a_cache_holds_what_was_committed) {
+    RaftRulesTest t;
+    t.apply(1, 1, 2, 8);
+    t.rules.cached(t.who(2), LogIndex(1), 8);
+    EXPECT_TRUE(t.good());
+    t.rules.cached(t.who(2), LogIndex(1), 7);
+    EXPECT_TRUE(t.only("R15"));
+}
+
 TEST(RaftRules, an_entry_far_beyond_all_others_keeps_its_bytes_too) {
     constexpr uint64_t index = uint64_t{1} << 40;
     RaftRulesTest t;
