@@ -1,5 +1,7 @@
 #include "harness/run/footprint.h"
 
+#include <algorithm>
+
 #include "sim/world/disk_damage.h"
 
 namespace quern::harness {
@@ -34,6 +36,13 @@ Footprint footprint_of(sim::Cluster& cluster, const sim::Machine& machine) {
         }
     }
     return footprint;
+}
+
+bool is_memory_crowded(sim::Cluster& cluster) {
+    return std::ranges::any_of(cluster.storage_machines(), [&cluster](const sim::Machine* machine) {
+        const uint64_t held = footprint_of(cluster, *machine).live_messages * replica::MessageRoom::message_bytes;
+        return held >= cluster.shape().message_memory_bytes / 4 * 3;
+    });
 }
 
 }  // namespace quern::harness

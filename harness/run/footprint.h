@@ -19,5 +19,7 @@ struct Footprint {
 
 // Returns zeros if no node runs on the machine.
 Footprint footprint_of(sim::Cluster& cluster, const sim::Machine& machine);
+// True if messages take three quarters of a node's memory for them. No queue has used up its share before four fifths.
+bool is_memory_crowded(sim::Cluster& cluster);
 
 }  // namespace quern::harness

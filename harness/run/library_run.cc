@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/run/footprint.h"
 #include "harness/run/judging.h"
 
 namespace quern::harness {
@@ -80,11 +81,17 @@ std::string LibraryRun::unfinished(Administrator& administrator) const {
 }
 
 void LibraryRun::settle(Administrator& administrator) {
-    const sim::SimTime end = bed_.now() + Duration::milliseconds(bed_.plan().settle_ms);
+    const Duration patience = Duration::milliseconds(bed_.plan().settle_ms);
+    sim::SimTime end = bed_.now() + patience;
     std::string left = unfinished(administrator);
+    std::string left_before = left;
     while (!left.empty() && bed_.now() < end && bed_.clock().time_left()) {
         supervisor_.wait(Duration::milliseconds(500));
         left = unfinished(administrator);
+        // While other queues fill the memory, one batch after the other is refused until its time is over.
+        if (bed_.now() < end || left == left_before || !is_memory_crowded(bed_.cluster())) continue;
+        end = bed_.now() + patience;
+        left_before = left;
     }
     for (const auto& client : clients_) client->stop();
     // A send whose producer gave up may still arrive.

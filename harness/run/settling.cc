@@ -22,14 +22,6 @@ constexpr Duration probe_timeout = Duration::seconds(20);
 constexpr uint32_t first_probe_ordinal = 1'000'000;
 constexpr Duration slice = Duration::milliseconds(100);
 
-// True if messages take three quarters of a node's memory for them. No queue has used up its share before four fifths.
-bool is_memory_crowded(sim::Cluster& cluster) {
-    return std::ranges::any_of(cluster.storage_machines(), [&cluster](const sim::Machine* machine) {
-        const uint64_t held = footprint_of(cluster, *machine).live_messages * replica::MessageRoom::message_bytes;
-        return held >= cluster.shape().message_memory_bytes / 4 * 3;
-    });
-}
-
 }  // namespace
 
 void Settling::await_answers() {
