@@ -26,16 +26,22 @@ std::vector<std::string> work_done(TestBed& bed, const std::vector<sim::Machine*
     return done;
 }
 
-// On a slow link the next ping leaves before the last one is answered, so two may always be under way.
+// On a slow link the next ping leaves before the last one is answered. Replicas and balancers both ping.
 uint64_t lasting_pings(TestBed& bed, const sim::Machine& from) {
     const sim::ClusterShape& shape = bed.cluster().shape();
     const Duration interval = std::min(shape.ping_interval, shape.tuning.balancer_ping_interval);
     const auto one_way = [&](const sim::Machine& one, const sim::Machine& other) {
         return bed.world().fabric().link_options(one.index(), other.index()).latency.least;
     };
-    return 2 * std::ranges::count_if(bed.cluster().storage_machines(), [&](const sim::Machine* to) {
-               return (one_way(from, *to) + one_way(*to, from)) * 4 >= interval;
-           });
+    uint64_t pings = 0;
+    for (const sim::Machine* to : bed.cluster().storage_machines()) {
+        const Duration round_trip = one_way(from, *to) + one_way(*to, from);
+        if (round_trip * 4 < interval) continue;
+        for (const Duration each : {shape.ping_interval, shape.tuning.balancer_ping_interval}) {
+            pings += static_cast<uint64_t>((round_trip.ns + each.ns - 1) / each.ns);
+        }
+    }
+    return pings;
 }
 
 // Returns the open work of all these nodes, by machine and kind.
