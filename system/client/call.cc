@@ -207,7 +207,9 @@ bool Call::may_pass(ErrorCode code) const {
 
 void Call::on_error_response(wire::Response response) {
     const Error& error = response.error;
-    refusal_ = error;
+    // Where a disk or the memory is full, it is of no use to hear that the last balancer asked was busy or cut off.
+    const bool passing = error.code == ErrorCode::unavailable || error.code == ErrorCode::overloaded;
+    if (!passing || refusal_.code != ErrorCode::insufficient_storage) refusal_ = error;
     const Instant now = context_.env().clock.now();
     const bool kept = now - attempted_ > Duration::milliseconds(request_.deadline_ms);
     if (kept || error.code == ErrorCode::over_limit)

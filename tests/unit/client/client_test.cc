@@ -210,6 +210,21 @@ TEST(Client, the_reason_of_the_last_refusal_is_told) {
     EXPECT_EQ(error.actual, 11);
 }
 
+TEST(Client, a_lack_of_room_is_told_though_later_attempts_met_a_busy_balancer) {
+    for (const ErrorCode later : {ErrorCode::unavailable, ErrorCode::overloaded, ErrorCode::queue_full}) {
+        ClientWorld w;
+        FakeBalancer balancer(w.b1, [later](FakeBalancer& b, const Seen& seen) {
+            b.answer_error(seen, Error(b.seen.size() == 2 ? ErrorCode::insufficient_storage : later));
+        });
+        Client client(w.host.env(), w.options());
+        Answer<wire::Response> answer;
+        client.call(send_request("x"), answer.callback());
+        ASSERT_TRUE(w.wait([&] { return answer.done(); }));
+        EXPECT_GT(balancer.seen.size(), 2u);
+        EXPECT_EQ(answer.error().code, later == ErrorCode::queue_full ? later : ErrorCode::insufficient_storage);
+    }
+}
+
 TEST(Client, what_a_name_was_refused_for_is_not_told_of_its_successor) {
     ClientWorld w;
     FakeBalancer balancer(w.b1, answer_send);
