@@ -41,9 +41,11 @@ Status::Group merge_group(const metadata::GroupRecord& record, const NodeReports
     return group;
 }
 
-bool healthy(const Status::Group& group) {
-    return group.leader && std::all_of(group.replicas.begin(), group.replicas.end(),
-                                       [](const Status::Replica& r) { return r.reachable; });
+// A replica that does not know the leader gets no entries, and its node says that it is not ready.
+bool healthy(const Status::Group& group, const NodeReports& reports) {
+    return group.leader && std::ranges::all_of(group.replicas, [&](const Status::Replica& replica) {
+               return replica.reachable && report_of(reports, replica.node, group.id)->leader == group.leader;
+           });
 }
 
 }  // namespace
@@ -65,7 +67,7 @@ wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRe
     status.healthy = !groups.empty();
     for (const auto& [id, record] : groups) {
         status.groups.push_back(merge_group(record, reports));
-        status.healthy = status.healthy && healthy(status.groups.back());
+        status.healthy = status.healthy && healthy(status.groups.back(), reports);
     }
     return status;
 }

@@ -120,6 +120,12 @@ void print_cluster_status(const Status& status, bool json) {
     print_nodes(status);
     fmt::print("\n");
     print_groups(status);
+    const bool complete = std::ranges::all_of(status.groups, [](const Status::Group& group) {
+        return group.leader && std::ranges::all_of(group.replicas, &Status::Replica::reachable);
+    });
+    if (!status.healthy && complete && !status.groups.empty()) {
+        fmt::print("\nA replica does not hear its group's leader. If that lasts, check the links between the nodes.\n");
+    }
 }
 
 }  // namespace quern::cli

@@ -1,6 +1,7 @@
 // Tests requests on queues, users and the cluster.
 #include <gtest/gtest.h>
 
+#include "system/balancer/cluster_requests.h"
 #include "system/base/secret_fingerprints.h"
 #include "system/metadata/validate.h"
 #include "tests/unit/balancer/fake_cluster.h"
@@ -458,6 +459,18 @@ TEST(ClusterRequests, status_says_who_leads_and_who_is_away) {
     ASSERT_EQ(status.nodes.size(), 3u);
     EXPECT_TRUE(status.nodes[0].reachable);
     EXPECT_FALSE(status.nodes[2].reachable);
+}
+
+TEST(ClusterRequests, a_group_is_not_healthy_until_each_replica_knows_its_leader) {
+    metadata::GroupRecord group;
+    group.id = GroupId(1);
+    group.replicas = {NodeId(1), NodeId(2)};
+    for (const NodeId known : {NodeId{}, NodeId(1)}) {
+        NodeReports reports;
+        reports[NodeId(1)].emplace().groups.push_back({group.id, Term(2), NodeId(1), true, LogIndex(9), LogIndex(9)});
+        reports[NodeId(2)].emplace().groups.push_back({group.id, Term(2), known, false, LogIndex(9), LogIndex(9)});
+        EXPECT_EQ(merge_status({}, {{group.id, group}}, reports).healthy, known == NodeId(1));
+    }
 }
 
 TEST(ClusterRequests, leadership_is_handed_to_a_replica_only) {
