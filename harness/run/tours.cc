@@ -94,7 +94,9 @@ bool Tours::explained(const Error& error) const {
                              bounds.queue_records_bytes_max < limits::queue_records_bytes_max;
     if (error.code == ErrorCode::over_limit) return little_room;
     // A repeated request may find its own deletion, or be unable to tell which queue of that name it reached.
-    if (error.code == ErrorCode::queue_does_not_exist) return !calm() && error.outcome == Outcome::unknown;
+    // A balancer that has forgotten names must assume that.
+    const bool forgets = bed_.cluster().shape().tuning.freed_names_max < usual_tuning.freed_names_max;
+    if (error.code == ErrorCode::queue_does_not_exist) return (!calm() || forgets) && error.outcome == Outcome::unknown;
     const bool of_disk_or_link =
         error.code == ErrorCode::insufficient_storage || error.code == ErrorCode::protocol_error;
     return !calm() && (of_disk_or_link || comes_of_faults(error.code));
