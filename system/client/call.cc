@@ -307,6 +307,9 @@ const Error& Call::reason() const {
 
 void Call::deadline_passed() {
     Error error = reason();
+    if (error.code == ErrorCode::insufficient_storage && last_error_.code != error.code) {
+        error.detail += fmt::format("; after that: {}: {}", error_name(last_error_.code), last_error_.detail);
+    }
     const bool refused = error.code == refusal_.code || error.code == ErrorCode::unavailable;
     if (refused && !outcome_.in_doubt()) {
         error.detail += fmt::format(" (tried for {} ms)", (context_.env().clock.now() - begun_).to_milliseconds());

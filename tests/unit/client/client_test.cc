@@ -222,6 +222,7 @@ TEST(Client, a_lack_of_room_is_told_though_later_attempts_met_a_busy_balancer) {
         ASSERT_TRUE(w.wait([&] { return answer.done(); }));
         EXPECT_GT(balancer.seen.size(), 2u);
         EXPECT_EQ(answer.error().code, later == ErrorCode::queue_full ? later : ErrorCode::insufficient_storage);
+        EXPECT_NE(answer.error().to_string().find(error_name(later)), std::string::npos) << answer.error().to_string();
     }
 }
 
