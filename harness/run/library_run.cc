@@ -84,14 +84,19 @@ void LibraryRun::settle(Administrator& administrator) {
     const Duration patience = Duration::milliseconds(bed_.plan().settle_ms);
     sim::SimTime end = bed_.now() + patience;
     std::string left = unfinished(administrator);
-    std::string left_before = left;
+    const auto sends_open = [this] {
+        size_t open = 0;
+        for (const auto& client : clients_) open += client->sends_open();
+        return open;
+    };
+    size_t open_before = sends_open();
     while (!left.empty() && bed_.now() < end && bed_.clock().time_left()) {
         supervisor_.wait(Duration::milliseconds(500));
         left = unfinished(administrator);
         // While other queues fill the memory, one batch after the other is refused until its time is over.
-        if (bed_.now() < end || left == left_before || !is_memory_crowded(bed_.cluster())) continue;
+        if (bed_.now() < end || sends_open() >= open_before || !is_memory_crowded(bed_.cluster())) continue;
         end = bed_.now() + patience;
-        left_before = left;
+        open_before = sends_open();
     }
     for (const auto& client : clients_) client->stop();
     // A send whose producer gave up may still arrive.

@@ -29,15 +29,18 @@ std::vector<std::string> work_done(TestBed& bed, const std::vector<sim::Machine*
 // On a slow link the next ping leaves before the last one is answered. Replicas and balancers both ping.
 uint64_t lasting_pings(TestBed& bed, const sim::Machine& from) {
     const sim::ClusterShape& shape = bed.cluster().shape();
-    const Duration interval = std::min(shape.ping_interval, shape.tuning.balancer_ping_interval);
+    node::Node& node = *bed.cluster().node_on(from);
+    std::vector<Duration> intervals;
+    if (node.host() != nullptr) intervals.push_back(shape.ping_interval);
+    if (node.balancer() != nullptr) intervals.push_back(shape.tuning.balancer_ping_interval);
     const auto one_way = [&](const sim::Machine& one, const sim::Machine& other) {
         return bed.world().fabric().link_options(one.index(), other.index()).latency.least;
     };
     uint64_t pings = 0;
     for (const sim::Machine* to : bed.cluster().storage_machines()) {
         const Duration round_trip = one_way(from, *to) + one_way(*to, from);
-        if (round_trip * 4 < interval) continue;
-        for (const Duration each : {shape.ping_interval, shape.tuning.balancer_ping_interval}) {
+        for (const Duration each : intervals) {
+            if (round_trip * 4 < each) continue;
             pings += static_cast<uint64_t>((round_trip.ns + each.ns - 1) / each.ns);
         }
     }

@@ -95,7 +95,8 @@ bool Tours::explained(const Error& error) const {
     if (error.code == ErrorCode::over_limit) return little_room;
     // A repeated request may find its own deletion, or be unable to tell which queue of that name it reached.
     // A balancer that has forgotten names must assume that.
-    const bool forgets = bed_.cluster().shape().tuning.freed_names_max < usual_tuning.freed_names_max;
+    const bool forgets = bed_.cluster().shape().tuning.freed_names_max < usual_tuning.freed_names_max &&
+                         error.detail.starts_with("the queue was created after");
     if (error.code == ErrorCode::queue_does_not_exist) return (!calm() || forgets) && error.outcome == Outcome::unknown;
     const bool of_disk_or_link =
         error.code == ErrorCode::insufficient_storage || error.code == ErrorCode::protocol_error;

@@ -31,6 +31,7 @@ public:
     void stop() { consumer_.stop(); }
     // Says which callbacks the library still owes; empty if none.
     std::string owed() const;
+    size_t sends_open() const { return sends_open_; }
 
 private:
     void later(uint64_t ms_max, Callback<void()> what);
