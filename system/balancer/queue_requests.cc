@@ -166,18 +166,37 @@ private:
         if (!reply.repeated) context_.catalogue.learned_queue(record_, reply.version);
         tell_group(record_, seen_at(reply), Kind::ensure_queue);
     }
-    // Ends the request. With stale_catalogue the group knows even newer attributes, so all is well.
     void on_group_result(const Error& error) override {
-        if (error.code == ErrorCode::ok || error.code == ErrorCode::stale_catalogue) {
-            return finish_with(record_);
-        }
-        finish(Error(ErrorCode::outcome_unknown,
-                     "the queue's record is changed, but its group has not confirmed that it "
-                     "uses it: " +
-                         error.detail));
+        if (error.code == ErrorCode::ok) return finish_with(record_);
+        // The group has dropped some queue since the record was seen. Only the catalogue knows whether it was this one.
+        const bool stale = error.code == ErrorCode::stale_catalogue;
+        if (stale && ++reads_ <= context_.env.tuning.change_corrections_max) return read_record();
+        finish_unconfirmed(error);
+    }
+    void read_record() {
+        GroupCall::Options options;
+        options.group = metadata_group;
+        options.deadline = arrived_.deadline;
+        options.payer = identity_.tenant.user;
+        call_.query(options, wire::FindQueueById{record_.id}, [this](Result<GroupReply> result) {
+            if (!result) return finish_unconfirmed(result.error());
+            const wire::QueryReply& reply = *result->reply;
+            const auto* answer = std::get_if<wire::QueueAnswer>(&reply.answer);
+            if (reply.error.code != ErrorCode::ok || answer == nullptr) return finish_unconfirmed(reply.error);
+            // A queue that is forgotten is gone from its group. One that is being deleted may still take messages there.
+            if (!answer->record) return finish_with(record_);
+            const bool deleting = answer->record->state == metadata::QueueStateKind::deleting;
+            tell_group(*answer->record, reply.version, deleting ? Kind::drop_queue : Kind::ensure_queue);
+        });
+    }
+    void finish_unconfirmed(const Error& error) {
+        finish(
+            Error(ErrorCode::outcome_unknown,
+                  "the queue's record is changed, but its group has not confirmed that it uses it: " + error.detail));
     }
 
     metadata::QueueRecord record_;
+    unsigned reads_ = 0;
 };
 
 class DeleteQueue final : public QueueChange {
