@@ -46,6 +46,20 @@ bool has_little_memory(const RunPlan& plan) {
     return limits.resources.message_memory_bytes != NodeResources{}.message_memory_bytes;
 }
 
+// True if entries are so small and so few that the log cannot take a command of each caller within one attempt of a
+// balancer. Calls then stand in each other's way, and their repetitions add to it.
+bool has_narrow_log(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    const Tuning& tuning = limits.tuning;
+    const bool soon_busy = tuning.busy_entry_bytes < usual_tuning.busy_entry_bytes ||
+                           tuning.busy_entry_messages < usual_tuning.busy_entry_messages;
+    const size_t entries = soon_busy ? tuning.entries_at_once : tuning.entries_under_way_max;
+    const auto at_once = static_cast<int64_t>(tuning.entry_commands_target * entries);
+    const int64_t rounds = plan.clients * plan.hands / at_once;
+    return Duration::microseconds(rounds * (plan.sync_us + 2 * plan.latency_us)) > tuning.attempt_timeout;
+}
+
 Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, int64_t drill_ns) {
     const auto has = [&faults](sim::FaultKind kind) {
         return std::any_of(faults.begin(), faults.end(),
@@ -53,12 +67,13 @@ Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, i
     };
     // Each permission that a tour takes away makes other calls start again. That may outlast a hurried client.
     const bool hurried = plan.tours != 0 && plan.request_timeout_ms < call_ms_max(plan);
-    return {.faults = hurried || !undisturbed(plan, faults),
+    const bool hindered = hurried || has_narrow_log(plan);
+    return {.faults = hindered || !undisturbed(plan, faults),
             .full_disks = has(sim::FaultKind::disk_full) || plan.disk_mib < RunPlan{}.disk_mib ||
                           plan.drill == static_cast<int64_t>(Drill::full_disks) || hand_over_fills_disk(plan) ||
                           has_little_memory(plan),
             .corrupt_bytes = has(sim::FaultKind::corrupt_bytes),
-            .faults_from_ns = !hurried && undisturbed_before_drill(plan, faults) ? drill_ns : 0,
+            .faults_from_ns = !hindered && undisturbed_before_drill(plan, faults) ? drill_ns : 0,
             .call_ms_max = call_ms_max(plan),
             .queues_wait_ms = plan.wait_ms_max};
 }
