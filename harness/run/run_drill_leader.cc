@@ -57,7 +57,9 @@ void RunDrill::lose_the_leader(const SteadyLoad& steady, sim::Machine& leader, b
     const Duration pause = longest_pause(steady, absence);
     if (!back_at_once) dies ? leader.start() : leader.resume();
     const Duration noticed = dies ? Duration{} : bed_.cluster().shape().election_timeout + DrillGround::head_start;
-    const Duration bound = noticed + ground_.election_time();
+    // election_time() counts 16 messages at the least latency. On average a message takes half as long again.
+    const Duration spread = Duration::microseconds(16 * bed_.plan().latency_us / 2);
+    const Duration bound = noticed + ground_.election_time() + spread;
     bed_.tell("drill", fmt::format("sends stood still for {} ms, {} are the most", pause.to_milliseconds(),
                                    bound.to_milliseconds()));
     liveness_rules::sends_go_on(pause.ns, bound.ns, bed_.now().ns, bed_.verdict());
