@@ -93,7 +93,8 @@ uint64_t fill_the_log(const GroupDrill& drill) {
     uint64_t batches = 0;
     std::map<uint64_t, std::string> names;
     bool reused = false;
-    for (; batches * 16 * body_bytes < 16 * segment_bytes; ++batches) {
+    // If the log is cut at the very end, its files are used again only with the next segments.
+    for (; batches * 16 * body_bytes < (reused ? 16 : 18) * segment_bytes; ++batches) {
         drill.ground.ask(send);
         drill.supervisor.wait(Duration::milliseconds(100));
         reused |= reuses_segments(*drill.voters[0], names);
