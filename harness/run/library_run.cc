@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "harness/run/footprint.h"
 #include "harness/run/judging.h"
 
@@ -70,10 +72,15 @@ void LibraryRun::on_command(const AppliedCommand& applied) {
     if (here == newest_) judges_.rules.applied(applied.time, applied.command, applied.reply);
 }
 
-std::string LibraryRun::unfinished(Administrator& administrator) const {
+std::string LibraryRun::owed() const {
     for (const auto& client : clients_) {
-        if (std::string owed = client->owed(); !owed.empty()) return owed;
+        if (std::string what = client->owed(); !what.empty()) return what;
     }
+    return "";
+}
+
+std::string LibraryRun::unfinished(Administrator& administrator) const {
+    if (std::string what = owed(); !what.empty()) return what;
     const std::optional<wire::Response> status = administrator.ask(on_library_queue(wire::QueueStatusRequest{}));
     if (!status) return "the status of the consumers' queue cannot be read";
     const uint64_t live = std::get<wire::QueueStatusResponse>(status->body).counters.live();
@@ -99,6 +106,14 @@ void LibraryRun::settle(Administrator& administrator) {
         open_before = sends_open();
     }
     for (const auto& client : clients_) client->stop();
+    // Polls that take all places of their connection leave none for deletes, which are refused as promised. So messages
+    // may be left, but all callbacks must come once the polls have ended.
+    const size_t places = bed_.cluster().shape().tuning.requests_per_connection_max;
+    const auto fills = [places](const auto& client) { return client->polls_max() >= places; };
+    if (!left.empty() && std::ranges::any_of(clients_, fills)) {
+        supervisor_.run_until([this] { return owed().empty(); }, patience);
+        left = owed();
+    }
     // A send whose producer gave up may still arrive.
     const bool gone = administrator.delete_queues(LibraryClient::queue);
     if (left.empty() && !gone) left = "the consumers' queue cannot be deleted";

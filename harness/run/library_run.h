@@ -28,6 +28,7 @@ public:
 
 private:
     void on_command(const AppliedCommand& applied);
+    std::string owed() const;
     std::string unfinished(Administrator& administrator) const;
 
     TestBed& bed_;

@@ -32,6 +32,7 @@ public:
     // Says which callbacks the library still owes; empty if none.
     std::string owed() const;
     size_t sends_open() const { return sends_open_; }
+    size_t polls_max() const { return std::min(consuming_.polls_max, consuming_.messages_held_max); }
 
 private:
     void later(uint64_t ms_max, Callback<void()> what);
