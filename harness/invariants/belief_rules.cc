@@ -25,11 +25,18 @@ void BeliefRules::applied(ClusterTime time, const queue::Command& command, const
         auto result = deletion->results.begin();
         for (const queue::Receipt& receipt : std::get<queue::Delete>(command.operation).receipts) {
             if (*result++ == ErrorCode::ok) deletes_.insert(receipt.seq);
-            if (finished_.contains({receipt.seq, receipt.epoch})) continue;
+            if (may_delete({receipt.seq, receipt.epoch})) continue;
             found_("C3", fmt::format("message {} was deleted by lease {}, which no program had finished",
                                      receipt.seq.value, receipt.epoch.value));
         }
     }
+}
+
+// A program finishes a message, not a lease. Its consumer may have a newer lease by then, of which it has not told yet.
+bool BeliefRules::may_delete(const Lease& lease) const {
+    if (finished_.contains(lease)) return true;
+    const auto earlier = finished_.lower_bound({lease.first, LeaseEpoch{}});
+    return !told_.contains(lease) && earlier != finished_.end() && *earlier < lease;
 }
 
 void BeliefRules::stored(MessageSeq seq, uint64_t hash) {
@@ -51,6 +58,7 @@ void BeliefRules::sent(uint64_t hash, const Result<queue::MessageId>& result) {
 }
 
 void BeliefRules::received(const Lease& lease, uint64_t hash) {
+    told_.insert(lease);
     const auto there = stored_.find(hash);
     if (there != stored_.end() && there->second == lease.first && ends_.contains(lease)) return;
     found_("C2", fmt::format("a consumer got message {} with a content or a lease that is not in the log",

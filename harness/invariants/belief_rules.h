@@ -35,12 +35,14 @@ public:
     void deleted(MessageSeq seq);
 
 private:
+    bool may_delete(const Lease& lease) const;
     void stored(MessageSeq seq, uint64_t hash);
 
     Found found_;
     std::map<uint64_t, MessageSeq> stored_;  // by hash
     std::set<uint64_t> refused_;
     std::map<Lease, ClusterTime> ends_;
+    std::set<Lease> told_;  // that a program has heard of
     std::set<Lease> finished_;
     std::set<MessageSeq> deletes_;
 };

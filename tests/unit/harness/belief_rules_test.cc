@@ -67,5 +67,18 @@ TEST_F(BeliefRulesTest, a_consumer_deletes_what_is_finished) {
     EXPECT_EQ(found, "");
 }
 
+TEST_F(BeliefRulesTest, a_finished_message_may_be_deleted_by_a_newer_lease_until_a_program_hears_of_that) {
+    const queue::Receipt newer{QueueId(1), seq, LeaseEpoch(2)};
+    rules.finished(lease);
+    apply(queue::Delete{{newer}}, {queue::DeleteReply{{ErrorCode::ok}}});
+    EXPECT_EQ(found, "");
+    apply(queue::Delete{{{QueueId(1), seq.next(), LeaseEpoch(2)}}}, {queue::DeleteReply{{ErrorCode::ok}}});
+    EXPECT_EQ(std::exchange(found, ""), "C3");
+    rules.received({seq, newer.epoch}, hash("a"));
+    found.clear();
+    apply(queue::Delete{{newer}}, {queue::DeleteReply{{ErrorCode::ok}}});
+    EXPECT_EQ(found, "C3");
+}
+
 }  // namespace
 }  // namespace quern::harness
