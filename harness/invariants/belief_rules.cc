@@ -36,7 +36,7 @@ void BeliefRules::applied(ClusterTime time, const queue::Command& command, const
 bool BeliefRules::may_delete(const Lease& lease) const {
     if (finished_.contains(lease)) return true;
     const auto earlier = finished_.lower_bound({lease.first, LeaseEpoch{}});
-    return !told_.contains(lease) && earlier != finished_.end() && *earlier < lease;
+    return !received_.contains(lease) && earlier != finished_.end() && *earlier < lease;
 }
 
 void BeliefRules::stored(MessageSeq seq, uint64_t hash) {
@@ -58,7 +58,7 @@ void BeliefRules::sent(uint64_t hash, const Result<queue::MessageId>& result) {
 }
 
 void BeliefRules::received(const Lease& lease, uint64_t hash) {
-    told_.insert(lease);
+    received_.insert(lease);
     const auto there = stored_.find(hash);
     if (there != stored_.end() && there->second == lease.first && ends_.contains(lease)) return;
     found_("C2", fmt::format("a consumer got message {} with a content or a lease that is not in the log",

@@ -42,7 +42,7 @@ private:
     std::map<uint64_t, MessageSeq> stored_;  // by hash
     std::set<uint64_t> refused_;
     std::map<Lease, ClusterTime> ends_;
-    std::set<Lease> told_;  // that a program has heard of
+    std::set<Lease> received_;  // by a program
     std::set<Lease> finished_;
     std::set<MessageSeq> deletes_;
 };

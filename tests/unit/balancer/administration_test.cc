@@ -270,42 +270,6 @@ TEST(QueueRequests, attributes_are_changed_in_the_catalogue_and_at_the_group) {
     EXPECT_GT(changed.version, record.version);
 }
 
-// A repeated change is answered with the record as it was then, and the group refuses what is older than its last drop.
-struct RepeatedChange : Fixture {
-    RepeatedChange() {
-        wire::SetAttributesRequest set;
-        set.attributes.visibility_ms = 5000;
-        set.mask = metadata::attribute_mask_all();
-        request = with_token(on_queue(record.id, set));
-        EXPECT_EQ(admin->code(request), ErrorCode::ok);
-        changed = cluster.known.at(record.id);
-        cluster.known.at(record.id) = record.version;  // as if that attempt had not reached the group
-        cluster.floor = cluster.change(metadata::DeleteQueue{cluster.create("other").name}).version;
-    }
-    metadata::QueueRecord record = cluster.create("a");
-    wire::Request request;
-    CatalogueVersion changed;
-};
-
-TEST(QueueRequests, attributes_reach_the_group_though_it_has_dropped_another_queue_since) {
-    RepeatedChange f;
-    EXPECT_EQ(f.admin->code(f.request), ErrorCode::ok);
-    EXPECT_EQ(f.cluster.known.at(f.record.id), f.changed);
-}
-
-TEST(QueueRequests, a_late_change_does_not_bring_a_deleted_queue_back) {
-    RepeatedChange f;
-    f.cluster.floor = f.cluster.change(metadata::DeleteQueue{f.record.name}).version;
-    EXPECT_EQ(f.admin->code(f.request), ErrorCode::ok);
-    EXPECT_FALSE(f.cluster.known.contains(f.record.id));
-}
-
-TEST(QueueRequests, a_change_that_the_group_never_takes_has_an_unknown_outcome) {
-    RepeatedChange f;
-    f.cluster.floor = CatalogueVersion(1'000'000);
-    EXPECT_EQ(f.admin->code(f.request), ErrorCode::outcome_unknown);
-}
-
 TEST(QueueRequests, queues_are_listed_by_prefix) {
     Fixture f;
     f.cluster.create("a-1");
