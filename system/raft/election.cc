@@ -38,6 +38,8 @@ void Raft::arm_election_deadline() {
 // the leader of its own term, keep it (R8).
 void Raft::become_follower(Term term, NodeId leader) {
     QUERN_ASSERT(term >= hard_.term);
+    // An election has begun, and gets its time, even if we were about to stand.
+    if (term > hard_.term && !leader && role_ == Role::follower && hurries()) arm_hurried_deadline();
     if (term > hard_.term || PLANTED(vote_cleared_on_step_down)) hard_ = {term, NodeId{}};
     if (role_ != Role::follower) {
         if (is_leader()) fail_reads();
@@ -162,12 +164,11 @@ void Raft::on_vote_request(const Message& request) {
     if (granted && pre) answer.term = request.term;
     if (!granted || pre) {
         out_.messages.push_back(std::move(answer));
-        // Nobody leads, and the candidate's log is behind ours: we stand at once. We do not if we refused only because
-        // our vote is given to another: we would overtake that one.
-        if (!may_vote_for(request) && hurries() && role_ == Role::follower) election_deadline_ = now_;
+        if (newer && hurries()) granted ? give_way() : stand_instead_of(request);
         return;
     }
     hard_.voted_for = request.from;
+    if (role_ == Role::pre_candidate) role_ = Role::follower;  // or we would go on asking for the term after this one
     arm_election_deadline();
     out_.messages_after_persist.push_back(std::move(answer));
 }

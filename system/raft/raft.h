@@ -325,6 +325,8 @@ private:
     // --- succession.cc ---
     bool hurries() const { return now_ < hurry_until_; }
     void arm_hurried_deadline();
+    void give_way();
+    void stand_instead_of(const Message& request);
     void leader_is_gone();
     void nobody_leads();
     void end_hurry();
@@ -399,6 +401,7 @@ private:
     // leader's death a little earlier than we do.
     std::pair<Instant, Message> early_request_;
     Term named_in_;        // the term whose leader named us its successor
+    Term gave_way_for_;    // the last term for which we stopped asking for pre-votes in favour of another
     Instant hurry_until_;  // until then nobody seems to lead, and attempts follow each other quickly
     NodeId successor_;     // leading: who was named
     std::vector<NodeId> unfit_;

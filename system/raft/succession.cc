@@ -7,7 +7,8 @@
 // relayed.
 //
 // To avoid split votes, the leader names a successor in its heartbeats, who stands at once; the others give it a head
-// start. Where the successor's log is too short, whoever refuses it for that reason stands next.
+// start. Where the successor's log is too short, whoever refuses it for that reason stands next. If several do, those
+// with shorter logs or higher ids give way.
 //
 // A machine that vanishes leaves no such evidence. There only silence counts. The driver sets how long it may last,
 // according to the network and the load (set_patience).
@@ -89,6 +90,21 @@ void Raft::arm_hurried_deadline() {
     const Duration lasted = now_ - (hurry_until_ - options_.election_timeout);
     const Duration patience = std::max(options_.hurried_vote_patience, lasted);
     election_deadline_ = now_ + patience + draw_below(patience);
+}
+
+// Called when we have granted a pre-vote in a hurry. If we went on asking, too, both might win their pre-votes from
+// third replicas, and split the votes. We give way once in a term, since the other one may not hear our answers.
+void Raft::give_way() {
+    if (role_ != Role::pre_candidate || gave_way_for_ > hard_.term) return;
+    gave_way_for_ = hard_.term.next();
+    role_ = Role::follower;
+    election_deadline_ = now_ + options_.successor_head_start + draw_below(options_.successor_head_start);
+}
+
+// Called when we have refused a pre-vote in a hurry. If the sender's log is behind ours, we stand at once. Requests for
+// real votes, and late ones for a term that has begun, do not come here: we would depose the winner of that term.
+void Raft::stand_instead_of(const Message& request) {
+    if (role_ == Role::follower && gave_way_for_ <= hard_.term && !may_vote_for(request)) election_deadline_ = now_;
 }
 
 // --- the leader's side

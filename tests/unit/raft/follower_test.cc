@@ -79,6 +79,65 @@ TEST_F(Follower, does_not_stand_because_its_vote_is_given_away) {
     EXPECT_GT(raft->next_deadline(), now + Duration::milliseconds(50));
 }
 
+// The request of a replica with a short log was on its way while another replica won our vote (seed 4259).
+TEST_F(Follower, stands_for_a_short_log_only_while_its_vote_is_free) {
+    step(message(MessageKind::heartbeat_request, 2));
+    raft->link_changed(leader, LinkChange::gone, now);
+    const auto ask = [&](MessageKind kind, uint32_t candidate, uint64_t term, uint64_t last) {
+        Message request = message(kind, term);
+        request.from = NodeId(candidate);
+        request.index = LogIndex(last);
+        request.log_term = Term(2);
+        step(request);
+    };
+    ask(MessageKind::vote_request, 3, 3, 5);
+    for (const MessageKind kind : {MessageKind::pre_vote_request, MessageKind::vote_request}) {
+        ask(kind, 2, 3, 4);
+        EXPECT_GT(raft->next_deadline(), now + Duration::milliseconds(50));
+    }
+    ask(MessageKind::pre_vote_request, 2, 4, 4);
+    EXPECT_EQ(raft->next_deadline(), now);
+}
+
+// Only once, because the other one may not hear the answer, and ask for ever.
+TEST_F(Follower, gives_way_once_to_a_longer_log) {
+    step(message(MessageKind::heartbeat_request, 2));
+    raft->link_changed(leader, LinkChange::gone, now);
+    Message request = message(MessageKind::pre_vote_request, 3);
+    request.from = NodeId(3);
+    request.index = LogIndex(6);
+    request.log_term = Term(2);
+    for (const Role then : {Role::follower, Role::pre_candidate}) {
+        now = raft->next_deadline();
+        raft->on_deadline(now);
+        ASSERT_EQ(raft->role(), Role::pre_candidate);
+        EXPECT_FALSE(step(request).messages.back().reject);
+        EXPECT_EQ(raft->role(), then);
+    }
+}
+
+// The candidate's request for our vote may still wait for its disk.
+TEST_F(Follower, waits_for_an_election_that_it_hears_of) {
+    step(message(MessageKind::heartbeat_request, 2));
+    raft->link_changed(leader, LinkChange::gone, now);
+    ASSERT_LT(raft->next_deadline(), now + Duration::milliseconds(100));
+    Message refusal = message(MessageKind::pre_vote_response, 3);
+    refusal.from = NodeId(3);
+    refusal.reject = true;
+    step(refusal);
+    EXPECT_GE(raft->next_deadline(), now + Duration::milliseconds(100));
+}
+
+TEST_F(Follower, stops_asking_for_pre_votes_when_it_votes_for_another) {
+    raft->campaign(now);
+    ASSERT_EQ(raft->role(), Role::pre_candidate);
+    Message request = message(MessageKind::vote_request, 2);
+    request.index = LogIndex(5);
+    request.log_term = Term(2);
+    EXPECT_EQ(step(request).messages_after_persist.size(), 1u);
+    EXPECT_EQ(raft->role(), Role::follower);
+}
+
 // Two nodes seldom notice a death in the same instant. Otherwise the first one would have to ask again.
 TEST_F(Follower, grants_a_vote_that_was_asked_for_just_before_it_saw_the_leader_die) {
     for (const int64_t later_ms : {20, 40}) {
