@@ -207,8 +207,10 @@ bool Call::may_pass(ErrorCode code) const {
 
 void Call::on_error_response(wire::Response response) {
     const Error& error = response.error;
-    // Where a disk or the memory is full, it is of no use to hear that the last balancer asked was busy or cut off.
-    const bool passing = error.code == ErrorCode::unavailable || error.code == ErrorCode::overloaded;
+    // Where a disk or the memory is full, it is of no use to hear that the last balancer asked was busy or cut off, or
+    // that the session has ended during the wait.
+    const bool passing = error.code == ErrorCode::unavailable || error.code == ErrorCode::overloaded ||
+                         error.code == ErrorCode::session_expired;
     if (!passing || refusal_.code != ErrorCode::insufficient_storage) refusal_ = error;
     const Instant now = context_.env().clock.now();
     const bool kept = now - attempted_ > Duration::milliseconds(request_.deadline_ms);

@@ -210,8 +210,9 @@ TEST(Client, the_reason_of_the_last_refusal_is_told) {
     EXPECT_EQ(error.actual, 11);
 }
 
-TEST(Client, a_lack_of_room_is_told_though_later_attempts_met_a_busy_balancer) {
-    for (const ErrorCode later : {ErrorCode::unavailable, ErrorCode::overloaded, ErrorCode::queue_full}) {
+TEST(Client, a_lack_of_room_is_told_though_later_attempts_met_a_passing_error) {
+    for (const ErrorCode later :
+         {ErrorCode::unavailable, ErrorCode::overloaded, ErrorCode::session_expired, ErrorCode::queue_full}) {
         ClientWorld w;
         FakeBalancer balancer(w.b1, [later](FakeBalancer& b, const Seen& seen) {
             b.answer_error(seen, Error(b.seen.size() == 2 ? ErrorCode::insufficient_storage : later));
