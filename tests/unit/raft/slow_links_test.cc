@@ -13,7 +13,8 @@ constexpr NodeId dead{1};
 
 class DistantGroup {
 public:
-    DistantGroup(uint64_t seed, uint32_t replicas) : cluster_(with_seed(seed)), prng_(seed) {
+    DistantGroup(uint64_t seed, uint32_t replicas) : prng_(seed) {
+        cluster_.settings().seed = seed;
         for (uint32_t id = 1; id <= replicas; ++id) members_.emplace_back(id);
         for (const NodeId id : members_) cluster_.add(id, {members_, {}, {}});
         cluster_.campaign(dead);
@@ -44,11 +45,6 @@ public:
     }
 
 private:
-    static Cluster::Settings with_seed(uint64_t seed) {
-        Cluster::Settings settings;
-        settings.seed = seed;
-        return settings;
-    }
     Duration latency() { return Duration::milliseconds(5 + static_cast<int64_t>(prng_.below(6))); }
 
     void pass_a_millisecond() {
