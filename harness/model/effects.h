@@ -3,23 +3,20 @@
 #pragma once
 
 #include <functional>
-#include <map>
-#include <tuple>
 
+#include "harness/model/token_map.h"
 #include "system/base/ids.h"
 #include "system/base/state_bounds.h"
 #include "system/base/time.h"
 
 namespace quern::harness {
 
-using TokenKey = std::tuple<UserId, SessionId, uint64_t>;
-
 struct Effects {
     struct Effect {
         QueueId queue;
         ClusterTime time;  // of the entry
     };
-    std::map<TokenKey, Effect> by_token;
+    TokenMap<Effect> by_token;
     GroupBounds bounds;
     // Returns when the catalogue created a queue; 0 if nobody knows.
     std::function<ClusterTime(QueueId)> created = [](QueueId) { return ClusterTime{}; };

@@ -97,16 +97,16 @@ bool GroupJudge::check_token(const queue::Command& command, const queue::Reply& 
     if (hostile::of_hostile(command.token.session)) return check_reuse(command, reply);
     const TokenKey key{command.principal, command.token.session, command.token.seq};
     check_same_queue(command, key);
-    const auto known = tokens_.find(key);
+    const Remembered* known = tokens_.find(key);
     const auto* sent = std::get_if<queue::SendReply>(&reply.result);
     std::vector<MessageSeq> seqs;
     if (sent != nullptr) {
         for (const queue::SendResult& result : sent->results) seqs.push_back(result.seq);
     }
     if (reply.repeated) {
-        if (known == tokens_.end()) {
+        if (known == nullptr) {
             found("Q10", "a request that was never applied was taken for a repetition");
-        } else if (sent != nullptr && known->second.sent != seqs) {
+        } else if (sent != nullptr && known->sent != seqs) {
             found("Q10", "a repeated send got other ids than the first time");
         }
         return false;
@@ -115,7 +115,7 @@ bool GroupJudge::check_token(const queue::Command& command, const queue::Reply& 
     const Error* refusal = std::get_if<Error>(&reply.result);
     const bool forgotten = refusal != nullptr && refusal->code == ErrorCode::session_expired;
     const bool honest_ones_fit = holds_all(effects_.bounds.sessions, acknowledged_.size());
-    if (forgotten && honest_ones_fit && known == tokens_.end() && command.token.seq >= acknowledged) {
+    if (forgotten && honest_ones_fit && known == nullptr && command.token.seq >= acknowledged) {
         found("H1", fmt::format("session {:x} number {} was refused as if its reply had been forgotten, which nobody "
                                 "gave",
                                 command.token.session.value, command.token.seq));
@@ -125,44 +125,44 @@ bool GroupJudge::check_token(const queue::Command& command, const queue::Reply& 
     if (received != nullptr && received->deliveries.empty()) return true;
     if (const auto* error = std::get_if<Error>(&reply.result)) {
         // That answer is right if the queue was created anew, under the name of the first one.
-        const bool elsewhere = known != tokens_.end() && known->second.queue != command.queue;
+        const bool elsewhere = known != nullptr && known->queue != command.queue;
         if (error->code == ErrorCode::invalid_argument && error->outcome == Outcome::unknown && !elsewhere) {
             found("Q10", fmt::format("session {:x} number {} was refused as the token of another request",
                                      command.token.session.value, command.token.seq));
         }
         if (!may_be_asked_again(error->code)) {
-            tokens_.try_emplace(key, Remembered{index_, command.queue, {}});
+            tokens_.keep_first(key, Remembered{index_, command.queue, {}});
         }
         return true;
     }
-    if (known != tokens_.end()) {
+    if (known != nullptr) {
         found("Q10", fmt::format("a request of session {:x} number {} was applied twice, first at {}",
-                                 command.token.session.value, command.token.seq, known->second.index.value));
+                                 command.token.session.value, command.token.seq, known->index.value));
     }
     if (time_ > command.token.expires) {
         found("Q10",
               fmt::format("a request was applied at {}, after its expiry at {}", time_.ms, command.token.expires.ms));
     }
-    const auto [effect, first] = effects_.by_token.emplace(key, Effects::Effect{command.queue, time_});
-    if (!first && effect->second.queue != command.queue) {
-        found("Q10", fmt::format("a request of session {:x} number {} took effect on queue {} and on {}",
-                                 command.token.session.value, command.token.seq, effect->second.queue.value,
-                                 command.queue.value));
+    const Effects::Effect& effect = effects_.by_token.keep_first(key, {command.queue, time_});
+    if (effect.queue != command.queue) {
+        found("Q10",
+              fmt::format("a request of session {:x} number {} took effect on queue {} and on {}",
+                          command.token.session.value, command.token.seq, effect.queue.value, command.queue.value));
     }
-    tokens_[key] = {index_, command.queue, std::move(seqs)};
+    tokens_.keep_first(key, {}) = {index_, command.queue, std::move(seqs)};
     return true;
 }
 
 // Q10: a request that may have been carried out on a queue that was deleted must not go on to a new queue of that
 // name.
 void GroupJudge::check_same_queue(const queue::Command& command, const TokenKey& key) {
-    const auto effect = effects_.by_token.find(key);
-    if (effect == effects_.by_token.end() || effect->second.queue == command.queue) return;
-    if (effects_.created(command.queue) <= effect->second.time) return;
+    const Effects::Effect* effect = effects_.by_token.find(key);
+    if (effect == nullptr || effect->queue == command.queue) return;
+    if (effects_.created(command.queue) <= effect->time) return;
     found("Q10", fmt::format("a request of session {:x} number {} took effect on queue {} at {} and came to {}, "
                              "which was made later",
-                             command.token.session.value, command.token.seq, effect->second.queue.value,
-                             effect->second.time.ms, command.queue.value));
+                             command.token.session.value, command.token.seq, effect->queue.value, effect->time.ms,
+                             command.queue.value));
 }
 
 void GroupJudge::command(const queue::Command& command, const queue::Reply& reply) {

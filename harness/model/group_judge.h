@@ -88,7 +88,7 @@ private:
     std::map<QueueId, int64_t> due_turns_;
     std::set<QueueId> dropped_;
     std::set<QueueId> touched_;
-    std::map<TokenKey, Remembered> tokens_;
+    TokenMap<Remembered> tokens_;
     std::map<std::pair<UserId, SessionId>, uint64_t> acknowledged_;  // of hostile clients: whose the reply is
     std::map<TokenKey, uint64_t> reused_;                            // by hostile clients: what the reply is for
     std::map<MessageKey, Birth> births_;
