@@ -220,6 +220,7 @@ target_link_libraries(quern_sim_main PUBLIC quern_shrink quern_explain quern_dra
 add_executable(quern-sim harness/main/planted_switch.cc)
 target_link_libraries(quern-sim PRIVATE quern_sim_main)
 quern_optimise_whole(quern-sim)
+quern_link_for_speed(quern-sim)
 
 # The simulator once more, its nodes and clients built with the planted bugs (system/base/planted_bug.h). Their rooms
 # are compiled again, and these objects come before the rooms' libraries.

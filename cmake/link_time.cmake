@@ -16,6 +16,14 @@ function(quern_optimise_whole program)
     endif()
 endfunction()
 
+# The simulator meets nobody, so it needs no drawn addresses. This makes it some 3 % faster.
+function(quern_link_for_speed program)
+    if(link_time_objects)
+        target_link_options(${program} PRIVATE -no-pie -fno-pie -static-libstdc++ -static-libgcc
+                            -fno-plt -fdevirtualize-at-ltrans -fcf-protection=none)
+    endif()
+endfunction()
+
 # Takes the compiler's own form out of a library that is installed: another version of the compiler would refuse it.
 function(quern_machine_code_alone library)
     if(link_time_objects)
