@@ -16,7 +16,8 @@ function(quern_optimise_whole program)
     endif()
 endfunction()
 
-# The simulator meets nobody, so it needs no drawn addresses. This makes it some 3 % faster.
+# The simulator takes no connections, so it can do without address randomisation and checks of jumps. These flags make
+# it some 3 % faster.
 function(quern_link_for_speed program)
     if(link_time_objects)
         target_link_options(${program} PRIVATE -no-pie -fno-pie -static-libstdc++ -static-libgcc
