@@ -274,6 +274,7 @@ function(quern_plan_catches bug plan invariant)
 endfunction()
 quern_plan_catches(floor_hides_changes change_hidden_by_forgotten_tombstones Q18)
 quern_plan_catches(refusal_from_old_read refused_by_a_read_for_another_request Q19)
+quern_plan_catches(first_attempt_without_time first_attempt_behind_its_repetition Q10)
 quern_plan_catches(welcome_without_time first_token_of_a_balancer_without_time Q10)
 quern_plan_catches(missing_bodies_stay_missing missing_body_that_nobody_asks_for L18)
 # These need an attack without faults, or a harder one than most seeds draw.

@@ -91,7 +91,7 @@ bool DataRequest::made_since_begun(const Granted& granted) const {
                                                   begun.plus_ms(-clocks_apart_ms_max - deletion_unheard_ms_max));
 }
 
-// Returns why the request must not go to this queue: an earlier attempt may have reached another one of the same name.
+// Returns why the request must not go to this queue: another attempt may have reached an older one of the same name.
 // The error is stale_catalogue if that cannot be known yet.
 std::optional<Error> DataRequest::may_be_another(const Granted& granted) const {
     if (PLANTED(purge_by_name) && std::holds_alternative<wire::PurgeRequest>(arrived_.request.operation)) return {};
@@ -99,6 +99,7 @@ std::optional<Error> DataRequest::may_be_another(const Granted& granted) const {
         // What may have been done to the old queue must not be done again to the new one.
         return Error(ErrorCode::queue_does_not_exist, "the queue was deleted and created again");
     }
+    if (granted.queue.id == granted_.queue.id) return {};  // this queue was judged when it was first granted
     // Which queues had this name before is known only when the catalogue has been followed up to this queue.
     const bool news =
         arrived_.request.begun.ms > 0 && granted.queue.id.value > context_.catalogue.cache().version().value;
@@ -112,12 +113,22 @@ void DataRequest::permitted(Result<Granted> granted) {
     if (!granted && call_.ambiguous() && PLANTED(purge_by_name)) return refresh_catalogue(granted.error());
     if (!granted) return refuse(std::move(granted.error()));
     if (std::optional<Error> why = may_be_another(*granted)) {
+        if (arrived_.request.first_attempt && !call_.ambiguous()) return refer_to(granted->queue.id);
         if (why->code != ErrorCode::stale_catalogue) return refuse(std::move(*why));
         if (count_correction(*why)) pause_then(&DataRequest::ask_permit);
         return;
     }
     granted_ = std::move(*granted);
+    // Only a status needs the record from here on. A parked poll would hold its tags at nobody's cost.
+    if (!std::holds_alternative<wire::QueueStatusRequest>(arrived_.request.operation)) granted_.record.reset();
     ask();
+}
+
+// Tells the client to ask again by id. A first attempt may come so late that a repetition has overtaken it and was done
+// in an older queue of that name. Only the client knows: if it still waits for this answer, it has repeated nothing.
+void DataRequest::refer_to(QueueId queue) {
+    arrived_.request.queue = queue;
+    finish(Error(ErrorCode::stale_catalogue, "the name may have passed to a new queue; this answer has its id"));
 }
 
 // Makes a receive that may wait a long poll. Its wait comes on top of the deadline.

@@ -56,7 +56,7 @@ enum class ErrorCode : uint16_t {
     certificate_refused = 204,  // by either side of a TLS handshake, or it names somebody else
     // Routing and load.
     not_leader = 300,
-    stale_catalogue = 301,   // the node knows a newer catalogue than the request was authorised at
+    stale_catalogue = 301,   // the catalogue has changed since the request was authorised, or first sent by name
     needs_attributes = 302,  // the group lacks the queue's record, or has an older one
     unavailable = 303,       // no quorum or no leader in time, and nothing was proposed
     overloaded = 304,

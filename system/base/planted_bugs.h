@@ -288,6 +288,8 @@
     /* client */ \
     X(new_token_for_each_attempt, "client", \
       "each attempt of a call has a token of its own") \
+    X(first_attempt_without_time, "client", \
+      "a first attempt by name that arrives after its repetition goes to a new queue of that name") \
     X(token_drawn_twice, "client", \
       "now and then two calls get the same token") \
     X(client_hides_doubt, "client", \

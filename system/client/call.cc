@@ -132,7 +132,10 @@ void Call::attempt() {
         request_.queue = context_.queue_ids().find(request_.queue_name);
         id_from_cache_ = static_cast<bool>(request_.queue);
     }
-    request_.begun = outcome_.in_doubt() && !request_.queue ? begun() : ClusterTime{};
+    // A first attempt tells its time, too: it may arrive after its repetition.
+    const bool may_be_overtaken = request_.token.session && !PLANTED(first_attempt_without_time);
+    const bool by_name = !request_.queue && !request_.queue_name.empty();
+    request_.begun = by_name && (outcome_.in_doubt() || may_be_overtaken) ? begun() : ClusterTime{};
     request_.first_attempt = !outcome_.in_doubt();
     const Instant attempt_deadline = std::min(deadline_, now + attempt_time(now) + poll_wait());
     // The balancer stops a little earlier than this call does, so that its answer still arrives.
@@ -206,6 +209,7 @@ bool Call::may_pass(ErrorCode code) const {
 }
 
 void Call::on_error_response(wire::Response response) {
+    if (ask_by_id(response)) return;
     const Error& error = response.error;
     // Where a disk or the memory is full, it is of no use to hear that the last balancer asked was busy or cut off, or
     // that the session has ended during the wait.
@@ -256,7 +260,29 @@ void Call::on_error_response(wire::Response response) {
     finish(std::move(response));
 }
 
-// Asks again by name if the remembered id is of a deleted queue, unless something may have been done to that queue.
+// Asks again with the id to which a balancer has referred the call, unless something may have been done to an older
+// queue. Returns false if it does not.
+bool Call::ask_by_id(const wire::Response& response) {
+    const bool referred = response.error.code == ErrorCode::stale_catalogue && response.queue && !request_.queue &&
+                          response.error.outcome == Outcome::not_applied;
+    if (!referred || outcome_.in_doubt()) return false;
+    request_.queue = response.queue;
+    context_.queue_ids().learn(request_.queue_name, response.queue);
+    id_from_cache_ = true;
+    last_error_ = response.error;
+    restamp();                                     // the token of a poll may have expired while it waited
+    troubled_since_ = context_.env().clock.now();  // a balancer has taken it, and a poll may have waited there
+    shorten_wait(troubled_since_);
+    // A balancer whose copy of the catalogue is old may name a deleted queue again and again.
+    if (std::exchange(referred_, true)) {
+        retry(response.error);
+    } else {
+        attempt();
+    }
+    return true;
+}
+
+// Asks again by name if the id that was taken for it is of a deleted queue, unless something may have been done to that queue.
 // Returns false if it does not.
 bool Call::ask_by_name(const wire::Response& response) {
     if (response.error.code != ErrorCode::queue_does_not_exist || !id_from_cache_) return false;

@@ -74,6 +74,7 @@ private:
     // True if the call may be sent again after an unknown outcome, since it cannot take effect twice.
     bool repeatable() const { return !outcome_.has_effect() || request_.token.session; }
     bool may_pass(ErrorCode code) const;
+    bool ask_by_id(const wire::Response& response);
     bool ask_by_name(const wire::Response& response);
     void retry(const Error& why);
     void on_retry_due();
@@ -97,7 +98,8 @@ private:
     Instant attempted_;
     bool hurried_ = false;  // the present attempt has much less time than one usually has
     CallOutcome outcome_;
-    bool id_from_cache_ = false;
+    bool id_from_cache_ = false;  // the caller gave a name; the id is from the client's cache or a balancer's
+    bool referred_ = false;       // a balancer has told it to ask by id
     size_t retries_ = 0;
     Backoff backoff_;
     size_t used_up_ = 0;          // attempts that took all the time they had

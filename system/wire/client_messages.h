@@ -114,8 +114,8 @@ struct Request {
     Token token;              // mutating operations and receives; see queue and metadata commands
     int64_t deadline_ms = 0;  // from arrival; 0: the server's default. Long polls: besides wait_ms
     Operation operation;
-    // Set when a request by name is asked again and may have been done: the cluster time when it was asked first. It
-    // must not be applied to a queue that was created under this name since. 0: not asked before.
+    // Set in each attempt of a request by name that has a token: the cluster time when it was asked first. A request
+    // on messages must not reach a queue that was created under this name since. 0: any queue of that name will do.
     ClusterTime begun;
     // True if no earlier attempt of this request can have been done, or be done later. Then a full queue can refuse it
     // without a note in the log.

@@ -44,6 +44,31 @@ TEST_F(FreedNamesTest, a_repetition_is_done_in_a_new_queue_whose_name_had_none_b
     EXPECT_EQ(ask_again(anew.created.plus_ms(1'000)), ErrorCode::ok);
 }
 
+// Seed 11540: a first attempt came after its repetition, and went on to a queue that was made since.
+TEST_F(FreedNamesTest, a_first_attempt_is_referred_to_the_id_of_a_queue_that_may_have_been_made_since) {
+    pass(5'000);
+    const metadata::QueueRecord made = cluster.create("new");
+    pass(1'000);
+    wire::Request first = on_queue("new", send_of("hello"));
+    first.first_attempt = true;
+    first.begun = made.created.plus_ms(10);
+    EXPECT_EQ(admin->code(first), ErrorCode::ok);
+
+    begin_deletion(made);
+    const metadata::QueueRecord anew = end_deletion_and_create(made);
+    const Result<wire::Response> referral = admin->ask(first);
+    ASSERT_TRUE(referral);
+    EXPECT_EQ(referral->error.code, ErrorCode::stale_catalogue);
+    EXPECT_EQ(referral->error.outcome, Outcome::not_applied);
+    EXPECT_EQ(referral->queue, anew.id);
+
+    pass(1'000);
+    first.begun = anew.created.plus_ms(999);
+    EXPECT_EQ(admin->code(first), ErrorCode::stale_catalogue);
+    first.begun = anew.created.plus_ms(1'000);
+    EXPECT_EQ(admin->code(first), ErrorCode::ok);
+}
+
 // In a new cluster the first thing that users do is to create a queue and use it.
 TEST_F(FreedNamesTest, a_balancer_that_has_just_begun_knows_when_a_name_was_last_freed) {
     const metadata::QueueRecord made = cluster.create("new");

@@ -202,37 +202,6 @@ TEST_F(Failover, what_may_be_done_in_a_queue_is_not_asked_of_its_successor) {
     EXPECT_TRUE(sent.result->has_value());
 }
 
-TEST_F(Failover, a_repetition_by_name_tells_when_it_was_first_asked) {
-    FakeBalancer balancer(w.b1, [](FakeBalancer& b, const Seen& seen) {
-        if (b.seen.size() == 1) return b.drop_connections();
-        b.answer_send(seen);
-    });
-    Client client(w.host.env(), w.options());
-    ASSERT_TRUE(send_ok(client, Duration::seconds(5)));
-    ASSERT_EQ(balancer.seen.size(), 2u);
-    EXPECT_EQ(balancer.seen[0].request.begun.ms, 0);
-    EXPECT_LE(balancer.seen[1].request.begun.ms, 1'000'000);
-    EXPECT_GE(balancer.seen[1].request.begun.ms, 999'990);
-    ASSERT_TRUE(send_ok(client, Duration::seconds(5)));
-    EXPECT_EQ(balancer.seen[2].request.begun.ms, 0);
-}
-
-// Seed 155 of a campaign: another call had learned an id in the meantime, which was that of a newer queue.
-TEST_F(Failover, a_repetition_by_name_does_not_take_an_id_learnt_since) {
-    FakeBalancer balancer(w.b1, [](FakeBalancer&, const Seen&) {});
-    Client client(w.host.env(), w.options());
-    send(client);
-    ASSERT_TRUE(w.wait([&] { return balancer.seen.size() == 1; }));
-    balancer.behaviour_ = answer_send;
-    ASSERT_TRUE(send_ok(client, Duration::seconds(1)));
-    balancer.drop_connections();
-    ASSERT_TRUE(w.wait([&] { return balancer.seen.size() >= 3; }));
-    const wire::Request& again = balancer.seen[2].request;
-    EXPECT_EQ(again.token, balancer.seen[0].request.token);
-    EXPECT_FALSE(again.queue);
-    EXPECT_GT(again.begun.ms, 0);
-}
-
 TEST_F(Failover, a_balancer_that_does_not_answer_is_left) {
     const auto silent = [](FakeBalancer&, const Seen&) {};
     FakeBalancer one(w.b1, silent);
