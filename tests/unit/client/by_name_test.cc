@@ -1,24 +1,13 @@
 // Tests calls that know their queue by name alone, while the name may pass to another queue.
 #include <gtest/gtest.h>
 
-#include "tests/unit/client/fake_balancer.h"
+#include "tests/unit/client/sending_fixture.h"
 
 namespace quern::client {
 namespace {
 
-struct ByName : testing::Test {
+struct ByName : SendingFixture {
     using Seen = FakeBalancer::Seen;
-    ClientWorld w;
-    Answer<queue::MessageId> sent;
-
-    void send(Client& client) {
-        sent = {};
-        client.send("q", OutgoingMessage::of(Buffer::copy_of("x")), sent.callback());
-    }
-    bool send_ok(Client& client, Duration within) {
-        send(client);
-        return w.wait([&] { return sent.done(); }, within) && sent.result->has_value();
-    }
     static void refer(FakeBalancer& balancer, const Seen& seen, QueueId queue) {
         wire::Response response;
         response.error = Error(ErrorCode::stale_catalogue);

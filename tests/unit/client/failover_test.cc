@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "tests/unit/client/fake_balancer.h"
+#include "tests/unit/client/sending_fixture.h"
 
 namespace quern::client {
 namespace {
@@ -9,19 +9,7 @@ using Seen = FakeBalancer::Seen;
 
 void answer_send(FakeBalancer& balancer, const Seen& seen) { balancer.answer_send(seen); }
 
-struct Failover : testing::Test {
-    ClientWorld w;
-    Answer<queue::MessageId> sent;
-
-    void send(Client& client) {
-        sent = {};
-        client.send("q", OutgoingMessage::of(Buffer::copy_of("x")), sent.callback());
-    }
-    bool send_ok(Client& client, Duration within) {
-        send(client);
-        return w.wait([&] { return sent.done(); }, within) && sent.result->has_value();
-    }
-};
+struct Failover : SendingFixture {};
 
 TEST_F(Failover, one_endpoint_is_preferred_until_it_fails) {
     FakeBalancer one(w.b1, answer_send);
