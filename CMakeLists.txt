@@ -277,6 +277,13 @@ quern_plan_catches(refusal_from_old_read refused_by_a_read_for_another_request Q
 quern_plan_catches(first_attempt_without_time first_attempt_behind_its_repetition Q10)
 quern_plan_catches(welcome_without_time first_token_of_a_balancer_without_time Q10)
 quern_plan_catches(missing_bodies_stay_missing missing_body_that_nobody_asks_for L18)
+# These show that small limits, the audit of bodies, and the judges of listings and beliefs take part in a run.
+quern_plan_catches(rest_of_entries_forgotten one_entry_applied_in_a_turn L6)
+quern_plan_catches(rest_of_changes_skipped one_change_in_an_answer Q18)
+quern_plan_catches(first_bodies_carried_alone bodies_carried_in_several_parts R17)
+quern_plan_catches(last_page_not_announced listings_and_batches_of_a_producer Q22)
+quern_plan_catches(results_of_a_batch_alike listings_and_batches_of_a_producer C1)
+quern_plan_catches(failed_extension_believed extension_of_a_lease_fails C2)
 # These need an attack without faults, or a harder one than most seeds draw.
 quern_plan_catches(first_come_first_served hostile_polls_fill_a_balancer H7)
 quern_plan_catches(queues_not_shared hostile_queues_fill_the_catalogue H7)
