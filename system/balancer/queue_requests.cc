@@ -183,7 +183,7 @@ private:
             const wire::QueryReply& reply = *result->reply;
             const auto* answer = std::get_if<wire::QueueAnswer>(&reply.answer);
             if (reply.error.code != ErrorCode::ok || answer == nullptr) return finish_unconfirmed(reply.error);
-            // A queue that is forgotten is gone from its group. One that is being deleted may still take messages there.
+            // A forgotten queue is gone from its group. One that is being deleted may still take messages there.
             if (!answer->record) return finish_with(record_);
             const bool deleting = answer->record->state == metadata::QueueStateKind::deleting;
             tell_group(*answer->record, reply.version, deleting ? Kind::drop_queue : Kind::ensure_queue);

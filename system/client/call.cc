@@ -282,8 +282,8 @@ bool Call::ask_by_id(const wire::Response& response) {
     return true;
 }
 
-// Asks again by name if the id that was taken for it is of a deleted queue, unless something may have been done to that queue.
-// Returns false if it does not.
+// Asks again by name if the id that was taken for it is of a deleted queue, unless something may have been done to that
+// queue. Returns false if it does not.
 bool Call::ask_by_name(const wire::Response& response) {
     if (response.error.code != ErrorCode::queue_does_not_exist || !id_from_cache_) return false;
     context_.queue_ids().forget(request_.queue_name);
