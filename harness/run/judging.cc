@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "harness/checkers/check_reasons.h"
 #include "harness/model/group_judge.h"
@@ -60,6 +61,14 @@ bool has_narrow_log(const RunPlan& plan) {
     return Duration::microseconds(rounds * (plan.sync_us + 2 * plan.latency_us)) > tuning.attempt_timeout;
 }
 
+// True if a balancer gets so few changes of the catalogue in an answer, and over so slow a link, that callers can make
+// them faster. A request that needs the newest catalogue then waits until they pause.
+bool has_narrow_watch(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    return !has_quick_hardware(plan) && std::cmp_less(limits.tuning.changes_per_answer_max, plan.clients * plan.hands);
+}
+
 Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, int64_t drill_ns) {
     const auto has = [&faults](sim::FaultKind kind) {
         return std::any_of(faults.begin(), faults.end(),
@@ -67,7 +76,7 @@ Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, i
     };
     // Each permission that a tour takes away makes other calls start again. That may outlast a hurried client.
     const bool hurried = plan.tours != 0 && plan.request_timeout_ms < call_ms_max(plan);
-    const bool hindered = hurried || has_narrow_log(plan);
+    const bool hindered = hurried || has_narrow_log(plan) || has_narrow_watch(plan);
     return {.faults = hindered || !undisturbed(plan, faults),
             .full_disks = has(sim::FaultKind::disk_full) || plan.disk_mib < RunPlan{}.disk_mib ||
                           plan.drill == static_cast<int64_t>(Drill::full_disks) || hand_over_fills_disk(plan) ||

@@ -73,7 +73,7 @@ bool shows_reachable(const std::optional<wire::Response>& answer, const std::str
 
 }  // namespace
 
-void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines) {
+void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines, bool leaders_may_move) {
     // A link is given up after three pings without an answer, so a shorter rest would not show that this goes on.
     const Duration length = std::max(Duration::seconds(2), bed.cluster().shape().ping_interval * 4);
     const sim::SimTime limit = bed.now() + rest_within;
@@ -83,8 +83,9 @@ void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines) {
         const std::vector<std::string> before = std::exchange(now, work_done(bed, machines));
         const auto differs = std::mismatch(now.begin(), now.end(), before.begin()).first;
         if (differs == now.end()) return;
-        if (bed.now() >= limit)
-            return bed.found("L20", "no client asks for anything, but there is no rest: " + *differs);
+        if (bed.now() < limit) continue;
+        if (!leaders_may_move) bed.found("L20", "no client asks for anything, but there is no rest: " + *differs);
+        return;
     }
 }
 

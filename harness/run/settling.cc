@@ -22,6 +22,20 @@ constexpr Duration probe_timeout = Duration::seconds(20);
 constexpr uint32_t first_probe_ordinal = 1'000'000;
 constexpr Duration slice = Duration::milliseconds(100);
 
+// True if bytes are corrupted for good on links of a running storage node outside the core. Each bad frame ends a
+// connection, which is then made again.
+bool links_come_and_go(TestBed& bed, const std::vector<sim::Fault>& faults, const std::vector<sim::Machine*>& core) {
+    const int64_t heal_ns = Duration::milliseconds(bed.plan().chaos_ms).ns;
+    for (const sim::Machine* node : bed.cluster().storage_machines()) {
+        if (std::ranges::count(core, node) > 0 || bed.cluster().host_on(*node) == nullptr) continue;
+        for (const sim::Fault& fault : faults) {
+            if (fault.kind != sim::FaultKind::corrupt_bytes || fault.end().ns < heal_ns) continue;
+            if (std::ranges::count(fault.a, node->name()) + std::ranges::count(fault.b, node->name()) > 0) return true;
+        }
+    }
+    return false;
+}
+
 }  // namespace
 
 void Settling::await_answers() {
@@ -116,7 +130,7 @@ void Settling::converge() {
     for (sim::Machine* machine : bed_.cluster().balancer_machines()) {
         if (std::find(core.begin(), core.end(), machine) != core.end()) running.push_back(machine);
     }
-    check_rest(bed_, running);
+    check_rest(bed_, running, links_come_and_go(bed_, faults_.faults(), core));
     check_work_ends(bed_, running);
     for (sim::Machine* machine : storage_of(core, bed_, faults_)) {
         if (!faults_.is_sound(*machine)) continue;
