@@ -99,7 +99,8 @@ std::optional<Error> DataRequest::may_be_another(const Granted& granted) const {
         // What may have been done to the old queue must not be done again to the new one.
         return Error(ErrorCode::queue_does_not_exist, "the queue was deleted and created again");
     }
-    if (granted.queue.id == granted_.queue.id) return {};  // this queue was judged when it was first granted
+    // An id names one queue only. And a queue that was granted before was judged then.
+    if (arrived_.request.queue || granted.queue.id == granted_.queue.id) return {};
     // Which queues had this name before is known only when the catalogue has been followed up to this queue.
     const bool news =
         arrived_.request.begun.ms > 0 && granted.queue.id.value > context_.catalogue.cache().version().value;
@@ -215,6 +216,8 @@ void DataRequest::replied(Result<GroupReply> result) {
         looked_again_ = true;
         return refresh_catalogue(error);
     }
+    // The client will ask by name next, and must not be referred to this id again.
+    if (code == ErrorCode::queue_does_not_exist && arrived_.request.queue) forget_record();
     if (code == ErrorCode::needs_attributes) {
         if (!count_correction(error)) return;
         return send_record();
@@ -234,11 +237,14 @@ void DataRequest::replied(Result<GroupReply> result) {
 //  4. The cache forgets `jobs`, the permit fetches version 12, and the receive is sent again with the same token.
 void DataRequest::refresh_catalogue(const Error& cause) {
     if (!count_correction(cause)) return;
-    if (!arrived_.request.queue_name.empty()) {
-        context_.catalogue.forget_queue({granted_.account, arrived_.request.queue_name});
-    }
+    forget_record();
     if (corrections_ == 1) return ask_permit();
     pause_then(&DataRequest::ask_permit);
+}
+
+void DataRequest::forget_record() {
+    if (arrived_.request.queue_name.empty()) return;
+    context_.catalogue.forget_queue({granted_.account, arrived_.request.queue_name});
 }
 
 void DataRequest::ask_permit() {

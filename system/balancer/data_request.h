@@ -41,6 +41,7 @@ private:
     wire::ForwardHeader header() const;
     void replied(Result<GroupReply> result);
     void refresh_catalogue(const Error& cause);
+    void forget_record();
     void await_renewal(CatalogueVersion policy_version);
     void renew_permit() override;
     void judged_while_parked(Result<Granted> granted);

@@ -62,7 +62,7 @@ constexpr Row error_table[] = {
      {"certificate_refused", no, false,
       "put another certificate or authority in place; `quern certificate --help` shows how"}},
     {ErrorCode::not_leader, {"not_leader", no, true, "ask the leader"}},
-    {ErrorCode::stale_catalogue, {"stale_catalogue", no, true, "refresh the catalogue"}},
+    {ErrorCode::stale_catalogue, {"stale_catalogue", no, true, "ask again with what is valid now"}},
     {ErrorCode::needs_attributes, {"needs_attributes", no, true, "send the queue's record"}},
     {ErrorCode::unavailable, {"unavailable", no, true, "wait for a majority of the group's nodes"}},
     {ErrorCode::overloaded, {"overloaded", no, true, "slow down and try again"}},

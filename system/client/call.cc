@@ -273,10 +273,11 @@ bool Call::ask_by_id(const wire::Response& response) {
     restamp();                                     // the token of a poll may have expired while it waited
     troubled_since_ = context_.env().clock.now();  // a balancer has taken it, and a poll may have waited there
     shorten_wait(troubled_since_);
-    // A balancer whose copy of the catalogue is old may name a deleted queue again and again.
-    if (std::exchange(referred_, true)) {
+    // A balancer whose copy of the catalogue is old may name the deleted queue again.
+    if (std::exchange(referred_to_, response.queue) == response.queue) {
         retry(response.error);
     } else {
+        backoff_.reset();  // an older queue was the reason for its pauses
         attempt();
     }
     return true;

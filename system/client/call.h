@@ -99,7 +99,7 @@ private:
     bool hurried_ = false;  // the present attempt has much less time than one usually has
     CallOutcome outcome_;
     bool id_from_cache_ = false;  // the caller gave a name; the id is from the client's cache or a balancer's
-    bool referred_ = false;       // a balancer has told it to ask by id
+    QueueId referred_to_;         // the id that a balancer last told it to use
     size_t retries_ = 0;
     Backoff backoff_;
     size_t used_up_ = 0;          // attempts that took all the time they had

@@ -69,6 +69,24 @@ TEST_F(FreedNamesTest, a_first_attempt_is_referred_to_the_id_of_a_queue_that_may
     EXPECT_EQ(admin->code(first), ErrorCode::ok);
 }
 
+TEST_F(FreedNamesTest, nobody_is_referred_to_an_id_that_its_group_has_called_gone) {
+    pass(5'000);
+    const metadata::QueueRecord first = cluster.create("new");
+    begin_deletion(first);
+    const metadata::QueueRecord second = end_deletion_and_create(first);
+    wire::Request request = on_queue("new", send_of("hello"));
+    request.first_attempt = true;
+    request.begun = second.created;
+    ASSERT_EQ(admin->ask(request)->queue, second.id);
+
+    begin_deletion(second);
+    const metadata::QueueRecord third = end_deletion_and_create(second);
+    request.queue = second.id;
+    ASSERT_EQ(admin->code(request), ErrorCode::queue_does_not_exist);
+    request.queue = {};
+    EXPECT_EQ(admin->ask(request)->queue, third.id);
+}
+
 // In a new cluster the first thing that users do is to create a queue and use it.
 TEST_F(FreedNamesTest, a_balancer_that_has_just_begun_knows_when_a_name_was_last_freed) {
     const metadata::QueueRecord made = cluster.create("new");

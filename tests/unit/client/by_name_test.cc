@@ -89,5 +89,23 @@ TEST_F(ByName, referrals_to_a_deleted_queue_are_followed_with_pauses_until_they_
     EXPECT_TRUE(sent.result->has_value());
 }
 
+// Seeds 10444 and 29072: the pauses of a poll without room had outgrown its timeout when its queue was made anew.
+TEST_F(ByName, a_referral_is_not_held_up_by_the_pauses_of_an_older_queue) {
+    QueueId present(7);
+    FakeBalancer balancer(w.b1, [&](FakeBalancer& b, const Seen& seen) {
+        if (!seen.request.queue) return refer(b, seen, present);
+        if (seen.request.queue != present) return b.answer_error(seen, Error(ErrorCode::queue_does_not_exist));
+        if (present == QueueId(7)) return b.answer_error(seen, Error(ErrorCode::overloaded));
+        b.answer_send(seen);
+    });
+    Client client(w.host.env(), w.options());
+    send(client);
+    ASSERT_FALSE(w.wait([&] { return sent.done(); }, Duration::seconds(5)));
+    present = QueueId(8);
+    const size_t before = balancer.seen.size();
+    ASSERT_TRUE(w.wait([&] { return balancer.seen.size() > before; }));
+    EXPECT_TRUE(w.wait([&] { return sent.done(); }, Duration::milliseconds(100)));
+}
+
 }  // namespace
 }  // namespace quern::client
