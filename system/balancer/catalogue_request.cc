@@ -46,7 +46,9 @@ void CatalogueRequest::on_permit(Result<Granted> granted) {
 }
 
 void CatalogueRequest::authorise_again() {
-    context_.catalogue.forget_queue({granted_.account, arrived_.request.queue_name});
+    // A name that comes beside an id was never checked: it may be any queue's.
+    const std::string& name = granted_.record ? granted_.record->name.name : arrived_.request.queue_name;
+    context_.catalogue.forget_queue({granted_.account, name});
     permit_.ask_again(arrived_.deadline, [this](Result<Granted> granted) { on_permit(std::move(granted)); });
 }
 

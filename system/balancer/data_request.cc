@@ -242,9 +242,14 @@ void DataRequest::refresh_catalogue(const Error& cause) {
     pause_then(&DataRequest::ask_permit);
 }
 
+// Drops the cached record of the request's queue. A name that comes beside an id was never checked: it may be any
+// queue's.
 void DataRequest::forget_record() {
-    if (arrived_.request.queue_name.empty()) return;
-    context_.catalogue.forget_queue({granted_.account, arrived_.request.queue_name});
+    const wire::Request& request = arrived_.request;
+    if (!request.queue) return context_.catalogue.forget_queue({granted_.account, request.queue_name});
+    const metadata::QueueRecord* record = nullptr;
+    context_.catalogue.cache().find_queue(request.queue, context_.env.clock.now(), &record);
+    if (record != nullptr) context_.catalogue.forget_queue(metadata::QueueName(record->name));
 }
 
 void DataRequest::ask_permit() {

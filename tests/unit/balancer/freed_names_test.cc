@@ -27,6 +27,24 @@ protected:
         again.begun = begun;
         return admin->code(again);
     }
+    // Asks with the id of a queue that was just made anew, and with the name of another. Returns how often the balancer
+    // then reads the other's record.
+    size_t reads_caused_for_another_queue(wire::Operation operation) {
+        const metadata::QueueRecord gone = cluster.create("gone");
+        cluster.create("other");
+        pass(600);
+        EXPECT_EQ(admin->code(on_queue("gone", send_of("hello"))), ErrorCode::ok);
+        EXPECT_EQ(admin->code(on_queue("other", send_of("hello"))), ErrorCode::ok);
+        const size_t before = cluster.count_queries<wire::FindQueue>();
+
+        begin_deletion(gone);
+        end_deletion_and_create(gone);
+        wire::Request request = on_queue(gone.id, std::move(operation));
+        request.queue_name = "other";
+        EXPECT_EQ(admin->code(request), ErrorCode::queue_does_not_exist);
+        EXPECT_EQ(admin->code(on_queue("other", send_of("hello"))), ErrorCode::ok);
+        return cluster.count_queries<wire::FindQueue>() - before;
+    }
 
     FakeCluster cluster;
     decltype(cluster.admin()) admin = cluster.admin();
@@ -89,6 +107,14 @@ TEST_F(FreedNamesTest, nobody_is_referred_to_an_id_that_its_group_has_called_gon
     ASSERT_EQ(admin->code(request), ErrorCode::queue_does_not_exist);
     request.queue = {};
     EXPECT_EQ(admin->ask(request)->queue, third.id);
+}
+
+TEST_F(FreedNamesTest, a_send_with_an_old_id_and_the_name_of_another_queue_leaves_that_queue_cached) {
+    EXPECT_EQ(reads_caused_for_another_queue(send_of("hello")), 0u);
+}
+
+TEST_F(FreedNamesTest, a_deletion_with_an_old_id_and_the_name_of_another_queue_leaves_that_queue_cached) {
+    EXPECT_EQ(reads_caused_for_another_queue(wire::DeleteQueueRequest{}), 0u);
 }
 
 // In a new cluster the first thing that users do is to create a queue and use it.
