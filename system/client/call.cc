@@ -270,6 +270,7 @@ bool Call::ask_by_id(const wire::Response& response) {
     context_.queue_ids().learn(request_.queue_name, response.queue);
     id_from_cache_ = true;
     last_error_ = response.error;
+    refusal_ = {};                                 // it may have been about an older queue
     restamp();                                     // the token of a poll may have expired while it waited
     troubled_since_ = context_.env().clock.now();  // a balancer has taken it, and a poll may have waited there
     shorten_wait(troubled_since_);

@@ -107,5 +107,17 @@ TEST_F(ByName, a_referral_is_not_held_up_by_the_pauses_of_an_older_queue) {
     EXPECT_TRUE(w.wait([&] { return sent.done(); }, Duration::milliseconds(100)));
 }
 
+TEST_F(ByName, a_call_that_was_referred_does_not_fail_for_the_reason_of_an_older_queue) {
+    FakeBalancer balancer(w.b1, [](FakeBalancer& b, const Seen& seen) {
+        if (b.seen.size() == 1) return b.answer_error(seen, Error(ErrorCode::insufficient_storage));
+        if (!seen.request.queue) return refer(b, seen, QueueId(8));
+        b.answer_error(seen, Error(ErrorCode::overloaded));
+    });
+    Client client(w.host.env(), w.options());
+    ASSERT_FALSE(send_ok(client, Duration::seconds(120)));
+    ASSERT_TRUE(sent.done());
+    EXPECT_EQ(sent.result->error().code, ErrorCode::overloaded);
+}
+
 }  // namespace
 }  // namespace quern::client
