@@ -154,13 +154,7 @@ void Tours::permissions() {
     call(user, wire::PeekRequest{}, {may_peek ? ErrorCode::queue_does_not_exist : ErrorCode::access_denied});
     ask(wire::GrantRequest{name_, {metadata::Effect::allow, action_bit(Action::list_queues), ""}});
     queue_id_ = gone;
-    // Until its lease ends, a balancer may still judge by its copy of the queue's record.
-    const ErrorCode meanwhile = may_peek || calm() ? ErrorCode::queue_does_not_exist : ErrorCode::access_denied;
-    const wire::Response first = call(user, wire::PeekRequest{}, {ErrorCode::queue_does_not_exist, meanwhile});
-    if (first.error.code == ErrorCode::access_denied) {
-        await_revocation();
-        call(user, wire::PeekRequest{}, {ErrorCode::queue_does_not_exist});
-    }
+    call(user, wire::PeekRequest{}, {ErrorCode::queue_does_not_exist});
     queue_id_ = {};
     ask(wire::DeleteUserRequest{name_});
 }

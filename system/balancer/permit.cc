@@ -93,6 +93,8 @@ Permit::Decision Permit::judge_queue() {
     }
     if (!mine(*record) && !(PLANTED(fetched_queue_of_any_account) && fetched_)) return absent();
     if (!may(ask_.action, record->name.name) && !(PLANTED(permission_by_said_name) && may(ask_.action, ask_.name))) {
+        // The cached queue may have been deleted. A read of the user alone does not show that.
+        if (!fetched_ && !followed_ && !PLANTED(refusal_from_cache)) return refresh_first();
         return denied();
     }
     const CatalogueVersion seen_at = fetched_ ? fetched_->version : context_.catalogue.cache().version();

@@ -72,6 +72,21 @@ TEST_F(Freshness, a_read_for_another_request_refuses_nothing) {
     EXPECT_EQ(user->answers.at(after_grant)->error.code, ErrorCode::ok);
 }
 
+// Seed 8376: the user was read anew, and that was taken for a read of the queue, too.
+TEST_F(Freshness, the_cached_record_of_a_deleted_queue_refuses_nothing) {
+    cluster.tuning.cached_users_max = 1;
+    cluster.balancer.reset();
+    cluster.balancer = std::make_unique<Balancer>(cluster.balancer_machine->env(), cluster.options, nullptr);
+    ASSERT_TRUE(cluster.balancer->start());
+    const metadata::QueueRecord queue = cluster.create("q");
+    const auto user = cluster.connected(cluster.add_user("u", {may(Action::list_queues)}));
+    cluster.run(Duration::seconds(1));
+    // The administrator brings the queue into the cache, and pushes the user out.
+    ASSERT_EQ(cluster.admin()->code(on_queue("q", send_of("hello"))), ErrorCode::ok);
+    cluster.change(metadata::DeleteQueue{queue.name});
+    EXPECT_EQ(user->code(on_queue(queue.id, wire::PeekRequest{})), ErrorCode::queue_does_not_exist);
+}
+
 TEST_F(Freshness, a_list_shows_at_once_what_was_granted_elsewhere) {
     cluster.create("mail-a");
     cluster.create("shop-a");
