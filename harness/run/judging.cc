@@ -61,14 +61,6 @@ bool has_narrow_log(const RunPlan& plan) {
     return Duration::microseconds(rounds * (plan.sync_us + 2 * plan.latency_us)) > tuning.attempt_timeout;
 }
 
-// True if a balancer gets so few changes of the catalogue in an answer, and over so slow a link, that callers can make
-// them faster. A request that needs the newest catalogue then waits until they pause.
-bool has_narrow_watch(const RunPlan& plan) {
-    NodeLimits limits;
-    set_limits(plan.limits, limits);
-    return !has_quick_hardware(plan) && std::cmp_less(limits.tuning.changes_per_answer_max, plan.clients * plan.hands);
-}
-
 Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, int64_t drill_ns) {
     const auto has = [&faults](sim::FaultKind kind) {
         return std::any_of(faults.begin(), faults.end(),
@@ -92,6 +84,12 @@ Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, i
 bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
     return !throttles(plan.limits) && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 &&
            plan.sessions_max == 0 && plan.attacks.empty();
+}
+
+bool has_narrow_watch(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    return plan.latency_us >= 1'000 && std::cmp_less(limits.tuning.changes_per_answer_max, plan.clients * plan.hands);
 }
 
 bool timers_may_be_late(const sim::Machine& machine, const std::vector<sim::Fault>& faults) {

@@ -14,6 +14,10 @@ inline bool has_quick_hardware(const RunPlan& plan) { return plan.latency_us + p
 // made so far.
 bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>& faults);
 
+// True if a balancer gets so few changes of the catalogue in an answer, and over so slow a link, that callers can make
+// them faster. A request that needs the newest catalogue then waits until they pause.
+bool has_narrow_watch(const RunPlan& plan);
+
 // True if a fault may have made this machine's timers late.
 bool timers_may_be_late(const sim::Machine& machine, const std::vector<sim::Fault>& faults);
 

@@ -13,11 +13,11 @@ namespace {
 constexpr Duration rest_within = Duration::seconds(60);
 
 // Describes how much has been done so far. Two equal lists mean that nothing was done in between.
-std::vector<std::string> work_done(TestBed& bed, const std::vector<sim::Machine*>& machines) {
+std::vector<std::string> work_done(TestBed& bed, const std::vector<sim::Machine*>& machines, bool with_writes) {
     std::vector<std::string> done;
     for (sim::Machine* from : machines) {
         const uint64_t batches = from->env().metrics.counter("wal_batches_total").value;
-        done.push_back(fmt::format("{} has written {} batches", from->name(), batches));
+        if (with_writes) done.push_back(fmt::format("{} has written {} batches", from->name(), batches));
         for (const sim::Machine* to : machines) {
             const uint64_t connects = bed.world().fabric().streams_made(from->index(), to->index());
             done.push_back(fmt::format("{} has connected {} times to {}", from->name(), connects, to->name()));
@@ -77,15 +77,14 @@ void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines, bool l
     // A link is given up after three pings without an answer, so a shorter rest would not show that this goes on.
     const Duration length = std::max(Duration::seconds(2), bed.cluster().shape().ping_interval * 4);
     const sim::SimTime limit = bed.now() + rest_within;
-    std::vector<std::string> now = work_done(bed, machines);
+    std::vector<std::string> now = work_done(bed, machines, !leaders_may_move);
     while (bed.clock().time_left()) {
         bed.clock().run_for(length);
-        const std::vector<std::string> before = std::exchange(now, work_done(bed, machines));
+        const std::vector<std::string> before = std::exchange(now, work_done(bed, machines, !leaders_may_move));
         const auto differs = std::mismatch(now.begin(), now.end(), before.begin()).first;
         if (differs == now.end()) return;
         if (bed.now() < limit) continue;
-        if (!leaders_may_move) bed.found("L20", "no client asks for anything, but there is no rest: " + *differs);
-        return;
+        return bed.found("L20", "no client asks for anything, but there is no rest: " + *differs);
     }
 }
 

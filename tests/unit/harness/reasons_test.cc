@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/checkers/check_reasons.h"
+#include "harness/run/judging.h"
 #include "tests/unit/harness/written_history.h"
 
 namespace quern::harness {
@@ -58,6 +59,14 @@ TEST(Reasons, faults_excuse_nothing_that_ended_before_them) {
     EXPECT_TRUE(passes(written, {.faults = true, .faults_from_ns = returned_ns, .call_ms_max = 199}));
     EXPECT_FALSE(passes(written, {.faults = true, .faults_from_ns = returned_ns + 1, .call_ms_max = 199}));
     EXPECT_TRUE(passes(written, {.faults = true, .faults_from_ns = returned_ns + 1, .call_ms_max = 200}));
+}
+
+TEST(Reasons, a_watch_is_narrow_only_with_small_answers_slow_links_and_many_callers) {
+    const auto narrow = [](const std::string& knobs) { return has_narrow_watch(RunPlan::parse(knobs).value()); };
+    EXPECT_TRUE(narrow("latency_us 1000\nclients 2\nhands 1\nlimit_changes_per_answer_max 1\n"));
+    EXPECT_FALSE(narrow("latency_us 1000\nclients 2\nhands 1\n"));
+    EXPECT_FALSE(narrow("latency_us 1000\nclients 1\nhands 1\nlimit_changes_per_answer_max 1\n"));
+    EXPECT_FALSE(narrow("latency_us 999\nsync_us 9000\nclients 2\nhands 1\nlimit_changes_per_answer_max 1\n"));
 }
 
 }  // namespace
