@@ -25,6 +25,8 @@
       "the name of a snapshot file is not synced") \
     X(bodies_not_synced, "storage", \
       "bodies that were carried over are not synced before the log is cut") \
+    X(empty_body_file_stays, "storage", \
+      "a file of bodies stays for ever if its first write found the disk full") \
     X(body_segment_freed_alive, "storage", \
       "a body segment is removed though a few of its bodies live") \
     X(segments_never_freed, "storage", \

@@ -2,6 +2,7 @@
 // time (the store runs one rewrite at a time), and it is copied in steps.
 #include <algorithm>
 
+#include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/storage/file_read.h"
 #include "system/storage/group_bodies.h"
@@ -31,13 +32,13 @@ std::optional<uint32_t> GroupBodies::rewrite_candidate() const {
 }
 
 // Stops filling the current segment if most of it is garbage, which would otherwise stay until it is full. It gets no
-// footer, as it is soon rewritten or removed.
+// footer, as it is soon rewritten or removed. A segment whose first write found the disk full is empty, and goes too.
 void GroupBodies::retire_current() {
     if (busy_ || current_ == 0) return;
     Segment& current = segments_.at(current_);
     const bool large = current.bytes >= segment_bytes_ / 8;
     if (current.live_bytes > 0 && !(large && current.live_bytes * 2 < current.bytes)) return;
-    if (current.bytes == 0) return;
+    if (current.bytes == 0 && PLANTED(empty_body_file_stays)) return;
     current.sealed = true;
     current.lines = {};
     after_release(std::exchange(current_, 0));

@@ -369,6 +369,7 @@ TEST_F(Bodies, a_full_disk_refuses_and_later_accepts) {
     EXPECT_EQ(store(ref(7, 3), "abc"), ErrorCode::no_space);
     EXPECT_EQ(read(ref(7, 3)), "not_found");
     EXPECT_FALSE(node->failed());
+    for (const std::string& path : world.disk.paths()) EXPECT_FALSE(path.starts_with("bodies/")) << path << " stays";
     world.disk.capacity_bytes = UINT64_MAX;
     EXPECT_EQ(store(ref(7, 3), "abc"), ErrorCode::ok);
     EXPECT_EQ(read(ref(7, 3)), "abc");
