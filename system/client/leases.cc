@@ -110,19 +110,23 @@ void Leases::due() {
 
 void Leases::extend(const std::vector<MessageSeq>& seqs) {
     std::vector<wire::ChangeVisibilityRequest::Entry> entries;
+    std::vector<Asked> asked;
     for (const MessageSeq seq : seqs) {
         const Held& held = held_.at(seq);
+        asked.push_back({seq, held.receipt});
         entries.push_back({held.receipt, held.length_ms});
     }
-    client_.change_visibility(
-        queue_, std::move(entries),
-        guard_.wrap([this, seqs](Result<std::vector<ErrorCode>> results) { extended(seqs, std::move(results)); }));
+    client_.change_visibility(queue_, std::move(entries),
+                              guard_.wrap([this, asked = std::move(asked)](Result<std::vector<ErrorCode>> results) {
+                                  extended(asked, std::move(results));
+                              }));
 }
 
-void Leases::extended(const std::vector<MessageSeq>& seqs, Result<std::vector<ErrorCode>> results) {
-    for (size_t i = 0; i < seqs.size(); ++i) {
-        const auto found = held_.find(seqs[i]);
+void Leases::extended(const std::vector<Asked>& asked, Result<std::vector<ErrorCode>> results) {
+    for (size_t i = 0; i < asked.size(); ++i) {
+        const auto found = held_.find(asked[i].seq);
         if (found == held_.end() || !found->second.extending) continue;
+        if (found->second.receipt != asked[i].receipt) continue;  // the message has come again, with another lease
         const ClusterTime asked_at = *std::exchange(found->second.extending, std::nullopt);
         take(found->second, asked_at, results ? (*results)[i] : results.error().code);
     }

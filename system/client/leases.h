@@ -44,12 +44,17 @@ private:
         std::optional<ClusterTime> extending{};  // when the extension was asked for that is under way
         ErrorCode refused = ErrorCode::ok;       // why the last extension was refused
     };
+    // Names the lease that an extension was asked for.
+    struct Asked {
+        MessageSeq seq;
+        wire::ReceiptBytes receipt{};
+    };
     ClusterTime time() const;
     void follow_client();
     void arm_timer();
     void due();
     void extend(const std::vector<MessageSeq>& seqs);
-    void extended(const std::vector<MessageSeq>& seqs, Result<std::vector<ErrorCode>> results);
+    void extended(const std::vector<Asked>& asked, Result<std::vector<ErrorCode>> results);
     void take(Held& held, ClusterTime asked_at, ErrorCode result) const;
     ClusterTime due_time(const Held& held) const;
 
