@@ -89,7 +89,9 @@ bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>
 bool has_narrow_watch(const RunPlan& plan) {
     NodeLimits limits;
     set_limits(plan.limits, limits);
-    return plan.latency_us >= 1'000 && std::cmp_less(limits.tuning.changes_per_answer_max, plan.clients * plan.hands);
+    constexpr int64_t slow_latency_us = 1'000;  // on faster links even a narrow watch keeps up
+    return plan.latency_us >= slow_latency_us &&
+           std::cmp_less(limits.tuning.changes_per_answer_max, plan.clients * plan.hands);
 }
 
 bool timers_may_be_late(const sim::Machine& machine, const std::vector<sim::Fault>& faults) {

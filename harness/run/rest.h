@@ -10,7 +10,7 @@ namespace quern::harness {
 
 // Soon these machines write nothing to their logs for a while, and make no new connection to each other.
 // `leaders_may_move`: the links of a node outside them come and go. Leadership then follows whoever reaches that node,
-// and each new leader writes.
+// and each new leader writes. Connections are judged all the same.
 void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines, bool leaders_may_move);
 // Each balancer among these machines hears from each storage node among them. Requests find other ways, so a connection
 // may be dead for long without anybody noticing. `client` is an administrator's.
