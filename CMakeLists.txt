@@ -324,6 +324,7 @@ quern_plan_catches(fetched_queue_of_any_account calm_tours Q23)
 quern_plan_catches(window_never_full follower_is_dead_for_long R19)
 quern_plan_catches(death_reported_again follower_is_dead_for_long R20)
 quern_plan_catches(empty_body_file_stays first_body_meets_a_full_disk L7)
+quern_plan_catches(leader_without_time_stays leader_without_a_time L15)
 quern_plan_catches(pause_outlasts_deadline catalogue_changes_until_the_deadline L2)
 quern_plan_catches(links_made_again_and_again calm_cluster "L19 .*VIOLATION L20")
 add_test(NAME planted_bugs.leaders_that_move_excuse_no_new_connections

@@ -361,6 +361,8 @@
       "a leader whose disk is full does not hand over") \
     X(better_leader_ignored, "replica", \
       "a leader that reaches fewer replicas than another node does not hand over") \
+    X(leader_without_time_stays, "replica", \
+      "a leader that has no cluster time does not hand over") \
     X(sleeper_ignores_silence, "replica", \
       "a sleeping follower does not notice that its leader's node stands still") \
     X(peers_copy_not_used, "replica", \

@@ -24,7 +24,7 @@ Encoded encode(const Pong& message) {
     for (const NodeId node : message.reaches) reaches.push_back(node.value);
     const auto nodes = builder.CreateVector(reaches);
     const auto root = fb::CreatePong(builder, message.sent.ns, message.wall.earliest.ns, message.wall.latest.ns, nodes,
-                                     message.room.messages, message.room.disk_bytes);
+                                     message.room.messages, message.room.disk_bytes, message.lacks_time);
     return {finish(builder, root, pong_identifier), {}};
 }
 
@@ -45,6 +45,7 @@ Result<Pong> decode_pong(const Frame& frame) {
     pong.sent = {from.sent_ns()};
     pong.wall = {WallTime{from.earliest_ns()}, WallTime{from.latest_ns()}};
     pong.room = {from.messages_left(), from.disk_left_bytes()};
+    pong.lacks_time = from.lacks_time();
     Reader reader(frame.head_bytes);
     const size_t count = reader.count(from.reaches(), limits::nodes_max);
     for (size_t i = 0; i < count; ++i) pong.reaches.push_back(NodeId(from.reaches()->Get(Reader::index(i))));

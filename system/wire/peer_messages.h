@@ -32,6 +32,7 @@ struct Pong {
     WallReading wall;             // the answerer's clock
     std::vector<NodeId> reaches;  // nodes that answer the answerer's own pings
     Room room{};
+    bool lacks_time = false;  // the answerer has had no cluster time for a while
 };
 Encoded encode(const Ping& message);
 Encoded encode(const Pong& message);

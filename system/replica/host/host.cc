@@ -107,6 +107,7 @@ void ReplicaHost::every_ping() {
     leadership_.inject_transfer();
     leadership_.hand_over_if_disk_fails(storage_->holds_writes() || turn_.disk_is_stuck());
     leadership_.move_to_best_connected();
+    leadership_.hand_over_if_time_lacks();
     leadership_.adapt_elections();
     groups_.free_log_space();
     snapshots_.forget_overtaken();

@@ -30,6 +30,7 @@ std::vector<Successor> Leadership::successors(const GroupReplica& group) const {
         one.recovering = peer.recovering;
         one.answers = links_.reachability().reaches(peer.id, now());
         one.disk_full = host_.disk_full(peer.id);
+        one.lacks_time = links_.lacks_time(peer.id);
         one.voters_in_reach = voters_in_reach(group, peer.id);
         successors.push_back(one);
     }
@@ -77,6 +78,23 @@ void Leadership::hand_over_if_disk_fails(bool disk_is_bad) {
     }
 }
 
+// Earlier moves cause no wait here, since the group serves nobody meanwhile. Equally good voters take turns, since one
+// that seems fit may still be unable to win an election.
+void Leadership::hand_over_if_time_lacks() {
+    if (!links_.lacks_time(self()) || PLANTED(leader_without_time_stays)) return;
+    for (GroupReplica* group : led()) {
+        std::vector<Successor> voters = successors(*group);
+        if (voters.empty() || group->status().transfer_to) continue;
+        NodeId& tried = tried_for_time_[group->group()];
+        std::stable_partition(voters.begin(), voters.end(), [tried](const Successor& one) { return one.node > tried; });
+        tried = with_time(voters, group->configuration().voters.size());
+        if (!tried || !group->transfer_leadership(tried)) continue;
+        time_warnings_.write(now(), LogLevel::warning, "host",
+                             "this node reaches no majority of clocks that agree, so it hands its groups to other "
+                             "nodes; check this machine's clock and links");
+    }
+}
+
 void Leadership::leave(GroupReplica& group) {
     const NodeId successor = most_complete(successors(group));
     if (!successor || !group.transfer_leadership(successor)) group.step_down();
@@ -110,7 +128,8 @@ void Leadership::adapt_elections() {
         const std::vector<NodeId>& voters = group->configuration().voters;
         std::vector<NodeId> unfit;
         for (const NodeId voter : voters) {
-            if (host_.disk_full(voter) || voters_in_reach(*group, voter) <= voters.size() / 2) unfit.push_back(voter);
+            const bool cut_off = voters_in_reach(*group, voter) <= voters.size() / 2;
+            if (cut_off || host_.disk_full(voter) || links_.lacks_time(voter)) unfit.push_back(voter);
         }
         group->set_unfit(std::move(unfit));
     }

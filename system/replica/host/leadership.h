@@ -1,10 +1,12 @@
 // Decides which groups this node should lead. It hands leadership to a voter that reaches more of the others, gives it
-// up when this node's disk is bad or full, and sets how long groups wait for a silent leader. It is called at each
-// round of pings. The decisions are pure (peers/successor.h, peers/leader_moves.h).
+// up when this node's disk is bad or full or it has no cluster time, and sets how long groups wait for a silent leader.
+// It is called at each round of pings. The decisions are pure (peers/successor.h, peers/leader_moves.h).
 #pragma once
 
+#include <map>
 #include <vector>
 
+#include "system/base/seldom_log.h"
 #include "system/base/tuning.h"
 #include "system/replica/host/hosted_groups.h"
 #include "system/replica/peers/leader_moves.h"
@@ -22,7 +24,8 @@ public:
           groups_(groups),
           links_(links),
           moves_(options.ping_interval, links.ping_patience(), host.env().tuning),
-          silence_timer_(host.env().timers) {}
+          silence_timer_(host.env().timers),
+          time_warnings_(host.env().log) {}
 
     void move_to_best_connected();
     // Hands over leadership if this node's disk is bad or full. `disk_is_bad` means that it takes no writes, or does
@@ -30,6 +33,9 @@ public:
     // pile up here, and reads from such a disk may never return (faults.md S119). A disk that is only full refuses new
     // messages, for which other nodes may have room.
     void hand_over_if_disk_fails(bool disk_is_bad);
+    // Hands over leadership if this node has no cluster time and another voter has. A node may reach a majority of a
+    // group, but no majority of good clocks. It would then lead, and refuse every command.
+    void hand_over_if_time_lacks();
     // Hands leadership to another node without a reason. Only the simulator does this, since a leader may lose its
     // place at any moment.
     void inject_transfer();
@@ -61,6 +67,8 @@ private:
     LeaderMoves moves_;
     Instant last_pinged_;
     OwnedTimer silence_timer_;
+    std::map<GroupId, NodeId> tried_for_time_;  // who was last offered the group for want of a time
+    SeldomLog time_warnings_;
 };
 
 }  // namespace quern::replica

@@ -32,7 +32,8 @@ void PeerService::receive_raft(std::vector<wire::RaftMessage> messages) {
 }
 
 wire::Pong PeerService::answer_ping(const wire::Ping& ping) const {
-    return {ping.sent, host_.env().clock.wall(), links_.reachability().reached(host_.env().clock.now()), told_room()};
+    return {ping.sent, host_.env().clock.wall(), links_.reachability().reached(host_.env().clock.now()), told_room(),
+            links_.lacks_time(host_.self())};
 }
 
 // Returns the room that is reported to other nodes. It is never zero except for a full disk: users who hold little must

@@ -56,7 +56,7 @@ std::optional<ClusterTime> ClusterClock::time(Instant now) {
         offset_ = offset;
         agreed_at_ = now;
     }
-    if (!offset_ || now - agreed_at_ > options_.holdover_max) return std::nullopt;
+    if (!holds_over(now)) return std::nullopt;
     return ClusterTime{(now.ns + *offset_) / 1'000'000};
 }
 

@@ -32,6 +32,8 @@ public:
 
     // Returns cluster time at `now`. Nothing before the first agreement, and too long after the last one.
     std::optional<ClusterTime> time(Instant now);
+    // True if time() would return a time.
+    bool knows_time(Instant now) const { return holds_over(now) || agreed_offset(now).has_value(); }
     // Returns when cluster time will reach `time`, as far as is known. Returns `now` if it has, or if nothing is known.
     Instant instant_of(ClusterTime time, Instant now);
 
@@ -43,6 +45,7 @@ private:
     };
     // Returns the middle of the interval that most samples share; nothing if these are no majority.
     std::optional<int64_t> agreed_offset(Instant now) const;
+    bool holds_over(Instant now) const { return offset_ && now - agreed_at_ <= options_.holdover_max; }
 
     Options options_;
     NodeId self_;

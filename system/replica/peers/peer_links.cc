@@ -61,6 +61,7 @@ void PeerLinks::keys_changed(bool anew) {
 void PeerLinks::ping() {
     const Instant now = env_.clock.now();
     clock_.own(now, env_.clock.wall());
+    without_time_since_ = clock_.knows_time(now) ? std::nullopt : std::optional(without_time_since_.value_or(now));
     for (auto& [id, peer] : peers_) {
         if (!peer.link->up()) continue;
         peer.link->request(wire::FrameKind::ping, wire::encode(wire::Ping{now}), now + ping_patience(),
@@ -77,6 +78,7 @@ void PeerLinks::on_pong(NodeId node, Instant sent, wire::Pong pong) {
     const Instant now = env_.clock.now();
     Peer& peer = peers_.at(node);
     peer.room = pong.room;
+    peer.lacks_time = pong.lacks_time;
     peer.answers.add(now - sent, now);
     reachability_.on_pong(node, std::move(pong.reaches), now);
     clock_.sample(node, sent, now, pong.wall);
@@ -144,6 +146,12 @@ Room PeerLinks::room(NodeId node) const {
     return peer == peers_.end() ? Room{} : peer->second.room;
 }
 
+bool PeerLinks::lacks_time(NodeId node) const {
+    if (node != options_.self) return has(node) && peers_.at(node).lacks_time;
+    const Instant now = env_.clock.now();
+    return without_time_since_ && now - *without_time_since_ > ping_patience() && !clock_.knows_time(now);
+}
+
 void PeerLinks::session_began(NodeId node) {
     const auto found = peers_.find(node);
     if (found == peers_.end()) return;
@@ -191,6 +199,7 @@ void PeerLinks::on_link_down(link::Link& link, const Error& reason) {
     for (auto& [id, peer] : peers_) {
         if (peer.link.get() != &link) continue;
         peer.room = {};
+        peer.lacks_time = false;
         peer.refused = reason.code == ErrorCode::connection_refused;
         reachability_.link_down(id);
         handler_.on_link_changed(id, raft::LinkChange::lost);

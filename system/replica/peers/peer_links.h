@@ -7,6 +7,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -83,6 +84,8 @@ public:
     bool has(NodeId peer) const { return peers_.contains(peer); }
     // Returns the room that the peer reported last; plenty while its link is down.
     Room room(NodeId peer) const;
+    // True if this node has had no cluster time for longer than pings may take, or if the peer said that of itself.
+    bool lacks_time(NodeId node) const;
     const Reachability& reachability() const { return reachability_; }
     ClusterClock& clock() { return clock_; }
     Outbox& outbox() { return outbox_; }
@@ -106,6 +109,7 @@ private:
         AnswerTimes answers;  // to pings
         std::unique_ptr<link::Link> link{};
         Room room{};
+        bool lacks_time = false;
         // See look_for_death().
         uint64_t process = 0;  // that answered on the link last; 0: none, or its death was reported
         bool met = false;      // a connection to or from the peer was made since the last death
@@ -130,6 +134,7 @@ private:
     std::map<NodeId, Peer> peers_;
     std::map<std::string, SeldomLog> refusals_;  // by the peer's address
     Instant probed_until_;
+    std::optional<Instant> without_time_since_;  // the first round of pings that found no cluster time
     LifeGuard guard_;
 };
 

@@ -15,17 +15,21 @@ struct Successor {
     bool recovering = false;  // something is missing from its log or snapshot
     bool answers = false;     // it answered a ping lately
     bool disk_full = false;
+    bool lacks_time = false;  // it has no cluster time, so it would refuse every command
     size_t voters_in_reach = 0;
 };
 
 // Returns the one that reaches most of the group's voters; 0 if none reaches more than `own_reach`, as many as the
 // leader reaches. That number only grows with each move, so leadership does not go in circles.
 NodeId best_connected(const std::vector<Successor>& successors, size_t own_reach);
-// Returns a successor for a leader that has to go: the one with the longest log, if possible one that can lead at once
-// and has room on its disk. 0: there is no voter at all.
+// Returns a successor for a leader that has to go: the one with the longest log, if possible one that has a cluster
+// time, can lead at once and has room on its disk. 0: there is no voter at all.
 NodeId most_complete(const std::vector<Successor>& successors);
-// Returns a successor for a leader whose disk is full: the one with the longest log among those that have room, can
-// lead at once, and reach a majority of the group's `voters`. 0: nobody.
+// Returns a successor for a leader whose disk is full: the one with the longest log among those that have room and a
+// cluster time, can lead at once, and reach a majority of the group's `voters`. 0: nobody.
 NodeId with_room(const std::vector<Successor>& successors, size_t voters);
+// Returns a successor for a leader that has no cluster time: as with_room() does, but one with a full disk is better
+// than none. 0: nobody.
+NodeId with_time(const std::vector<Successor>& successors, size_t voters);
 
 }  // namespace quern::replica

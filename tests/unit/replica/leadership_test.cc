@@ -33,6 +33,20 @@ struct LeadershipTest : NodeParts {
     void fill_disks(const std::vector<uint32_t>& nodes) {
         for (const uint32_t node : nodes) parts->rooms[NodeId(node)].disk_bytes = 0;
     }
+    // Sets the peers' clocks so that no two agree, and waits until the last agreed time has run out.
+    void lose_time() {
+        for (const auto& [id, follower] : followers) follower->clock_error = Duration::seconds(3600) * int64_t{id};
+        for (int i = 0; i < 1000 && parts->links.clock().knows_time(env.clock.now()); ++i) ping();
+    }
+    // Makes so many rounds of pings, or fewer if the data group is offered to somebody. Returns how many it made.
+    int rounds_until_offer(int rounds_max) {
+        int rounds = 0;
+        for (; rounds < rounds_max && offered().empty(); ++rounds) {
+            ping();
+            leadership->hand_over_if_time_lacks();
+        }
+        return rounds;
+    }
     std::optional<Leadership> leadership;
 };
 
@@ -77,6 +91,81 @@ TEST_F(LeadershipTest, a_node_that_reaches_no_more_is_no_better_leader) {
     begin(3);
     cut(3);
     followers[2]->reaches = {NodeId(1)};
+    for (int i = 0; i < 20; ++i) {
+        ping();
+        leadership->move_to_best_connected();
+    }
+    EXPECT_TRUE(offered().empty());
+}
+
+TEST_F(LeadershipTest, whoever_has_had_no_time_for_a_while_hands_over_to_one_who_has) {
+    begin(3);
+    EXPECT_EQ(rounds_until_offer(10), 10);
+    followers[2]->lacks_time = true;
+    lose_time();
+    EXPECT_EQ(rounds_until_offer(10), 3);
+    EXPECT_EQ(followers[3]->asked_to_lead, (std::set<GroupId>{metadata_group, data_group}));
+    EXPECT_TRUE(followers[2]->asked_to_lead.empty());
+}
+
+TEST_F(LeadershipTest, a_group_stays_where_it_is_when_nobody_has_a_time) {
+    begin(3);
+    followers[2]->lacks_time = followers[3]->lacks_time = true;
+    lose_time();
+    EXPECT_EQ(rounds_until_offer(10), 10);
+    followers[3]->clock_error = {};
+    ping();
+    EXPECT_FALSE(parts->links.lacks_time(NodeId(1))) << "two clocks agree again";
+}
+
+TEST_F(LeadershipTest, a_node_with_a_time_and_room_is_preferred_but_a_time_is_enough) {
+    begin(3);
+    fill_disks({2});
+    lose_time();
+    rounds_until_offer(10);
+    EXPECT_EQ(offered(), (std::vector<uint32_t>{3}));
+    Successor full{
+        .node = NodeId(2), .match = {}, .caught_up = true, .answers = true, .disk_full = true, .voters_in_reach = 3};
+    EXPECT_EQ(with_time({full}, 3), NodeId(2));
+}
+
+TEST_F(LeadershipTest, a_node_that_did_not_take_over_is_not_the_only_one_asked) {
+    begin(3);
+    lose_time();
+    rounds_until_offer(10);
+    leadership->hand_over_if_time_lacks();
+    EXPECT_EQ(offered(), (std::vector<uint32_t>{2})) << "one offer at a time";
+    for (int i = 0; i < 4; ++i) {
+        ping();
+        leadership->hand_over_if_time_lacks();
+    }
+    EXPECT_EQ(offered(), (std::vector<uint32_t>{2, 3}));
+}
+
+TEST_F(LeadershipTest, a_peer_without_a_time_is_the_last_to_succeed) {
+    begin(3);
+    followers[2]->lacks_time = true;
+    ping();
+    leadership->adapt_elections();
+    ping();
+    EXPECT_TRUE(followers[3]->first_successor.contains(data_group));
+    followers[2]->lacks_time = false;
+    followers[3]->lacks_time = true;
+    ping();
+    leadership->adapt_elections();
+    ping();
+    EXPECT_FALSE(followers[3]->first_successor.contains(data_group));
+    followers[2]->lacks_time = true;
+    followers[3]->lacks_time = false;
+    ping();
+    leadership->leave_all();
+    EXPECT_EQ(offered(), (std::vector<uint32_t>{3}));
+}
+
+TEST_F(LeadershipTest, a_node_without_a_time_is_no_better_leader) {
+    begin(3);
+    cut(3);
+    followers[2]->lacks_time = true;
     for (int i = 0; i < 20; ++i) {
         ping();
         leadership->move_to_best_connected();

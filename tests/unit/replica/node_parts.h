@@ -100,6 +100,8 @@ public:
     }
 
     std::vector<NodeId> reaches;
+    Duration clock_error;
+    bool lacks_time = false;
     std::set<GroupId> asked_to_lead;
     std::set<GroupId> first_successor;    // of the present leader
     std::vector<uint64_t> forwards;       // forwarded requests that came
@@ -125,7 +127,9 @@ private:
             if (const auto* change = std::get_if<wire::Change>(&*query)) told.push_back(change->command);
         }
         if (frame.kind == wire::FrameKind::ping) {
-            const wire::Pong pong{wire::decode_ping(frame)->sent, env_.clock.wall(), reaches};
+            const WallReading wall = env_.clock.wall();
+            const WallReading shown{{wall.earliest.ns + clock_error.ns}, {wall.latest.ns + clock_error.ns}};
+            const wire::Pong pong{wire::decode_ping(frame)->sent, shown, reaches, {}, lacks_time};
             answer(frame.request_id, wire::FrameKind::pong, wire::encode(pong));
         }
         if (frame.kind != wire::FrameKind::raft) return;
