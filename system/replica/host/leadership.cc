@@ -78,17 +78,17 @@ void Leadership::hand_over_if_disk_fails(bool disk_is_bad) {
     }
 }
 
-// Earlier moves cause no wait here, since the group serves nobody meanwhile. Equally good voters take turns, since one
-// that seems fit may still be unable to win an election.
+// A data group serves nobody meanwhile, so it does not wait after earlier moves. The catalogue does, since it can
+// still be read. The voters take turns, since one that seems fit may be unable to win an election.
 void Leadership::hand_over_if_time_lacks() {
-    if (!links_.lacks_time(self()) || PLANTED(leader_without_time_stays)) return;
+    if (!links_.lacks_time(self()) || PLANTED(leader_without_time_stays)) return tried_for_time_.clear();
     for (GroupReplica* group : led()) {
-        std::vector<Successor> voters = successors(*group);
-        if (voters.empty() || group->status().transfer_to) continue;
-        NodeId& tried = tried_for_time_[group->group()];
-        std::stable_partition(voters.begin(), voters.end(), [tried](const Successor& one) { return one.node > tried; });
-        tried = with_time(voters, group->configuration().voters.size());
-        if (!tried || !group->transfer_leadership(tried)) continue;
+        const GroupId id = group->group();
+        if (group->status().transfer_to || (id == metadata_group && moves_.moved_lately(id, now()))) continue;
+        NodeId& tried = tried_for_time_[id];
+        tried = with_time(successors(*group), group->configuration().voters.size(), tried);
+        if (!tried) continue;
+        hand_to(*group, tried);
         time_warnings_.write(now(), LogLevel::warning, "host",
                              "this node reaches no majority of clocks that agree, so it hands its groups to other "
                              "nodes; check this machine's clock and links");

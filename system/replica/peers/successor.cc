@@ -1,5 +1,6 @@
 #include "system/replica/peers/successor.h"
 
+#include <set>
 #include <tuple>
 
 namespace quern::replica {
@@ -8,16 +9,6 @@ namespace {
 
 bool can_lead(const Successor& one, size_t voters) {
     return one.answers && one.caught_up && !one.recovering && !one.lacks_time && one.voters_in_reach > voters / 2;
-}
-
-// Among those that fit, returns the first with the longest log.
-template <typename Fits>
-NodeId longest_log(const std::vector<Successor>& successors, Fits fits) {
-    const Successor* best = nullptr;
-    for (const Successor& one : successors) {
-        if (fits(one) && (best == nullptr || one.match > best->match)) best = &one;
-    }
-    return best == nullptr ? NodeId{} : best->node;
 }
 
 }  // namespace
@@ -38,7 +29,9 @@ NodeId most_complete(const std::vector<Successor>& successors) {
     NodeId best;
     std::tuple<bool, bool, LogIndex> merits;
     for (const Successor& one : successors) {
-        const std::tuple its{!one.lacks_time, one.caught_up && !one.disk_full, one.match};
+        // A node without a time can pass the group on. One that is behind may never catch up with a failing leader.
+        const bool ready = one.caught_up && !one.disk_full;
+        const std::tuple its{ready, ready && !one.lacks_time, one.match};
         if (best && its <= merits) continue;
         best = one.node;
         merits = its;
@@ -47,12 +40,22 @@ NodeId most_complete(const std::vector<Successor>& successors) {
 }
 
 NodeId with_room(const std::vector<Successor>& successors, size_t voters) {
-    return longest_log(successors, [voters](const Successor& one) { return can_lead(one, voters) && !one.disk_full; });
+    const Successor* best = nullptr;
+    for (const Successor& one : successors) {
+        if (can_lead(one, voters) && !one.disk_full && (best == nullptr || one.match > best->match)) best = &one;
+    }
+    return best == nullptr ? NodeId{} : best->node;
 }
 
-NodeId with_time(const std::vector<Successor>& successors, size_t voters) {
-    if (const NodeId roomy = with_room(successors, voters)) return roomy;
-    return longest_log(successors, [voters](const Successor& one) { return can_lead(one, voters); });
+NodeId with_time(const std::vector<Successor>& successors, size_t voters, NodeId tried) {
+    if (const NodeId roomy = tried ? NodeId{} : with_room(successors, voters)) return roomy;
+    std::set<NodeId> able;
+    for (const Successor& one : successors) {
+        if (can_lead(one, voters)) able.insert(one.node);
+    }
+    if (able.empty()) return {};
+    const auto next = able.upper_bound(tried);
+    return next == able.end() ? *able.begin() : *next;
 }
 
 }  // namespace quern::replica

@@ -22,14 +22,14 @@ struct Successor {
 // Returns the one that reaches most of the group's voters; 0 if none reaches more than `own_reach`, as many as the
 // leader reaches. That number only grows with each move, so leadership does not go in circles.
 NodeId best_connected(const std::vector<Successor>& successors, size_t own_reach);
-// Returns a successor for a leader that has to go: the one with the longest log, if possible one that has a cluster
-// time, can lead at once and has room on its disk. 0: there is no voter at all.
+// Returns a successor for a leader that has to go: the one with the longest log, if possible one that can lead at once
+// and has room on its disk, and among these one that has a cluster time. 0: there is no voter at all.
 NodeId most_complete(const std::vector<Successor>& successors);
 // Returns a successor for a leader whose disk is full: the one with the longest log among those that have room and a
 // cluster time, can lead at once, and reach a majority of the group's `voters`. 0: nobody.
 NodeId with_room(const std::vector<Successor>& successors, size_t voters);
-// Returns a successor for a leader that has no cluster time: as with_room() does, but one with a full disk is better
-// than none. 0: nobody.
-NodeId with_time(const std::vector<Successor>& successors, size_t voters);
+// Returns a successor for a leader that has no cluster time. The first choice is that of with_room(). If there is none,
+// or if somebody was `tried` before, it is the next in turn who can lead at once, even with a full disk. 0: nobody.
+NodeId with_time(const std::vector<Successor>& successors, size_t voters, NodeId tried);
 
 }  // namespace quern::replica

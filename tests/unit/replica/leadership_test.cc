@@ -118,15 +118,12 @@ TEST_F(LeadershipTest, a_group_stays_where_it_is_when_nobody_has_a_time) {
     EXPECT_FALSE(parts->links.lacks_time(NodeId(1))) << "two clocks agree again";
 }
 
-TEST_F(LeadershipTest, a_node_with_a_time_and_room_is_preferred_but_a_time_is_enough) {
+TEST_F(LeadershipTest, a_node_with_a_full_disk_is_better_than_a_leader_without_a_time) {
     begin(3);
-    fill_disks({2});
+    fill_disks({2, 3});
     lose_time();
     rounds_until_offer(10);
-    EXPECT_EQ(offered(), (std::vector<uint32_t>{3}));
-    Successor full{
-        .node = NodeId(2), .match = {}, .caught_up = true, .answers = true, .disk_full = true, .voters_in_reach = 3};
-    EXPECT_EQ(with_time({full}, 3), NodeId(2));
+    EXPECT_EQ(offered(), (std::vector<uint32_t>{2}));
 }
 
 TEST_F(LeadershipTest, a_node_that_did_not_take_over_is_not_the_only_one_asked) {
@@ -135,11 +132,12 @@ TEST_F(LeadershipTest, a_node_that_did_not_take_over_is_not_the_only_one_asked) 
     rounds_until_offer(10);
     leadership->hand_over_if_time_lacks();
     EXPECT_EQ(offered(), (std::vector<uint32_t>{2})) << "one offer at a time";
-    for (int i = 0; i < 4; ++i) {
+    for (int i = 0; i < 3; ++i) {
         ping();
         leadership->hand_over_if_time_lacks();
     }
     EXPECT_EQ(offered(), (std::vector<uint32_t>{2, 3}));
+    EXPECT_FALSE(followers[3]->asked_to_lead.contains(metadata_group)) << "the catalogue rests between two offers";
 }
 
 TEST_F(LeadershipTest, a_peer_without_a_time_is_the_last_to_succeed) {

@@ -40,6 +40,17 @@ TEST_F(PeerServiceTest, peers_are_told_of_some_room_unless_the_disk_is_full) {
     EXPECT_EQ(told({0, 0}), (Room{100, 0}));
 }
 
+TEST_F(PeerServiceTest, peers_are_told_when_this_node_has_had_no_time_for_a_while) {
+    followers[2]->clock_error = Duration::seconds(3600);
+    ping();
+    EXPECT_FALSE(service->answer_ping({}).lacks_time);
+    for (int i = 0; i < 4; ++i) ping();
+    EXPECT_TRUE(service->answer_ping({}).lacks_time);
+    followers[2]->clock_error = {};
+    ping();
+    EXPECT_FALSE(service->answer_ping({}).lacks_time);
+}
+
 TEST_F(PeerServiceTest, a_message_for_another_life_of_the_group_is_dropped) {
     const GroupReplica& group = parts->groups.metadata_replica();
     wire::RaftMessage heartbeat;
