@@ -78,17 +78,16 @@ void Leadership::hand_over_if_disk_fails(bool disk_is_bad) {
     }
 }
 
-// A data group serves nobody meanwhile, so it does not wait after earlier moves. The catalogue does, since it can
+// These offers neither wait for other moves nor delay them. The catalogue rests briefly between two, since it can
 // still be read. The voters take turns, since one that seems fit may be unable to win an election.
 void Leadership::hand_over_if_time_lacks() {
-    if (!links_.lacks_time(self()) || PLANTED(leader_without_time_stays)) return tried_for_time_.clear();
+    if (!links_.lacks_time(self()) || PLANTED(leader_without_time_stays)) return offers_for_time_.clear();
     for (GroupReplica* group : led()) {
-        const GroupId id = group->group();
-        if (group->status().transfer_to || (id == metadata_group && moves_.moved_lately(id, now()))) continue;
-        NodeId& tried = tried_for_time_[id];
-        tried = with_time(successors(*group), group->configuration().voters.size(), tried);
-        if (!tried) continue;
-        hand_to(*group, tried);
+        Offer& offer = offers_for_time_[group->group()];
+        const bool rests = group->group() == metadata_group && offer.to && now() - offer.at <= catalogue_rest_;
+        if (rests || group->status().transfer_to) continue;
+        offer = {with_time(successors(*group), group->configuration().voters.size(), offer.to), now()};
+        if (!offer.to || !group->transfer_leadership(offer.to)) continue;
         time_warnings_.write(now(), LogLevel::warning, "host",
                              "this node reaches no majority of clocks that agree, so it hands its groups to other "
                              "nodes; check this machine's clock and links");

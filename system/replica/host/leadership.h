@@ -21,6 +21,7 @@ public:
         : host_(host),
           heartbeat_interval_(options.heartbeat_interval),
           election_timeout_(options.election_timeout),
+          catalogue_rest_(links.ping_patience() + options.ping_interval),
           groups_(groups),
           links_(links),
           moves_(options.ping_interval, links.ping_patience(), host.env().tuning),
@@ -48,6 +49,11 @@ public:
     void leave_all();
 
 private:
+    struct Offer {
+        NodeId to;
+        Instant at;
+    };
+
     NodeId self() const { return host_.self(); }
     Instant now() const { return host_.env().clock.now(); }
     std::vector<GroupReplica*> led() const;
@@ -62,12 +68,13 @@ private:
     GroupHost& host_;
     Duration heartbeat_interval_;
     Duration election_timeout_;
+    Duration catalogue_rest_;  // between two offers for want of a time
     HostedGroups& groups_;
     PeerLinks& links_;
     LeaderMoves moves_;
     Instant last_pinged_;
     OwnedTimer silence_timer_;
-    std::map<GroupId, NodeId> tried_for_time_;  // who was last offered the group for want of a time
+    std::map<GroupId, Offer> offers_for_time_;  // the last offer of each group for want of a time
     SeldomLog time_warnings_;
 };
 

@@ -22,8 +22,9 @@ public:
     void record(GroupId group, Instant now);
     // True if the group's leadership has moved so recently that it should stay where it is.
     bool moved_lately(GroupId group, Instant now) const;
-    // Returns how long a node has to be the better leader before leadership moves to it.
-    Duration backoff(GroupId group) const;
+    // Returns how long a node has to be the better leader before leadership moves to it. Moves that are long past
+    // do not count.
+    Duration backoff(GroupId group, Instant now) const;
 
 private:
     struct Better {
@@ -35,6 +36,9 @@ private:
         size_t times = 0;
         Instant last;
     };
+
+    Duration wait_after(size_t moves) const;
+    size_t moves_remembered(GroupId group, Instant now) const;
 
     Duration ping_interval_;
     Duration ping_patience_;

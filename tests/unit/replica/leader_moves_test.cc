@@ -39,19 +39,28 @@ TEST_F(Moves, become_seldom_while_they_go_on_and_are_forgotten_later) {
         EXPECT_TRUE(moves.moved_lately(group, now));
         now = now + patience + interval;
     }
-    const Duration backoff = moves.backoff(group);
+    const Duration backoff = moves.backoff(group, now);
     now = now + backoff * 17;
     EXPECT_FALSE(moves.moved_lately(group, now));
     moves.record(group, now);
-    EXPECT_LT(moves.backoff(group), backoff);
+    EXPECT_LT(moves.backoff(group, now), backoff);
     EXPECT_FALSE(moves.moved_lately(GroupId(5), now));
+}
+
+TEST_F(Moves, that_are_long_past_do_not_delay_the_next) {
+    const Duration first = wait_for(NodeId(2));
+    moves.record(group, now);
+    const Duration backoff = moves.backoff(group, now);
+    EXPECT_EQ(moves.backoff(group, now + backoff * 16), backoff);
+    now = now + backoff * 16 + interval;
+    EXPECT_EQ(wait_for(NodeId(2)), first);
 }
 
 TEST_F(Moves, that_are_still_under_way_count_once) {
     moves.record(group, now);
-    const Duration backoff = moves.backoff(group);
+    const Duration backoff = moves.backoff(group, now);
     moves.record(group, now + interval);
-    EXPECT_EQ(moves.backoff(group), backoff);
+    EXPECT_EQ(moves.backoff(group, now), backoff);
 }
 
 }  // namespace

@@ -140,6 +140,33 @@ TEST_F(LeadershipTest, a_node_that_did_not_take_over_is_not_the_only_one_asked) 
     EXPECT_FALSE(followers[3]->asked_to_lead.contains(metadata_group)) << "the catalogue rests between two offers";
 }
 
+TEST_F(LeadershipTest, the_catalogue_is_offered_as_often_after_many_offers_as_after_one) {
+    begin(3);
+    lose_time();
+    rounds_until_offer(10);
+    for (int offer = 0; offer < 6; ++offer) {
+        for (const auto& [id, follower] : followers) follower->asked_to_lead.clear();
+        for (int i = 0; i < 4; ++i) {
+            ping();
+            leadership->hand_over_if_time_lacks();
+        }
+        offered();
+        EXPECT_TRUE(followers[offer % 2 == 0 ? 3 : 2]->asked_to_lead.contains(metadata_group)) << "offer " << offer;
+    }
+}
+
+TEST_F(LeadershipTest, offers_for_want_of_a_time_do_not_keep_a_group_on_a_full_disk) {
+    begin(3);
+    lose_time();
+    rounds_until_offer(10);
+    for (const auto& [id, follower] : followers) follower->clock_error = {};
+    for (int i = 0; i < 3; ++i) ping();
+    for (const auto& [id, follower] : followers) follower->asked_to_lead.clear();
+    fill_disks({1});
+    leadership->hand_over_if_disk_fails(false);
+    EXPECT_EQ(offered(), (std::vector<uint32_t>{2}));
+}
+
 TEST_F(LeadershipTest, a_peer_without_a_time_is_the_last_to_succeed) {
     begin(3);
     followers[2]->lacks_time = true;
