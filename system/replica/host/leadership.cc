@@ -78,7 +78,7 @@ void Leadership::hand_over_if_disk_fails(bool disk_is_bad) {
     }
 }
 
-// These offers neither wait for other moves nor delay them. The catalogue rests briefly between two, since it can
+// These offers neither wait for other moves nor delay them. The catalogue is offered only every few pings, since it can
 // still be read. The voters take turns, since one that seems fit may be unable to win an election.
 void Leadership::hand_over_if_time_lacks() {
     if (!links_.lacks_time(self()) || PLANTED(leader_without_time_stays)) return offers_for_time_.clear();
