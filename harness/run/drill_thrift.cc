@@ -93,11 +93,18 @@ uint64_t fill_the_log(const GroupDrill& drill) {
     uint64_t batches = 0;
     std::map<uint64_t, std::string> names;
     bool reused = false;
-    // If the log is cut at the very end, its files are used again only with the next segments.
-    for (; batches * 16 * body_bytes < (reused ? 16 : 18) * segment_bytes; ++batches) {
-        drill.ground.ask(send);
-        drill.supervisor.wait(Duration::milliseconds(100));
-        reused |= reuses_segments(*drill.voters[0], names);
+    const auto fill_up_to = [&](uint64_t segments) {
+        for (; batches * 16 * body_bytes < segments * segment_bytes; ++batches) {
+            drill.ground.ask(send);
+            drill.supervisor.wait(Duration::milliseconds(100));
+            reused |= reuses_segments(*drill.voters[0], names);
+        }
+    };
+    fill_up_to(16);
+    if (!reused) {
+        // A node cuts its log at its next ping, and uses the files again only for the segments after that.
+        drill.supervisor.wait(drill.bed.cluster().shape().ping_interval);
+        fill_up_to(18);
     }
     if (!reused && drill.bed.clock().time_left()) drill.bed.found("L23", "no file of the log is used a second time");
     return batches;
