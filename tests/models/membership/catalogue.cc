@@ -18,16 +18,6 @@ State& add_version(const Expansion& expansion, Step step) {
 
 }  // namespace
 
-void add_founded(const Expansion& expansion) {
-    const State& state = expansion.state;
-    if (state.record().founders.empty() || !has_version_left(state)) return;
-    for (NodeId id = 0; id < nodes_max; ++id) {
-        if (state.record().founders.contains(id) && state.nodes[id].log.size == 0) return;
-    }
-    State& next = add_version(expansion, {.kind = Kind::founded});
-    next.records[next.version].founders = {};
-}
-
 void add_forget_replica(const Expansion& expansion, NodeId id) {
     const State& state = expansion.state;
     if (state.forget_said[id].empty() || !state.record().held.contains(id) || !has_version_left(state)) return;
@@ -42,7 +32,7 @@ void add_settle_group(const Expansion& expansion) {
     const State& state = expansion.state;
     const Rules& rules = expansion.setup.rules;
     if (state.record().settled || !has_version_left(state)) return;
-    for (Version said = rules.settle_version ? state.version : Version{0}; said <= state.version; ++said) {
+    for (Version said = rules.settle_version ? state.version : first_version; said <= state.version; ++said) {
         if (state.settle_said[said] == 0 || state.records[said].target != state.record().target) continue;
         State& next = add_version(expansion, {.kind = Kind::settle, .by_record = said});
         Record& record = next.records[next.version];

@@ -57,9 +57,8 @@ State initial_state(const Bounds& bounds) {
     first.size = first.committed = 1;
     first.entries[1] = {.term = 1, .configuration = {.voters = bounds.founders}};
     for (NodeId id = 0; id < bounds.nodes; ++id) {
-        Node& node = state.nodes[id];
-        node.seen = 1;
         if (!(bounds.founders - bounds.late).contains(id)) continue;
+        Node& node = state.nodes[id];
         node.term = 1;
         node.vote = first.leader;
         node.log = state.committed;
@@ -68,12 +67,9 @@ State initial_state(const Bounds& bounds) {
     }
     state.nodes[first.leader].role = Role::leader;
     state.nodes[first.leader].read_record = true;
-    Record& record = state.records[0];
+    Record& record = state.records[first_version];
     record.target = record.held = record.founders = bounds.founders;
     record.settled = true;
-    state.version = 1;
-    state.records[1] = record;
-    state.records[1].founders = bounds.late;
     return state;
 }
 
@@ -88,7 +84,6 @@ void expand(const Expansion& expansion) {
         add_placing_steps(expansion, id);
         add_forget_replica(expansion, id);
     }
-    add_founded(expansion);
     add_settle_group(expansion);
     add_set_target(expansion);
     for (auto& successor : expansion.successors) {

@@ -45,7 +45,6 @@ void add_restart(const Expansion& expansion, NodeId id);
 void add_placing_steps(const Expansion& expansion, NodeId id);
 
 // These are in catalogue.cc.
-void add_founded(const Expansion& expansion);
 void add_forget_replica(const Expansion& expansion, NodeId id);
 void add_settle_group(const Expansion& expansion);
 void add_set_target(const Expansion& expansion);

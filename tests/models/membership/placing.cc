@@ -70,7 +70,7 @@ void add_restart(const Expansion& expansion, NodeId id) {
     node.become_follower();
     node.erases_by = 0;
     // The catalogue's log is applied again, from wherever its last snapshot stands.
-    node.seen = expansion.setup.rules.fresh_node ? next.version : Version{0};
+    node.seen = expansion.setup.rules.fresh_node ? next.version : first_version;
     if (node.replica == Replica::newcomer) node.replica = Replica::none;
 }
 

@@ -22,6 +22,7 @@ using NodeSet = SmallSet<uint8_t>;
 constexpr NodeId nodes_max = 5;
 constexpr Term terms_max = 6;
 constexpr LogIndex entries_max = 16;
+constexpr Version first_version = 1;
 constexpr Version records_max = 14;
 constexpr NodeId nobody = nodes_max;
 
@@ -70,11 +71,11 @@ struct Node {
     NodeSet votes;
     LogPrefix log;
     Replica replica = Replica::none;
-    bool founds = false;       // While its log is empty, it takes the founders for the voters.
-    LogIndex floor = 0;        // Snapshots up to here were meant for an earlier stay.
-    Version seen = 0;          // It takes no record older than this.
-    bool read_record = false;  // As a leader it has read the record in this term.
-    Version erases_by = 0;     // It has read in this record that it must erase its replica, and has yet to.
+    bool founds = false;           // While its log is empty, it takes the founders for the voters.
+    LogIndex floor = 0;            // Snapshots up to here were meant for an earlier stay.
+    Version seen = first_version;  // It takes no record older than this.
+    bool read_record = false;      // As a leader it has read the record in this term.
+    Version erases_by = 0;         // It has read in this record that it must erase its replica, and has yet to.
 
     void become_follower() {
         role = Role::follower;
@@ -87,7 +88,7 @@ struct Record {
     NodeSet target;
     NodeSet held;      // These nodes may have a replica.
     NodeSet leaving;   // These must erase theirs.
-    NodeSet founders;  // These may start theirs with the founding configuration.
+    NodeSet founders;  // These start theirs as founders, until the group has settled without them.
     bool settled = false;
     LogIndex settled_at = 0;  // This is the index of the configuration that was settled last.
 };
@@ -98,7 +99,7 @@ struct State {
     LogPrefix committed;
 
     std::array<Record, records_max> records;
-    Version version = 0;
+    Version version = first_version;
 
     // These count how much of the bounds is used up.
     uint8_t target_count = 0;

@@ -43,7 +43,6 @@ std::string describe(const Step& step) {
             return fmt::format("the catalogue takes ForgetReplica of {}: now record {}", node, step.new_record);
         case Kind::step_down: return fmt::format("{} steps down", node);
         case Kind::read_leaving: return fmt::format("{} reads in record {} that it must erase", node, step.by_record);
-        case Kind::founded: return fmt::format("all founders hold the first entry: record {}", step.new_record);
     }
     return {};
 }

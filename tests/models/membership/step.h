@@ -25,7 +25,6 @@ enum class Kind {
     forget,
     step_down,
     read_leaving,
-    founded,
 };
 
 // Each kind uses a few of the fields.
