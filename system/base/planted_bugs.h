@@ -412,5 +412,33 @@
     X(cache_outlives_its_log, "storage", \
       "entries that a peer's snapshot has replaced stay in the cache") \
     X(earlier_terms_ignored, "raft", \
-      "a follower keeps a body that a snapshot lacks only if it is of the snapshot's term")
+      "a follower keeps a body that a snapshot lacks only if it is of the snapshot's term") \
+    X(newcomer_replays_history, "raft", \
+      "a newcomer is caught up from the first entry, and lives through old configurations") \
+    X(earlier_snapshot_taken, "raft", \
+      "a newcomer takes a snapshot that was meant for its earlier stay") \
+    X(learner_knows_more, "raft", \
+      "a learner is sent entries that are not committed") \
+    X(change_without_majority, "raft", \
+      "a configuration is proposed whose voters do not answer") \
+    X(newcomer_founds, "replica", \
+      "a node that a group moves to starts as one of its founders") \
+    X(erased_vote_forgotten, "replica", \
+      "term and vote are erased with the replica") \
+    X(erased_when_not_listed, "replica", \
+      "a replica is erased as soon as the target leaves it out") \
+    X(erased_before_settled, "replica", \
+      "a leader calls its group settled while the old voters still count") \
+    X(erased_by_an_old_record, "replica", \
+      "a node that starts acts on the records that it applies again") \
+    X(learner_counts_early, "replica", \
+      "a learner becomes a voter before it holds the log") \
+    X(snapshot_from_zero, "replica", \
+      "a snapshot that was broken off starts again from nothing") \
+    X(live_voter_leaves_first, "metadata", \
+      "a group that gets smaller keeps its silent voters") \
+    X(factor_from_live_nodes, "metadata", \
+      "a group gets as many voters as there are nodes that answer") \
+    X(plans_by_what_is, "metadata", \
+      "the planner counts replicas where they are, not where they go")
 // clang-format on

@@ -99,6 +99,18 @@ struct Tuning {
     Duration next_chunk_timeout = Duration::seconds(2);     // then a replica that lacks its snapshot asks again
     Duration snapshot_resend_pause = Duration::seconds(1);  // and four heartbeats
 
+    // Nodes that come and go.
+    Duration join_retry_pause = Duration::milliseconds(50);
+    Duration join_answer_timeout = Duration::seconds(1);
+    Duration address_taken_patience = Duration::seconds(15);  // until the cluster has missed the node that had it
+    Duration membership_step_interval = Duration::milliseconds(100);  // while a group moves, or a replica is erased
+    Duration placement_watch_interval = Duration::milliseconds(250);  // of a node without the catalogue
+    Duration placement_check_interval = Duration::seconds(10);        // of a node with it
+    Duration placement_answer_timeout = Duration::seconds(1);
+    size_t groups_received_at_once = 2;                  // by one node
+    Duration newcomer_patience = Duration::seconds(60);  // then a silent node is taken out of a target
+    Duration level_rest = Duration::seconds(600);        // without a restart, before the cluster's level rises
+
     // Leaders.
     // While a disk writes large entries, every later command waits for all that are under way.
     size_t entry_bytes_target = 256u << 10;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "system/base/planted_bug.h"
 #include "system/raft/raft.h"
 
 namespace quern::raft {
@@ -66,7 +67,20 @@ Result<LogIndex> Raft::propose_configuration(Configuration target, Instant now) 
         return fail(ErrorCode::unavailable, "another membership change is in progress");
     }
     if (target.voters != configuration().voters) target.voters_old = configuration().voters;
+    if (!majority_answers(target) && !PLANTED(change_without_majority)) {
+        note_activity();  // a sleeping group has asked nobody
+        return fail(ErrorCode::unavailable, "no majority of the old or of the new voters answers");
+    }
     return append_own(EntryKind::configuration, encode_configuration(target));
+}
+
+// True if the configuration would work now. One that does not stops the group, and cannot be taken back.
+bool Raft::majority_answers(const Configuration& configuration) {
+    return quorum_value(configuration, [this](NodeId id) -> uint64_t {
+               const Progress* peer = find_peer(id);
+               if (peer == nullptr) return id == options_.self;
+               return peer->answered && now_ < *peer->answered + options_.election_timeout;
+           }) != 0;
 }
 
 void Raft::enter_configuration(LogIndex index, const Configuration& configuration) {
@@ -85,6 +99,7 @@ void Raft::refresh_peers() {
             Window window(options_.inflight_messages_max, options_.inflight_bytes_max);
             peers.emplace_back(id, log_.last().next(), now_, std::move(window));
         }
+        peers.back().learner = !is_voter(configuration(), id);
     }
     peers_ = std::move(peers);
     check_deadline_ = now_ + options_.election_timeout;

@@ -49,6 +49,7 @@ Raft::Raft(const Options& options, Restored restored, Instant now)
         QUERN_ASSERT(recover_above_ <= hard_.term);
     }
     QUERN_ASSERT(log_.last_term() <= hard_.term);
+    joining_ = configuration().voters.empty() && !log_.last() && !recovering_ && !PLANTED(newcomer_replays_history);
     patience_ = options_.election_timeout;
     unwritten_ = log_.last().next();
     persisted_ = log_.last();
@@ -64,6 +65,7 @@ Message Raft::make(MessageKind kind, NodeId to) const {
     message.from = options_.self;
     message.to = to;
     message.term = hard_.term;
+    message.lacks_bodies = lacks_bodies_;
     return message;
 }
 
@@ -72,6 +74,7 @@ void Raft::step(Message message, Instant now) {
     QUERN_ASSERT(message.group == options_.group);
     QUERN_ASSERT(message.to == options_.self);
     if (!message.from || message.from == options_.self) return;
+    if (joining_) return step_as_newcomer(message);
     if (!wake_by(message)) return;
     if (message.term > hard_.term) {
         if (!accept_newer_term(message)) return;
@@ -132,7 +135,8 @@ void Raft::dispatch(Message& message) {
         case MessageKind::pre_vote_response:
         case MessageKind::vote_response: return on_vote_response(message);
         case MessageKind::append_request: return on_append_request(message);
-        case MessageKind::append_response: return on_append_response(message);
+        case MessageKind::append_response:
+            return message.joining ? on_newcomer_response(message) : on_append_response(message);
         case MessageKind::heartbeat_request: return on_heartbeat_request(message);
         case MessageKind::heartbeat_response: return on_heartbeat_response(message);
         case MessageKind::timeout_now: return on_timeout_now(message);
@@ -225,6 +229,7 @@ Status Raft::status() const {
     status.recovering = recovering_;
     status.damaged_from = damaged_from_;
     status.transfer_to = transfer_to_;
+    status.joining = joining_;
     status.hibernating = hibernating_;
     return status;
 }
@@ -238,9 +243,10 @@ std::vector<PeerStatus> Raft::peers() const {
         status.match = peer.match;
         status.next = peer.next;
         status.active = hibernating_ || now_ < peer.last_direct_response + options_.election_timeout;
-        status.learner = !is_voter(configuration(), peer.id);
+        status.learner = peer.learner;
         status.snapshotting = peer.state == PeerState::snapshot;
         status.recovering = peer.recovering;
+        status.lacks_bodies = peer.lacks_bodies;
         result.push_back(status);
     }
     return result;

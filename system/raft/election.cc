@@ -192,8 +192,8 @@ void Raft::become_leader() {
     end_hurry();
     transfer_to_ = NodeId{};
     reset_progress();
-    // The first entry of a log is its initial configuration, so that a server which joins later finds
-    // every configuration there; it serves as the no-op of its term.
+    // The first entry of a log is its initial configuration, so that a founder finds it there after a restart. It
+    // serves as the no-op of its term.
     if (!log_.last()) {
         term_start_ = append_own(EntryKind::configuration, encode_configuration(configuration()));
     } else {

@@ -25,7 +25,7 @@ bool Raft::may_hibernate() const {
     if (!is_leader() || transfer_to_ || !reads_.empty() || !own_term_committed()) return false;
     if (commit_ != last || emitted_ != last || persisted_ != last) return false;
     return std::all_of(peers_.begin(), peers_.end(), [last](const Progress& peer) {
-        return peer.match == last && peer.state == PeerState::replicate && !peer.recovering;
+        return peer.match == last && peer.state == PeerState::replicate && !peer.recovering && !peer.lacks_bodies;
     });
 }
 

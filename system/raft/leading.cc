@@ -48,9 +48,7 @@ LogIndex Raft::append_own(EntryKind kind, Buffer payload) {
 void Raft::on_append_response(const Message& response) {
     Progress* peer = is_leader() ? find_peer(response.from) : nullptr;
     if (peer == nullptr || response.index > log_.last()) return;
-    peer->last_response = now_;
-    if (!response.relayed) peer->last_direct_response = now_;
-    peer->recovering = response.recovering;
+    peer->heard(response, now_);
     if (response.reject && !PLANTED(refusal_is_acknowledgement)) {
         LogIndex continue_at = response.hint_index;
         if (continue_at >= log_.base()) {
@@ -71,7 +69,7 @@ void Raft::on_append_response(const Message& response) {
     peer = find_peer(response.from);
     if (peer == nullptr) return;
     maybe_hand_over(*peer);
-    if (peer->next <= log_.last()) appends_due_ = true;
+    if (peer->next <= last_for(*peer)) appends_due_ = true;
 }
 
 // Besides proving that the peer lives, the answer is the moment to find out about lost appends: one
@@ -79,9 +77,7 @@ void Raft::on_append_response(const Message& response) {
 void Raft::on_heartbeat_response(const Message& response) {
     Progress* peer = is_leader() ? find_peer(response.from) : nullptr;
     if (peer == nullptr) return;
-    peer->last_response = now_;
-    if (!response.relayed) peer->last_direct_response = now_;
-    peer->recovering = response.recovering;
+    peer->heard(response, now_);
     if (response.context > peer->read_round && response.context <= reads_.newest()) {
         peer->read_round = response.context;
         confirm_reads();
@@ -91,7 +87,7 @@ void Raft::on_heartbeat_response(const Message& response) {
     if (peer->state == PeerState::probe || unacknowledged || peer->recovering) {
         send_append(*peer, true);
     }
-    if (peer->next <= log_.last()) appends_due_ = true;
+    if (peer->next <= last_for(*peer)) appends_due_ = true;
     maybe_hand_over(*peer);
     if (!response.relayed) on_hibernation_accepted(*peer, response.index);  // else no link would report that it is gone
 }
@@ -116,6 +112,7 @@ void Raft::commit_as_leader(LogIndex index) {
         uncommitted_bytes_ -= bytes;
     }
     advance_commit(index);
+    if (!configuration().learners.empty()) appends_due_ = true;
     if (!own_term_committed()) return;
     if (reads_.waits_for_round()) start_read_round();
     if (configurations_.latest_index() <= commit_) configuration_committed();

@@ -32,6 +32,13 @@ void Window::clear() {
     bytes_ = 0;
 }
 
+void Progress::heard(const Message& response, Instant now) {
+    last_response = now;
+    if (!response.relayed) answered = last_direct_response = now;
+    recovering = response.recovering;
+    lacks_bodies = response.lacks_bodies;
+}
+
 bool Progress::blocked() const {
     if (loading || state == PeerState::snapshot) return true;
     return state == PeerState::probe ? paused : window.full() && !PLANTED(window_never_full);

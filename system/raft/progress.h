@@ -5,6 +5,7 @@
 //  snapshot   the peer needs entries that are gone; nothing is sent until the driver reports
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "system/base/time.h"
@@ -52,14 +53,20 @@ struct Progress {
     bool paused = false;           // probe: an append is on its way
     bool loading = false;          // a LoadRequest is outstanding
     bool recovering = false;       // as its last response said
+    bool lacks_bodies = false;     // the same
+    bool learner = false;          // in the latest configuration
     bool hibernates = false;       // agreed to the last heartbeat's proposal to sleep
     bool successor = false;        // our last heartbeat named it the successor
     uint64_t read_round = 0;       // the latest read round it has confirmed
     Instant last_direct_response;  // in this term; one that no other node relayed
     Instant last_response;         // in this term, relayed or not
     Instant last_request;          // when the last append or question of a read round was sent
+    // The last direct answer of a peer that takes part. Unlike the times above, it is never presumed.
+    std::optional<Instant> answered;
     Window window;
 
+    // Notes what every answer says of its sender.
+    void heard(const Message& response, Instant now);
     // The follower answered our last request and has the whole log.
     bool caught_up(LogIndex last) const {
         return state == PeerState::replicate && !recovering && match == last && last_direct_response >= last_request;

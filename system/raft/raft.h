@@ -14,8 +14,8 @@
 // `committed` may run ahead of this server's own disk: a majority of the others may have been faster.
 //
 // Member functions are spread by topic over core.cc, election.cc, replication.cc, leading.cc, sending.cc,
-// read_index.cc, transfer.cc, snapshot.cc, configuration.cc, durability.cc, hibernation.cc, succession.cc and
-// invariants.cc.
+// read_index.cc, transfer.cc, snapshot.cc, configuration.cc, joining.cc, durability.cc, hibernation.cc, succession.cc
+// and invariants.cc.
 //
 // Time comes as `now` with each input; deadlines, not ticks: next_deadline() says when on_deadline()
 // wants to be called. Heartbeat deadlines fall on multiples of the heartbeat interval, so that all
@@ -59,6 +59,8 @@ struct Options {
     Duration hurried_vote_patience = Duration::milliseconds(100);  // a vote has to be written to disk
     // Who comes so late to a timeout first reads for this long what has arrived meanwhile.
     Duration late_timer_grace = Duration::milliseconds(20);
+    // For a newcomer: where the group was last settled, without it. It takes only a later snapshot (joining.cc).
+    LogIndex settled_at;
     FaultPoints* faults = nullptr;  // outlives this object; null: none
 };
 
@@ -66,8 +68,8 @@ struct Options {
 // known, payloads may be absent (then loaded on demand, see Output::loads).
 struct Restored {
     HardState hard_state;
-    // Index 0: none. Its configuration is then that of a new group, or empty for a server that joins
-    // one: it learns the configuration from the log, whose first entry is the initial one.
+    // Index 0: none. Its configuration is then that of a new group. It may be empty if there are entries, since the
+    // first one is that configuration. A server with neither is a newcomer (joining.cc).
     SnapshotMeta snapshot;
     std::vector<Entry> entries;
     // The entry at this index is damaged (0: none): `entries` end just before it, though the log went on to lost_last
@@ -125,6 +127,7 @@ struct Status {
     bool recovering = false;    // see Restored::faulty_from
     LogIndex damaged_from;      // Restored::faulty_from while repaired() can help; else 0
     NodeId transfer_to;
+    bool joining = false;      // a newcomer that waits for its snapshot
     bool hibernating = false;  // sends nothing and has no deadline until something happens
 };
 
@@ -135,7 +138,8 @@ struct PeerStatus {
     bool active = false;  // heard from within the last election timeout
     bool learner = false;
     bool snapshotting = false;
-    bool recovering = false;  // see Restored::faulty_from
+    bool recovering = false;    // see Restored::faulty_from
+    bool lacks_bodies = false;  // see Message
 };
 
 class Raft {
@@ -153,7 +157,8 @@ public:
     // the index within this term.
     Result<LogIndex> propose(Buffer payload, Instant now);
     // As propose, for a membership change; not_leader, or unavailable while another change is
-    // uncommitted or no entry of this term is committed yet, invalid_argument. `target` has no
+    // uncommitted, no entry of this term is committed yet, or no majority of the old or of the new
+    // voters has answered within an election timeout; invalid_argument. `target` has no
     // voters_old: joint consensus is entered and left by itself. A leader that is not in `target`
     // steps down when it is committed.
     Result<LogIndex> propose_configuration(Configuration target, Instant now);
@@ -181,6 +186,8 @@ public:
     void set_patience(Duration patience);
     // Names the peers that should not be the next leader (a bad disk, few connections), sorted.
     void set_unfit(std::vector<NodeId> peers) { unfit_ = std::move(peers); }
+    // Sets what this server's answers say in Message::lacks_bodies.
+    void set_lacks_bodies(bool lacks) { lacks_bodies_ = lacks; }
     // Reports that the Output with this sequence, and all before it, are durable.
     void persisted(uint64_t sequence, Instant now);
     // Reports that the state machine has applied all entries up to `index`.
@@ -229,6 +236,10 @@ public:
     std::vector<PeerStatus> peers() const;  // sorted by id; leader only, else empty
     // The latest configuration in the log, committed or not.
     const Configuration& configuration() const { return configurations_.latest(); }
+    // Its index, or that of the snapshot if the log no longer has it.
+    LogIndex configuration_index() const { return configurations_.latest_index(); }
+    // True if an Output was taken that is not durable yet.
+    bool persisting() const { return !persisting_.empty(); }
     // The configuration in force at `index`, from the snapshot's index on.
     const Configuration& configuration_at(LogIndex index) const;
     Term term_at(LogIndex index) const { return log_.term_at(index); }  // 0 outside [first-1, last]
@@ -283,6 +294,7 @@ private:
     Progress* find_peer(NodeId id);
     void on_append_response(const Message& message);
     void on_heartbeat_response(const Message& message);
+    LogIndex last_for(const Progress& peer) const;
     void send_appends();
     bool send_append(Progress& peer, bool even_empty);
     bool cut_short();
@@ -306,6 +318,12 @@ private:
     void enter_configuration(LogIndex index, const Configuration& configuration);
     void configuration_committed();
     void refresh_peers();
+    bool majority_answers(const Configuration& configuration);
+
+    // --- joining.cc ---
+    void step_as_newcomer(const Message& message);
+    bool is_too_old_for_newcomer(const SnapshotMeta& meta) const;
+    void on_newcomer_response(const Message& message);
 
     // --- durability.cc ---
     void clip_persisted(LogIndex last);
@@ -364,6 +382,8 @@ private:
     ConfigurationHistory configurations_;
 
     Role role_ = Role::follower;
+    bool joining_ = false;
+    bool lacks_bodies_ = false;
     NodeId leader_;
     LogIndex commit_;
     LogIndex emitted_;  // handed out in Output::committed

@@ -12,9 +12,15 @@ namespace {
 constexpr size_t entry_overhead_bytes = 64;
 }  // namespace
 
+// Returns the last entry that the peer may be sent. A learner gets only what is committed. It may be a voter in an
+// entry that it has not seen, and would then refuse its vote to logs shorter than its own, while it may not stand.
+LogIndex Raft::last_for(const Progress& peer) const {
+    return peer.learner && !PLANTED(learner_knows_more) ? commit_ : log_.last();
+}
+
 void Raft::send_appends() {
     for (Progress& peer : peers_) {
-        while (peer.next <= log_.last() && send_append(peer, false)) {
+        while (peer.next <= last_for(peer) && send_append(peer, false)) {
             if (peer.state == PeerState::probe) break;
         }
     }
@@ -34,14 +40,15 @@ bool Raft::send_append(Progress& peer, bool even_empty) {
         return false;
     }
     std::vector<Entry> entries;
-    if (!blocked && peer.next <= log_.last()) {
+    const LogIndex last = last_for(peer);
+    if (!blocked && peer.next <= last) {
         if (!log_.cached(peer.next)) {
             want_entries(peer);
             return false;
         }
         size_t bytes = 0;
         LogIndex end = peer.next;
-        for (; end <= log_.last() && log_.cached(end); end = end.next()) {
+        for (; end <= last && log_.cached(end); end = end.next()) {
             bytes += log_.payload_bytes(end) + entry_overhead_bytes;
             if (end > peer.next && (bytes > options_.append_bytes_max || cut_short())) break;
         }
@@ -92,7 +99,7 @@ void Raft::entries_loaded(NodeId id, std::vector<Entry> entries, Instant now) {
     size_t bytes = 0;
     while (count < entries.size()) {
         const Entry& entry = entries[count];
-        if (entry.index != peer->next.plus(count) || entry.index > log_.last() ||
+        if (entry.index != peer->next.plus(count) || entry.index > last_for(*peer) ||
             log_.term_at(entry.index) != entry.term) {
             break;
         }

@@ -21,7 +21,7 @@ void Raft::compacted(const SnapshotMeta& meta) {
 
 bool Raft::wants_snapshot(const SnapshotMeta& meta, NodeId from, Term term) const {
     return from && from != options_.self && term >= hard_.term && meta.index > commit_ && meta.term <= term &&
-           is_valid(meta.configuration);
+           is_valid(meta.configuration) && !is_too_old_for_newcomer(meta);
 }
 
 // Keeps the later entries also if meta.index lies among the lost ones: only storage knows whether they follow on the
@@ -60,6 +60,7 @@ void Raft::snapshot_installed(const SnapshotMeta& meta, NodeId leader, Term term
         commit_ = std::max(commit_, meta.index);
         emitted_ = std::max(emitted_, meta.index);
         applied_ = std::max(applied_, meta.index);
+        joining_ = false;
         maybe_recovered();
     }
     if (!is_leader() && leader_ == leader && term == hard_.term && meta.index <= commit_) {

@@ -88,6 +88,8 @@ enum class MessageKind : uint8_t {
 //  heartbeat_response: context echoed; index echoed = the sender sleeps.
 //  append_response/heartbeat_response: recovering = the sender lost entries that it may have
 //      acknowledged (Restored::faulty_from); a refusal then holds even against what it acknowledged.
+//      lacks_bodies = the sender is a learner whose state refers to bodies that it does not have.
+//  append_response: joining = the sender has nothing of the group, and takes only a snapshot (joining.cc).
 struct Message {
     MessageKind kind{};
     GroupId group;
@@ -106,6 +108,8 @@ struct Message {
     // Relayed by a third node, or the answer to a relayed message: proves nothing about the link between the two.
     bool relayed = false;
     bool successor = false;
+    bool joining = false;
+    bool lacks_bodies = false;
     std::vector<Entry> entries;
 };
 

@@ -1,6 +1,6 @@
 // Runs random histories: messages are lost, repeated and reordered, disks are slow, and there are crashes,
-// partitions, snapshots, membership changes and damage. Safety is checked after every step, and after the faults
-// everything must converge. A failure prints its seed. QUERN_CHAOS_SEED runs one seed, QUERN_CHAOS_RUNS many.
+// partitions, snapshots, membership changes, erased replicas and damage. Safety is checked after every step, and after
+// the faults everything must converge. A failure prints its seed. QUERN_CHAOS_SEED runs one seed, QUERN_CHAOS_RUNS many.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -56,6 +56,7 @@ public:
     }
 
     uint64_t leaders_ready() const { return leaders_ready_; }
+    uint64_t erasures() const { return erasures_; }
     uint64_t commits() { return commits_; }
 
 private:
@@ -129,7 +130,24 @@ private:
             (void)cluster_.raft(id).transfer_leadership(any(), cluster_.now());
             cluster_.pump(id);
         } else if (membership_) {
+            erase_who_left(id);
             change_membership(id);
+        }
+    }
+
+    // The group counts as settled if its newest leader has committed its configuration.
+    void erase_who_left(NodeId id) {
+        const Raft& raft = cluster_.raft(id);
+        const Status status = raft.status();
+        if (!status.leader_ready || raft.configuration().joint() || status.commit < raft.configuration_index()) return;
+        for (NodeId other : cluster_.all()) {
+            if (cluster_.node(other).disk.hard_state.term > status.term) return;
+        }
+        for (NodeId other : cluster_.all()) {
+            if (contains(members(raft.configuration()), other) || !cluster_.node(other).disk.last()) continue;
+            if (other == id || random_.chance(1, 3)) continue;
+            cluster_.erase(other, raft.configuration_index());
+            ++erasures_;
         }
     }
 
@@ -245,21 +263,25 @@ private:
     uint64_t reads_ = 0;
     uint64_t leaders_ready_ = 0;
     uint64_t commits_ = 0;
+    uint64_t erasures_ = 0;
 };
 
 TEST(Chaos, safety_at_every_step_and_convergence) {
     const uint64_t first = number_from("QUERN_CHAOS_SEED", 1);
     const uint64_t runs = std::getenv("QUERN_CHAOS_SEED") != nullptr ? 1 : number_from("QUERN_CHAOS_RUNS", 60);
     uint64_t commits = 0;
+    uint64_t erasures = 0;
     for (uint64_t seed = first; seed < first + runs; ++seed) {
         SCOPED_TRACE("QUERN_CHAOS_SEED=" + std::to_string(seed));
         Chaos chaos(seed);
         ASSERT_EQ(chaos.run(3000), "");
         commits += chaos.commits();
+        erasures += chaos.erasures();
     }
     // Runs in which nothing was ever committed prove nothing.
     if (runs > 1) {
         EXPECT_GT(commits, runs * 40);
+        EXPECT_GT(erasures, runs / 4);
     }
 }
 

@@ -126,6 +126,7 @@ void Cluster::start(Node& node) {
     options.inflight_messages_max = settings_.inflight_messages_max;
     options.uncommitted_bytes_max = settings_.uncommitted_bytes_max;
     options.hibernate_after = settings_.hibernate_after;
+    options.settled_at = node.disk.settled_at;
     node.disk.settle();
     const DiskImage& disk = node.disk;
     Restored restored;
@@ -152,6 +153,31 @@ void Cluster::crash(NodeId id) {
 void Cluster::restart(NodeId id) {
     if (alive(id)) crash(id);
     start(*nodes_.at(id));
+}
+
+void Cluster::erase(NodeId id, LogIndex settled_at) {
+    DiskImage empty;
+    empty.hard_state = node(id).disk.hard_state;
+    empty.settled_at = settled_at;
+    node(id).disk = std::move(empty);
+    restart(id);
+}
+
+void Cluster::offer_stored(NodeId from, NodeId to) {
+    const DiskImage& disk = node(from).disk;
+    transfers_.push_back({from, to, raft(from).status().term, disk.snapshot, disk.snapshot_state});
+}
+
+// A newcomer gets the applied state, since a stored snapshot may be missing or too old for it.
+void Cluster::offer(const Node& from, NodeId to) {
+    const bool newcomer = alive(to) && raft(to).status().joining;
+    if (!newcomer && from.disk.snapshot.index) return offer_stored(from.id, to);
+    const Status status = from.raft->status();
+    SnapshotMeta meta;
+    meta.index = status.applied;
+    meta.term = from.raft->term_at(meta.index);
+    meta.configuration = from.raft->configuration_at(meta.index);
+    transfers_.push_back({from.id, to, status.term, meta, from.applied});
 }
 
 void Cluster::send(std::vector<Message>& messages) {
@@ -186,10 +212,7 @@ void Cluster::pump(NodeId id) {
         }
         for (uint64_t context : output.reads_failed) node.reads_failed.push_back(context);
         for (const LoadRequest& load : output.loads) node.loads.push_back(load);
-        for (NodeId to : output.snapshots_wanted) {
-            const DiskImage& disk = node.disk;
-            transfers_.push_back({id, to, node.raft->status().term, disk.snapshot, disk.snapshot_state});
-        }
+        for (NodeId to : output.snapshots_wanted) offer(node, to);
         if (output.sequence != 0) node.unwritten.push_back(std::move(output));
     }
 }
@@ -277,10 +300,12 @@ void Cluster::finish_transfer(bool ok) {
     SnapshotTransfer transfer = std::move(transfers_.front());
     transfers_.pop_front();
     const bool reachable = alive(transfer.to) && !cut(transfer.from, transfer.to);
+    const bool refused = ok && reachable && raft(transfer.to).status().joining &&
+                         !raft(transfer.to).wants_snapshot(transfer.meta, transfer.from, transfer.term);
     if (trace_) {
         trace_(std::to_string(transfer.from.value) + ">" + std::to_string(transfer.to.value) + " snapshot " +
                std::to_string(transfer.meta.index.value) + ":" + std::to_string(transfer.meta.term.value) +
-               (ok && reachable ? "" : " (lost)"));
+               (ok && reachable ? "" : " (lost)") + (refused ? " (refused)" : ""));
     }
     if (ok && reachable) {
         Node& to = node(transfer.to);
@@ -295,7 +320,7 @@ void Cluster::finish_transfer(bool ok) {
         pump(to.id);
     }
     if (alive(transfer.from)) {
-        raft(transfer.from).snapshot_sent(transfer.to, transfer.meta.index, ok && reachable, now_);
+        raft(transfer.from).snapshot_sent(transfer.to, transfer.meta.index, ok && reachable && !refused, now_);
         pump(transfer.from);
     }
 }

@@ -32,6 +32,7 @@ struct DiskImage {
     };
     std::vector<Lost> lost;
     bool was_damaged = false;
+    LogIndex settled_at;  // see Options; a real node has it from the catalogue
 
     LogIndex last() const { return snapshot.index.plus(entries.size()); }
     Term term_at(LogIndex index) const;
@@ -86,6 +87,8 @@ public:
     void add(NodeId id, Configuration initial);  // an empty configuration: waits to be added
     void crash(NodeId id);                       // what was not written is lost
     void restart(NodeId id);
+    // Forgets everything but term and vote, and starts the node as a newcomer.
+    void erase(NodeId id, LogIndex settled_at);
     bool alive(NodeId id) const { return nodes_.at(id)->raft != nullptr; }
     Node& node(NodeId id) { return *nodes_.at(id); }
     Raft& raft(NodeId id);
@@ -111,6 +114,8 @@ public:
     void node_changed(NodeId id);
     std::deque<Message>& network() { return network_; }
     std::deque<SnapshotTransfer>& transfers() { return transfers_; }
+    // Starts a transfer of the sender's stored snapshot, whether its core wants that or not.
+    void offer_stored(NodeId from, NodeId to);
     void finish_transfer(bool ok);  // ends the oldest transfer
     void answer_loads(NodeId id);
 
@@ -142,6 +147,7 @@ private:
     void start(Node& node);
     void apply(Node& node, const Entry& entry);
     void send(std::vector<Message>& messages);
+    void offer(const Node& from, NodeId to);
     Instant next_deadline() const;
 
     Settings settings_;

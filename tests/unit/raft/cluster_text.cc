@@ -37,6 +37,7 @@ std::string text_of(const Message& message) {
             text += " commit " + number(message.commit);
             break;
         case MessageKind::append_response:
+            if (message.joining) return text + " joining";
             text += (message.reject ? " refused " : " ") + number(message.index);
             if (message.reject) text += " try " + position(message.hint_index, message.hint_term);
             break;
@@ -68,6 +69,7 @@ std::string Cluster::describe(NodeId id) const {
     text += " voters " + text_of(node.raft->configuration());
     if (status.transfer_to) text += " transferring to " + number(status.transfer_to);
     if (status.recovering) text += " recovering";
+    if (status.joining) text += " joining";
     if (status.hibernating) text += " hibernating";
     return text;
 }

@@ -101,5 +101,18 @@ TEST(Membership, waits_for_the_first_commit_of_the_term) {
     EXPECT_EQ(cluster.check(), "");
 }
 
+TEST(Membership, a_learner_that_lacks_bodies_is_seen_and_keeps_the_group_awake) {
+    Cluster cluster({.hibernate_after = Duration::milliseconds(200)});
+    const NodeId one(1);
+    for (NodeId id : ids({1, 2})) cluster.add(id, {ids({1}), {}, ids({2})});
+    cluster.campaign(one);
+    for (const bool lacks : {true, false}) {
+        cluster.raft(NodeId(2)).set_lacks_bodies(lacks);
+        cluster.advance(Duration::seconds(2), true);
+        EXPECT_EQ(cluster.raft(one).peers().at(0).lacks_bodies, lacks);
+        EXPECT_EQ(cluster.raft(one).status().hibernating, !lacks);
+    }
+}
+
 }  // namespace
 }  // namespace quern::raft::testing

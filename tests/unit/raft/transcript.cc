@@ -128,6 +128,9 @@ bool Transcript::run_network(const Words& words) {
             saved_[words.at(2)] = *at;
             network.erase(at);
         }
+    } else if (what == "offer") {
+        const auto [from, to] = link(words.at(1));
+        cluster_.offer_stored(from, to);
     } else if (what == "replay") {  // may be done any number of times
         cluster_.deliver_copy(saved_.at(words.at(1)));
     } else {
@@ -213,6 +216,8 @@ bool Transcript::run_disk(const Words& words) {
         cluster_.crash(id);
     } else if (what == "restart") {
         cluster_.restart(id);
+    } else if (what == "erase") {
+        cluster_.erase(id, LogIndex(words.size() > 2 ? number(words[2]) : 0));
     } else if (what == "damage") {  // only while the node is crashed
         const std::string how = words.size() > 3 ? words[3] : "";
         const uint64_t count = how == "only" ? 1 : UINT64_MAX;
