@@ -52,6 +52,10 @@ const UserRecord* Catalogue::find_user(const std::string& name) const {
     const auto found = impl_->users.find(name);
     return found == impl_->users.end() ? nullptr : &found->second;
 }
+
+const ClusterRecord& Catalogue::settings() const { return impl_->settings; }
+CatalogueVersion Catalogue::placement_version() const { return impl_->placement_version; }
+
 const NodeRecord* Catalogue::find_node(NodeId id) const {
     const auto found = impl_->nodes.find(id);
     return found != impl_->nodes.end() ? &found->second : nullptr;

@@ -71,6 +71,9 @@ public:
     std::vector<const UserRecord*> list_users(const std::string& after, size_t count_max) const;
     size_t user_count() const;
     size_t queue_count() const;  // of active ones
+    const ClusterRecord& settings() const;
+    // Returns a version since which no node, group or setting has changed.
+    CatalogueVersion placement_version() const;
     const NodeRecord* find_node(NodeId id) const;
     std::vector<NodeRecord> nodes() const;    // by id
     std::vector<GroupRecord> groups() const;  // by id; group 0 included

@@ -4,6 +4,31 @@
 
 namespace quern::metadata {
 
+namespace {
+
+// Says what does not fit together in a group's lists of nodes; null if everything does.
+const char* find_in_lists(const GroupRecord& group, const std::map<NodeId, NodeRecord>& nodes) {
+    if (group.replicas.empty() || group.first_voters.empty()) return "a group without replicas";
+    for (const Nodes* list :
+         {&group.replicas, &group.target, &group.held, &group.leaving, &group.first_voters, &group.founders}) {
+        if (std::ranges::adjacent_find(*list, std::greater_equal<>()) != list->end()) return "replicas are not sorted";
+    }
+    for (const NodeId holder : group.held) {
+        const auto node = nodes.find(holder);
+        if (node == nodes.end() || !node->second.storage) return "a replica on no storage node";
+        if (node->second.state == NodeStateKind::removed) return "a replica on a removed node";
+    }
+    const Nodes members = group.members();
+    const bool held = !group.held.empty() && std::ranges::includes(group.held, group.leaving) &&
+                      std::ranges::includes(members, group.replicas) && std::ranges::includes(members, group.target);
+    if (!held) return "a replica that is not held, or leaves while it is needed";
+    const bool founded = std::ranges::includes(group.first_voters, group.founders) &&
+                         std::ranges::includes(group.replicas, group.founders);
+    return founded ? nullptr : "a founder that has left, or never was one";
+}
+
+}  // namespace
+
 std::string CatalogueState::find_contradiction() const {
     if (policy_version > version) return "the policy version is ahead of the version";
     if (!bootstrapped() && (!nodes.empty() || !groups.empty() || !users.empty() || !queues.empty())) {
@@ -18,12 +43,17 @@ std::string CatalogueState::find_contradiction() const {
 }
 
 std::string CatalogueState::find_placement_contradiction() const {
-    if (nodes.size() > limits::nodes_max) return "too many nodes";
+    if (nodes.size() > limits::node_records_max) return "too many nodes";
     if (groups.size() > limits::groups_max) return "too many groups";
+    for (const uint32_t voters : {settings.replication, settings.metadata_replicas}) {
+        if (voters == 0 || voters > limits::replication_max) return "the number of replicas is out of range";
+    }
+    if (settings.replace_after_ms <= 0 || settings.replace_after_ms > INT64_MAX / 2'000'000) return "a wrong setting";
     std::set<NodeUuid> uuids;
     for (const auto& [id, node] : nodes) {
         if (!node.id || node.id != id) return "a node is filed under another id";
         if (!validate_host(node.host)) return "a node has an invalid host";
+        if (!validate_zone(node.zone)) return "a node has an invalid zone";
         if (node.version > version) return "a node is newer than the catalogue";
         if (node.uuid && !uuids.insert(node.uuid).second) return "two nodes share a uuid";
     }
@@ -31,15 +61,7 @@ std::string CatalogueState::find_placement_contradiction() const {
         if (group.id != id) return "a group is filed under another id";
         if (!group.incarnation) return "a group without incarnation";
         if (group.version > version) return "a group is newer than the catalogue";
-        if (group.replicas.empty()) return "a group without replicas";
-        NodeId previous;
-        for (const NodeId replica : group.replicas) {
-            if (replica <= previous) return "replicas are not sorted";
-            const auto node = nodes.find(replica);
-            if (node == nodes.end() || !node->second.storage) return "a replica on no storage node";
-            if (node->second.state == NodeStateKind::removed) return "a replica on a removed node";
-            previous = replica;
-        }
+        if (const char* found = find_in_lists(group, nodes)) return found;
     }
     return {};
 }

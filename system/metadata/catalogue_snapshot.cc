@@ -30,8 +30,8 @@ bool follows(const Map& records, const typename Map::key_type& key) {
     return !records.contains(key) && records.upper_bound(key) == records.end();
 }
 
-bool read_nodes(RecordReader& reader, CatalogueState& state) {
-    const uint64_t count = reader.count(limits::nodes_max);
+bool read_node_records(RecordReader& reader, CatalogueState& state) {
+    const uint64_t count = reader.count(limits::node_records_max);
     for (uint64_t i = 0; i < count; ++i) {
         NodeRecord node = read_node(reader);
         if (!reader.ok() || !was_given(node.version, state.version)) return false;
@@ -53,6 +53,21 @@ bool read_groups(RecordReader& reader, CatalogueState& state) {
         }
         state.groups.emplace(group.id, std::move(group));
     }
+    return reader.ok();
+}
+
+bool read_elastic_fields(RecordReader& reader, CatalogueState& state) {
+    state.placement_version = state.version;
+    if (reader.version() <= fixed_catalogue_format_version) {
+        // All data groups have as many replicas as the cluster was made with.
+        if (!state.groups.empty()) {
+            state.settings.replication = static_cast<uint32_t>(state.groups.rbegin()->second.replicas.size());
+        }
+        return true;
+    }
+    read_elastic(reader, state.settings);
+    for (auto& [id, node] : state.nodes) read_elastic(reader, node);
+    for (auto& [id, group] : state.groups) read_elastic(reader, group);
     return reader.ok();
 }
 
@@ -108,7 +123,8 @@ bool read_header(RecordReader& reader, CatalogueState& state) {
 FrozenCatalogue CatalogueState::freeze(size_t chunk_bytes) const {
     ByteWriter writer(chunk_bytes);
     writer.u32(magic);
-    writer.u16(catalogue_format_version);
+    const bool elastic = settings.level >= elastic_level;
+    writer.u16(elastic ? catalogue_format_version : fixed_catalogue_format_version);
     writer.u16(0);
     writer.u64(index.value);
     writer.i64(time.ms);
@@ -120,6 +136,12 @@ FrozenCatalogue CatalogueState::freeze(size_t chunk_bytes) const {
     writer.i64(name_freed.ms);
     write_records(writer, nodes);
     write_records(writer, groups);
+    if (elastic) {
+        write_elastic(writer, settings);
+        for (const auto& [id, node] : nodes) write_elastic(writer, node);
+        for (const auto& [id, group] : groups) write_elastic(writer, group);
+        writer.cut();
+    }
     return {std::move(writer), users.freeze(), queues.freeze(), sessions.image()};
 }
 
@@ -134,7 +156,8 @@ bool CatalogueState::restore(const std::vector<Buffer>& chunks) {
 
     RecordReader reader(content);
     if (!read_header(reader, *this)) return false;
-    if (!read_nodes(reader, *this) || !read_groups(reader, *this)) return false;
+    if (!read_node_records(reader, *this) || !read_groups(reader, *this)) return false;
+    if (!read_elastic_fields(reader, *this)) return false;
     if (!read_users(reader, *this) || !read_queues(reader, *this)) return false;
     SessionImage remembered;
     if (!read_sessions(reader, time, bounds.sessions, remembered) || !reader.at_end()) return false;

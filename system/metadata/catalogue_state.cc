@@ -5,6 +5,7 @@
 #include "system/base/planted_bug.h"
 #include "system/metadata/fingerprint.h"
 #include "system/metadata/session_codec.h"
+#include "system/metadata/validate.h"
 
 namespace quern::metadata {
 
@@ -23,6 +24,18 @@ bool comes_again(const Command& command, const Reply& reply) {
 }
 
 }  // namespace
+
+uint32_t level_needed(const Command& command) {
+    const auto& operation = command.operation;
+    if (const auto* set = std::get_if<SetCluster>(&operation)) {
+        return set->setting == Setting::level ? fixed_level : elastic_level;
+    }
+    const bool elastic = std::holds_alternative<Join>(operation) || std::holds_alternative<SetNodeState>(operation) ||
+                         std::holds_alternative<SetTarget>(operation) ||
+                         std::holds_alternative<SettleGroup>(operation) ||
+                         std::holds_alternative<ForgetReplica>(operation);
+    return elastic ? elastic_level : fixed_level;
+}
 
 CatalogueState::CatalogueState(const CatalogueBounds& b)
     : bounds(b), sessions(b.sessions), changes(b.change_log_entries_max, b.change_log_bytes_max) {}
@@ -60,6 +73,8 @@ Reply CatalogueState::apply(const Command& command) {
         !std::holds_alternative<Bootstrap>(command.operation) && !std::holds_alternative<Tick>(command.operation);
     if (needs_cluster && !bootstrapped()) {
         reply.result = Error(ErrorCode::unavailable, "the cluster is not bootstrapped yet");
+    } else if (settings.level < level_needed(command)) {
+        reply.result = level_too_low();
     } else if (command.authorised_at && command.authorised_at < policy_version) {
         reply.result = Error(ErrorCode::stale_catalogue, "permissions changed since the request was authorised");
     } else {

@@ -1,5 +1,5 @@
 // What the catalogue consists of, and its operations by topic: catalogue_queues.cc,
-// catalogue_users.cc, catalogue_nodes.cc. Each operation checks everything before it changes
+// catalogue_users.cc, catalogue_bootstrap.cc, catalogue_nodes.cc, catalogue_groups.cc. Each operation checks everything before it changes
 // anything: an Error means that nothing was changed. A change raises the version by exactly one;
 // what changes nothing does not.
 #pragma once
@@ -49,6 +49,7 @@ public:
     ClusterTime name_freed;                  // when a deletion of a queue last began or ended
     RecordMap<QueueId, QueueRecord> queues;  // active and deleting
     RecordMap<std::string, UserRecord> users;
+    ClusterRecord settings;
     std::map<NodeId, NodeRecord> nodes;
     std::map<GroupId, GroupRecord> groups;
     SessionTable sessions;  // with replies as session_codec.h makes them
@@ -57,6 +58,7 @@ public:
     ClusterTime freed_before_log;  // `name_freed` when the change log began
 
     // Derived.
+    CatalogueVersion placement_version;  // see Catalogue::placement_version()
     std::map<QueueName, QueueId> names;  // of active queues
     std::set<std::pair<QueueName, QueueId>> deleting;
     std::map<GroupId, uint64_t> active_in_group;  // data groups
@@ -71,6 +73,10 @@ public:
     uint64_t queue_records_bytes = 0;
 
     bool bootstrapped() const { return static_cast<bool>(version); }
+    size_t count_nodes(NodeStateKind state) const;  // of those that store data
+    // Stores and announces a changed record, under the present version.
+    NodeRecord update_node(NodeRecord record);
+    void update_group(GroupRecord record);
     void forget_changes() {
         changes.restart(version);
         freed_before_log = name_freed;
@@ -94,6 +100,12 @@ private:
     Result run(const RemoveGrant& command);
     Result run(const UpdateNode& command);
     Result run(const Tick& command);
+    Result run(const Join& command);
+    Result run(const SetNodeState& command);
+    Result run(const SetTarget& command);
+    Result run(const SettleGroup& command);
+    Result run(const ForgetReplica& command);
+    Result run(const SetCluster& command);
 
     // Returns the reply if the command's token decides it: the command is a repetition, or its token is refused.
     std::optional<Reply> recall(const Command& command, uint64_t asked);

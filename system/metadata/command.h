@@ -19,6 +19,8 @@ struct Bootstrap {
     uint32_t replication = 3;  // 1 to 7; all storage nodes where there are fewer
     Uuid seed;                 // incarnations of the groups are derived from it
     UserRecord first_user;     // the administrator; without grants it may do everything
+    uint32_t level = newest_level;
+    Balance balance = Balance::on;
 };
 
 // Idempotent when the attributes agree (those not given are the defaults; tags do not count), else
@@ -104,10 +106,53 @@ struct ResealAccessKey {
     std::string user;
     AccessKey key;
 };
+// Records what a node knows of itself: its address, its zone and, once, the uuid of its disk (0: as it is). The node is
+// found by its id. Its state stays.
 struct UpdateNode {
-    // Found by id; endpoints and state change. The uuid is set once (0: as it is). A removed node
-    // never comes back, and one that holds replicas cannot be removed.
     NodeRecord node;
+};
+
+// The commands from here to SetCluster need elastic_level.
+
+// Adds a node under the next id; the reply is its record. The same uuid gets the same id again. A node that had the
+// address is lost from now on.
+struct Join {
+    NodeRecord node;  // without id and state
+};
+// Changes a node's state. Draining needs `replication` other active nodes. Only a node that is not active and holds
+// nothing can be removed, and it never comes back.
+struct SetNodeState {
+    NodeId node;
+    NodeStateKind state = NodeStateKind::active;
+    // For removal: the node will never erase what it holds of groups that have settled without it.
+    bool gone = false;
+};
+// The next three are refused with stale_catalogue unless the group's record is still at `version`. So one that comes
+// late, or twice, changes nothing.
+
+// Says where a group should go: to `replication` active nodes, of which none has yet to erase it.
+struct SetTarget {
+    GroupId group;
+    Nodes nodes;
+    CatalogueVersion version;
+};
+// Says that the group's committed configuration at `index` is its target. All others that hold it are leaving.
+struct SettleGroup {
+    GroupId group;
+    Nodes nodes;
+    LogIndex index;
+    CatalogueVersion version;
+};
+// Says that a leaving node has erased its replica.
+struct ForgetReplica {
+    GroupId group;
+    NodeId node;
+    CatalogueVersion version;
+};
+// Changes one setting. The level only rises, and is the only one that can be set below elastic_level.
+struct SetCluster {
+    Setting setting = Setting::level;
+    int64_t value = 0;
 };
 // Lets time pass (session expiry).
 struct Tick {};
@@ -117,13 +162,16 @@ struct Command {
     UserId principal;
     std::variant<Bootstrap, CreateQueue, DeleteQueue, ForgetQueue, SetQueueAttributes, TagQueue, CreateUser, DeleteUser,
                  AddAccessKey, RemoveAccessKey, AddGrant, RemoveGrant, UpdateNode, Tick, SetUserShare, ResealAccessKey,
-                 SetQueueOwner>
+                 SetQueueOwner, Join, SetNodeState, SetTarget, SettleGroup, ForgetReplica, SetCluster>
         operation;
     // The version at which the principal's permission was judged. Below policy_version() the command is
     // refused with stale_catalogue, so that a revoked key changes nothing once its revocation is applied.
     // 0 for what the cluster does of itself.
     CatalogueVersion authorised_at = {};
 };
+
+// Returns the lowest level of the cluster at which the command is carried out.
+uint32_t level_needed(const Command& command);
 
 // stale_catalogue is not remembered, nor a creation that has to wait: the command may come again with its token.
 // The record after the command where there is one (for a deleted queue: as it was, state deleting).

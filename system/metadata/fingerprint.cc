@@ -56,8 +56,23 @@ struct AddAsked {
         add(c.user);
     }
     void operator()(const Tick&) const {}
+    void operator()(const Join& c) const { hash.add(c.node.uuid.low); }
+    void operator()(const SetNodeState& c) const {
+        hash.add(uint64_t{c.node.value} << 16 | static_cast<uint64_t>(c.state) << 8 | uint64_t{c.gone});
+    }
+    void operator()(const SetTarget& c) const { add(c.group, c.version); }
+    void operator()(const SettleGroup& c) const { add(c.group, c.version); }
+    void operator()(const ForgetReplica& c) const { add(c.group, c.version); }
+    void operator()(const SetCluster& c) const {
+        hash.add(static_cast<uint64_t>(c.setting));
+        hash.add(static_cast<uint64_t>(c.value));
+    }
 
     void add(const std::string& text) const { hash.add(as_bytes(text)); }
+    void add(GroupId group, CatalogueVersion version) const {
+        hash.add(uint64_t{group.value});
+        hash.add(version.value);
+    }
     void add(const QueueName& name) const {
         add(name.account);
         add(name.name);

@@ -6,7 +6,7 @@
 
 namespace quern::metadata {
 
-// Returns the nodes of a group. Group 0 stands on all storage nodes: each needs the catalogue. Others round robin:
+// Returns the nodes of a group. Group 0 begins on all storage nodes, since it runs before anybody can choose. Others round robin:
 // group g on `replication` of them, starting at the one with index g mod n in the order of ids; on all of them if there
 // are fewer. Sorted.
 std::vector<NodeId> place_replicas(GroupId group, const std::vector<NodeRecord>& nodes, uint32_t replication);

@@ -22,6 +22,17 @@ Uuid read_uuid(RecordReader& reader) {
     return uuid;
 }
 
+void write_nodes(ByteWriter& writer, const Nodes& nodes) {
+    writer.u64(nodes.size());
+    for (const NodeId node : nodes) writer.u32(node.value);
+}
+
+Nodes read_nodes(RecordReader& reader) {
+    Nodes nodes(reader.count(limits::nodes_max));
+    for (NodeId& node : nodes) node = NodeId(reader.u32());
+    return nodes;
+}
+
 QueueAttributes read_attributes(RecordReader& reader) {
     QueueAttributes attributes;
     attributes.message_bytes_max = reader.u64();
@@ -174,7 +185,7 @@ NodeRecord read_node(RecordReader& reader) {
     record.peer_port = reader.u16();
     record.client_port = reader.u16();
     record.storage = reader.below(2) == 1;
-    record.state = static_cast<NodeStateKind>(reader.below(3));
+    record.state = static_cast<NodeStateKind>(reader.below(reader.version() >= 5 ? 4 : 3));
     record.version = CatalogueVersion(reader.u64());
     return record;
 }
@@ -182,8 +193,7 @@ NodeRecord read_node(RecordReader& reader) {
 void write_record(ByteWriter& writer, const GroupRecord& record) {
     writer.u32(record.id.value);
     write_uuid(writer, record.incarnation);
-    writer.u64(record.replicas.size());
-    for (const NodeId replica : record.replicas) writer.u32(replica.value);
+    write_nodes(writer, record.replicas);
     writer.u64(record.version.value);
 }
 
@@ -191,12 +201,51 @@ GroupRecord read_group(RecordReader& reader) {
     GroupRecord record;
     record.id = GroupId(reader.u32());
     record.incarnation = read_uuid(reader);
-    const uint64_t replicas = reader.count(limits::nodes_max);
-    for (uint64_t i = 0; i < replicas && reader.ok(); ++i) {
-        record.replicas.push_back(NodeId(reader.u32()));
-    }
+    record.replicas = read_nodes(reader);
     record.version = CatalogueVersion(reader.u64());
+    record.found();
     return record;
+}
+
+void write_elastic(ByteWriter& writer, const ClusterRecord& record) {
+    writer.u32(record.level);
+    writer.u32(record.replication);
+    writer.u32(record.metadata_replicas);
+    writer.i64(record.replace_after_ms);
+    writer.u8(static_cast<uint8_t>(record.balance));
+}
+
+void read_elastic(RecordReader& reader, ClusterRecord& record) {
+    record.level = reader.u32();
+    record.replication = reader.u32();
+    record.metadata_replicas = reader.u32();
+    record.replace_after_ms = reader.i64();
+    record.balance = static_cast<Balance>(reader.below(3));
+    if (record.level < elastic_level) reader.reject();
+}
+
+void write_elastic(ByteWriter& writer, const NodeRecord& record) {
+    writer.text(record.zone);
+    writer.u32(record.certificate.value);
+}
+
+void read_elastic(RecordReader& reader, NodeRecord& record) {
+    record.zone = reader.short_text(limits::zone_bytes_max);
+    record.certificate = NodeId(reader.u32());
+}
+
+void write_elastic(ByteWriter& writer, const GroupRecord& record) {
+    writer.u64(record.settled_at.value);
+    for (const Nodes* list : {&record.target, &record.held, &record.leaving, &record.first_voters, &record.founders}) {
+        write_nodes(writer, *list);
+    }
+}
+
+void read_elastic(RecordReader& reader, GroupRecord& record) {
+    record.settled_at = LogIndex(reader.u64());
+    for (Nodes* list : {&record.target, &record.held, &record.leaving, &record.first_voters, &record.founders}) {
+        *list = read_nodes(reader);
+    }
 }
 
 void write_reply(ByteWriter& writer, const Reply& reply) {
@@ -238,10 +287,10 @@ size_t record_bytes(const UserRecord& record) {
     return bytes;
 }
 
-size_t record_bytes(const NodeRecord& record) { return record_fixed_bytes + record.host.size(); }
+size_t record_bytes(const NodeRecord& record) { return record_fixed_bytes + record.host.size() + record.zone.size(); }
 
 size_t record_bytes(const GroupRecord& record) {
-    return record_fixed_bytes + item_fixed_bytes * record.replicas.size();
+    return record_fixed_bytes + item_fixed_bytes * (record.replicas.size() + record.held.size());
 }
 
 }  // namespace quern::metadata

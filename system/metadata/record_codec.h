@@ -21,6 +21,15 @@ NodeRecord read_node(RecordReader& reader);
 GroupRecord read_group(RecordReader& reader);
 Reply read_reply(RecordReader& reader);
 
+// These write and read what elastic_level adds to a record. A snapshot has it apart from the rest, so that replies and
+// the snapshots of a cluster at fixed_level stay as they were.
+void write_elastic(ByteWriter& writer, const ClusterRecord& record);
+void write_elastic(ByteWriter& writer, const NodeRecord& record);
+void write_elastic(ByteWriter& writer, const GroupRecord& record);
+void read_elastic(RecordReader& reader, ClusterRecord& record);
+void read_elastic(RecordReader& reader, NodeRecord& record);
+void read_elastic(RecordReader& reader, GroupRecord& record);
+
 // Returns what a record counts for where bytes are bounded. Depends on its content alone.
 size_t record_bytes(const QueueRecord& record);
 size_t record_bytes(const UserRecord& record);

@@ -2,6 +2,8 @@
 // version that last changed it.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -95,7 +97,42 @@ struct UserRecord {
     bool operator==(const UserRecord&) const = default;
 };
 
-enum class NodeStateKind : uint8_t { active = 0, draining = 1, removed = 2 };
+// The level of a cluster says what may be written into its logs. It rises only when all nodes can read that.
+constexpr uint32_t fixed_level = 1;    // nodes and replicas stay as they were at the first start
+constexpr uint32_t elastic_level = 2;  // nodes come and go, and groups move
+constexpr uint32_t newest_level = elastic_level;
+
+// What the planner does of itself. It always moves replicas off nodes that are draining or lost.
+enum class Balance : uint8_t {
+    off = 0,     // nothing
+    repair = 1,  // it calls a node lost that has been silent for long
+    on = 2,      // it also spreads replicas over hosts, zones and nodes
+};
+
+// The settings of the whole cluster.
+struct ClusterRecord {
+    uint32_t level = fixed_level;
+    uint32_t replication = 3;            // voters of each data group
+    uint32_t metadata_replicas = 5;      // voters of group 0, where there are so many nodes
+    int64_t replace_after_ms = 600'000;  // a node that is silent for so long is lost
+    Balance balance = Balance::on;
+    bool operator==(const ClusterRecord&) const = default;
+};
+
+// Names a field of the ClusterRecord.
+enum class Setting : uint8_t { level = 0, replication, metadata_replicas, replace_after_ms, balance };
+constexpr std::array<std::string_view, 5> setting_names = {"level", "replication", "metadata_replicas",
+                                                           "replace_after_ms", "balance"};
+constexpr std::array<std::string_view, 3> balance_names = {"off", "repair", "on"};
+
+//   active ←─→ draining ─→ removed
+//      ↕                      ↑
+//     lost ───────────────────┘
+enum class NodeStateKind : uint8_t { active = 0, draining = 1, removed = 2, lost = 3 };
+constexpr std::string_view state_name(NodeStateKind state) {
+    constexpr std::array<std::string_view, 4> names = {"active", "draining", "removed", "lost"};
+    return names[static_cast<size_t>(state)];
+}
 
 struct NodeRecord {
     NodeId id;
@@ -106,15 +143,41 @@ struct NodeRecord {
     bool storage = true;
     NodeStateKind state = NodeStateKind::active;
     CatalogueVersion version;
+    std::string zone{};    // nodes of one zone may fail together; empty: none was named
+    NodeId certificate{};  // the number in the name of its certificate; 0: its id
     bool operator==(const NodeRecord&) const = default;
+
+    bool has_address_of(const NodeRecord& other) const { return host == other.host && peer_port == other.peer_port; }
+    NodeId certificate_number() const { return certificate ? certificate : id; }
 };
 
+// Lists of nodes are sorted.
+using Nodes = std::vector<NodeId>;
+inline bool has(const Nodes& nodes, NodeId node) { return std::binary_search(nodes.begin(), nodes.end(), node); }
+
+// Says where a group should be. Its own log says where it is: the leader compares the two, and takes the next step.
 struct GroupRecord {
     GroupId id;
     Uuid incarnation;
-    std::vector<NodeId> replicas;  // sorted
+    Nodes replicas;  // the voters with which the group last settled
     CatalogueVersion version;
+    Nodes target{};         // the voters that it should have; empty: it is settled
+    LogIndex settled_at{};  // where its log names `replicas`, or later; 0: it never moved
+    Nodes held{};           // all nodes that may have data of it
+    Nodes leaving{};        // those of `held` that must erase it
+    Nodes first_voters{};   // the configuration with which it began
+    Nodes founders{};       // those of them that it never settled without; only they may start with that configuration
     bool operator==(const GroupRecord&) const = default;
+
+    // Makes this the record of a group that began on `replicas` and never moved.
+    void found() { held = first_voters = founders = replicas; }
+    const Nodes& wanted() const { return target.empty() ? replicas : target; }
+    // Returns the nodes that may take part in the group now.
+    Nodes members() const {
+        Nodes nodes = held.empty() ? replicas : held;
+        std::erase_if(nodes, [this](NodeId node) { return has(leaving, node); });
+        return nodes;
+    }
 };
 
 }  // namespace quern::metadata

@@ -144,4 +144,18 @@ Result<void> validate_host(std::string_view host) {
     return {};
 }
 
+Result<void> validate_zone(std::string_view zone) {
+    if (zone.size() > limits::zone_bytes_max) {
+        return too_long(ErrorCode::invalid_argument, "a zone", limits::zone_bytes_max, zone.size());
+    }
+    if (consists_of(zone, ".-_")) return {};
+    return fail(ErrorCode::invalid_argument, "a zone's name has only letters, digits, '.', '-' and '_'");
+}
+
+Error level_too_low() {
+    return Error(ErrorCode::unsupported_operation,
+                 "this cluster was made by an earlier version, and its nodes are fixed: upgrade all of them, then "
+                 "`quern cluster set level=2`");
+}
+
 }  // namespace quern::metadata

@@ -21,6 +21,10 @@ Result<void> validate_grant(const Grant& grant);
 // An access key needs an id of 3 to 128 characters (A-Z a-z 0-9 _), and a sealed secret of bounded size.
 Result<void> validate_access_key(const AccessKey& key);
 Result<void> validate_host(std::string_view host);
+Result<void> validate_zone(std::string_view zone);  // may be empty
+
+// Returns the error for what a cluster cannot do below elastic_level.
+Error level_too_low();
 
 // Names and bits of the attributes, for SetQueueAttributes::mask, CLI and error texts.
 struct AttributeInfo {

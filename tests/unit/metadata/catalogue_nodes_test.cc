@@ -35,7 +35,7 @@ TEST_F(CatalogueNodes, groups_go_round_robin_over_the_storage_nodes) {
         for (const uint32_t number : numbers) nodes.push_back(NodeId(number));
         return nodes;
     };
-    EXPECT_EQ(replicas(0), ids({1, 3, 4, 5, 6}));  // each needs the catalogue
+    EXPECT_EQ(replicas(0), ids({1, 3, 4, 5, 6}));
     EXPECT_EQ(replicas(1), ids({3, 4, 5}));
     EXPECT_EQ(replicas(3), ids({1, 5, 6}));
     EXPECT_EQ(replicas(5), ids({1, 3, 4}));
@@ -101,13 +101,14 @@ TEST_F(CatalogueNodes, limits_of_nodes_and_groups) {
     EXPECT_EQ(changes->size(), limits::nodes_max + limits::groups_max + 1);
 }
 
-TEST_F(CatalogueNodes, endpoints_and_state_of_a_node_change) {
+TEST_F(CatalogueNodes, endpoints_of_a_node_change_and_its_state_stays) {
     bootstrap();
     NodeRecord node = state.nodes.at(NodeId(2));
     node.host = "elsewhere";
     node.state = NodeStateKind::draining;
     const NodeRecord changed = node_of(run(UpdateNode{node}));
     EXPECT_EQ(changed.host, "elsewhere");
+    EXPECT_EQ(changed.state, NodeStateKind::active);
     EXPECT_EQ(changed.version, CatalogueVersion(2));
     EXPECT_EQ(node_of(run(UpdateNode{node})), changed);
     EXPECT_EQ(state.version, CatalogueVersion(2));
@@ -125,6 +126,8 @@ TEST_F(CatalogueNodes, identity_of_a_node_does_not_change) {
     EXPECT_EQ(error_of(run(UpdateNode{node})), ErrorCode::invalid_argument);
     node = make_node(2);
     node.state = static_cast<NodeStateKind>(9);
+    EXPECT_EQ(node_of(run(UpdateNode{node})).state, NodeStateKind::active);
+    node.zone = "a b";
     EXPECT_EQ(error_of(run(UpdateNode{node})), ErrorCode::invalid_argument);
 }
 
@@ -138,20 +141,6 @@ TEST_F(CatalogueNodes, a_uuid_is_learnt_once_and_is_unique) {
     node.uuid = Uuid{5, 5};
     EXPECT_EQ(node_of(run(UpdateNode{node})).uuid, (Uuid{5, 5}));
     node.uuid = Uuid{6, 6};
-    EXPECT_EQ(error_of(run(UpdateNode{node})), ErrorCode::invalid_argument);
-}
-
-TEST_F(CatalogueNodes, removal_is_final_and_needs_an_empty_node) {
-    Bootstrap bootstrap = make_bootstrap(5, 1, 3);
-    bootstrap.nodes[4].storage = false;  // the others are all storage nodes, and hold replicas of group 0
-    run(bootstrap);
-    NodeRecord node = make_node(4);
-    node.state = NodeStateKind::removed;
-    EXPECT_EQ(error_of(run(UpdateNode{node})), ErrorCode::invalid_argument);
-    node = bootstrap.nodes[4];
-    node.state = NodeStateKind::removed;
-    EXPECT_EQ(error_of(run(UpdateNode{node})), ErrorCode::ok);
-    node.state = NodeStateKind::active;
     EXPECT_EQ(error_of(run(UpdateNode{node})), ErrorCode::invalid_argument);
 }
 

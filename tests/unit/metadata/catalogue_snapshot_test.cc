@@ -1,3 +1,5 @@
+#include <fmt/ranges.h>
+
 #include "system/metadata/catalogue.h"
 #include "system/metadata/frozen_catalogue.h"
 #include "tests/golden.h"
@@ -5,6 +7,25 @@
 
 namespace quern::metadata {
 namespace {
+
+// Gives every field of format 5 a value: group 1 has moved, and is moving again.
+void move_a_group(Catalogue& catalogue) {
+    const auto apply = [&](decltype(Command::operation) operation) {
+        catalogue.begin_entry(catalogue.index().next(), ClusterTime{});
+        EXPECT_FALSE(std::holds_alternative<Error>(catalogue.apply({{}, UserId(1), std::move(operation)}).result));
+    };
+    NodeRecord node = make_node(4);
+    node.zone = "b";
+    node.certificate = NodeId(3);
+    apply(Join{node});
+    apply(Join{make_node(5)});
+    apply(SetNodeState{NodeId(3), NodeStateKind::lost});
+    apply(SetCluster{Setting::balance, 1});
+    const Nodes target{NodeId(1), NodeId(2), NodeId(4)};
+    apply(SetTarget{GroupId(1), target, catalogue.groups().at(1).version});
+    apply(SettleGroup{GroupId(1), target, LogIndex(17), catalogue.version()});
+    apply(SetTarget{GroupId(1), {NodeId(1), NodeId(4), NodeId(5)}, catalogue.version()});
+}
 
 Catalogue filled() {
     Catalogue catalogue;
@@ -25,6 +46,7 @@ Catalogue filled() {
     NodeRecord node = make_node(1);
     node.host = "moved";
     run(UpdateNode{node}, token(index));
+    move_a_group(catalogue);
     return catalogue;
 }
 
@@ -60,6 +82,7 @@ TEST(CatalogueSnapshot, restores_an_equal_state) {
     EXPECT_EQ(restored->cluster(), original.cluster());
     EXPECT_EQ(restored->policy_version(), original.policy_version());
     EXPECT_EQ(restored->deleting_queues(), original.deleting_queues());
+    EXPECT_EQ(restored->settings(), original.settings());
     EXPECT_EQ(restored->nodes(), original.nodes());
     EXPECT_EQ(restored->groups(), original.groups());
     EXPECT_EQ(*restored->find_queue(queue_name("a")), *original.find_queue(queue_name("a")));
@@ -239,6 +262,52 @@ TEST(CatalogueSnapshot, of_version_3_is_read_without_the_last_deletion) {
     EXPECT_EQ(restored->time(), ClusterTime{900});
     EXPECT_EQ(restored->freed_names(0).since, ClusterTime{900});
     EXPECT_EQ(Catalogue::restore(restored->snapshot(4096))->state_hash(), restored->state_hash());
+}
+
+Catalogue with_one_queue(uint32_t level) {
+    Bootstrap bootstrap = make_bootstrap();
+    bootstrap.level = level;
+    Catalogue catalogue;
+    catalogue.begin_entry(LogIndex(1), ClusterTime{10});
+    catalogue.apply({{}, UserId(1), bootstrap});
+    catalogue.begin_entry(LogIndex(2), ClusterTime{20});
+    catalogue.apply({Token{SessionId(1), 1, 0, ClusterTime{1000}}, UserId(1), make_queue("orders")});
+    return catalogue;
+}
+
+void expect_golden(const Catalogue& catalogue, const std::string& name) {
+    const std::string text = tests::golden(name);
+    const std::vector<uint8_t> golden(text.begin(), text.end());
+    const auto hex = [](const std::vector<uint8_t>& bytes) { return fmt::format("{:02x}", fmt::join(bytes, "")); };
+    EXPECT_EQ(hex(bytes_of(catalogue)), hex(golden));
+    const Result<Catalogue> restored = restore_bytes(golden);
+    ASSERT_TRUE(restored.has_value());
+    EXPECT_EQ(restored->settings(), catalogue.settings());
+    EXPECT_EQ(restored->nodes(), catalogue.nodes());
+    EXPECT_EQ(restored->groups(), catalogue.groups());
+    EXPECT_EQ(restored->state_hash(), catalogue.state_hash());
+}
+
+// Until the level is raised, every node may go back to a version that knows only format 4.
+TEST(CatalogueSnapshot, level_1_writes_the_very_bytes_of_version_4) {
+    expect_golden(with_one_queue(fixed_level), "catalogue_v4.hex");
+}
+
+TEST(CatalogueSnapshot, golden_bytes_of_version_5) {
+    Catalogue catalogue = with_one_queue(elastic_level);
+    move_a_group(catalogue);
+    expect_golden(catalogue, "catalogue_v5.hex");
+}
+
+// Version 4 does not say how many replicas were asked for.
+TEST(CatalogueSnapshot, of_version_4_takes_the_replication_from_its_groups) {
+    Bootstrap bootstrap = make_bootstrap(5, 2, 2);
+    bootstrap.level = fixed_level;
+    Catalogue catalogue;
+    catalogue.begin_entry(LogIndex(1), ClusterTime{10});
+    catalogue.apply({{}, UserId(1), bootstrap});
+    EXPECT_EQ(catalogue.settings().replication, 2u);
+    EXPECT_EQ(restore_bytes(bytes_of(catalogue))->settings(), catalogue.settings());
 }
 
 TEST(CatalogueSnapshot, tells_when_a_name_last_lost_its_queue) {

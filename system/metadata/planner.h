@@ -1,0 +1,54 @@
+// Decides where groups should be. The leader of group 0 calls it, and proposes what it returns; each of these commands
+// names the version on which it was decided. Pure; integers only.
+//
+// It lowers one cost, whose parts are compared like those of a version number: replicas that are missing or on nodes
+// that are not active; pairs of a group's replicas on one host; pairs in one zone; the squares of how many replicas each
+// node has. Targets count, not replicas, so a move under way is a move made, and none is ever worth taking back.
+#pragma once
+
+#include <map>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "system/metadata/command.h"
+
+namespace quern::metadata {
+
+// What the planner knows of a node beside its record.
+struct NodeReport {
+    int64_t silent_ms = 0;  // 0: it answers; otherwise for how long no node has heard it
+    bool has_room = true;   // for further replicas
+    bool operator==(const NodeReport&) const = default;
+};
+
+struct PlannerInput {
+    ClusterRecord settings;
+    std::vector<NodeRecord> nodes;          // by id
+    std::vector<GroupRecord> groups;        // by id
+    std::map<NodeId, NodeReport> reports;   // of each storage node that was not removed
+    size_t groups_received_at_once = 2;     // by one node
+    int64_t newcomer_patience_ms = 60'000;  // a node that is silent for so long is taken out of a target
+};
+
+struct Plan {
+    struct Step {
+        std::variant<SetNodeState, SetTarget> command;
+        std::string text;  // says what and why, for people
+    };
+    std::vector<Step> steps;         // they can be proposed together
+    std::vector<std::string> waits;  // what should be done and cannot, each with its reason
+};
+
+Plan make_plan(const PlannerInput& input);
+
+// Returns how many voters the group should have. That never depends on who answers.
+size_t voters_wanted(const PlannerInput& input, GroupId group);
+
+// Returns "1, 2, 5".
+std::string nodes_text(const Nodes& nodes);
+
+// Adds the steps that change the states of nodes (planner_nodes.cc).
+void plan_node_states(const PlannerInput& input, Plan& plan);
+
+}  // namespace quern::metadata
