@@ -104,7 +104,7 @@ private:
     Result<void> check_peer() const {
         const std::optional<NodeName> node = parse_node_name(message_.name);
         if (!node) return {};  // find_secret() knows no such name
-        return check_certificate(connection_->channel(), certificate_name(reply_.cluster, node->id));
+        return check_certificate(connection_->channel(), certificate_name(reply_.cluster, node->certificate_number()));
     }
 
     void found_secret(Result<Secrets> secrets) {
@@ -114,7 +114,11 @@ private:
         for (std::vector<uint8_t>& secret : *secrets) wipe(secret);
         if (!proved) return refuse_login();
         Result<void> admitted = acceptor_.handler_.admit(message_.name);
-        if (!admitted) return refuse(std::move(admitted.error()));
+        if (!admitted && admitted.error().code == ErrorCode::data_foreign) {
+            welcome.error = admitted.error();
+            return refuse(welcome.error, wire::encode(welcome));
+        }
+        if (!admitted) return refuse(admitted.error());
         if (!PLANTED(welcome_without_time)) welcome.time = acceptor_.handler_.greeting().time;
         connection_->send(wire::encode(welcome));
         timer_.cancel();
@@ -147,9 +151,10 @@ private:
                      [this] { refuse(Error(ErrorCode::unauthenticated, "unknown access key or wrong secret")); });
     }
 
-    void refuse(Error reason) {
+    void refuse(const Error& reason) { refuse(reason, wire::encode_goodbye(reason)); }
+    void refuse(const Error& reason, BufferChain last_frame) {
         log_refusal(reason);
-        connection_->send(wire::encode_goodbye(reason));
+        connection_->send(std::move(last_frame));
         connection_->close();
         acceptor_.finished(*this);
     }

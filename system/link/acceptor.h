@@ -38,7 +38,8 @@ public:
     // has proved nothing yet, and may ask for any name.
     virtual void find_secret(const std::string& name, const std::string& address,
                              Callback<void(Result<Secrets>)> done) = 0;
-    // Decides whether `name`, which has proved itself, may come in. If not, the error is sent to it.
+    // Decides whether `name`, which has proved itself, may come in. If not, the error is sent to it. data_foreign makes a
+    // node stop, so it goes with this end's proof.
     virtual Result<void> admit(const std::string& /*name*/) { return {}; }
     // Takes the connection of `name`, which has logged in. The receiver calls set_handler() and set_body_bytes_max() on
     // it. How much it may queue to send is Tuning::connection_out_bytes_max already.

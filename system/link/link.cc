@@ -77,6 +77,7 @@ void Link::handshake_frame(const wire::Frame& frame) {
     if (frame.kind == wire::FrameKind::goodbye) {
         Result<Error> reason = wire::decode_goodbye(frame);
         Error why = reason ? std::move(*reason) : std::move(reason.error());
+        if (why.code == ErrorCode::data_foreign) why.code = ErrorCode::unauthenticated;  // anybody may have said it
         // A client gives up after a few protocol errors in a row, so it may have them soon.
         const bool misunderstood = options_.port == wire::Port::client && why.code == ErrorCode::protocol_error;
         if (misunderstood) why.detail = options_.endpoint.to_string() + ": " + why.detail;
@@ -96,6 +97,12 @@ void Link::hello_reply(const wire::Frame& frame) {
     if (!reply) return drop(std::move(reply.error()), true);
     server_ = *reply;
     greeting_took_ = std::min(greeting_took_, env_.clock.now() - greeted_);
+    if (options_.node && server_.node && server_.node != options_.node) {
+        return drop(
+            Error(ErrorCode::connection_refused, fmt::format("node {} is at {} now, not node {}", server_.node.value,
+                                                             options_.endpoint.to_string(), options_.node.value)),
+            true);
+    }
     if (!options_.certificate.empty()) {
         Result<void> named = check_certificate(connection_->channel(), options_.certificate);
         if (!named) {
@@ -120,13 +127,15 @@ wire::Login Link::login() const {
 void Link::authenticate_reply(const wire::Frame& frame) {
     Result<wire::AuthenticateReply> reply = wire::decode_authenticate_reply(frame);
     if (!reply) return drop(std::move(reply.error()), true);
-    if (reply->error.code != ErrorCode::ok) return drop(std::move(reply->error), true);
+    const bool needs_proof = reply->error.code == ErrorCode::ok || reply->error.code == ErrorCode::data_foreign;
+    if (!needs_proof) return drop(std::move(reply->error), true);
     const Digest expected = wire::server_proof(options_.secret, login());
     if (!equal_constant_time(expected, reply->proof)) {
         return drop(Error(ErrorCode::unauthenticated, "the server at " + options_.endpoint.to_string() +
                                                           " could not prove that it knows the secret"),
                     true);
     }
+    if (reply->error.code != ErrorCode::ok) return drop(std::move(reply->error), true);
     server_.time = std::max(server_.time, reply->time);
     state_ = State::up;
     up_since_ = env_.clock.now();
@@ -150,6 +159,14 @@ void Link::drop(Error reason, bool refused) {
                "the connection to " + options_.endpoint.to_string() + " was lost: " + reason.detail);
     fail_pending(lost);
     handler_.on_link_down(*this, reason);
+}
+
+void destroy_when_answered(Loop& loop, std::shared_ptr<Link> link) {
+    link->stop();
+    const bool all_posted = link->outstanding() == 0;
+    loop.post([&loop, all_posted, doomed = std::move(link)]() mutable {
+        if (!all_posted) destroy_when_answered(loop, std::move(doomed));
+    });
 }
 
 void Link::set_secret(std::vector<uint8_t> secret, bool anew) {

@@ -36,7 +36,7 @@ public:
     virtual ~LinkHandler() = default;
     virtual void on_link_up(Link& link, const wire::HelloReply& server) = 0;
     // Reports that a link that was up has ended, or that an attempt failed. Outstanding requests get their errors from
-    // now on.
+    // now on. The reason data_foreign comes only from a server that has proved itself.
     virtual void on_link_down(Link& link, const Error& reason) = 0;
     // Takes a frame that answers no request.
     virtual void on_link_frame(Link& link, wire::Frame frame) = 0;
@@ -52,6 +52,7 @@ public:
         // The name that the server's certificate must have if TLS is on (node_name.h). Empty for servers of clients:
         // there the host's name was checked before.
         std::string certificate;
+        NodeId node{};  // who must answer, since another node may have got its address; 0: anybody
         std::string software = "quern";
         size_t frame_bytes_max = 0;
         Duration backoff_min = Duration::milliseconds(20);
@@ -173,5 +174,8 @@ private:
     OwnedTimer deadline_timer_;  // the earliest deadline of pending requests, or earlier
     LifeGuard guard_;
 };
+
+// Stops the link, and destroys it when all its callbacks have run. It posts them, and must live until then.
+void destroy_when_answered(Loop& loop, std::shared_ptr<Link> link);
 
 }  // namespace quern::link

@@ -79,6 +79,17 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const TransferLeaderRequ
             fb::CreateTransferLeaderRequest(builder, transfer.group.value, transfer.target.value).Union()};
 }
 
+EncodedOperation make_admin(FlatBufferBuilder& builder, const SetNodeStateRequest& set) {
+    const auto state = static_cast<uint8_t>(set.change.state);
+    return {fb::Operation::SetNodeStateRequest,
+            fb::CreateSetNodeStateRequest(builder, set.change.node.value, state, set.change.gone).Union()};
+}
+
+EncodedOperation make_admin(FlatBufferBuilder& builder, const SetClusterRequest& set) {
+    const auto setting = static_cast<uint8_t>(set.change.setting);
+    return {fb::Operation::SetClusterRequest, fb::CreateSetClusterRequest(builder, setting, set.change.value).Union()};
+}
+
 // --- decoding ---------------------------------------------------------------------------------------
 
 namespace {
@@ -131,6 +142,10 @@ Result<Operation> read_admin(Reader& reader, const fb::Request& from) {
             const auto& transfer = *from.operation_as_TransferLeaderRequest();
             return TransferLeaderRequest{GroupId(transfer.group()), NodeId(transfer.target())};
         }
+        case fb::Operation::SetNodeStateRequest:
+            return SetNodeStateRequest{read_node_state(reader, *from.operation_as_SetNodeStateRequest())};
+        case fb::Operation::SetClusterRequest:
+            return SetClusterRequest{read_setting(reader, *from.operation_as_SetClusterRequest())};
         default: return fail(ErrorCode::unsupported_operation, "the operation is unknown to this version");
     }
 }

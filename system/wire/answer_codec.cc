@@ -39,8 +39,14 @@ struct AnswerMaker {
                                       group.leader.value, group.is_leader);
             });
         const auto secrets = builder.CreateVector(a.secrets);
+        const auto settings = make_settings(builder, a.settings);
+        const auto moves = make_moves(builder, a.moves);
         return {fb::Answer::GroupStatusAnswer,
-                fb::CreateGroupStatusAnswer(builder, groups, a.queues, a.users, secrets).Union()};
+                fb::CreateGroupStatusAnswer(builder, groups, a.queues, a.users, secrets, settings, moves).Union()};
+    }
+    EncodedAnswer operator()(const MeetAnswer& a) const {
+        const auto nodes = make_tables<fb::NodeRecord>(builder, a.nodes, make_node);
+        return {fb::Answer::MeetAnswer, fb::CreateMeetAnswer(builder, nodes).Union()};
     }
     EncodedAnswer operator()(const ChangeAnswer& a) const {
         const auto& result = a.reply.result;
@@ -85,6 +91,8 @@ GroupStatusAnswer read(Reader& reader, const fb::GroupStatusAnswer& from) {
     answer.queues = from.queues();
     answer.users = from.users();
     answer.secrets = reader.numbers(from.secrets());
+    answer.settings = read_settings(reader, from.settings());
+    answer.moves = read_moves(reader, from.moves());
     return answer;
 }
 ChangeAnswer read(Reader& reader, const fb::ChangeAnswer& from) {
@@ -121,6 +129,8 @@ decltype(QueryReply::answer) read_answer(Reader& reader, const fb::QueryReply& f
         case fb::Answer::UserListAnswer: return read(reader, *from.answer_as_UserListAnswer());
         case fb::Answer::GroupStatusAnswer: return read(reader, *from.answer_as_GroupStatusAnswer());
         case fb::Answer::ChangeAnswer: return read(reader, *from.answer_as_ChangeAnswer());
+        case fb::Answer::MeetAnswer:
+            return MeetAnswer{reader.tables<metadata::NodeRecord>(from.answer_as_MeetAnswer()->nodes(), read_node)};
         default: break;
     }
     reader.require(false, "the answer is unknown to this version");

@@ -92,7 +92,10 @@ UserRecord read_user(Reader& reader, const fb::UserRecord* table) {
 Offset<fb::NodeRecord> make_node(FlatBufferBuilder& builder, const NodeRecord& record) {
     const auto host = make_text(builder, record.host);
     const fb::Uuid uuid = make_uuid(record.uuid);
+    const auto zone = make_text(builder, record.zone);
     fb::NodeRecordBuilder table(builder);
+    table.add_zone(zone);
+    table.add_certificate(record.certificate.value);
     table.add_id(record.id.value);
     table.add_uuid(&uuid);
     table.add_host(host);
@@ -114,7 +117,9 @@ NodeRecord read_node(Reader& reader, const fb::NodeRecord* table) {
     record.peer_port = table->peer_port();
     record.client_port = table->client_port();
     record.storage = table->storage();
-    record.state = reader.in_range(table->state(), NodeStateKind::removed, "a node's state is out of range");
+    record.state = reader.in_range(table->state(), NodeStateKind::lost, "a node's state is out of range");
+    record.zone = reader.text(table->zone());
+    record.certificate = NodeId(table->certificate());
     record.version = CatalogueVersion(table->version());
     return record;
 }
@@ -122,12 +127,13 @@ NodeRecord read_node(Reader& reader, const fb::NodeRecord* table) {
 Offset<fb::GroupRecord> make_group(FlatBufferBuilder& builder, const GroupRecord& record) {
     const auto replicas = make_nodes(builder, record.replicas);
     const fb::Uuid incarnation = make_uuid(record.incarnation);
-    fb::GroupRecordBuilder table(builder);
-    table.add_id(record.id.value);
-    table.add_incarnation(&incarnation);
-    table.add_replicas(replicas);
-    table.add_version(record.version.value);
-    return table.Finish();
+    const auto target = make_nodes(builder, record.target);
+    const auto held = make_nodes(builder, record.held);
+    const auto leaving = make_nodes(builder, record.leaving);
+    const auto first_voters = make_nodes(builder, record.first_voters);
+    const auto founders = make_nodes(builder, record.founders);
+    return fb::CreateGroupRecord(builder, record.id.value, &incarnation, replicas, record.version.value, target,
+                                 record.settled_at.value, held, leaving, first_voters, founders);
 }
 
 GroupRecord read_group(Reader& reader, const fb::GroupRecord* table) {
@@ -138,7 +144,38 @@ GroupRecord read_group(Reader& reader, const fb::GroupRecord* table) {
     record.incarnation = read_uuid(table->incarnation());
     record.replicas = read_nodes(reader, table->replicas());
     record.version = CatalogueVersion(table->version());
+    record.target = read_nodes(reader, table->target());
+    record.settled_at = LogIndex(table->settled_at());
+    record.held = read_nodes(reader, table->held());
+    record.leaving = read_nodes(reader, table->leaving());
+    record.first_voters = read_nodes(reader, table->first_voters());
+    record.founders = read_nodes(reader, table->founders());
+    if (table->held() == nullptr) record.found();
     return record;
+}
+
+Offset<fb::ClusterRecord> make_settings(FlatBufferBuilder& builder,
+                                        const std::optional<metadata::ClusterRecord>& record) {
+    if (!record) return {};
+    return fb::CreateClusterRecord(builder, record->level, record->replication, record->metadata_replicas,
+                                   record->replace_after_ms, static_cast<uint8_t>(record->balance));
+}
+
+std::optional<metadata::ClusterRecord> read_settings(Reader& reader, const fb::ClusterRecord* table) {
+    if (table == nullptr) return std::nullopt;
+    return metadata::ClusterRecord{table->level(), table->replication(), table->metadata_replicas(),
+                                   table->replace_after_ms(), read_balance(reader, table->balance())};
+}
+
+Offset<fb::Moves> make_moves(FlatBufferBuilder& builder, const Moves& moves) {
+    const auto under_way = make_texts(builder, moves.under_way);
+    const auto waits = make_texts(builder, moves.waits);
+    return fb::CreateMoves(builder, under_way, waits);
+}
+
+Moves read_moves(Reader& reader, const fb::Moves* table) {
+    if (table == nullptr) return {};
+    return {reader.texts(table->under_way()), reader.texts(table->waits())};
 }
 
 }  // namespace quern::wire

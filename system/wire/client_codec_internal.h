@@ -30,6 +30,8 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const AddKeyRequest& ope
 EncodedOperation make_admin(FlatBufferBuilder& builder, const RemoveKeyRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const SetShareRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const SetOwnerRequest& operation);
+EncodedOperation make_admin(FlatBufferBuilder& builder, const SetNodeStateRequest& operation);
+EncodedOperation make_admin(FlatBufferBuilder& builder, const SetClusterRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const DeleteUserRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const ListUsersRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const GrantRequest& operation);

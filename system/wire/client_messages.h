@@ -10,7 +10,7 @@
 
 #include "system/base/result.h"
 #include "system/base/token.h"
-#include "system/metadata/types.h"
+#include "system/metadata/command.h"
 #include "system/queue/command.h"
 #include "system/queue/receipt.h"
 #include "system/wire/frame.h"
@@ -99,12 +99,19 @@ struct TransferLeaderRequest {
     GroupId group;
     NodeId target;
 };
+struct SetNodeStateRequest {
+    metadata::SetNodeState change;
+};
+struct SetClusterRequest {
+    metadata::SetCluster change;
+};
 
 using Operation =
     std::variant<SendRequest, ReceiveRequest, DeleteRequest, ChangeVisibilityRequest, PurgeRequest, PeekRequest,
                  QueueStatusRequest, CreateQueueRequest, DeleteQueueRequest, SetAttributesRequest, ListQueuesRequest,
                  CreateUserRequest, DeleteUserRequest, ListUsersRequest, GrantRequest, ClusterStatusRequest,
-                 TransferLeaderRequest, AddKeyRequest, RemoveKeyRequest, SetShareRequest, SetOwnerRequest>;
+                 TransferLeaderRequest, AddKeyRequest, RemoveKeyRequest, SetShareRequest, SetOwnerRequest,
+                 SetNodeStateRequest, SetClusterRequest>;
 
 struct Request {
     // The queue by id (as an earlier response gave it; saves the look-up by name) or by name. With both,
@@ -188,6 +195,11 @@ struct ListUsersResponse {
     std::vector<User> users;
     bool more = false;
 };
+// What the planner and the leaders of groups are doing, one sentence each.
+struct Moves {
+    std::vector<std::string> under_way;
+    std::vector<std::string> waits;  // what cannot go on, and why
+};
 struct ClusterStatusResponse {
     struct Node {
         metadata::NodeRecord record;
@@ -206,7 +218,9 @@ struct ClusterStatusResponse {
         Term term;
         NodeId leader;  // 0: none known
         LogIndex commit;
-        std::vector<Replica> replicas;
+        std::vector<Replica> replicas;  // also those that are on their way in or out
+        metadata::Nodes target{};       // see metadata::GroupRecord
+        metadata::Nodes leaving{};
     };
     ClusterId cluster;
     CatalogueVersion version;
@@ -214,7 +228,16 @@ struct ClusterStatusResponse {
     uint64_t users = 0;
     std::vector<Node> nodes;
     std::vector<Group> groups;
-    bool healthy = false;  // every group has a leader and all its replicas
+    bool healthy = false;                               // every group has a leader and all its replicas
+    std::optional<metadata::ClusterRecord> settings{};  // nothing: the leader of group 0 did not answer
+    Moves moves{};
+
+    // Returns how many groups have data on the node, or may have.
+    size_t groups_on(NodeId node) const {
+        return static_cast<size_t>(std::ranges::count_if(groups, [node](const Group& group) {
+            return metadata::has(group.leaving, node) || std::ranges::count(group.replicas, node, &Replica::node) > 0;
+        }));
+    }
 };
 struct OkResponse {};
 

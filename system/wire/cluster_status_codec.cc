@@ -20,8 +20,10 @@ Offset<fb::GroupSummary> make_group_summary(FlatBufferBuilder& builder, const Cl
             const ClusterStatusResponse::Replica& replica = group.replicas[i];
             *to = fb::ReplicaStatus(replica.applied.value, replica.node.value, replica.leader, replica.reachable);
         });
+    const auto target = make_nodes(builder, group.target);
+    const auto leaving = make_nodes(builder, group.leaving);
     return fb::CreateGroupSummary(builder, group.id.value, group.term.value, group.leader.value, group.commit.value,
-                                  replicas);
+                                  replicas, target, leaving);
 }
 
 ClusterStatusResponse::Group read_group_summary(Reader& reader, const fb::GroupSummary* from) {
@@ -36,6 +38,8 @@ ClusterStatusResponse::Group read_group_summary(Reader& reader, const fb::GroupS
         group.replicas.push_back(
             {NodeId(replica.node()), replica.leader(), replica.reachable(), LogIndex(replica.applied())});
     }
+    group.target = read_nodes(reader, from->target());
+    group.leaving = read_nodes(reader, from->leaving());
     return group;
 }
 
@@ -44,10 +48,12 @@ ClusterStatusResponse::Group read_group_summary(Reader& reader, const fb::GroupS
 EncodedBody make_admin(FlatBufferBuilder& builder, const ClusterStatusResponse& body) {
     const auto nodes = make_tables<fb::NodeStatus>(builder, body.nodes, make_status);
     const auto groups = make_tables<fb::GroupSummary>(builder, body.groups, make_group_summary);
+    const auto settings = make_settings(builder, body.settings);
+    const auto moves = make_moves(builder, body.moves);
     const fb::Uuid cluster = make_uuid(body.cluster);
     return {fb::ResponseBody::ClusterStatusResponse,
             fb::CreateClusterStatusResponse(builder, &cluster, body.version.value, body.queues, body.users, nodes,
-                                            groups, body.healthy)
+                                            groups, body.healthy, settings, moves)
                 .Union()};
 }
 
@@ -60,6 +66,8 @@ ClusterStatusResponse read_cluster_status(Reader& reader, const fb::ClusterStatu
     status.nodes = reader.tables<ClusterStatusResponse::Node>(from.nodes(), read_status);
     status.groups = reader.tables<ClusterStatusResponse::Group>(from.groups(), read_group_summary);
     status.healthy = from.healthy();
+    status.settings = read_settings(reader, from.settings());
+    status.moves = read_moves(reader, from.moves());
     return status;
 }
 

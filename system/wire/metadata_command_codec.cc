@@ -24,9 +24,10 @@ struct CommandMaker {
         const auto user = make_user(builder, o.first_user);
         const fb::Uuid cluster = make_uuid(o.cluster);
         const fb::Uuid seed = make_uuid(o.seed);
-        return {
-            Kind::BootstrapCommand,
-            fb::CreateBootstrapCommand(builder, &cluster, nodes, o.data_groups, o.replication, &seed, user).Union()};
+        return {Kind::BootstrapCommand,
+                fb::CreateBootstrapCommand(builder, &cluster, nodes, o.data_groups, o.replication, &seed, user, o.level,
+                                           static_cast<uint8_t>(o.balance))
+                    .Union()};
     }
     EncodedCommand operator()(const metadata::CreateQueue& o) const {
         const auto account = make_text(builder, o.name.account);
@@ -109,6 +110,32 @@ struct CommandMaker {
         return {Kind::SetQueueOwnerCommand,
                 fb::CreateSetQueueOwnerCommand(builder, account, name, user, o.queue.value).Union()};
     }
+    EncodedCommand operator()(const metadata::Join& o) const {
+        const auto node = make_node(builder, o.node);
+        return {Kind::JoinCommand, fb::CreateJoinCommand(builder, node).Union()};
+    }
+    EncodedCommand operator()(const metadata::SetNodeState& o) const {
+        return {Kind::SetNodeStateCommand,
+                fb::CreateSetNodeStateCommand(builder, o.node.value, static_cast<uint8_t>(o.state), o.gone).Union()};
+    }
+    EncodedCommand operator()(const metadata::SetTarget& o) const {
+        const auto nodes = make_nodes(builder, o.nodes);
+        return {Kind::SetTargetCommand,
+                fb::CreateSetTargetCommand(builder, o.group.value, nodes, o.version.value).Union()};
+    }
+    EncodedCommand operator()(const metadata::SettleGroup& o) const {
+        const auto nodes = make_nodes(builder, o.nodes);
+        return {Kind::SettleGroupCommand,
+                fb::CreateSettleGroupCommand(builder, o.group.value, nodes, o.index.value, o.version.value).Union()};
+    }
+    EncodedCommand operator()(const metadata::ForgetReplica& o) const {
+        return {Kind::ForgetReplicaCommand,
+                fb::CreateForgetReplicaCommand(builder, o.group.value, o.node.value, o.version.value).Union()};
+    }
+    EncodedCommand operator()(const metadata::SetCluster& o) const {
+        return {Kind::SetClusterCommand,
+                fb::CreateSetClusterCommand(builder, static_cast<uint8_t>(o.setting), o.value).Union()};
+    }
     EncodedCommand operator()(const metadata::Tick&) const {
         return {Kind::TickCommand, fb::CreateTickCommand(builder).Union()};
     }
@@ -129,7 +156,19 @@ metadata::Bootstrap read(Reader& reader, const fb::BootstrapCommand& from) {
     bootstrap.replication = from.replication();
     bootstrap.seed = read_uuid(from.seed());
     bootstrap.first_user = read_user(reader, from.first_user());
+    bootstrap.level = from.level();
+    bootstrap.balance = read_balance(reader, from.balance());
     return bootstrap;
+}
+metadata::SetTarget read(Reader& reader, const fb::SetTargetCommand& from) {
+    return {GroupId(from.group()), read_nodes(reader, from.nodes()), CatalogueVersion(from.version())};
+}
+metadata::SettleGroup read(Reader& reader, const fb::SettleGroupCommand& from) {
+    return {GroupId(from.group()), read_nodes(reader, from.nodes()), LogIndex(from.index()),
+            CatalogueVersion(from.version())};
+}
+metadata::ForgetReplica read(Reader&, const fb::ForgetReplicaCommand& from) {
+    return {GroupId(from.group()), NodeId(from.node()), CatalogueVersion(from.version())};
 }
 metadata::CreateQueue read(Reader& reader, const fb::CreateQueueCommand& from) {
     return {read_name(reader, from), read_attributes(reader, from.attributes()), reader.pairs(from.tags())};
@@ -197,6 +236,16 @@ void read_metadata_operation(Reader& reader, const fb::MetadataCommand& from, me
         case Kind::SetUserShareCommand: operation = read(reader, *from.operation_as_SetUserShareCommand()); break;
         case Kind::ResealAccessKeyCommand: operation = read(reader, *from.operation_as_ResealAccessKeyCommand()); break;
         case Kind::SetQueueOwnerCommand: operation = read(reader, *from.operation_as_SetQueueOwnerCommand()); break;
+        case Kind::JoinCommand:
+            operation = metadata::Join{read_node(reader, from.operation_as_JoinCommand()->node())};
+            break;
+        case Kind::SetNodeStateCommand:
+            operation = read_node_state(reader, *from.operation_as_SetNodeStateCommand());
+            break;
+        case Kind::SetTargetCommand: operation = read(reader, *from.operation_as_SetTargetCommand()); break;
+        case Kind::SettleGroupCommand: operation = read(reader, *from.operation_as_SettleGroupCommand()); break;
+        case Kind::ForgetReplicaCommand: operation = read(reader, *from.operation_as_ForgetReplicaCommand()); break;
+        case Kind::SetClusterCommand: operation = read_setting(reader, *from.operation_as_SetClusterCommand()); break;
         case Kind::TickCommand: operation = metadata::Tick{}; break;
         default: reader.require(false, "a command is unknown to this version"); break;
     }

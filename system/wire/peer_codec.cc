@@ -24,7 +24,8 @@ Encoded encode(const Pong& message) {
     for (const NodeId node : message.reaches) reaches.push_back(node.value);
     const auto nodes = builder.CreateVector(reaches);
     const auto root = fb::CreatePong(builder, message.sent.ns, message.wall.earliest.ns, message.wall.latest.ns, nodes,
-                                     message.room.messages, message.room.disk_bytes, message.lacks_time);
+                                     message.room.messages, message.room.disk_bytes, message.lacks_time, message.level,
+                                     message.ready);
     return {finish(builder, root, pong_identifier), {}};
 }
 
@@ -46,6 +47,8 @@ Result<Pong> decode_pong(const Frame& frame) {
     pong.wall = {WallTime{from.earliest_ns()}, WallTime{from.latest_ns()}};
     pong.room = {from.messages_left(), from.disk_left_bytes()};
     pong.lacks_time = from.lacks_time();
+    pong.level = from.level();
+    pong.ready = from.ready();
     Reader reader(frame.head_bytes);
     const size_t count = reader.count(from.reaches(), limits::nodes_max);
     for (size_t i = 0; i < count; ++i) pong.reaches.push_back(NodeId(from.reaches()->Get(Reader::index(i))));

@@ -32,7 +32,9 @@ struct Pong {
     WallReading wall;             // the answerer's clock
     std::vector<NodeId> reaches;  // nodes that answer the answerer's own pings
     Room room{};
-    bool lacks_time = false;  // the answerer has had no cluster time for a while
+    bool lacks_time = false;                  // the answerer has had no cluster time for a while
+    uint32_t level = metadata::newest_level;  // the highest that the answerer can work at
+    bool ready = true;  // each of the answerer's replicas follows a leader, and has no damage to repair
 };
 Encoded encode(const Ping& message);
 Encoded encode(const Pong& message);
@@ -118,8 +120,13 @@ struct TransferLeader {  // asked of the group's leader
     GroupId group;
     NodeId target;
 };
+// Two nodes tell each other of all nodes that they know. Any node answers, also while group 0 has no leader, so the
+// records may be old.
+struct Meet {
+    std::vector<metadata::NodeRecord> nodes;
+};
 using Query = std::variant<FindQueue, FindQueueById, FindUser, Watch, ListQueues, ListUsers, ListDeleting, GroupStatus,
-                           Change, TransferLeader>;
+                           Change, TransferLeader, Meet>;
 
 struct QueueAnswer {
     std::optional<metadata::QueueRecord> record;
@@ -157,7 +164,12 @@ struct GroupStatusAnswer {
     std::vector<Group> groups;
     uint64_t queues = 0;
     uint64_t users = 0;
-    std::vector<uint32_t> secrets{};  // base/secret_fingerprints.h
+    std::vector<uint32_t> secrets{};                    // base/secret_fingerprints.h
+    std::optional<metadata::ClusterRecord> settings{};  // from the leader of group 0 alone
+    Moves moves{};
+};
+struct MeetAnswer {
+    std::vector<metadata::NodeRecord> nodes;
 };
 struct ChangeAnswer {
     metadata::Reply reply;
@@ -170,8 +182,9 @@ struct QueryReply {
     ClusterId cluster;
     ClusterTime time;
     std::variant<std::monostate, QueueAnswer, UserAnswer, WatchAnswer, QueueListAnswer, UserListAnswer,
-                 GroupStatusAnswer, ChangeAnswer>
+                 GroupStatusAnswer, ChangeAnswer, MeetAnswer>
         answer;
+    uint32_t level = metadata::fixed_level;  // the cluster's
 };
 Encoded encode(const Query& query);
 Encoded encode(const QueryReply& reply);
@@ -198,13 +211,17 @@ struct SnapshotChunk {
     // that it can ask. The receiver keeps those that it has itself.
     std::vector<BodyRef> absent;
     Buffer bytes;
+    // Bodies that the sender is about to send. The receiver answers which of them it wants.
+    std::vector<BodyRef> named{};
 };
 struct SnapshotReply {
     GroupId group;
     LogIndex snapshot_index;
-    uint64_t ordinal = 0;   // of the chunk it answers
-    bool accepted = false;  // false: stop
-    bool done = false;      // installed and durable
+    uint64_t ordinal = 0;           // of the chunk it answers
+    bool accepted = false;          // false: stop
+    bool done = false;              // installed and durable
+    bool has_bodies = false;        // the receiver stores bodies of the group, so the sender should name them first
+    std::vector<BodyRef> wanted{};  // those of SnapshotChunk::named that it lacks, in their order
 };
 Encoded encode(const SnapshotOffer& message);
 Encoded encode(const SnapshotChunk& message);

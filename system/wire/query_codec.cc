@@ -54,6 +54,10 @@ struct QueryMaker {
     EncodedQuery operator()(const TransferLeader& q) const {
         return {fb::Query::TransferLeader, fb::CreateTransferLeader(builder, q.group.value, q.target.value).Union()};
     }
+    EncodedQuery operator()(const Meet& q) const {
+        const auto nodes = make_tables<fb::NodeRecord>(builder, q.nodes, make_node);
+        return {fb::Query::Meet, fb::CreateMeet(builder, nodes).Union()};
+    }
 };
 
 ListQueues read(Reader& reader, const fb::ListQueues& from) {
@@ -82,6 +86,8 @@ Query read_query(Reader& reader, const fb::QueryFrame& from) {
             const auto& transfer = *from.query_as_TransferLeader();
             return TransferLeader{GroupId(transfer.group()), NodeId(transfer.target())};
         }
+        case fb::Query::Meet:
+            return Meet{reader.tables<metadata::NodeRecord>(from.query_as_Meet()->nodes(), read_node)};
         default: break;
     }
     reader.require(false, "the query is unknown to this version");
@@ -117,7 +123,7 @@ Encoded encode(const QueryReply& reply) {
     const fb::Uuid cluster = make_uuid(reply.cluster);
     const auto root =
         fb::CreateQueryReply(builder, error, reply.leader.value, reply.version.value, reply.policy_version.value,
-                             &cluster, reply.time.ms, answer.kind, answer.table);
+                             &cluster, reply.time.ms, answer.kind, answer.table, reply.level);
     return {finish(builder, root, query_reply_identifier), {}};
 }
 
@@ -136,6 +142,7 @@ Result<QueryReply> decode_query_reply(const Frame& frame) {
     reply.policy_version = CatalogueVersion(from.policy_version());
     reply.cluster = read_uuid(from.cluster());
     reply.time = {from.time_ms()};
+    reply.level = from.level();
     reply.answer = read_answer(reader, from);
     if (!reader.ok()) return reader.failure();
     return reply;

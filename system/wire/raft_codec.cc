@@ -28,7 +28,9 @@ fb::RaftMessage make_raft_message(const RaftMessage& from) {
             m.transfer,
             m.recovering,
             m.relayed,
-            m.successor};
+            m.successor,
+            m.joining,
+            m.lacks_bodies};
 }
 
 void read_raft_message(Reader& reader, const fb::RaftMessage& from, RaftMessage& to) {
@@ -50,6 +52,8 @@ void read_raft_message(Reader& reader, const fb::RaftMessage& from, RaftMessage&
     m.recovering = from.recovering();
     m.relayed = from.relayed();
     m.successor = from.successor() && !PLANTED(successor_not_decoded);
+    m.joining = from.joining();
+    m.lacks_bodies = from.lacks_bodies();
     reader.require(from.entry_count() == 0 || m.kind == raft::MessageKind::append_request,
                    "only an append carries entries");
 }

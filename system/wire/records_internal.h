@@ -7,6 +7,7 @@
 #include "system/base/ids.h"
 #include "system/base/token.h"
 #include "system/metadata/types.h"
+#include "system/wire/client_messages.h"
 #include "system/wire/codec_internal.h"
 
 namespace quern::wire {
@@ -55,6 +56,25 @@ metadata::NodeRecord read_node(Reader& reader, const fb::NodeRecord* table);
 
 Offset<fb::GroupRecord> make_group(FlatBufferBuilder& builder, const metadata::GroupRecord& record);
 metadata::GroupRecord read_group(Reader& reader, const fb::GroupRecord* table);
+
+Offset<fb::ClusterRecord> make_settings(FlatBufferBuilder& builder,
+                                        const std::optional<metadata::ClusterRecord>& record);
+std::optional<metadata::ClusterRecord> read_settings(Reader& reader, const fb::ClusterRecord* table);
+Offset<fb::Moves> make_moves(FlatBufferBuilder& builder, const Moves& moves);
+Moves read_moves(Reader& reader, const fb::Moves* table);
+inline metadata::Balance read_balance(Reader& reader, uint8_t number) {
+    return reader.in_range(number, metadata::Balance::on, "the way to balance is unknown");
+}
+// These read a request or a command, which have the same fields.
+template <typename Table>
+metadata::SetNodeState read_node_state(Reader& reader, const Table& from) {
+    const auto state = reader.in_range(from.state(), metadata::NodeStateKind::lost, "a node's state is out of range");
+    return {NodeId(from.node()), state, from.gone()};
+}
+template <typename Table>
+metadata::SetCluster read_setting(Reader& reader, const Table& from) {
+    return {reader.in_range(from.setting(), metadata::Setting::balance, "the setting is unknown"), from.value()};
+}
 
 Offset<flatbuffers::Vector<uint32_t>> make_nodes(FlatBufferBuilder& builder, const std::vector<NodeId>& nodes);
 std::vector<NodeId> read_nodes(Reader& reader, const flatbuffers::Vector<uint32_t>* nodes);

@@ -55,12 +55,13 @@ Result<SnapshotOffer> decode_snapshot_offer(const Frame& frame) {
 }
 
 Encoded encode(const SnapshotChunk& message) {
-    const size_t count = message.bodies.size() + message.absent.size();
+    const size_t count = message.bodies.size() + message.absent.size() + message.named.size();
     FlatBufferBuilder builder(128 + count * sizeof(fb::BodyRef));
     const auto bodies = make_bodies(builder, message.bodies);
     const auto absent = make_bodies(builder, message.absent);
+    const auto named = make_bodies(builder, message.named);
     const auto root = fb::CreateSnapshotChunk(builder, message.group.value, message.snapshot_index.value,
-                                              message.ordinal, message.last, bodies, absent);
+                                              message.ordinal, message.last, bodies, absent, named);
     return {finish(builder, root, snapshot_chunk_identifier), BufferChain(message.bytes)};
 }
 
@@ -77,6 +78,7 @@ Result<SnapshotChunk> decode_snapshot_chunk(const Frame& frame) {
     chunk.bytes = frame.attachments();
     chunk.bodies = read_bodies(reader, from.bodies());
     chunk.absent = read_bodies(reader, from.absent());
+    chunk.named = read_bodies(reader, from.named());
     uint64_t body_bytes = 0;  // at most 2^32 bodies of less than 2^32 bytes
     for (const BodyRef& body : chunk.bodies) body_bytes += body.size_bytes;
     reader.require(chunk.bodies.empty() || body_bytes == chunk.bytes.size(), "bodies do not add up");
@@ -86,8 +88,10 @@ Result<SnapshotChunk> decode_snapshot_chunk(const Frame& frame) {
 
 Encoded encode(const SnapshotReply& message) {
     FlatBufferBuilder builder(128);
-    const auto root = fb::CreateSnapshotReply(builder, message.group.value, message.snapshot_index.value,
-                                              message.ordinal, message.accepted, message.done);
+    const auto wanted = make_bodies(builder, message.wanted);
+    const auto root =
+        fb::CreateSnapshotReply(builder, message.group.value, message.snapshot_index.value, message.ordinal,
+                                message.accepted, message.done, message.has_bodies, wanted);
     return {finish(builder, root, snapshot_reply_identifier), {}};
 }
 
@@ -101,6 +105,10 @@ Result<SnapshotReply> decode_snapshot_reply(const Frame& frame) {
     reply.ordinal = from.ordinal();
     reply.accepted = from.accepted();
     reply.done = from.done();
+    reply.has_bodies = from.has_bodies();
+    Reader reader(frame.head_bytes);
+    reply.wanted = read_bodies(reader, from.wanted());
+    if (!reader.ok()) return reader.failure();
     return reply;
 }
 

@@ -22,7 +22,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     auto restored = quern::metadata::Catalogue::restore({Buffer::copy_of(ByteSpan(bytes.data(), bytes.size()))});
     if (!restored) return 0;
     restored->check_invariants();
-    if (bytes[4] == 4) {  // earlier versions are encoded as the present one
+    if (bytes[4] >= 4) {  // earlier versions are encoded as version 4
         const std::vector<Buffer> chunks = restored->snapshot(bytes.size());
         QUERN_ASSERT(chunks.size() == 1 && chunks[0].size() == bytes.size());
         QUERN_ASSERT(std::equal(bytes.begin(), bytes.end(), chunks[0].data()));

@@ -22,6 +22,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
         if (const auto node = link::parse_node_name(proof->name)) {
             const auto again = link::parse_node_name(link::to_string(*node));
             if (!again || again->id != node->id || again->uuid != node->uuid) std::abort();
+            if (again->certificate_number() != node->certificate_number()) std::abort();
         }
     }
     if (const auto welcome = decode_authenticate_reply(frame)) (void)encode(*welcome);

@@ -70,7 +70,7 @@ protected:
         Link::Options options;
         options.endpoint = {host, 9};
         options.port = port;
-        options.name = port == wire::Port::peer ? to_string({NodeId(as), {}}) : "key";
+        options.name = port == wire::Port::peer ? to_string({NodeId(as), {}, claimed_certificate_}) : "key";
         options.secret = {1, 2, 3};
         if (port == wire::Port::peer) options.certificate = certificate_name(cluster, NodeId(1));
         options.frame_bytes_max = 1024;
@@ -89,6 +89,7 @@ protected:
     sim::Machine& server_machine_ = world_.add_machine({.name = "server"});
     sim::Machine& asker_machine_ = world_.add_machine({.name = "asker"});
     sim::Machine& middle_ = world_.add_machine({.name = "middle"});
+    NodeId claimed_certificate_;
     Lines log_;
     Env server_env_ = logging(server_machine_.env(), log_);
     std::unique_ptr<Server> server_;
@@ -120,6 +121,24 @@ TEST_F(CertifiedLogin, another_node_does_not_pass_for_the_one_that_was_dialled) 
     EXPECT_FALSE(asker.up);
     EXPECT_EQ(asker.refusal.code, ErrorCode::certificate_refused) << asker.refusal.to_string();
     EXPECT_NE(asker.refusal.detail.find("server:9"), std::string::npos) << asker.refusal.detail;
+}
+
+TEST_F(CertifiedLogin, a_node_that_joined_shows_the_certificate_that_its_name_says) {
+    certify(server_machine_, 1);
+    certify(asker_machine_, 2);
+    claimed_certificate_ = NodeId(2);
+    EXPECT_TRUE(log_in("server", wire::Port::peer, 7).up);
+    claimed_certificate_ = NodeId(3);
+    EXPECT_EQ(log_in("server", wire::Port::peer, 2).refusal.code, ErrorCode::certificate_refused);
+}
+
+TEST_F(CertifiedLogin, a_node_without_an_id_needs_the_certificate_of_some_node_of_the_cluster) {
+    certify(server_machine_, 1);
+    EXPECT_EQ(log_in("server", wire::Port::peer, 0).refusal.code, ErrorCode::certificate_refused);
+    world_.fabric().set_certificate(asker_machine_.index(), {certificate_name({7, 9}, NodeId(5))});
+    EXPECT_EQ(log_in("server", wire::Port::peer, 0).refusal.code, ErrorCode::certificate_refused);
+    certify(asker_machine_, 5);
+    EXPECT_TRUE(log_in("server", wire::Port::peer, 0).up);
 }
 
 TEST_F(CertifiedLogin, clients_need_no_certificate) {
@@ -173,6 +192,31 @@ TEST(NodeName, is_read_as_it_is_written) {
     EXPECT_FALSE(parse_node_name("node:1x:" + std::string(32, '0')));
     EXPECT_FALSE(parse_node_name("node:1:" + std::string(31, '0') + "g"));
     EXPECT_EQ(certificate_name(cluster, NodeId(3)), "node-3.00000000000000070000000000000008.quern");
+}
+
+TEST(NodeName, has_the_number_of_its_certificate_if_that_is_another) {
+    const std::string uuid = ":" + std::string(32, '0');
+    EXPECT_EQ(to_string({NodeId(7), {}, NodeId(7)}), "node:7" + uuid);
+    EXPECT_EQ(to_string({NodeId(7), {}, NodeId(2)}), "node:7/2" + uuid);
+    EXPECT_EQ(parse_node_name("node:7/2" + uuid).value().id, NodeId(7));
+    EXPECT_EQ(parse_node_name("node:7/2" + uuid).value().certificate_number(), NodeId(2));
+    EXPECT_EQ(parse_node_name("node:7" + uuid).value().certificate_number(), NodeId(7));
+    EXPECT_EQ(parse_node_name("node:0" + uuid).value().id, NodeId{});
+    for (const char* bad : {"node:7/0", "node:7/", "node:/2", "node:7/2/3", "node:4294967296", "node:7/4294967296"}) {
+        EXPECT_FALSE(parse_node_name(bad + uuid)) << bad;
+    }
+}
+
+TEST(NodeName, node_0_stands_for_any_node_and_no_certificate_is_for_it) {
+    const std::string any = certificate_name(cluster, NodeId{});
+    const std::string five = certificate_name(cluster, NodeId(5));
+    EXPECT_EQ(certified_node({"example.org", five}, any), NodeId(5));
+    EXPECT_EQ(certified_node({five}, five), NodeId(5));
+    EXPECT_EQ(certified_node({five, any}, certificate_name(cluster, NodeId(6))), NodeId{});
+    const std::string domain = any.substr(any.find('.'));
+    for (const char* bad : {"*", "node-*", "node-", "node-0", "node-5x", "node-5.6", "a.node-5", ""}) {
+        EXPECT_EQ(certified_node({bad + domain}, any), NodeId{}) << bad;
+    }
 }
 
 }  // namespace

@@ -19,7 +19,12 @@ struct Server final : AcceptorHandler, FrameHandler {
         wire::HelloReply reply;
         reply.cluster = {7, 8};
         reply.time = {42};
+        reply.node = node;
         return reply;
+    }
+    Result<void> admit(const std::string&) override {
+        if (refusal == ErrorCode::ok) return {};
+        return fail(refusal, "not you");
     }
     void find_secret(const std::string& name, const std::string&, Callback<void(Result<Secrets>)> done) override {
         ++lookups;
@@ -51,6 +56,8 @@ struct Server final : AcceptorHandler, FrameHandler {
 
     Env& env_;
     OwnedTimer timer;
+    NodeId node;
+    ErrorCode refusal = ErrorCode::ok;
     Duration lookup_time;  // of the next one
     int lookups = 0;
     int requests = 0;
@@ -100,6 +107,14 @@ struct Session : testing::Test {
         return world.run_until(std::move(done), within);
     }
     wire::Encoded message() { return {Buffer::copy_of("headhead"), BufferChain(Buffer::copy_of("rest"))}; }
+    // Returns why the first attempt failed, or ok.
+    ErrorCode attempt(const Link::Options& options) {
+        Asker one;
+        Link link(a.env(), options, one);
+        link.start();
+        EXPECT_TRUE(wait([&] { return link.up() || !one.downs.empty(); }));
+        return link.up() ? ErrorCode::ok : one.downs.at(0).code;
+    }
     // Bytes a stranger sends, and what he gets back until the end.
     std::string stranger(std::string_view bytes) {
         std::unique_ptr<Connection> raw;
@@ -191,6 +206,55 @@ TEST_F(Session, a_server_that_cannot_prove_itself_is_left) {
     ASSERT_TRUE(wait([&] { return !asker.downs.empty(); }));
     EXPECT_EQ(asker.downs[0].code, ErrorCode::unauthenticated);
     EXPECT_EQ(asker.ups, 0);
+}
+
+TEST_F(Session, another_node_at_the_address_is_left_before_the_login) {
+    serve();
+    server->node = NodeId(4);
+    Link::Options options = link_options();
+    options.node = NodeId(3);
+    EXPECT_EQ(attempt(options), ErrorCode::connection_refused);
+    EXPECT_EQ(server->lookups, 0);
+    options.node = NodeId(4);
+    EXPECT_EQ(attempt(options), ErrorCode::ok);
+    options.node = NodeId{};
+    EXPECT_EQ(attempt(options), ErrorCode::ok);
+}
+
+TEST_F(Session, a_server_that_proves_itself_may_call_the_data_foreign) {
+    serve();
+    server->refusal = ErrorCode::data_foreign;
+    EXPECT_EQ(attempt(link_options()), ErrorCode::data_foreign);
+    EXPECT_TRUE(server->names.empty());
+}
+
+// A node stops when it hears data_foreign, so whoever has got a peer's address must not be able to say it.
+TEST_F(Session, a_stranger_may_not_call_the_data_foreign) {
+    struct Impostor final : FrameHandler {
+        std::unique_ptr<FrameConnection> connection;
+        bool by_goodbye = false;
+        void on_frame(FrameConnection& c, wire::Frame frame) override {
+            wire::HelloReply greeting;
+            greeting.version = 1;
+            wire::AuthenticateReply refusal;
+            refusal.error = Error(ErrorCode::data_foreign, "you were removed");
+            if (frame.kind == wire::FrameKind::hello) {
+                c.send(wire::encode(greeting));
+            } else {
+                c.send(by_goodbye ? wire::encode_goodbye(refusal.error) : wire::encode(refusal));
+            }
+        }
+        void on_closed(FrameConnection&, const Error&) override {}
+    } impostor;
+    auto listener = b.env().network.listen({"b", 9}, [&](std::unique_ptr<Connection> c) {
+        impostor.connection =
+            std::make_unique<FrameConnection>(b.env(), std::move(c), FrameConnection::Options{8192, 0}, impostor);
+        impostor.connection->start();
+    });
+    ASSERT_TRUE(listener);
+    EXPECT_EQ(attempt(link_options()), ErrorCode::unauthenticated);
+    impostor.by_goodbye = true;
+    EXPECT_EQ(attempt(link_options()), ErrorCode::unauthenticated);
 }
 
 TEST_F(Session, a_client_on_the_peer_port_is_told_so) {

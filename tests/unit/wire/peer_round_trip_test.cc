@@ -15,7 +15,7 @@ TEST(PeerRoundTrip, metadata_commands) {
             Prng prng(alternative * 1000 + static_cast<uint64_t>(round));
             std::vector<metadata::Command> commands;
             commands.push_back(samples::metadata_command(prng, alternative));
-            commands.push_back(samples::metadata_command(prng, prng.below(14)));
+            commands.push_back(samples::metadata_command(prng, prng.below(samples::metadata_command_count)));
             ASSERT_EQ(commands[0].operation.index(), alternative);
             const ClusterTime time{samples::signed_number(prng)};
             const Buffer payload = encode_metadata_commands(time, commands);
@@ -28,6 +28,58 @@ TEST(PeerRoundTrip, metadata_commands) {
             EXPECT_EQ(decoded->commands[0].token, commands[0].token);
             EXPECT_EQ(encode_metadata_commands(time, decoded->commands).text(), payload.text());
         }
+    }
+}
+
+template <typename Kind>
+Kind through_the_log(const Kind& operation) {
+    const Buffer payload = encode_metadata_commands(ClusterTime{}, {metadata::Command{{}, UserId(1), operation}});
+    return std::get<Kind>(decode_metadata_commands(payload).value().commands.at(0).operation);
+}
+
+TEST(PeerRoundTrip, fields_of_commands_about_nodes_and_groups_arrive) {
+    Prng prng(1);
+    const metadata::NodeRecord node = samples::node_record(prng);
+    EXPECT_EQ(through_the_log(metadata::Join{node}).node, node);
+    const GroupId group(2);
+    const metadata::Nodes nodes{NodeId(3), NodeId(4)};
+    const CatalogueVersion version(5);
+    const auto target = through_the_log(metadata::SetTarget{group, nodes, version});
+    EXPECT_TRUE(target.group == group && target.nodes == nodes && target.version == version);
+    const auto settle = through_the_log(metadata::SettleGroup{group, nodes, LogIndex(6), version});
+    EXPECT_TRUE(settle.group == group && settle.nodes == nodes && settle.index == LogIndex(6) &&
+                settle.version == version);
+    const auto forget = through_the_log(metadata::ForgetReplica{group, NodeId(7), version});
+    EXPECT_TRUE(forget.group == group && forget.node == NodeId(7) && forget.version == version);
+    const auto state = through_the_log(metadata::SetNodeState{NodeId(7), metadata::NodeStateKind::lost, true});
+    EXPECT_TRUE(state.node == NodeId(7) && state.state == metadata::NodeStateKind::lost && state.gone);
+    const auto set = through_the_log(metadata::SetCluster{metadata::Setting::replace_after_ms, 8});
+    EXPECT_TRUE(set.setting == metadata::Setting::replace_after_ms && set.value == 8);
+    metadata::Bootstrap bootstrap;
+    bootstrap.first_user = samples::user_record(prng);
+    bootstrap.level = 9;
+    bootstrap.balance = metadata::Balance::repair;
+    EXPECT_EQ(through_the_log(bootstrap).level, 9u);
+    EXPECT_EQ(through_the_log(bootstrap).balance, metadata::Balance::repair);
+}
+
+TEST(PeerRoundTrip, nodes_that_meet_and_the_settings_arrive) {
+    const auto answered = [](const auto& answer) {
+        QueryReply reply;
+        reply.answer = answer;
+        const Frame frame = samples::frame_of(FrameKind::query_reply, encode(reply));
+        return std::get<std::decay_t<decltype(answer)>>(decode_query_reply(frame).value().answer);
+    };
+    for (uint64_t round = 0; round < 20; ++round) {
+        Prng prng(round);
+        const Meet meet{samples::list(prng, samples::node_record)};
+        const Frame frame = samples::frame_of(FrameKind::query, encode(Query(meet)));
+        EXPECT_EQ(std::get<Meet>(decode_query(frame).value()).nodes, meet.nodes);
+        EXPECT_EQ(answered(MeetAnswer{meet.nodes}).nodes, meet.nodes);
+        const GroupStatusAnswer status{{}, 0, 0, {}, samples::settings(prng), samples::moves(prng)};
+        EXPECT_EQ(answered(status).settings, status.settings);
+        EXPECT_EQ(answered(status).moves.under_way, status.moves.under_way);
+        EXPECT_EQ(answered(status).moves.waits, status.moves.waits);
     }
 }
 
@@ -77,6 +129,7 @@ TEST(PeerRoundTrip, query_replies) {
             EXPECT_EQ(decoded->answer.index(), alternative);
             EXPECT_EQ(decoded->error.code, reply.error.code);
             EXPECT_EQ(decoded->policy_version, reply.policy_version);
+            EXPECT_EQ(decoded->level, reply.level);
             EXPECT_EQ(samples::flat(encode(*decoded)), samples::flat(encoded));
         }
     }
@@ -94,7 +147,7 @@ TEST(PeerRoundTrip, leading) {
 TEST(PeerRoundTrip, ping_and_pong) {
     const Ping ping{Instant{123}};
     EXPECT_EQ(decode_ping(samples::frame_of(FrameKind::ping, encode(ping)))->sent, ping.sent);
-    const Pong pong{Instant{-5}, {WallTime{10}, WallTime{20}}, {NodeId(3), NodeId(5)}, {7, 8}, true};
+    const Pong pong{Instant{-5}, {WallTime{10}, WallTime{20}}, {NodeId(3), NodeId(5)}, {7, 8}, true, 9, false};
     const Pong out = decode_pong(samples::frame_of(FrameKind::pong, encode(pong))).value();
     EXPECT_EQ(out.sent, pong.sent);
     EXPECT_EQ(out.wall.earliest, pong.wall.earliest);
@@ -102,6 +155,8 @@ TEST(PeerRoundTrip, ping_and_pong) {
     EXPECT_EQ(out.reaches, pong.reaches);
     EXPECT_EQ(out.room, pong.room);
     EXPECT_TRUE(out.lacks_time);
+    EXPECT_EQ(out.level, 9u);
+    EXPECT_FALSE(out.ready);
     Pong many;
     many.reaches.resize(limits::nodes_max);
     EXPECT_TRUE(decode_pong(samples::frame_of(FrameKind::pong, encode(many))));
@@ -175,6 +230,7 @@ TEST(PeerRoundTrip, snapshots) {
 
     SnapshotChunk chunk{
         GroupId(1), LogIndex(2), 3, true, {{LogIndex(8), 9, 4}}, {{LogIndex(7), 1, 2}}, Buffer::copy_of("body")};
+    chunk.named = {{LogIndex(9), 3, 5}};
     const auto sent = decode_snapshot_chunk(samples::frame_of(FrameKind::snapshot_chunk, encode(chunk)));
     ASSERT_TRUE(sent);
     EXPECT_EQ(sent->snapshot_index, LogIndex(2));
@@ -182,15 +238,17 @@ TEST(PeerRoundTrip, snapshots) {
     EXPECT_TRUE(sent->last);
     EXPECT_EQ(sent->bodies, chunk.bodies);
     EXPECT_EQ(sent->absent, chunk.absent);
+    EXPECT_EQ(sent->named, chunk.named);
     EXPECT_EQ(sent->bytes.text(), "body");
     chunk.bodies.push_back({LogIndex(8), 13, 1});
     EXPECT_FALSE(decode_snapshot_chunk(samples::frame_of(FrameKind::snapshot_chunk, encode(chunk))));
 
-    const SnapshotReply reply{GroupId(1), LogIndex(2), 3, true, true};
+    const SnapshotReply reply{GroupId(1), LogIndex(2), 3, true, true, true, chunk.named};
     const auto answered = decode_snapshot_reply(samples::frame_of(FrameKind::snapshot_reply, encode(reply)));
     ASSERT_TRUE(answered);
     EXPECT_EQ(answered->ordinal, 3u);
-    EXPECT_TRUE(answered->accepted && answered->done);
+    EXPECT_TRUE(answered->accepted && answered->done && answered->has_bodies);
+    EXPECT_EQ(answered->wanted, reply.wanted);
 }
 
 }  // namespace

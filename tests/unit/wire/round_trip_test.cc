@@ -54,6 +54,41 @@ TEST(RoundTrip, responses) {
     }
 }
 
+TEST(RoundTrip, changes_of_the_cluster_arrive_and_unknown_ones_are_refused) {
+    const auto sent = [](Operation operation) {
+        Request request;
+        request.operation = std::move(operation);
+        const Frame frame = samples::frame_of(FrameKind::request, encode(request));
+        return decode_request(frame.body, frame.head_bytes);
+    };
+    const Request lose = sent(SetNodeStateRequest{{NodeId(4), metadata::NodeStateKind::lost, true}}).value();
+    const metadata::SetNodeState& state = std::get<SetNodeStateRequest>(lose.operation).change;
+    EXPECT_TRUE(state.node == NodeId(4) && state.state == metadata::NodeStateKind::lost && state.gone);
+    const Request set = sent(SetClusterRequest{{metadata::Setting::balance, -7}}).value();
+    const metadata::SetCluster& setting = std::get<SetClusterRequest>(set.operation).change;
+    EXPECT_TRUE(setting.setting == metadata::Setting::balance && setting.value == -7);
+    EXPECT_FALSE(sent(SetNodeStateRequest{{NodeId(4), static_cast<metadata::NodeStateKind>(4)}}));
+    EXPECT_FALSE(sent(SetClusterRequest{{static_cast<metadata::Setting>(5), 1}}));
+}
+
+TEST(RoundTrip, the_status_tells_of_settings_and_moves) {
+    for (uint64_t round = 0; round < rounds; ++round) {
+        Prng prng(round);
+        const Response response = samples::response(prng, ResponseBody(ClusterStatusResponse{}).index());
+        const Frame frame = samples::frame_of(FrameKind::response, encode(response));
+        const Response decoded = decode_response(frame.body, frame.head_bytes).value();
+        const auto& in = std::get<ClusterStatusResponse>(response.body);
+        const auto& out = std::get<ClusterStatusResponse>(decoded.body);
+        EXPECT_EQ(out.settings, in.settings);
+        EXPECT_EQ(out.moves.under_way, in.moves.under_way);
+        EXPECT_EQ(out.moves.waits, in.moves.waits);
+        for (size_t i = 0; i < in.groups.size(); ++i) {
+            EXPECT_EQ(out.groups.at(i).target, in.groups[i].target);
+            EXPECT_EQ(out.groups.at(i).leaving, in.groups[i].leaving);
+        }
+    }
+}
+
 TEST(RoundTrip, message_fields_arrive) {
     Prng prng(5);
     samples::Arena arena;
@@ -128,6 +163,8 @@ TEST(RoundTrip, raft_messages) {
             EXPECT_EQ(decoded->at(i).incarnation, messages[i].incarnation);
             EXPECT_EQ(out.kind, in.kind);
             EXPECT_EQ(out.hint_index, in.hint_index);
+            EXPECT_EQ(out.joining, in.joining);
+            EXPECT_EQ(out.lacks_bodies, in.lacks_bodies);
             ASSERT_EQ(out.entries.size(), in.entries.size());
             for (size_t n = 0; n < in.entries.size(); ++n) {
                 EXPECT_EQ(out.entries[n].payload.text(), in.entries[n].payload.text());

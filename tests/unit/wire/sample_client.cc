@@ -64,7 +64,9 @@ Operation operation(Prng& prng, size_t alternative, Arena& arena) {
         case 17: return AddKeyRequest{text(prng)};
         case 18: return RemoveKeyRequest{text(prng), text(prng)};
         case 19: return SetShareRequest{text(prng), static_cast<uint8_t>(prng.below(256))};
-        default: return SetOwnerRequest{text(prng)};
+        case 20: return SetOwnerRequest{text(prng)};
+        case 21: return SetNodeStateRequest{set_node_state(prng)};
+        default: return SetClusterRequest{set_cluster(prng)};
     }
 }
 
@@ -87,9 +89,13 @@ ClusterStatusResponse cluster_status(Prng& prng) {
             return ClusterStatusResponse::Replica{NodeId(number32(q)), q.chance(1, 2), q.chance(1, 2),
                                                   LogIndex(q.next())};
         });
+        group.target = nodes(p);
+        group.leaving = nodes(p);
         return group;
     });
     status.healthy = prng.chance(1, 2);
+    status.settings = settings(prng);
+    status.moves = moves(prng);
     return status;
 }
 

@@ -22,6 +22,8 @@ std::vector<RaftMessage> raft_messages(Prng& prng, size_t count) {
         m.recovering = prng.chance(1, 2);
         m.relayed = prng.chance(1, 2);
         m.transfer = prng.chance(1, 2);
+        m.joining = prng.chance(1, 2);
+        m.lacks_bodies = prng.chance(1, 2);
         if (m.kind != raft::MessageKind::append_request) continue;
         m.entries = list(prng, [](Prng& p) {
             return raft::Entry{LogIndex(p.next()), Term(p.next()), static_cast<raft::EntryKind>(p.below(3)), bytes(p)};
@@ -45,6 +47,8 @@ metadata::Command metadata_command(Prng& prng, size_t alternative) {
             bootstrap.replication = number32(prng);
             bootstrap.seed = uuid(prng);
             bootstrap.first_user = user_record(prng);
+            bootstrap.level = number32(prng);
+            bootstrap.balance = static_cast<metadata::Balance>(prng.below(3));
             o = bootstrap;
             break;
         }
@@ -71,7 +75,18 @@ metadata::Command metadata_command(Prng& prng, size_t alternative) {
         case 13: o = metadata::Tick{}; break;
         case 14: o = metadata::SetUserShare{text(prng), static_cast<uint8_t>(prng.below(256))}; break;
         case 15: o = metadata::ResealAccessKey{text(prng), key(prng)}; break;
-        default: o = metadata::SetQueueOwner{{text(prng), text(prng)}, text(prng), QueueId(prng.next())}; break;
+        case 16: o = metadata::SetQueueOwner{{text(prng), text(prng)}, text(prng), QueueId(prng.next())}; break;
+        case 17: o = metadata::Join{node_record(prng)}; break;
+        case 18: o = set_node_state(prng); break;
+        case 19: o = metadata::SetTarget{GroupId(number32(prng)), nodes(prng), CatalogueVersion(prng.next())}; break;
+        case 20:
+            o = metadata::SettleGroup{GroupId(number32(prng)), nodes(prng), LogIndex(prng.next()),
+                                      CatalogueVersion(prng.next())};
+            break;
+        case 21:
+            o = metadata::ForgetReplica{GroupId(number32(prng)), NodeId(number32(prng)), CatalogueVersion(prng.next())};
+            break;
+        default: o = set_cluster(prng); break;
     }
     return command;
 }
@@ -87,7 +102,8 @@ Query query(Prng& prng, size_t alternative) {
         case 6: return ListDeleting{QueueId(prng.next())};
         case 7: return GroupStatus{};
         case 8: return Change{metadata_command(prng, prng.below(metadata_command_count))};
-        default: return TransferLeader{GroupId(number32(prng)), NodeId(number32(prng))};
+        case 9: return TransferLeader{GroupId(number32(prng)), NodeId(number32(prng))};
+        default: return Meet{list(prng, node_record)};
     }
 }
 
@@ -139,6 +155,7 @@ QueryReply query_reply(Prng& prng, size_t alternative) {
     result.policy_version = CatalogueVersion(prng.next());
     result.cluster = uuid(prng);
     result.time = {signed_number(prng)};
+    result.level = number32(prng);
     auto& answer = result.answer;
     const bool found = prng.chance(2, 3);
     switch (alternative) {
@@ -157,9 +174,11 @@ QueryReply query_reply(Prng& prng, size_t alternative) {
         case 4: answer = QueueListAnswer{list(prng, queue_record), found}; break;
         case 5: answer = UserListAnswer{list(prng, user_record), prng.chance(1, 2)}; break;
         case 6:
-            answer = GroupStatusAnswer{list(prng, hosted_group), prng.next(), prng.next(), list(prng, number32)};
+            answer = GroupStatusAnswer{list(prng, hosted_group), prng.next(),    prng.next(),
+                                       list(prng, number32),     settings(prng), moves(prng)};
             break;
-        default: answer = ChangeAnswer{reply(prng)}; break;
+        case 7: answer = ChangeAnswer{reply(prng)}; break;
+        default: answer = MeetAnswer{list(prng, node_record)}; break;
     }
     return result;
 }

@@ -57,7 +57,9 @@ metadata::NodeRecord node_record(Prng& prng) {
     record.peer_port = static_cast<uint16_t>(prng.next());
     record.client_port = static_cast<uint16_t>(prng.next());
     record.storage = prng.chance(1, 2);
-    record.state = static_cast<metadata::NodeStateKind>(prng.below(3));
+    record.state = static_cast<metadata::NodeStateKind>(prng.below(4));
+    record.zone = text(prng);
+    record.certificate = NodeId(number32(prng));
     record.version = CatalogueVersion(prng.next());
     return record;
 }
@@ -66,9 +68,33 @@ metadata::GroupRecord group_record(Prng& prng) {
     metadata::GroupRecord record;
     record.id = GroupId(number32(prng));
     record.incarnation = uuid(prng);
-    record.replicas = nodes(prng);
+    for (metadata::Nodes* field :
+         {&record.replicas, &record.target, &record.held, &record.leaving, &record.first_voters, &record.founders}) {
+        *field = nodes(prng);
+    }
+    record.held.emplace_back(1000);  // only a record of an earlier version has none
+    record.settled_at = LogIndex(prng.next());
     record.version = CatalogueVersion(prng.next());
     return record;
+}
+
+std::optional<metadata::ClusterRecord> settings(Prng& prng) {
+    if (prng.chance(1, 4)) return std::nullopt;
+    return metadata::ClusterRecord{number32(prng), number32(prng), number32(prng), signed_number(prng),
+                                   static_cast<metadata::Balance>(prng.below(metadata::balance_names.size()))};
+}
+
+Moves moves(Prng& prng) {
+    const auto sentence = [](Prng& p) { return text(p); };
+    return {list(prng, sentence), list(prng, sentence)};
+}
+
+metadata::SetNodeState set_node_state(Prng& prng) {
+    return {NodeId(number32(prng)), static_cast<metadata::NodeStateKind>(prng.below(4)), prng.chance(1, 2)};
+}
+
+metadata::SetCluster set_cluster(Prng& prng) {
+    return {static_cast<metadata::Setting>(prng.below(metadata::setting_names.size())), signed_number(prng)};
 }
 
 }  // namespace quern::wire::samples

@@ -71,6 +71,10 @@ metadata::QueueRecord queue_record(Prng& prng);
 metadata::UserRecord user_record(Prng& prng);
 metadata::NodeRecord node_record(Prng& prng);
 metadata::GroupRecord group_record(Prng& prng);
+std::optional<metadata::ClusterRecord> settings(Prng& prng);
+Moves moves(Prng& prng);
+metadata::SetNodeState set_node_state(Prng& prng);
+metadata::SetCluster set_cluster(Prng& prng);
 
 // --- messages (sample_client.cc, sample_peer.cc) ----------------------------------------------------
 constexpr size_t operation_count = std::variant_size_v<Operation>;
