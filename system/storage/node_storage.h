@@ -40,6 +40,8 @@ public:
     // Reads the superblock alone. not_found: not formatted. corrupt: no quorum of good copies.
     // data_version_unknown: written by another format version.
     static void read_superblock(Env& env, Callback<void(Result<Superblock>)> done);
+    // Changes these two fields of the superblock, durably. superblock() shows them after the next open().
+    static void set_identity(Env& env, NodeId node, bool founder, Callback<void(Result<void>)> done);
     // Recovers: picks the superblock, reads all WAL segments, tells a torn tail that was never
     // acknowledged (dropped) from damage (RecoveredGroup::faulty_from), and is ready for writes.
     static void open(Env& env, const Options& options, Callback<void(Result<std::unique_ptr<NodeStorage>>)> done);
@@ -93,6 +95,7 @@ public:
     void store_body(GroupId group, const BodyRef& body, Buffer bytes, Callback<void(Result<void>)> done);
     // True if the body lies in the group's body segments. It is not read, so it may be damaged.
     bool stores_body(GroupId group, const BodyRef& body) const { return bodies_.holds(group, body); }
+    bool stores_bodies(GroupId group) { return bodies_.of(group).count() > 0; }
     // Returns the bodies that should be stored, but were found damaged, or were not there for retain_bodies(). Each stays
     // in the set until it is stored or dropped.
     const std::set<BodyRef>& missing_bodies(GroupId group) const { return bodies_.missing(group); }

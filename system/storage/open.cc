@@ -38,8 +38,9 @@ private:
         if (!recovered) return finish(fail(recovered.error()));
         recovered_ = std::move(*recovered);
         if (picked_.wal_began) return on_began({});
-        note_wal_began(env_, picked_,
-                       [self = shared_from_this()](Result<void> noted) { self->on_began(std::move(noted)); });
+        picked_.wal_began = true;
+        rewrite_superblock(env_, picked_,
+                           [self = shared_from_this()](Result<void> noted) { self->on_began(std::move(noted)); });
     }
     void on_began(const Result<void>& done) {
         if (!done) return finish(fail(done.error()));
@@ -79,6 +80,15 @@ void NodeStorage::read_superblock(Env& env, Callback<void(Result<Superblock>)> d
     read_superblock_file(env, [done = std::move(done)](Result<PickedSuperblock> picked) mutable {
         if (!picked) return done(fail(picked.error()));
         done(picked->superblock);
+    });
+}
+
+void NodeStorage::set_identity(Env& env, NodeId node, bool founder, Callback<void(Result<void>)> done) {
+    read_superblock_file(env, [&env, node, founder, done = std::move(done)](Result<PickedSuperblock> picked) mutable {
+        if (!picked) return done(fail(picked.error()));
+        picked->superblock.node = node;
+        picked->superblock.founder = founder;
+        rewrite_superblock(env, *picked, std::move(done));
     });
 }
 

@@ -16,7 +16,8 @@ constexpr size_t checked_bytes = 80;                          // the used part o
 bool agree(const PickedSuperblock& a, const PickedSuperblock& b) {
     return a.sequence == b.sequence && a.wal_began == b.wal_began &&
            a.superblock.format_version == b.superblock.format_version && a.superblock.cluster == b.superblock.cluster &&
-           a.superblock.node_uuid == b.superblock.node_uuid && a.superblock.node == b.superblock.node;
+           a.superblock.node_uuid == b.superblock.node_uuid && a.superblock.node == b.superblock.node &&
+           a.superblock.founder == b.superblock.founder;
 }
 
 void encode_copy(const PickedSuperblock& picked, uint32_t ordinal, uint8_t* at) {
@@ -31,6 +32,7 @@ void encode_copy(const PickedSuperblock& picked, uint32_t ordinal, uint8_t* at) 
     store_le<uint64_t>(at + 48, s.node_uuid.high);
     store_le<uint64_t>(at + 56, s.node_uuid.low);
     store_le<uint32_t>(at + 64, picked.wal_began ? 1 : 0);
+    store_le<uint32_t>(at + 68, s.founder ? 0 : 1);
     store_le<uint32_t>(at + 8, crc32c({at + 12, checked_bytes - 12}));
 }
 
@@ -46,6 +48,7 @@ std::optional<PickedSuperblock> decode_copy(ByteSpan bytes, uint32_t ordinal) {
     copy.superblock.cluster = {load_le<uint64_t>(at + 32), load_le<uint64_t>(at + 40)};
     copy.superblock.node_uuid = {load_le<uint64_t>(at + 48), load_le<uint64_t>(at + 56)};
     copy.wal_began = load_le<uint32_t>(at + 64) != 0;
+    copy.superblock.founder = load_le<uint32_t>(at + 68) == 0;
     return copy;
 }
 

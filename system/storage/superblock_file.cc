@@ -111,12 +111,10 @@ private:
     Callback<void(Result<PickedSuperblock>)> done_;
 };
 
-class NoteBegun : public std::enable_shared_from_this<NoteBegun> {
+class Rewrite : public std::enable_shared_from_this<Rewrite> {
 public:
-    NoteBegun(Env& env, PickedSuperblock picked, Callback<void(Result<void>)> done)
-        : env_(env), done_(std::move(done)) {
+    Rewrite(Env& env, PickedSuperblock picked, Callback<void(Result<void>)> done) : env_(env), done_(std::move(done)) {
         picked.sequence += 1;
-        picked.wal_began = true;
         bytes_ = encode_superblock(picked);
     }
     void start() {
@@ -163,8 +161,8 @@ void read_superblock_file(Env& env, Callback<void(Result<PickedSuperblock>)> don
     std::make_shared<Read>(env, std::move(done))->start();
 }
 
-void note_wal_began(Env& env, const PickedSuperblock& picked, Callback<void(Result<void>)> done) {
-    std::make_shared<NoteBegun>(env, picked, std::move(done))->start();
+void rewrite_superblock(Env& env, const PickedSuperblock& picked, Callback<void(Result<void>)> done) {
+    std::make_shared<Rewrite>(env, picked, std::move(done))->start();
 }
 
 }  // namespace quern::storage

@@ -11,8 +11,8 @@ constexpr const char* superblock_path = "superblock";
 // See NodeStorage::format and NodeStorage::read_superblock.
 void format_superblock(Env& env, const Superblock& identity, Callback<void(Result<void>)> done);
 void read_superblock_file(Env& env, Callback<void(Result<PickedSuperblock>)> done);
-// Writes `picked` with the next sequence and wal_began, one half of the copies after the other, so
+// Writes `picked` with the next sequence, one half of the copies after the other, so
 // that a quorum of one version is whole at every moment.
-void note_wal_began(Env& env, const PickedSuperblock& picked, Callback<void(Result<void>)> done);
+void rewrite_superblock(Env& env, const PickedSuperblock& picked, Callback<void(Result<void>)> done);
 
 }  // namespace quern::storage

@@ -15,7 +15,10 @@ struct Superblock {
     uint32_t format_version = 0;  // set by format()
     ClusterId cluster;
     NodeUuid node_uuid;
-    NodeId node;
+    NodeId node;  // 0: the node has yet to get its id
+    // The node may start group 0 with the configuration of a new cluster. False for one that joined later, and from the
+    // time when it erases that group.
+    bool founder = true;
 };
 
 // One entry of one group's log. `kind` is raft::EntryKind, opaque here.

@@ -314,6 +314,48 @@ TEST_F(Bodies, a_removed_group_takes_its_files_along) {
     EXPECT_EQ(file_bytes(), 0u);
 }
 
+TEST_F(Bodies, an_erased_replica_keeps_term_and_vote_and_no_files) {
+    send(1, 1000);
+    ASSERT_EQ(carry({ref(1, 1000)}), ErrorCode::ok);
+    auto writer = node->write_snapshot(GroupId(1), LogIndex(1));
+    writer->append(Buffer::copy_of("state"), [](const Result<void>& done) { EXPECT_TRUE(done); });
+    world.run();
+    writer->finish([](const Result<void>& done) { EXPECT_TRUE(done); });
+    world.run();
+    writer.reset();
+    compact(1);
+    send(2, 1000);
+    const auto files = [&] {
+        return std::ranges::count_if(world.disk.paths(), [](const std::string& path) {
+            return path != "superblock" && !path.starts_with("wal/");
+        });
+    };
+    EXPECT_EQ(files(), 2);
+    EXPECT_TRUE(node->stores_bodies(GroupId(1)));
+    GroupChange erasure = hard_state(1, 5, 3);
+    erasure.remove = erasure.create = true;
+    erasure.incarnation = create_group(1).incarnation;
+    ASSERT_TRUE(world.commit(*node, {erasure}).has_value());
+    world.run();
+    EXPECT_EQ(files(), 0);
+    EXPECT_FALSE(node->stores_bodies(GroupId(1)));
+    // A power loss may undo the removals. Recovery cannot tell such bodies from those of a first snapshot that is on
+    // its way, so whoever finds a group without a log drops them.
+    restart();
+    node->drop_all_bodies(GroupId(1));
+    world.run();
+    EXPECT_EQ(files(), 0);
+    EXPECT_FALSE(node->stores_bodies(GroupId(1)));
+    const std::vector<RecoveredGroup> groups = node->take_recovered();
+    ASSERT_EQ(groups.size(), 1u);
+    EXPECT_EQ(groups[0].incarnation, erasure.incarnation);
+    EXPECT_EQ(groups[0].term, Term(5));
+    EXPECT_EQ(groups[0].voted_for, NodeId(3));
+    EXPECT_EQ(groups[0].snapshot_index, LogIndex{});
+    EXPECT_EQ(groups[0].faulty_from, LogIndex{});
+    EXPECT_TRUE(groups[0].entries.empty());
+}
+
 // A new replica gets its first snapshot while the record that creates its group is still being written.
 TEST_F(Bodies, those_of_a_group_just_created_stay) {
     GroupChange removal;

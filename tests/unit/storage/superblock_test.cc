@@ -123,5 +123,51 @@ TEST(Format, superblock_is_read_alone) {
     EXPECT_EQ(found->format_version, format_version_current);
 }
 
+// Earlier versions left these bytes empty, and all their nodes were founders.
+TEST(Superblock, a_founder_is_written_as_zero) {
+    const auto file = file_of(1);
+    EXPECT_EQ(std::count(file.begin() + 68, file.begin() + 72, 0), 4);
+    EXPECT_TRUE(pick_superblock(file)->superblock.founder);
+}
+
+TEST(Format, a_new_identity_is_whole_or_not_there_whenever_power_fails) {
+    bool acknowledged = false;
+    for (uint64_t change = 0; !acknowledged; ++change) {
+        ASSERT_LT(change, 50u);
+        for (uint64_t seed = 0; seed < 10; ++seed) {
+            MemWorld world;
+            world.identity.node = NodeId{};
+            ASSERT_TRUE(world.format().has_value());
+            world.disk.crash_at = world.disk.changes + change;
+            acknowledged = false;
+            NodeStorage::set_identity(world.env, NodeId(9), false,
+                                      [&](const Result<void>& done) { acknowledged = done.has_value(); });
+            world.run();
+            world.forget();
+            Prng random(seed);
+            world.disk.crash(random);
+            const auto opened = world.open();
+            ASSERT_TRUE(opened.has_value()) << change << " " << opened.error().to_string();
+            const Superblock& found = (*opened)->superblock();
+            EXPECT_EQ(found.node, found.founder ? NodeId{} : NodeId(9));
+            EXPECT_FALSE(acknowledged && found.founder);
+            EXPECT_EQ(found.node_uuid, world.identity.node_uuid);
+        }
+    }
+}
+
+TEST(Format, a_new_identity_does_not_forget_that_the_wal_began) {
+    MemWorld world;
+    ASSERT_TRUE(world.format().has_value());
+    ASSERT_TRUE(world.open().has_value());
+    world.forget();
+    NodeStorage::set_identity(world.env, NodeId(7), false, [](const Result<void>& done) { EXPECT_TRUE(done); });
+    for (const std::string& path : world.disk.paths()) {
+        if (path.starts_with("wal/")) world.disk.remove(path, [](const Result<void>&) {});
+    }
+    world.run();
+    EXPECT_EQ(world.open().error().code, ErrorCode::corrupt);
+}
+
 }  // namespace
 }  // namespace quern::test
