@@ -34,6 +34,10 @@ public:
     virtual void applied(NodeId self, GroupId group, const raft::Entry& entry, uint64_t rolling_hash) = 0;
     // Reports that the replica starts, with what was found on its disk.
     virtual void recovered(NodeId /*self*/, GroupId /*group*/, const raft::Restored& /*restored*/) {}
+    // Reports that the replica is about to be erased. Its term is to stay.
+    virtual void erases(NodeId /*self*/, GroupId /*group*/, Term /*term*/) {}
+    // Reports that a leader has appended a configuration of its own choice.
+    virtual void changes_members(NodeId /*self*/, GroupId /*group*/) {}
     // Reports that the entries up to `index` are committed, since a peer had a snapshot of them.
     virtual void known_committed(NodeId /*self*/, GroupId /*group*/, LogIndex /*index*/, Term /*term*/) {}
     // Reports that a snapshot replaced the state machine's state.

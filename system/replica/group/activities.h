@@ -18,6 +18,9 @@ public:
         under_way_ ^= bit;
         if (observer_ != nullptr) observer_->activity(node_, group_, activity, on);
     }
+    void end_all() {
+        for (unsigned activity = 0; under_way_ != 0; ++activity) set(static_cast<Activity>(activity), false);
+    }
     // Notes that a write cuts the log. `write` is its number; later writes have higher ones.
     void truncates(uint64_t write) {
         truncation_ = write;

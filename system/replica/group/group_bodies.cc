@@ -74,6 +74,14 @@ void GroupBodies::gather(const std::vector<BodyRef>& bodies, storage::BodyReader
         }));
 }
 
+void GroupBodies::read_for_peer(const std::vector<BodyRef>& bodies, Found done) {
+    host_.storage().read_bodies(group_, bodies, UserId{},
+                                guard_.wrap([this, done = std::move(done)](std::vector<Result<Buffer>> read) mutable {
+                                    repair_later();
+                                    done(std::move(read));
+                                }));
+}
+
 // --- missing bodies -----------------------------------------------------------------------------------
 
 // Asks peers after a pause. In that time the log removes the messages whose bodies were dropped before a restart.

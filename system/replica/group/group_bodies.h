@@ -23,6 +23,8 @@ public:
     // Reads bodies as NodeStorage::read_bodies does, and asks peers for those that are damaged here. With `keep` it
     // also stores these here again; their messages must then be live.
     void gather(const std::vector<BodyRef>& bodies, storage::BodyReader reader, bool keep, Found done);
+    // Reads bodies for a peer that repairs its own. No other peer is asked for those that are damaged here, too.
+    void read_for_peer(const std::vector<BodyRef>& bodies, Found done);
     // True if the body was dropped while a gather() was under way that has not ended yet.
     bool was_dropped(const BodyRef& body) const { return dropped_while_gathering_.contains(body); }
 

@@ -107,6 +107,8 @@ void GroupReplica::mark_dirty() {
 void GroupReplica::receive(raft::Message message) {
     if (state_ != State::running) return;  // lost, as on a network
     if (ReplicaObserver* observer = host_.observer()) observer->message_arrives(host_.self(), message);
+    const bool learns = !raft::is_voter(configuration(), host_.self());
+    raft_->set_lacks_bodies(learns && !host_.storage().missing_bodies(group()).empty());
     raft_->step(std::move(message), now());
     mark_dirty();
 }
@@ -121,6 +123,19 @@ Result<GroupReplica::Position> GroupReplica::propose(Buffer payload) {
     if (!index) return fail(std::move(index.error()));
     mark_dirty();
     return Position{*index, raft_->term()};
+}
+
+Result<void> GroupReplica::propose_configuration(raft::Configuration configuration) {
+    mark_dirty();
+    Result<LogIndex> index = raft_->propose_configuration(std::move(configuration), now());
+    if (!index) return fail(std::move(index.error()));
+    if (ReplicaObserver* observer = host_.observer()) observer->changes_members(host_.self(), group());
+    return {};
+}
+
+bool GroupReplica::is_idle() const {
+    if (state_ == State::lacking_snapshot) return true;
+    return state_ == State::running && !dirty_ && !raft_->persisting() && reads_.empty() && !snapshots_.writes();
 }
 
 void GroupReplica::read_barrier(Callback<void(Result<void>)> done) {

@@ -35,7 +35,7 @@ public:
     struct Options {
         raft::Options raft;
         Uuid incarnation;
-        raft::Configuration initial;       // of a group that has no snapshot yet
+        raft::Configuration initial;       // of a group that this node founds; else empty
         size_t snapshot_entries = 50'000;  // a snapshot is taken after so many applied entries
         GroupService* service = nullptr;   // outlives the replica; null: the group serves nobody
     };
@@ -60,6 +60,12 @@ public:
     // not_leader.
     void read_barrier(Callback<void(Result<void>)> done);
     Result<void> transfer_leadership(NodeId target);
+    // See raft::Raft::propose_configuration.
+    Result<void> propose_configuration(raft::Configuration configuration);
+    // True if this object may be destroyed without leaving a write or a read behind. No input may reach it meanwhile.
+    bool is_idle() const;
+    // True if the disk knows of the group.
+    bool is_recorded() const { return !log_.is_new(); }
     // Has the service's flush() called at the end of this turn, since it has something to propose.
     void wake_up() { mark_dirty(); }
     void step_down();
@@ -108,6 +114,8 @@ public:
     void install_snapshot(const raft::SnapshotMeta& meta, NodeId from, Term term, std::vector<Buffer> chunks,
                           Callback<void(Result<void>)> done);
     void snapshot_sent(NodeId peer, LogIndex index, bool ok);
+    // Does the same for a snapshot that could not begin, from the loop.
+    void snapshot_put_off(NodeId peer);
     // Takes a local snapshot, so that the log can be cut. Does nothing if one is under way, has just failed, or would
     // hold nothing new.
     void take_snapshot();
@@ -120,6 +128,7 @@ public:
     void note_left_out(const BodyRef& body);
     // Reports to the observer that an activity begins or ends.
     void set_activity(Activity activity, bool on) { activities_.set(activity, on); }
+    void end_activities() { activities_.end_all(); }
 
     GroupId group() const { return options_.raft.group; }
     const Uuid& incarnation() const { return options_.incarnation; }

@@ -49,6 +49,8 @@ void GroupReplica::install_snapshot(const raft::SnapshotMeta& meta, NodeId from,
         bodies_.retain_live(meta.index);
         snapshots_.restored(meta.index);
         note_restored();
+        raft_->set_lacks_bodies(!raft::is_voter(meta.configuration, host_.self()) &&
+                                !host_.storage().missing_bodies(group()).empty());
         raft_->snapshot_installed(meta, from, term, now());
         raft_->applied(meta.index);
         mark_dirty();
@@ -60,6 +62,10 @@ void GroupReplica::snapshot_sent(NodeId peer, LogIndex index, bool ok) {
     if (!started()) return;
     raft_->snapshot_sent(peer, index, ok, now());
     mark_dirty();
+}
+
+void GroupReplica::snapshot_put_off(NodeId peer) {
+    host_.env().loop.post(guard_.wrap([this, peer] { snapshot_sent(peer, LogIndex{}, false); }));
 }
 
 void GroupReplica::note_left_out(const BodyRef& body) {

@@ -27,6 +27,7 @@ public:
     bool may_take() const {
         return task_ == nullptr && dropped_meanwhile_.empty() && host_.env().clock.now() >= not_before_;
     }
+    bool writes() const { return task_ != nullptr; }
     void take(const raft::SnapshotMeta& meta, StateMachine& machine);
     // The index of the newest snapshot, whether written here or received from a peer.
     LogIndex index() const { return index_; }

@@ -63,7 +63,7 @@ void PeerRepair::ask() {
         request.to = run_.back().index;
     }
     const std::vector<NodeId> peers = host_.peer_nodes();
-    if (peers.empty()) return;
+    if (peers.empty()) return rest();  // a node that has joined dials its peers only after its groups have loaded
     asking_ = true;
     host_.ask_peer(peers[next_peer_++ % peers.size()], request, guard_.wrap([this](Result<wire::RepairReply> reply) {
         asking_ = false;

@@ -42,6 +42,7 @@ public:
         for (auto one = first; one != last; ++one) refused_.push_back(std::move(one->second));
         unproved_.erase(first, last);
     }
+    bool empty() const { return unproved_.empty() && proved_.empty() && refused_.empty(); }
     // True if run_next() has a read to run or to refuse.
     bool any_ready(LogIndex applied) const {
         return !refused_.empty() || (!proved_.empty() && proved_.begin()->first <= applied);

@@ -1,6 +1,6 @@
 #include "system/replica/host/host.h"
 
-#include <fmt/format.h>
+#include <algorithm>
 
 #include "system/base/tuning.h"
 
@@ -14,19 +14,11 @@ PeerLinks::Options link_options(const HostOptions& options) {
     links.cluster = options.cluster;
     links.keys = options.keys;
     links.nodes = options.nodes;
+    links.certificate = options.own.certificate;
     links.election_timeout = options.election_timeout;
     links.ping_interval = options.ping_interval;
     links.observer = options.observer;
     return links;
-}
-
-// Checks that the disk belongs to this node of this cluster.
-Result<void> check_identity(const storage::Superblock& found, const HostOptions& options) {
-    if (found.cluster == options.cluster && found.node == options.self) return {};
-    return fail(
-        ErrorCode::data_foreign,
-        fmt::format("the data directory belongs to node {} of cluster {:016x}, not to node {} of cluster {:016x}",
-                    found.node.value, found.cluster.high, options.self.value, options.cluster.high));
 }
 
 }  // namespace
@@ -36,13 +28,13 @@ ReplicaHost::ReplicaHost(Env& env, HostOptions options, Callback<void(const Erro
       options_(std::move(options)),
       fatal_(std::move(fatal)),
       links_(env, link_options(options_), *this),
-      groups_(*this, links_.clock(), options_, [this] { env_.loop.post(guard_.wrap([this] { place_groups(); })); }),
+      groups_(*this, links_.clock(), options_, [this] { membership_.catalogue_changed(); }),
       turn_(env, links_.outbox(), [this](const Error& error) { storage_failed(error); }),
       leadership_(*this, options_, groups_, links_),
-      registration_(*this, options_, groups_, links_),
       snapshots_(env, links_, options_.self, options_.heartbeat_interval * 4 + env.tuning.snapshot_resend_pause),
-      requests_(*this, options_, groups_, turn_, links_, snapshots_),
-      port_(env, options_, groups_.catalogue(), requests_,
+      membership_(*this, options_, groups_, links_, snapshots_, [this] { port_.nodes_changed(); }),
+      requests_(*this, options_, groups_, turn_, links_, snapshots_, membership_),
+      port_(env, options_, membership_.view(), requests_,
             {.on_began = [this](NodeId node) { links_.session_began(node); },
              .on_ended = [this](NodeId node) { links_.session_ended(node); }}),
       ping_timer_(env.timers) {}
@@ -53,26 +45,6 @@ ReplicaHost::~ReplicaHost() {
 }
 
 void ReplicaHost::start(Callback<void(Result<void>)> ready) {
-    storage::NodeStorage::read_superblock(
-        env_, guard_.wrap([this, ready = std::move(ready)](Result<storage::Superblock> found) mutable {
-            if (!found && found.error().code != ErrorCode::not_found) return ready(fail(std::move(found.error())));
-            if (found) {
-                Result<void> own = check_identity(*found, options_);
-                return own ? open_storage(std::move(ready)) : ready(std::move(own));
-            }
-            storage::Superblock identity;
-            identity.cluster = options_.cluster;
-            identity.node = options_.self;
-            identity.node_uuid = {env_.entropy.next(), env_.entropy.next() | 1};
-            storage::NodeStorage::format(env_, identity,
-                                         guard_.wrap([this, ready = std::move(ready)](Result<void> formatted) mutable {
-                                             if (!formatted) return ready(fail(std::move(formatted.error())));
-                                             open_storage(std::move(ready));
-                                         }));
-        }));
-}
-
-void ReplicaHost::open_storage(Callback<void(Result<void>)> ready) {
     storage::NodeStorage::open(
         env_, options_.storage,
         guard_.wrap([this, ready = std::move(ready)](Result<std::unique_ptr<storage::NodeStorage>> storage) mutable {
@@ -92,8 +64,8 @@ void ReplicaHost::opened(std::unique_ptr<storage::NodeStorage> storage, Callback
     links_.connect(storage_->superblock().node_uuid);
     groups_.start(std::move(recovered), guard_.wrap([this, ready = std::move(ready)](Result<void> started) mutable {
         if (started) {
+            membership_.start();
             every_ping();
-            place_groups();
         }
         ready(std::move(started));
     }));
@@ -102,8 +74,7 @@ void ReplicaHost::opened(std::unique_ptr<storage::NodeStorage> storage, Callback
 void ReplicaHost::every_ping() {
     const Instant now = env_.clock.now();
     links_.ping();
-    registration_.bootstrap_if_needed();
-    registration_.register_disk();
+    membership_.every_ping();
     leadership_.inject_transfer();
     leadership_.hand_over_if_disk_fails(storage_->holds_writes() || turn_.disk_is_stuck());
     leadership_.move_to_best_connected();
@@ -116,7 +87,7 @@ void ReplicaHost::every_ping() {
 }
 
 void ReplicaHost::on_pong() {
-    registration_.bootstrap_if_needed();
+    membership_.on_pong();
     leadership_.move_to_best_connected();  // a link that comes and goes may be down again at the next ping
 }
 
@@ -130,19 +101,9 @@ void ReplicaHost::on_link_changed(NodeId peer, raft::LinkChange change) {
     for (const auto& [id, group] : groups_.replicas()) group->link_changed(peer, change);
 }
 
-// Starts groups that were placed here. For a new group, all links that are up are reported as made now.
-void ReplicaHost::place_groups() {
-    if (turn_.stopped()) return;
-    groups_.place([this](GroupReplica& group) {
-        for (const NodeId peer : links_.nodes()) {
-            if (links_.connected(peer) != nullptr) group.link_changed(peer, raft::LinkChange::made);
-        }
-    });
-}
-
 void ReplicaHost::status_changed(GroupReplica& group) {
     port_.status_changed(group.group(), group.status());
-    if (group.group() == metadata_group) registration_.bootstrap_if_needed();
+    membership_.status_changed(group.group());
 }
 
 void ReplicaHost::ask_peer(NodeId peer, const wire::RepairRequest& request,
@@ -162,6 +123,7 @@ void ReplicaHost::ask_peer(NodeId peer, const wire::RepairRequest& request,
 void ReplicaHost::storage_failed(const Error& error) {
     if (turn_.stopped()) return;
     turn_.stop();
+    membership_.stop();
     env_.log.write(LogLevel::error, "host", "stopping: " + error.to_string());
     env_.loop.post(guard_.wrap([this, error] { fatal_(error); }));
 }
@@ -172,7 +134,15 @@ void ReplicaHost::keys_changed(bool fewer) {
     port_.end_sessions(Error(ErrorCode::connection_closed, "one of the cluster's secrets was retired: log in again"));
 }
 
-bool ReplicaHost::healthy() const { return storage_ != nullptr && !turn_.stopped() && groups_.healthy(); }
+bool ReplicaHost::healthy() const {
+    if (storage_ == nullptr || turn_.stopped() || view().groups().empty()) return false;
+    return std::ranges::all_of(view().groups(), [this](const auto& entry) {
+        const auto& [id, record] = entry;
+        if (!metadata::has(record.replicas, self()) || !metadata::has(record.wanted(), self())) return true;
+        const GroupReplica* replica = groups_.replica(id);
+        return replica != nullptr && replica->status().leader;
+    });
+}
 
 Room ReplicaHost::room(NodeId node) const { return node == options_.self ? own_room() : links_.room(node); }
 

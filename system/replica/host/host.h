@@ -1,7 +1,7 @@
 // The storage role of a node. It holds the node's durable data, the replicas of the groups placed on it, the links to
 // its peers, and the port that peers and balancers connect to. All groups share one WAL, and one flush in each turn.
 //
-// Start: superblock (or format) → storage recovered → peer port → links to peers → group 0 and every group found on
+// Start, once the node has its id (joiner.h): storage recovered → peer port → links to peers → every group found on
 // disk. Groups that the catalogue places here later are started when it says so.
 //
 // It only puts its parts together; each of them says what it does:
@@ -9,6 +9,7 @@
 //   groups       state machines and replicas                         host/hosted_groups.h
 //   turn         one write of the log for all of them                host/turn.h
 //   leadership   which groups this node should lead                  host/leadership.h
+//   membership   which nodes there are, and which groups are here    host/membership.h
 //   port         peers and balancers that come to this node          host/peer_port.h
 //   requests     what they ask, and who answers it                   host/peer_service.h
 //   snapshots    between nodes                                       transfer/snapshot_exchange.h
@@ -20,10 +21,10 @@
 #include "system/base/open_work.h"
 #include "system/replica/host/hosted_groups.h"
 #include "system/replica/host/leadership.h"
+#include "system/replica/host/membership.h"
 #include "system/replica/host/options.h"
 #include "system/replica/host/peer_port.h"
 #include "system/replica/host/peer_service.h"
-#include "system/replica/host/registration.h"
 #include "system/replica/host/turn.h"
 #include "system/replica/transfer/snapshot_exchange.h"
 
@@ -31,12 +32,12 @@ namespace quern::replica {
 
 class ReplicaHost final : private GroupHost, private PeerLinksHandler {
 public:
-    // `fatal` runs once if the node must stop (disk failed); nothing is acked after that.
+    // `fatal` runs once if the node must stop (its disk failed, or it was removed); nothing is acked after that.
     ReplicaHost(Env& env, HostOptions options, Callback<void(const Error&)> fatal);
     ~ReplicaHost() override;
 
-    // Starts the node. The errors are those of the data directory (data_foreign, data_version_unknown, corrupt,
-    // no_space, permission_denied) and of the port (address_in_use).
+    // Starts the node. The errors are those of the data directory (corrupt, no_space,
+    // permission_denied) and of the port (address_in_use).
     void start(Callback<void(Result<void>)> ready);
 
     // What peers and balancers may ask. The balancer in the same process calls this, too.
@@ -50,7 +51,8 @@ public:
     void keys_changed(bool fewer);
     // Hands leadership of every group to another node.
     void drain() { leadership_.leave_all(); }
-    bool healthy() const;  // the cluster is bootstrapped and every local group knows a leader
+    // True if the cluster is bootstrapped, and every group that stays on this node runs and knows a leader.
+    bool healthy() const;
     bool failed() const { return turn_.stopped(); }
     const Endpoint& peer_endpoint() const { return port_.local(); }
 
@@ -62,7 +64,11 @@ public:
     NodeId self() const override { return options_.self; }
     uint64_t messages() const { return groups_.message_room().held(); }
     const HostedGroups::Replicas& groups() const { return groups_.replicas(); }
-    const metadata::Catalogue& catalogue() const { return groups_.catalogue(); }
+    const metadata::Catalogue& catalogue() const { return groups_.catalogue(); }  // empty unless group 0 is here
+    const ClusterView& view() const { return membership_.view(); }
+    // True if the links to all peers are up.
+    bool is_connected() const { return links_.all_up(); }
+    bool is_ready(NodeId peer) const { return links_.is_ready(peer); }
     const QueueService* data(GroupId group) const { return groups_.data(group); }
     const storage::NodeStorage* node_storage() const { return storage_.get(); }
 
@@ -83,10 +89,8 @@ public:
     }
 
 private:
-    void open_storage(Callback<void(Result<void>)> ready);
     void opened(std::unique_ptr<storage::NodeStorage> storage, Callback<void(Result<void>)> ready);
     void every_ping();
-    void place_groups();
     Room own_room() const;
 
     // GroupHost
@@ -107,6 +111,8 @@ private:
     void on_link_changed(NodeId peer, raft::LinkChange change) override;
     void on_link_made(const std::string& address) override;
     void on_pong() override;
+    void on_peer_met(NodeId peer) override { membership_.on_peer_met(peer); }
+    void on_expelled(const Error& reason) override { storage_failed(Error(reason).with_advice()); }
     bool heard_from(NodeId peer, Instant since) const override { return port_.heard_from(peer, since); }
 
     Env& env_;
@@ -117,8 +123,8 @@ private:
     HostedGroups groups_;
     Turn turn_;
     Leadership leadership_;
-    Registration registration_;
     SnapshotExchange snapshots_;
+    Membership membership_;
     PeerService requests_;
     PeerPort port_;
     OwnedTimer ping_timer_;

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "system/base/planted_bug.h"
 #include "system/base/prng.h"
 #include "system/base/secret_fingerprints.h"
 #include "system/base/tuning.h"
+#include "system/storage/snapshot_removal.h"
 
 namespace quern::replica {
 
@@ -14,10 +16,10 @@ namespace {
 // runs.
 Uuid metadata_incarnation(const ClusterId& cluster) { return {mix64(cluster.high ^ 0x6d657461), mix64(cluster.low)}; }
 
-// True if the group can start without the catalogue. All nodes vote in group 0. The voters of a data group stand in
+// True if the group can start without the catalogue. Its voters stand in
 // its snapshot or its first entry; if that is damaged, the replica does not campaign before it is repaired.
 bool knows_voters(const storage::RecoveredGroup& group) {
-    return group.group == metadata_group || group.snapshot_index || !group.entries.empty() || group.faulty_from;
+    return group.snapshot_index || !group.entries.empty() || group.faulty_from;
 }
 
 }  // namespace
@@ -30,27 +32,33 @@ HostedGroups::HostedGroups(GroupHost& host, ClusterClock& clock, const HostOptio
       message_room_(options.message_memory_bytes),
       request_turns_(host.env(), recent_users_, 1),
       answer_turns_(host.env(), recent_users_, 1),
-      metadata_(host, clock, options.self, request_turns_, options.tables.catalogue,
-                [this, changed = std::move(catalogue_changed)]() mutable {
-                    const CatalogueVersion policy_version = metadata_.catalogue().policy_version();
-                    for (const auto& [group, data] : data_) data->permissions_changed(policy_version);
-                    changed();
-                }) {}
+      metadata_(host, clock, options.self, request_turns_, options.tables.catalogue, std::move(catalogue_changed)) {}
+
+void HostedGroups::permissions_changed(CatalogueVersion policy_version) {
+    if (policy_version <= policy_version_) return;
+    policy_version_ = policy_version;
+    for (const auto& [group, data] : data_) data->permissions_changed(policy_version);
+}
 
 void HostedGroups::start(std::vector<storage::RecoveredGroup> recovered, Callback<void(Result<void>)> ready) {
     auto shared = std::make_shared<Callback<void(Result<void>)>>(std::move(ready));
-    std::vector<NodeId> nodes;
-    for (const metadata::NodeRecord& node : options_.nodes) nodes.push_back(node.id);
-    std::sort(nodes.begin(), nodes.end());
+    const bool founder = host_.storage().superblock().founder && !options_.nodes.empty();
     std::map<GroupId, storage::RecoveredGroup> found;
     for (storage::RecoveredGroup& group : recovered) {
-        (knows_voters(group) ? found : unplaced_).emplace(group.group, std::move(group));
+        const bool starts = knows_voters(group) || (founder && group.group == metadata_group);
+        // A snapshot that was broken off, or an erasure, may have left some.
+        if (!starts) host_.storage().drop_all_bodies(group.group);
+        (starts ? found : unplaced_).emplace(group.group, std::move(group));
     }
-    found.try_emplace(metadata_group);
+    if (founder) found.try_emplace(metadata_group);
+    if (found.empty()) return (*shared)({});
     loading_ = found.size();
     for (auto& [id, group] : found) {
-        const Uuid incarnation = id == metadata_group ? metadata_incarnation(options_.cluster) : group.incarnation;
-        start_group(id, incarnation, nodes, std::move(group), guard_.wrap([this, shared](Result<void> started) {
+        GroupReplica::Options options = group_options(id, group.incarnation);
+        if (founder && id == metadata_group) {
+            for (const metadata::NodeRecord& node : options_.nodes) options.initial.voters.push_back(node.id);
+        }
+        start_group(std::move(options), std::move(group), guard_.wrap([this, shared](Result<void> started) {
             if (!started && *shared) std::exchange(*shared, nullptr)(std::move(started));
             QUERN_ASSERT(loading_ > 0);
             if (--loading_ == 0 && *shared) std::exchange(*shared, nullptr)({});
@@ -58,10 +66,10 @@ void HostedGroups::start(std::vector<storage::RecoveredGroup> recovered, Callbac
     }
 }
 
-void HostedGroups::start_group(GroupId group, const Uuid& incarnation, const std::vector<NodeId>& voters,
-                               storage::RecoveredGroup recovered, Callback<void(Result<void>)> ready) {
+void HostedGroups::start_group(GroupReplica::Options options, storage::RecoveredGroup recovered,
+                               Callback<void(Result<void>)> ready) {
+    const GroupId group = options.raft.group;
     const auto add_replica_of = [&](auto& service) {
-        GroupReplica::Options options = group_options(group, incarnation, voters);
         options.service = &service;
         auto replica = std::make_unique<GroupReplica>(host_, std::move(options), service);
         service.set_replica(*replica);
@@ -83,8 +91,7 @@ QueueService& HostedGroups::add_data(GroupId group) {
     return *data_.emplace(group, std::make_unique<QueueService>(host_, clock_, options)).first->second;
 }
 
-GroupReplica::Options HostedGroups::group_options(GroupId group, const Uuid& incarnation,
-                                                  const std::vector<NodeId>& voters) {
+GroupReplica::Options HostedGroups::group_options(GroupId group, const Uuid& incarnation) {
     GroupReplica::Options options;
     options.raft.group = group;
     options.raft.self = options_.self;
@@ -105,25 +112,68 @@ GroupReplica::Options HostedGroups::group_options(GroupId group, const Uuid& inc
     options.raft.hurried_vote_patience = tuning.hurried_vote_patience;
     options.raft.late_timer_grace = tuning.late_timer_grace;
     options.raft.faults = &host_.env().faults;
-    options.incarnation = incarnation;
-    options.initial.voters = voters;
+    options.incarnation = group == metadata_group ? metadata_incarnation(options_.cluster) : incarnation;
     options.snapshot_entries = options_.snapshot_entries;
     return options;
 }
 
-void HostedGroups::place(const std::function<void(GroupReplica&)>& started) {
-    if (loading_ > 0) return;
-    for (const metadata::GroupRecord& record : catalogue().groups()) {
-        const bool here = std::binary_search(record.replicas.begin(), record.replicas.end(), options_.self);
-        if (!here || record.id == metadata_group || replicas_.contains(record.id)) continue;
-        auto voted = unplaced_.extract(record.id);
-        start_group(record.id, record.incarnation, record.replicas,
-                    voted ? std::move(voted.mapped()) : storage::RecoveredGroup{},
-                    [this, started, id = record.id](const Result<void>& done) {
-                        QUERN_ASSERT(done.has_value());  // nothing to load
-                        started(*replicas_.at(id));
-                    });
-    }
+void HostedGroups::place(const metadata::GroupRecord& record, Callback<void(GroupReplica&)> started) {
+    QUERN_ASSERT(!holds(record.id));
+    GroupReplica::Options options = group_options(record.id, record.incarnation);
+    options.raft.settled_at = record.settled_at;
+    if (metadata::has(record.founders, options_.self)) options.initial.voters = record.first_voters;
+    if (PLANTED(newcomer_founds)) options.initial.voters = record.wanted();
+    auto voted = unplaced_.extract(record.id);
+    start_group(std::move(options), voted ? std::move(voted.mapped()) : storage::RecoveredGroup{},
+                [this, started = std::move(started), id = record.id](const Result<void>& done) mutable {
+                    QUERN_ASSERT(done.has_value());  // nothing to load
+                    started(*replicas_.at(id));
+                });
+}
+
+void HostedGroups::detach(GroupId group) {
+    auto replica = replicas_.extract(group);
+    if (!replica) return;
+    auto service = data_.extract(group);
+    leaving_[group] = {service ? std::move(service.mapped()) : nullptr, std::move(replica.mapped())};
+}
+
+bool HostedGroups::erase(GroupId group) {
+    const auto found = leaving_.find(group);
+    if (found == leaving_.end()) return true;
+    auto& [service, replica] = found->second;
+    if (replica == nullptr) return false;
+    // It may still believe that it leads. Then those who wait for it get their answers now.
+    if (replica->status().role != raft::Role::follower) replica->step_down();
+    if (!replica->is_idle() || (service != nullptr && !service->is_idle())) return false;
+    const bool recorded = replica->is_recorded();
+    replica->end_activities();
+    replica.reset();
+    service.reset();
+    if (group == metadata_group) metadata_.forget_replica();
+    if (recorded) write_erasure(group);
+    if (!recorded) leaving_.erase(found);
+    return !recorded;
+}
+
+// One record of the log does it. A node that is added again must not vote twice in a term, so term and vote stay.
+void HostedGroups::write_erasure(GroupId group) {
+    const storage::RecoveredGroup old = host_.storage().log_of(group);
+    if (ReplicaObserver* observer = host_.observer()) observer->erases(options_.self, group, old.term);
+    storage::GroupChange change;
+    change.group = group;
+    change.remove = change.create = true;
+    change.incarnation = old.incarnation;
+    change.has_hard_state = !PLANTED(erased_vote_forgotten);
+    change.term = old.term;
+    change.voted_for = old.voted_for;
+    host_.storage().write({std::move(change)}, guard_.wrap([this, group](Result<void> written) {
+        if (!written) return host_.storage_failed(written.error());
+        unplaced_[group] = host_.storage().log_of(group);
+        storage::remove_snapshots(host_.env().disk, group, guard_.wrap([this, group] { leaving_.erase(group); }));
+        host_.env().log.write(LogLevel::info, "host",
+                              "the replica of group " + std::to_string(group.value) + " is erased");
+    }));
 }
 
 void HostedGroups::free_log_space() {
@@ -145,10 +195,11 @@ QueueService* HostedGroups::data(GroupId group) const {
     return found != data_.end() ? found->second.get() : nullptr;
 }
 
-bool HostedGroups::healthy() const {
-    return catalogue().bootstrapped() && std::all_of(replicas_.begin(), replicas_.end(), [](const auto& entry) {
-               return entry.second->started() && entry.second->status().leader;
-           });
+bool HostedGroups::all_follow() const {
+    return std::ranges::all_of(replicas_, [](const auto& entry) {
+        const raft::Status status = entry.second->status();
+        return status.joining || (status.leader && !status.recovering);
+    });
 }
 
 wire::GroupStatusAnswer HostedGroups::status() const {

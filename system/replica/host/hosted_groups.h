@@ -1,11 +1,9 @@
-// The groups of this node: group 0, which is the catalogue, and the data groups that were found on disk or that the
-// catalogue has placed here. Each has a state machine and a replica that drives it.
+// The groups of this node: those that were found on disk, and those that the catalogue has placed here (placing.h).
+// Each has a state machine and a replica that drives it. Group 0 is the catalogue, which is empty while it is not here.
 //
-// A group that is no longer placed here stays until a command of its own removes it. Data is never deleted because
-// something suggests that it is not needed (faults.md 3.23).
+//   unplaced ─place()→ running ─detach()→ leaving ─erase()→ unplaced
 #pragma once
 
-#include <functional>
 #include <map>
 #include <memory>
 #include <vector>
@@ -25,11 +23,21 @@ public:
     // `catalogue_changed` runs after entries that raised the catalogue's version.
     HostedGroups(GroupHost& host, ClusterClock& clock, const HostOptions& options, Callback<void()> catalogue_changed);
 
-    // Starts group 0 and the groups found on disk. `ready` runs when all of them have started, or with the first error.
-    // A data group that has only voted so far waits for place(), since it has no first entry to name its voters.
+    // Starts the groups found on disk, and on a founder group 0. `ready` runs when all of them have started, or with the
+    // first error. Any other group without a log waits for place(), since nothing says whether this node founds it.
     void start(std::vector<storage::RecoveredGroup> found, Callback<void(Result<void>)> ready);
-    // Starts the groups that the catalogue places here and that do not run yet. `started` runs for each.
-    void place(const std::function<void(GroupReplica&)>& started);
+    // True if the group runs or is leaving.
+    bool holds(GroupId group) const { return replicas_.contains(group) || leaving_.contains(group); }
+    // Starts a group that it does not hold, as a founder or as a newcomer.
+    void place(const metadata::GroupRecord& record, Callback<void(GroupReplica&)> started);
+    // Lets no more messages and requests reach the group, if it runs.
+    void detach(GroupId group);
+    // Erases a detached group, once it has ended what it was doing. Its term and vote stay. Call this until it returns
+    // true: then nothing else of the group is left, durably.
+    bool erase(GroupId group);
+    // Notes that a permission was taken away at this version of the catalogue.
+    void permissions_changed(CatalogueVersion policy_version);
+    CatalogueVersion policy_version() const { return policy_version_; }
     // Has the groups that hold the oldest part of a long log take a snapshot now. Groups with little traffic take few
     // otherwise.
     void free_log_space();
@@ -37,27 +45,32 @@ public:
     const Replicas& replicas() const { return replicas_; }
     GroupReplica* replica(GroupId group) const;  // null: not here
     QueueService* data(GroupId group) const;     // null: not here
-    GroupReplica& metadata_replica() const { return *replicas_.at(metadata_group); }
     CatalogueService& metadata() { return metadata_; }
     const metadata::Catalogue& catalogue() const { return metadata_.catalogue(); }
     const MessageRoom& message_room() const { return message_room_; }
     RecentUsers& recent_users() { return recent_users_; }
-    // True if the catalogue is there and all groups know their leaders.
-    bool healthy() const;
+    // True if each replica that votes knows a leader, and has no damage to repair.
+    bool all_follow() const;
     wire::GroupStatusAnswer status() const;
 
     void list_work(OpenWork& work) const {
         work.add("groups that load", loading_);
+        work.add("replicas to erase", leaving_.size());
         metadata_.list_work(work);
         for (const auto& [group, service] : data_) service->list_work(work);
         for (const auto& [group, replica] : replicas_) replica->list_work(work);
     }
 
 private:
-    void start_group(GroupId group, const Uuid& incarnation, const std::vector<NodeId>& voters,
-                     storage::RecoveredGroup recovered, Callback<void(Result<void>)> ready);
+    struct Leaving {
+        std::unique_ptr<QueueService> service;  // null for group 0
+        std::unique_ptr<GroupReplica> replica;  // null while its erasure is being written
+    };
+    void start_group(GroupReplica::Options options, storage::RecoveredGroup recovered,
+                     Callback<void(Result<void>)> ready);
+    void write_erasure(GroupId group);
     QueueService& add_data(GroupId group);
-    GroupReplica::Options group_options(GroupId group, const Uuid& incarnation, const std::vector<NodeId>& voters);
+    GroupReplica::Options group_options(GroupId group, const Uuid& incarnation);
 
     GroupHost& host_;
     ClusterClock& clock_;
@@ -70,6 +83,8 @@ private:
     std::map<GroupId, std::unique_ptr<QueueService>> data_;
     Replicas replicas_;
     std::map<GroupId, storage::RecoveredGroup> unplaced_;  // found on disk without a log
+    std::map<GroupId, Leaving> leaving_;
+    CatalogueVersion policy_version_;
     size_t loading_ = 0;
     LifeGuard guard_;
 };

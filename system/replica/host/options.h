@@ -21,11 +21,15 @@ struct HostOptions {
     NodeId self;
     Endpoint peer_at;
     const ClusterKeys* keys = nullptr;  // outlives the host
-    // The cluster's first nodes, this one included. All of them host the metadata group. The list is the same on every
-    // node.
+    // The cluster's first nodes, which found the metadata group. The list is the same on all of them. It is empty on
+    // other nodes.
     std::vector<metadata::NodeRecord> nodes;
+    std::vector<metadata::NodeRecord> known;  // nodes that this one has heard of before it started
+    metadata::NodeRecord own;                 // its address, zone and certificate
     uint32_t data_groups = 4;
     uint32_t replication = 3;
+    uint32_t first_level = metadata::newest_level;
+    metadata::Balance first_balance = metadata::Balance::on;
     metadata::UserRecord first_user;  // its key is sealed
     Duration election_timeout = Duration::milliseconds(1000);
     Duration heartbeat_interval = Duration::milliseconds(100);

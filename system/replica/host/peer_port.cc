@@ -26,13 +26,19 @@ std::string described(const wire::Leading& news) {
     return text;
 }
 
+// Returns the id of a storage node; 0 for a balancer, whose number may be that of any node, and for one that joins.
+NodeId storage_node(const std::string& name) {
+    const std::optional<link::NodeName> node = link::parse_node_name(name);
+    return node && node->uuid ? node->id : NodeId{};
+}
+
 }  // namespace
 
-PeerPort::PeerPort(Env& env, const HostOptions& options, const metadata::Catalogue& catalogue, PeerRequests& node,
+PeerPort::PeerPort(Env& env, const HostOptions& options, const ClusterView& view, PeerRequests& node,
                    SessionEvents events)
     : env_(env),
       options_(options),
-      catalogue_(catalogue),
+      view_(view),
       node_(node),
       events_(std::move(events)),
       process_(env.entropy.next() | 1),
@@ -51,15 +57,23 @@ Result<void> PeerPort::open() {
     options.port = wire::Port::peer;
     options.greetings_max = options_.greetings_max;
     acceptor_ = std::make_unique<link::Acceptor>(env_, options, *this);
-    for (const metadata::NodeRecord& node : options_.nodes) acceptor_->know(node.host);
+    nodes_changed();
     return acceptor_->start();
+}
+
+void PeerPort::nodes_changed() {
+    for (const auto& [id, node] : view_.nodes()) {
+        if (node.state != metadata::NodeStateKind::removed) acceptor_->know(node.host);
+    }
+    for (auto at = sessions_.begin(); at != sessions_.end();) {
+        PeerSession& session = *(at++)->second;
+        if (const Result<void> admitted = admit(session.name()); !admitted) session.end(admitted.error());
+    }
 }
 
 bool PeerPort::heard_from(NodeId node, Instant since) const {
     return std::any_of(sessions_.begin(), sessions_.end(), [node, since](const auto& entry) {
-        if (entry.second->heard() < since) return false;
-        const std::optional<link::NodeName> name = link::parse_node_name(entry.second->name());
-        return name && name->id == node;
+        return entry.second->heard() >= since && storage_node(entry.second->name()) == node;
     });
 }
 
@@ -77,29 +91,32 @@ wire::HelloReply PeerPort::greeting() {
     wire::HelloReply reply;
     reply.cluster = options_.cluster;
     reply.node = options_.self;
-    reply.time = catalogue_.time();
+    reply.time = view_.time();
     reply.process = process_;
     return reply;
 }
 
 void PeerPort::find_secret(const std::string& name, const std::string&, Callback<void(Result<link::Secrets>)> done) {
-    if (!link::parse_node_name(name)) return done(link::Secrets{});
-    link::Secrets secrets;
-    for (const ClusterKeys::Keys& keys : options_.keys->all()) secrets.push_back(keys.peer);
-    done(std::move(secrets));
+    done(link::node_secrets(*options_.keys, name));
 }
 
-// Refuses a node that the catalogue knows with another disk. A node whose disk was wiped comes back under another uuid.
-// It has forgotten what it promised, and must not take part under its old id (R11).
+// Refuses a node that was removed, and one that the catalogue knows with another disk. Such a node has forgotten what it
+// promised, and must not take part under its old id (R11).
 Result<void> PeerPort::admit(const std::string& name) {
     const std::optional<link::NodeName> node = link::parse_node_name(name);
     QUERN_ASSERT(node.has_value());  // find_secret() knew it
-    const metadata::NodeRecord* known = catalogue_.find_node(node->id);
-    if (known == nullptr || !known->uuid || known->uuid == node->uuid) return {};
-    const std::string reason = "node " + std::to_string(node->id.value) +
-                               " joined the cluster with another disk; give the new disk a new node id";
-    env_.log.write(LogLevel::error, "host", "refused " + printable(name) + ": " + reason);
-    return fail(ErrorCode::unauthenticated, reason);
+    const metadata::NodeRecord* known = view_.node(storage_node(name));
+    if (known == nullptr) return {};
+    if (known->state == metadata::NodeStateKind::removed) return fail(was_removed(known->id));
+    if (known->uuid && known->uuid != node->uuid) {
+        Error reason = has_another_disk(known->id);
+        env_.log.write(LogLevel::error, "host", "refused " + printable(name) + ": " + reason.detail);
+        return fail(std::move(reason));
+    }
+    if (known->certificate_number() == node->certificate_number()) return {};
+    return fail(ErrorCode::certificate_refused,
+                fmt::format("node {} has to show a certificate for {}", known->id.value,
+                            link::certificate_name(options_.cluster, known->certificate_number())));
 }
 
 void PeerPort::on_session(std::unique_ptr<link::FrameConnection> connection, const std::string& name) {
@@ -109,7 +126,7 @@ void PeerPort::on_session(std::unique_ptr<link::FrameConnection> connection, con
         std::make_unique<PeerSession>(env_, node_, std::move(connection), name, [this, id] { session_ended(id); });
     session->tell(leading_.all());
     sessions_.emplace(id, std::move(session));
-    if (const std::optional<link::NodeName> node = link::parse_node_name(name)) events_.on_began(node->id);
+    if (const NodeId node = storage_node(name)) events_.on_began(node);
 }
 
 void PeerPort::tell_leading(const wire::Leading& news) {
@@ -123,10 +140,10 @@ void PeerPort::session_ended(uint64_t session) {
     const auto found = sessions_.find(session);
     if (found == sessions_.end()) return;
     if (sessions_ended_.empty() && !PLANTED(ended_sessions_kept)) env_.loop.post(guard_.wrap([this] { clear_up(); }));
-    const std::optional<link::NodeName> node = link::parse_node_name(found->second->name());
+    const NodeId node = storage_node(found->second->name());
     sessions_ended_.push_back(std::move(found->second));
     sessions_.erase(found);
-    if (node) events_.on_ended(node->id);
+    if (node) events_.on_ended(node);
 }
 
 // Cancels the requests of ended sessions, some in each turn of the loop: all clients of a balancer may have had some

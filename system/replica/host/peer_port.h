@@ -9,7 +9,7 @@
 
 #include "system/base/open_work.h"
 #include "system/link/acceptor.h"
-#include "system/metadata/catalogue.h"
+#include "system/replica/host/cluster_view.h"
 #include "system/replica/host/leading_notices.h"
 #include "system/replica/host/options.h"
 #include "system/replica/host/peer_requests.h"
@@ -20,14 +20,13 @@ class PeerSession;
 
 class PeerPort final : public link::AcceptorHandler {
 public:
-    // These run when a node or a balancer has logged in, and when its session has ended.
+    // These run when a storage node has logged in, and when its session has ended.
     struct SessionEvents {
         Callback<void(NodeId)> on_began;
         Callback<void(NodeId)> on_ended;
     };
     // Sessions bring their requests to `node`.
-    PeerPort(Env& env, const HostOptions& options, const metadata::Catalogue& catalogue, PeerRequests& node,
-             SessionEvents events);
+    PeerPort(Env& env, const HostOptions& options, const ClusterView& view, PeerRequests& node, SessionEvents events);
     ~PeerPort() override;
 
     // Opens the port. The error may be address_in_use.
@@ -35,6 +34,8 @@ public:
     const Endpoint& local() const { return acceptor_->local(); }
     // Notes that a node is at this address.
     void know(const std::string& address) { acceptor_->know(address); }
+    // Notes that the view has other records of nodes. Sessions of those that may not come in any more are ended.
+    void nodes_changed();
     // True if a session of this node has brought anything since then.
     bool heard_from(NodeId node, Instant since) const;
     // Ends all sessions, and sends the other ends the reason.
@@ -61,7 +62,7 @@ private:
 
     Env& env_;
     const HostOptions& options_;
-    const metadata::Catalogue& catalogue_;
+    const ClusterView& view_;
     PeerRequests& node_;
     SessionEvents events_;
     const uint64_t process_;  // HelloReply::process

@@ -11,7 +11,7 @@ GroupReplica* PeerService::started_replica(GroupId group) const {
 
 uint64_t PeerService::forward(const wire::Forward& request, Responder done) {
     QueueService* service = turn_.stopped() ? nullptr : groups_.data(request.header.group);
-    return routes_.forward(service, request, groups_.catalogue().policy_version(), std::move(done));
+    return routes_.forward(service, request, groups_.policy_version(), std::move(done));
 }
 
 uint64_t PeerService::relay(wire::Relay relay, Callback<void(Result<wire::Frame>)> done) {
@@ -32,8 +32,10 @@ void PeerService::receive_raft(std::vector<wire::RaftMessage> messages) {
 }
 
 wire::Pong PeerService::answer_ping(const wire::Ping& ping) const {
-    return {ping.sent, host_.env().clock.wall(), links_.reachability().reached(host_.env().clock.now()), told_room(),
-            links_.lacks_time(host_.self())};
+    return {
+        ping.sent,           host_.env().clock.wall(),        links_.reachability().reached(host_.env().clock.now()),
+        told_room(),         links_.lacks_time(host_.self()), metadata::newest_level,
+        groups_.all_follow()};
 }
 
 // Returns the room that is reported to other nodes. It is never zero except for a full disk: users who hold little must
@@ -62,16 +64,37 @@ void PeerService::repair(const wire::RepairRequest& request, RepairServer::Answe
 }
 
 void PeerService::query(wire::Query query, QueryDone done) {
+    std::optional<wire::QueryReply> reply = answer_here(query);
+    if (!reply) return groups_.metadata().query(std::move(query), std::move(done));
+    host_.env().loop.post(
+        guard_.wrap([reply = std::move(*reply), done = std::move(done)]() mutable { done(std::move(reply)); }));
+}
+
+// Returns the answer, unless the query is for the catalogue on this node.
+std::optional<wire::QueryReply> PeerService::answer_here(const wire::Query& query) {
+    if (const auto* transfer = std::get_if<wire::TransferLeader>(&query)) return transfer_leader(*transfer);
+    wire::QueryReply reply = own_reply();
     if (std::holds_alternative<wire::GroupStatus>(query)) {
-        host_.env().loop.post(guard_.wrap([this, done = std::move(done)]() mutable { done(group_status()); }));
-        return;
+        wire::GroupStatusAnswer status = groups_.status();
+        membership_.describe(status);
+        reply.answer = std::move(status);
+        return reply;
     }
-    if (const auto* transfer = std::get_if<wire::TransferLeader>(&query)) {
-        host_.env().loop.post(
-            [reply = transfer_leader(*transfer), done = std::move(done)]() mutable { done(std::move(reply)); });
-        return;
+    if (const auto* meet = std::get_if<wire::Meet>(&query)) {
+        membership_.meet(meet->nodes);
+        reply.answer = wire::MeetAnswer{membership_.view().node_list()};
+        return reply;
     }
-    groups_.metadata().query(std::move(query), std::move(done));
+    if (groups_.replica(metadata_group) == nullptr) {
+        reply.error = Error(ErrorCode::not_leader);
+        reply.leader = membership_.catalogue_leader();
+        return reply;
+    }
+    const auto* change = std::get_if<wire::Change>(&query);
+    std::optional<Error> objection = change == nullptr ? std::nullopt : membership_.seat().objection(change->command);
+    if (!objection) return std::nullopt;
+    reply.error = std::move(*objection);
+    return reply;
 }
 
 wire::QueryReply PeerService::transfer_leader(const wire::TransferLeader& transfer) {
@@ -87,14 +110,14 @@ wire::QueryReply PeerService::transfer_leader(const wire::TransferLeader& transf
     return reply;
 }
 
-wire::QueryReply PeerService::group_status() const {
-    const metadata::Catalogue& catalogue = groups_.catalogue();
+wire::QueryReply PeerService::own_reply() const {
+    const ClusterView& view = membership_.view();
     wire::QueryReply reply;
-    reply.version = catalogue.version();
-    reply.policy_version = catalogue.policy_version();
+    reply.version = view.version();
+    reply.policy_version = view.policy_version();
     reply.cluster = options_.cluster;
-    reply.time = catalogue.time();
-    reply.answer = groups_.status();
+    reply.time = view.time();
+    reply.level = view.level();
     return reply;
 }
 

@@ -6,7 +6,7 @@
 
 #include "system/base/open_work.h"
 #include "system/base/tuning.h"
-#include "system/replica/host/hosted_groups.h"
+#include "system/replica/host/membership.h"
 #include "system/replica/host/peer_requests.h"
 #include "system/replica/host/request_routes.h"
 #include "system/replica/host/turn.h"
@@ -19,13 +19,14 @@ class PeerService final : public PeerRequests {
 public:
     // All arguments outlive this object. The first request may come once the node's storage is open.
     PeerService(GroupHost& host, const HostOptions& options, HostedGroups& groups, Turn& turn, PeerLinks& links,
-                SnapshotExchange& snapshots)
+                SnapshotExchange& snapshots, Membership& membership)
         : host_(host),
           options_(options),
           groups_(groups),
           turn_(turn),
           links_(links),
           snapshots_(snapshots),
+          membership_(membership),
           repairs_(snapshots, host.env().tuning.loaded_bytes_max),
           routes_(host.env(), links) {}
 
@@ -43,7 +44,8 @@ public:
 
 private:
     GroupReplica* started_replica(GroupId group) const;
-    wire::QueryReply group_status() const;
+    std::optional<wire::QueryReply> answer_here(const wire::Query& query);
+    wire::QueryReply own_reply() const;
     wire::QueryReply transfer_leader(const wire::TransferLeader& transfer);
     Room told_room() const;
 
@@ -53,6 +55,7 @@ private:
     Turn& turn_;
     PeerLinks& links_;
     SnapshotExchange& snapshots_;
+    Membership& membership_;
     RepairServer repairs_;
     RequestRoutes routes_;
     LifeGuard guard_;

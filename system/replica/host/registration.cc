@@ -1,24 +1,15 @@
 #include "system/replica/host/registration.h"
 
-#include <fmt/format.h>
+#include <algorithm>
 
 namespace quern::replica {
 
-namespace {
-
-bool is_success(const wire::Frame& frame) {
-    const Result<wire::QueryReply> reply = wire::decode_query_reply(frame);
-    const auto* answer = reply ? std::get_if<wire::ChangeAnswer>(&reply->answer) : nullptr;
-    return answer != nullptr && std::holds_alternative<metadata::NodeRecord>(answer->reply.result);
-}
-
-}  // namespace
-
 void Registration::bootstrap_if_needed() {
-    if (bootstrapping_ || groups_.catalogue().bootstrapped()) return;
+    const GroupReplica* replica = groups_.replica(metadata_group);
+    if (bootstrapping_ || replica == nullptr || groups_.catalogue().bootstrapped()) return;
     Env& env = host_.env();
     // Without an agreed time the catalogue would refuse it, and the pong that brings the time would find it under way.
-    if (!groups_.metadata_replica().status().leader_ready || !links_.clock().time(env.clock.now())) return;
+    if (!replica->status().leader_ready || !links_.clock().time(env.clock.now())) return;
     bootstrapping_ = true;
     metadata::Bootstrap bootstrap;
     bootstrap.cluster = options_.cluster;
@@ -27,6 +18,8 @@ void Registration::bootstrap_if_needed() {
     bootstrap.replication = options_.replication;
     bootstrap.seed = {env.entropy.next(), env.entropy.next()};
     bootstrap.first_user = options_.first_user;
+    bootstrap.level = options_.first_level;
+    bootstrap.balance = options_.first_balance;
     metadata::Command command;
     command.operation = std::move(bootstrap);
     groups_.metadata().submit(std::move(command), guard_.wrap([this](Result<metadata::Reply> reply) {
@@ -37,28 +30,28 @@ void Registration::bootstrap_if_needed() {
     }));
 }
 
-void Registration::register_disk() {
-    const metadata::NodeRecord* known = groups_.catalogue().find_node(options_.self);
-    const NodeUuid& own = host_.storage().superblock().node_uuid;
-    if (known == nullptr || known->uuid == own) return;
-    if (known->uuid) {
-        return host_.storage_failed(Error(
-            ErrorCode::data_foreign, fmt::format("node {} joined the cluster with another disk", options_.self.value)));
-    }
-    if (registered_) return;
+void Registration::register_node(const ClusterView& view, Callback<void()> done) {
+    const metadata::NodeRecord* known = view.node(options_.self);
+    if (known == nullptr || !known->version) return;
     metadata::NodeRecord record = *known;
-    record.uuid = own;
-    metadata::Command command;
-    command.operation = metadata::UpdateNode{std::move(record)};
-    const NodeId leader = groups_.metadata_replica().status().leader;
-    if (leader == options_.self) return groups_.metadata().submit(std::move(command), [](auto) {});
-    link::Link* link = links_.connected(leader);
-    if (link == nullptr) return;
-    link->request(wire::FrameKind::query, wire::encode(wire::Query(wire::Change{std::move(command)})),
-                  host_.env().clock.now() + options_.ping_interval,
-                  guard_.wrap([this](const Result<wire::Frame>& frame) {
-                      if (frame && is_success(*frame)) registered_ = true;
-                  }));
+    record.uuid = host_.storage().superblock().node_uuid;
+    if (known->state == metadata::NodeStateKind::removed) return host_.storage_failed(was_removed(options_.self));
+    if (known->uuid && known->uuid != record.uuid) return host_.storage_failed(has_another_disk(options_.self));
+    if (view.level() >= metadata::elastic_level) record.zone = options_.own.zone;
+    if (std::ranges::count(options_.nodes, options_.self, &metadata::NodeRecord::id) == 0) {
+        record.host = options_.own.host;
+        record.peer_port = options_.own.peer_port;
+        record.client_port = options_.own.client_port;
+    }
+    if (record == *known || known->version == replaced_ || std::exchange(registering_, true)) return;
+    calls_.change(
+        metadata::UpdateNode{std::move(record)},
+        guard_.wrap([this, version = known->version, done = std::move(done)](const Result<void>& changed) mutable {
+            registering_ = false;
+            if (!changed) return;
+            replaced_ = version;
+            done();
+        }));
 }
 
 }  // namespace quern::replica

@@ -83,6 +83,7 @@ void Relays::check_invariants() const {
 
 // Cancels a request on the link. The other node need not answer it any more. Returns false if it never got it.
 bool Relays::withdraw(const Relayed& relayed) {
+    if (!links_.has(relayed.to)) return true;  // it was removed meanwhile
     link::Link& link = links_.link(relayed.to);
     if (!link.cancel(relayed.number)) return false;
     if (relayed.kind == wire::FrameKind::forward) {

@@ -5,8 +5,13 @@
 
 namespace quern::replica {
 
-ClusterClock::ClusterClock(const Options& options, NodeId self, size_t nodes)
-    : options_(options), self_(self), majority_(nodes / 2 + 1) {}
+ClusterClock::ClusterClock(const Options& options, NodeId self, std::vector<NodeId> voters)
+    : options_(options), self_(self), voters_(std::move(voters)) {}
+
+void ClusterClock::set_voters(std::vector<NodeId> voters, std::vector<NodeId> next_voters) {
+    voters_ = std::move(voters);
+    next_voters_ = std::move(next_voters);
+}
 
 void ClusterClock::sample(NodeId peer, Instant asked, Instant answered, const WallReading& wall) {
     if (answered < asked || wall.latest < wall.earliest) return;
@@ -17,6 +22,11 @@ void ClusterClock::sample(NodeId peer, Instant asked, Instant answered, const Wa
 void ClusterClock::own(Instant now, const WallReading& wall) { sample(self_, now, now, wall); }
 
 std::optional<int64_t> ClusterClock::agreed_offset(Instant now) const {
+    const std::optional<int64_t> offset = agreed_offset(voters_, now);
+    return offset || next_voters_.empty() ? offset : agreed_offset(next_voters_, now);
+}
+
+std::optional<int64_t> ClusterClock::agreed_offset(const std::vector<NodeId>& voters, Instant now) const {
     struct Edge {
         int64_t at;
         int step;  // +1 opens an interval, -1 closes it
@@ -24,7 +34,7 @@ std::optional<int64_t> ClusterClock::agreed_offset(Instant now) const {
     std::vector<Edge> edges;
     for (const auto& [peer, sample] : samples_) {
         const Duration age = now - sample.taken;
-        if (age > options_.sample_age_max) continue;
+        if (age > options_.sample_age_max || std::ranges::find(voters, peer) == voters.end()) continue;
         const int64_t widen = age.ns / 1'000'000 * options_.drift_ppm;
         edges.push_back({sample.low_ns - widen, +1});
         edges.push_back({sample.high_ns + widen, -1});
@@ -47,7 +57,7 @@ std::optional<int64_t> ClusterClock::agreed_offset(Instant now) const {
             high = edges[i + 1].at;  // an opening edge is never the last
         }
     }
-    if (best < majority_) return std::nullopt;
+    if (best <= voters.size() / 2) return std::nullopt;
     return low + (high - low) / 2;
 }
 

@@ -9,6 +9,7 @@
 
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "system/base/error.h"
 #include "system/base/ids.h"
@@ -25,7 +26,12 @@ public:
         // Without agreement, the last agreed time runs on with the monotonic clock for at most this long.
         Duration holdover_max = Duration::seconds(60);
     };
-    ClusterClock(const Options& options, NodeId self, size_t nodes);
+    // The clocks of `voters` count, whether or not `self` is one of them.
+    ClusterClock(const Options& options, NodeId self, std::vector<NodeId> voters);
+    // Sets whose clocks count. While they change, a majority of either list is enough: the change needs a time to end,
+    // and the old ones may be gone by then.
+    void set_voters(std::vector<NodeId> voters, std::vector<NodeId> next_voters);
+    void forget(NodeId peer) { samples_.erase(peer); }
 
     void sample(NodeId peer, Instant asked, Instant answered, const WallReading& wall);
     void own(Instant now, const WallReading& wall);
@@ -45,11 +51,13 @@ private:
     };
     // Returns the middle of the interval that most samples share; nothing if these are no majority.
     std::optional<int64_t> agreed_offset(Instant now) const;
+    std::optional<int64_t> agreed_offset(const std::vector<NodeId>& voters, Instant now) const;
     bool holds_over(Instant now) const { return offset_ && now - agreed_at_ <= options_.holdover_max; }
 
     Options options_;
     NodeId self_;
-    size_t majority_;
+    std::vector<NodeId> voters_;
+    std::vector<NodeId> next_voters_;
     std::map<NodeId, Sample> samples_;
     std::optional<int64_t> offset_;
     Instant agreed_at_;

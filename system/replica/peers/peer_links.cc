@@ -10,12 +10,22 @@
 
 namespace quern::replica {
 
+namespace {
+
+std::vector<NodeId> ids_of(const std::vector<metadata::NodeRecord>& nodes) {
+    std::vector<NodeId> ids;
+    for (const metadata::NodeRecord& node : nodes) ids.push_back(node.id);
+    return ids;
+}
+
+}  // namespace
+
 PeerLinks::PeerLinks(Env& env, Options options, PeerLinksHandler& handler)
     : env_(env),
       options_(std::move(options)),
       handler_(handler),
       clock_({.sample_age_max = env.tuning.clock_sample_age_max, .holdover_max = env.tuning.clock_holdover_max},
-             options_.self, options_.nodes.size()),
+             options_.self, ids_of(options_.nodes)),
       outbox_(env, options_.self, options_.observer,
               [this](NodeId to) { return reachability_.relay_to(to, env_.clock.now()); }),
       reachability_(options_.self, ping_patience()) {}
@@ -27,30 +37,51 @@ Duration PeerLinks::link_patience() const {
 }
 
 void PeerLinks::connect(const NodeUuid& uuid) {
-    for (const metadata::NodeRecord& node : options_.nodes) {
-        if (node.id == options_.self || !node.storage) continue;
-        link::Link::Options options;
-        options.endpoint = {node.host, node.peer_port};
-        options.port = wire::Port::peer;
-        options.name = link::to_string({options_.self, uuid});
-        options.certificate = link::certificate_name(options_.cluster, node.id);
-        options.secret = options_.keys->current().peer;
-        options.software = "quernd";
-        options.frame_bytes_max = limits::frame_bytes_max_peer;
-        options.backoff_max = options.refusal_pause = env_.tuning.peer_redial_max;
-        options.redial_at_once = true;
-        options.backoff_min = env_.tuning.peer_redial_min;
-        // If a ping gets no answer, and nothing else comes either, the stream may be half-open.
-        options.silence_max = ping_patience();
-        // An attempt to connect may begin while nothing comes through. It must not last for several elections after
-        // that.
-        options.handshake_timeout = link_patience();
-        const AnswerTimes answers(options_.ping_interval, options_.election_timeout);
-        Peer& peer = peers_.emplace(node.id, Peer{answers}).first->second;
-        peer.link = std::make_unique<link::Link>(env_, std::move(options), *this);
-        outbox_.set_link(node.id, peer.link.get());
-        peer.link->start();
+    uuid_ = uuid;
+    for (const metadata::NodeRecord& node : options_.nodes) set_node(node);
+}
+
+void PeerLinks::set_node(const metadata::NodeRecord& record) {
+    if (record.id == options_.self || !record.storage) return;
+    const auto configured = std::ranges::find(options_.nodes, record.id, &metadata::NodeRecord::id);
+    const metadata::NodeRecord& node = configured == options_.nodes.end() ? record : *configured;
+    const bool wanted = record.state != metadata::NodeStateKind::removed;
+    if (const auto old = peers_.find(node.id); old != peers_.end()) {
+        const Endpoint& at = old->second.link->options().endpoint;
+        if (wanted && at.host == node.host && at.port == node.peer_port) return;
+        link::destroy_when_answered(env_.loop, std::move(old->second.link));
+        peers_.erase(old);
+        outbox_.set_link(node.id, nullptr);
+        reachability_.forget(node.id);
+        clock_.forget(node.id);
+        handler_.on_link_changed(node.id, raft::LinkChange::lost);
     }
+    if (wanted) add_peer(node);
+}
+
+void PeerLinks::add_peer(const metadata::NodeRecord& node) {
+    link::Link::Options options;
+    options.endpoint = {node.host, node.peer_port};
+    options.port = wire::Port::peer;
+    options.name = link::to_string({options_.self, uuid_, options_.certificate});
+    options.certificate = link::certificate_name(options_.cluster, node.certificate_number());
+    options.node = node.id;
+    options.secret = options_.keys->current().peer;
+    options.software = "quernd";
+    options.frame_bytes_max = limits::frame_bytes_max_peer;
+    options.backoff_max = options.refusal_pause = env_.tuning.peer_redial_max;
+    options.redial_at_once = true;
+    options.backoff_min = env_.tuning.peer_redial_min;
+    // If a ping gets no answer, and nothing else comes either, the stream may be half-open.
+    options.silence_max = ping_patience();
+    // An attempt to connect may begin while nothing comes through. It must not last for several elections after
+    // that.
+    options.handshake_timeout = link_patience();
+    const AnswerTimes answers(options_.ping_interval, options_.election_timeout);
+    Peer& peer = peers_.emplace(node.id, Peer{answers}).first->second;
+    peer.link = std::make_unique<link::Link>(env_, std::move(options), *this);
+    outbox_.set_link(node.id, peer.link.get());
+    peer.link->start();
 }
 
 void PeerLinks::keys_changed(bool anew) {
@@ -61,14 +92,14 @@ void PeerLinks::keys_changed(bool anew) {
 void PeerLinks::ping() {
     const Instant now = env_.clock.now();
     clock_.own(now, env_.clock.wall());
-    without_time_since_ = clock_.knows_time(now) ? std::nullopt : std::optional(without_time_since_.value_or(now));
+    without_time_since_ = clock_.time(now) ? std::nullopt : std::optional(without_time_since_.value_or(now));
     for (auto& [id, peer] : peers_) {
         if (!peer.link->up()) continue;
         peer.link->request(wire::FrameKind::ping, wire::encode(wire::Ping{now}), now + ping_patience(),
                            guard_.wrap([this, node = id, now](Result<wire::Frame> frame) {
                                if (!frame) return handler_.on_link_changed(node, raft::LinkChange::lost);
                                Result<wire::Pong> pong = wire::decode_pong(*frame);
-                               if (pong) on_pong(node, now, std::move(*pong));
+                               if (pong && has(node)) on_pong(node, now, std::move(*pong));
                            }));
     }
 }
@@ -79,9 +110,11 @@ void PeerLinks::on_pong(NodeId node, Instant sent, wire::Pong pong) {
     Peer& peer = peers_.at(node);
     peer.room = pong.room;
     peer.lacks_time = pong.lacks_time;
+    peer.ready = pong.ready;
     peer.answers.add(now - sent, now);
     reachability_.on_pong(node, std::move(pong.reaches), now);
     clock_.sample(node, sent, now, pong.wall);
+    if (std::exchange(peer.level, std::max(pong.level, metadata::fixed_level)) == 0) handler_.on_peer_met(node);
     handler_.on_pong();
 }
 
@@ -111,6 +144,11 @@ Duration PeerLinks::slowest_answer() const {
 void PeerLinks::ask(NodeId to, wire::FrameKind kind, wire::Encoded message, Instant deadline,
                     Callback<void(Result<wire::Frame>)> done) {
     const Instant now = env_.clock.now();
+    if (!has(to)) {
+        return env_.loop.post(guard_.wrap([done = std::move(done)]() mutable {
+            done(fail(ErrorCode::connection_refused, "the node is not known here"));
+        }));
+    }
     link::Link& direct = link(to);
     const NodeId relay = direct.up() ? NodeId{} : reachability_.relay_to(to, now);
     if (!relay) {
@@ -144,6 +182,11 @@ std::vector<NodeId> PeerLinks::nodes() const {
 Room PeerLinks::room(NodeId node) const {
     const auto peer = peers_.find(node);
     return peer == peers_.end() ? Room{} : peer->second.room;
+}
+
+std::pair<uint32_t, Instant> PeerLinks::level(NodeId node) const {
+    const auto peer = peers_.find(node);
+    return peer == peers_.end() ? std::pair(0u, Instant{}) : std::pair(peer->second.level, peer->second.up_since);
 }
 
 bool PeerLinks::lacks_time(NodeId node) const {
@@ -187,6 +230,7 @@ void PeerLinks::on_link_up(link::Link& link, const wire::HelloReply& server) {
         peer.process = server.process;
         peer.met = true;
         peer.refused = false;
+        peer.up_since = env_.clock.now();
         reachability_.link_up(id);
         if (another) report_death(id);  // of the process that we knew
         if (options_.observer != nullptr) options_.observer->peer_met(options_.self, id, server.process);
@@ -200,12 +244,14 @@ void PeerLinks::on_link_down(link::Link& link, const Error& reason) {
         if (peer.link.get() != &link) continue;
         peer.room = {};
         peer.lacks_time = false;
+        peer.level = 0;
         peer.refused = reason.code == ErrorCode::connection_refused;
         reachability_.link_down(id);
         handler_.on_link_changed(id, raft::LinkChange::lost);
         look_for_death(id);
     }
     log_refusal(link, reason);
+    if (reason.code == ErrorCode::data_foreign) handler_.on_expelled(reason);
 }
 
 // Logs only errors that an operator has to fix. Links come and go without that.

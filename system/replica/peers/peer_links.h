@@ -34,6 +34,10 @@ public:
     virtual void on_link_made(const std::string& address) = 0;
     // Reports that a peer has answered a ping.
     virtual void on_pong() = 0;
+    // Reports that a peer has answered its first ping on a new connection.
+    virtual void on_peer_met(NodeId /*peer*/) {}
+    // Reports that a peer says that this node is no part of the cluster any more.
+    virtual void on_expelled(const Error& /*reason*/) {}
     // True if a connection that the peer made to this node has brought anything since then.
     virtual bool heard_from(NodeId peer, Instant since) const = 0;
 };
@@ -44,7 +48,8 @@ public:
         NodeId self;
         ClusterId cluster;
         const ClusterKeys* keys = nullptr;        // outlives the links
-        std::vector<metadata::NodeRecord> nodes;  // all nodes of the cluster, this one included
+        std::vector<metadata::NodeRecord> nodes;  // of the configuration; their addresses here are the ones that count
+        NodeId certificate{};                     // the number in the name of this node's certificate; 0: its id
         Duration election_timeout;
         Duration ping_interval;
         ReplicaObserver* observer = nullptr;  // null: none
@@ -52,8 +57,10 @@ public:
     // Calls `handler` from the loop, and from within ping() and keys_changed().
     PeerLinks(Env& env, Options options, PeerLinksHandler& handler);
 
-    // Dials all peers. `uuid` is that of this node's disk; the peers remember it.
+    // Dials the configured peers. `uuid` is that of this node's disk; the peers remember it.
     void connect(const NodeUuid& uuid);
+    // Makes, moves or ends the link to this node, as its record says. Not before connect().
+    void set_node(const metadata::NodeRecord& record);
     // Notes that the cluster's keys have changed. With `anew` all links are closed and made again.
     void keys_changed(bool anew);
 
@@ -71,7 +78,7 @@ public:
     // Notes that a connection which the peer had made to this node has ended.
     void session_ended(NodeId peer) { look_for_death(peer); }
 
-    // Asks `peer`, which must be one, through a relay if its link is down. `done` gets the answering frame, or an error
+    // Asks `peer`, through a relay if its link is down. `done` gets the answering frame, or an error
     // whose code says whether the request may have arrived.
     void ask(NodeId peer, wire::FrameKind kind, wire::Encoded message, Instant deadline,
              Callback<void(Result<wire::Frame>)> done);
@@ -82,10 +89,19 @@ public:
 
     std::vector<NodeId> nodes() const;  // all peers
     bool has(NodeId peer) const { return peers_.contains(peer); }
+    bool all_up() const {
+        return std::ranges::all_of(peers_, [](const auto& peer) { return peer.second.link->up(); });
+    }
     // Returns the room that the peer reported last; plenty while its link is down.
     Room room(NodeId peer) const;
     // True if this node has had no cluster time for longer than pings may take, or if the peer said that of itself.
     bool lacks_time(NodeId node) const;
+    // True if the peer answers pings, and says in them that it is ready.
+    bool is_ready(NodeId peer) const {
+        return has(peer) && reachability_.reaches(peer, env_.clock.now()) && peers_.at(peer).ready;
+    }
+    // Returns the highest level that the peer can work at, and since when its link is up. Level 0: it has not answered.
+    std::pair<uint32_t, Instant> level(NodeId peer) const;
     const Reachability& reachability() const { return reachability_; }
     ClusterClock& clock() { return clock_; }
     Outbox& outbox() { return outbox_; }
@@ -110,12 +126,16 @@ private:
         std::unique_ptr<link::Link> link{};
         Room room{};
         bool lacks_time = false;
+        bool ready = false;
+        uint32_t level = 0;
+        Instant up_since{};
         // See look_for_death().
         uint64_t process = 0;  // that answered on the link last; 0: none, or its death was reported
         bool met = false;      // a connection to or from the peer was made since the last death
         bool refused = false;
     };
     Duration link_patience() const;
+    void add_peer(const metadata::NodeRecord& node);
     void on_pong(NodeId peer, Instant sent, wire::Pong pong);
     void look_for_death(NodeId peer);
     void report_death(NodeId peer);
@@ -128,6 +148,7 @@ private:
     Env& env_;
     Options options_;
     PeerLinksHandler& handler_;
+    NodeUuid uuid_;
     ClusterClock clock_;
     Outbox outbox_;
     Reachability reachability_;

@@ -21,6 +21,7 @@ public:
     void link_up(NodeId peer) { peers_[peer].up = true; }
     // Notes that the link is down. What the peer has reported no longer counts.
     void link_down(NodeId peer) { peers_[peer] = {}; }
+    void forget(NodeId peer) { peers_.erase(peer); }
     // Notes that the peer has answered a ping, and that it reaches `reaches`.
     void on_pong(NodeId peer, std::vector<NodeId> reaches, Instant now);
 

@@ -25,6 +25,7 @@ public:
     // Adds an asker. `done` gets the answer, unless cancel() comes first. Returns the asker's number, never 0.
     uint64_t add(UserId user, Responder done);
     bool has(uint64_t id) const { return askers_.contains(id); }
+    bool empty() const { return askers_.empty(); }
     // Forgets the asker: no answer is wanted any more, and work that waits for its turn will not be done.
     void cancel(uint64_t id);
     // Gives the answer, and forgets the asker.

@@ -44,9 +44,15 @@ CatalogueService::CatalogueService(GroupHost& host, ClusterClock& clock, NodeId 
       pending_shares_(host.env().tuning.catalogue_commands_waiting_max, pending_unit),
       refusals_(host.env()) {}
 
+void CatalogueService::forget_replica() {
+    replica_ = nullptr;
+    status_changed({});
+    catalogue_ = metadata::Catalogue(bounds_);
+}
+
 void CatalogueService::submit(metadata::Command command, Applied applied) {
     if (!status_.leader_ready) {
-        replica_->leader_sought();
+        if (replica_ != nullptr) replica_->leader_sought();
         return refusals_.add(std::move(applied), Error(ErrorCode::not_leader));
     }
     const size_t bytes = wire::encode_metadata_commands(ClusterTime{}, {command}).size();
@@ -164,6 +170,7 @@ wire::QueryReply CatalogueService::reply_at_now() const {
     reply.policy_version = catalogue_.policy_version();
     reply.cluster = catalogue_.cluster();
     reply.time = catalogue_.time();
+    reply.level = catalogue_.settings().level;
     // The last entry may be old, and askers stamp their requests' expiry by this time.
     if (status_.leader_ready) {
         const std::optional<ClusterTime> now = clock_.time(host_.env().clock.now());
@@ -196,6 +203,7 @@ void CatalogueService::query(wire::Query query, QueryDone done) {
         return;
     }
     host_.env().loop.post(guard_.wrap([this, query = std::move(query), done = std::move(done)]() mutable {
+        if (replica_ == nullptr) return finish(std::move(done), Error(ErrorCode::not_leader));
         replica_->read_barrier(
             guard_.wrap([this, query = std::move(query), done = std::move(done)](Result<void> read) mutable {
                 if (!read) return finish(std::move(done), std::move(read.error()));

@@ -27,9 +27,12 @@ public:
     CatalogueService(GroupHost& host, ClusterClock& clock, NodeId self, UserTurns& turns, const CatalogueBounds& bounds,
                      Callback<void()> changed);
     void set_replica(GroupReplica& replica) { replica_ = &replica; }
+    // Notes that the replica is erased, and empties the catalogue. All that is asked is refused with not_leader until
+    // there is another one.
+    void forget_replica();
 
     const metadata::Catalogue& catalogue() const { return catalogue_; }
-    // Answers all queries but GroupStatus and TransferLeader, which the host answers. `done` runs once, from the loop.
+    // Answers all queries but GroupStatus, TransferLeader and Meet, which the host answers. `done` runs once, from the loop.
     // Its error is not_leader, with a hint, if this node cannot answer.
     void query(wire::Query query, QueryDone done);
     using Applied = Callback<void(Result<metadata::Reply>)>;

@@ -48,7 +48,13 @@ void QueueService::receive_anew(PollPtr poll) {
 
 // Says for whom bodies are read. What was read is made into an answer in the user's turn.
 storage::BodyReader QueueService::reader(uint64_t id, UserId user) {
-    return {user, options_.answers, [this, id] { return !awaited(id); }};
+    // Storage may ask after the replica was erased, and this object with it.
+    auto gone = [ask = guard_.wrap([this, id](bool& waits) { waits = awaited(id); })]() mutable {
+        bool waits = false;
+        ask(waits);
+        return !waits;
+    };
+    return {user, options_.answers, std::move(gone)};
 }
 
 void QueueService::handle_peek(IncomingRequest call, const wire::PeekRequest& request) {

@@ -42,6 +42,8 @@ public:
     uint64_t forward(const wire::Forward& request, CatalogueVersion policy_version, Responder done);
     // Forgets a request whose answer nobody wants any more: a parked poll ends, an answer under way is dropped.
     void cancel(uint64_t request);
+    // True if every request was answered or cancelled.
+    bool is_idle() const { return askers_.empty(); }
     // Notes that the catalogue took a permission away at this version.
     void permissions_changed(CatalogueVersion policy_version) { polls_.permissions_changed(policy_version); }
 

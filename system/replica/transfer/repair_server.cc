@@ -12,7 +12,7 @@ void RepairServer::answer(storage::NodeStorage& storage, GroupReplica& group, co
         return done({});
     }
     if (request.from) return send_entries(storage, request, std::move(done));
-    send_bodies(storage, group, request, std::move(done));
+    send_bodies(group, request, std::move(done));
 }
 
 void RepairServer::send_entries(storage::NodeStorage& storage, const wire::RepairRequest& request, Answer done) {
@@ -29,20 +29,17 @@ void RepairServer::send_entries(storage::NodeStorage& storage, const wire::Repai
 
 // Sends the bodies that this node has. It leaves out those of entries not committed here: they may differ from the
 // asker's.
-void RepairServer::send_bodies(storage::NodeStorage& storage, GroupReplica& group, const wire::RepairRequest& request,
-                               Answer done) {
+void RepairServer::send_bodies(GroupReplica& group, const wire::RepairRequest& request, Answer done) {
     std::vector<BodyRef> committed = request.bodies;
     std::erase_if(committed, [commit = group.status().commit](const BodyRef& body) { return body.index > commit; });
-    storage.read_bodies(
-        request.group, committed, UserId{},
-        guard_.wrap([&group, bodies = committed, done = std::move(done)](std::vector<Result<Buffer>> read) mutable {
+    group.bodies().read_for_peer(
+        committed, guard_.wrap([bodies = committed, done = std::move(done)](std::vector<Result<Buffer>> read) mutable {
             wire::RepairReply reply;
             for (size_t i = 0; i < bodies.size(); ++i) {
                 if (!read[i]) continue;
                 reply.bodies.push_back(bodies[i]);
                 reply.contents.push_back(std::move(*read[i]));
             }
-            group.bodies().repair_later();
             done(std::move(reply));
         }));
 }

@@ -17,8 +17,7 @@ public:
 
 private:
     void send_entries(storage::NodeStorage& storage, const wire::RepairRequest& request, Answer done);
-    void send_bodies(storage::NodeStorage& storage, GroupReplica& group, const wire::RepairRequest& request,
-                     Answer done);
+    void send_bodies(GroupReplica& group, const wire::RepairRequest& request, Answer done);
 
     SnapshotExchange& snapshots_;
     size_t loaded_bytes_max_;

@@ -10,8 +10,7 @@ void SnapshotExchange::send(GroupReplica& group, NodeId peer) {
                                        [peer](const auto& sender) { return sender.first.second == peer; });
     if (!links_.has(peer) || senders_.contains(key) ||
         !turns_.admit(peer, group.group(), static_cast<size_t>(to_peer), env_.clock.now())) {
-        env_.loop.post(guard_.wrap([&group, peer] { group.snapshot_sent(peer, LogIndex{}, false); }));
-        return;
+        return group.snapshot_put_off(peer);
     }
     auto sender = std::make_unique<SnapshotSender>(
         env_, group, self_,
@@ -52,7 +51,7 @@ void SnapshotExchange::offer(storage::NodeStorage& storage, GroupReplica* group,
     std::unique_ptr<SnapshotReceiver>& receiver = receivers_[offer.group];
     if (receiver != nullptr) {
         if (receiver->busy()) return answer(reply);
-        receiver->give_up();
+        keep_bodies(*receiver);
     }
     receiver = std::make_unique<SnapshotReceiver>(storage, *group, offer);
     group->snapshot_arrives();
@@ -62,30 +61,57 @@ void SnapshotExchange::offer(storage::NodeStorage& storage, GroupReplica* group,
 void SnapshotExchange::chunk(GroupReplica* group, wire::SnapshotChunk chunk, Answer answer) {
     const GroupId id = chunk.group;
     const auto found = receivers_.find(id);
-    if (found == receivers_.end()) {
+    if (found == receivers_.end() || group == nullptr) {
         wire::SnapshotReply refusal;
         refusal.group = id;
         refusal.snapshot_index = chunk.snapshot_index;
         return answer(refusal);
     }
-    if (group != nullptr) group->snapshot_arrives();
+    group->snapshot_arrives();
     found->second->chunk(std::move(chunk),
                          [this, answer = std::move(answer), id](const wire::SnapshotReply& reply) mutable {
                              answer(reply);
                              // The receiver is still running, so it is removed from the loop.
                              env_.loop.post(guard_.wrap([this, id] {
                                  const auto ended = receivers_.find(id);
-                                 if (ended != receivers_.end() && ended->second->ended()) receivers_.erase(ended);
+                                 if (ended == receivers_.end() || !ended->second->ended()) return;
+                                 keep_bodies(*ended->second);
+                                 receivers_.erase(ended);
                              }));
                          });
 }
 
+void SnapshotExchange::keep_bodies(SnapshotReceiver& receiver) {
+    const std::vector<BodyRef> stored = receiver.take_stored();
+    if (stored.empty()) return;
+    Leftover& leftover = leftovers_[receiver.group().group()];
+    leftover.group = &receiver.group();
+    leftover.index = std::max(leftover.index, receiver.index());
+    leftover.bodies.insert(leftover.bodies.end(), stored.begin(), stored.end());
+}
+
 void SnapshotExchange::forget_overtaken() {
-    std::erase_if(receivers_, [](const auto& entry) {
+    std::erase_if(receivers_, [this](const auto& entry) {
         if (!entry.second->overtaken()) return false;
-        entry.second->give_up();
+        keep_bodies(*entry.second);
         return true;
     });
+    // A snapshot that is under way counts on the bodies that are here.
+    std::erase_if(leftovers_, [this](const auto& entry) {
+        const Leftover& leftover = entry.second;
+        if (receivers_.contains(entry.first) || !leftover.group->has_applied(leftover.index)) return false;
+        leftover.group->drop_unless_live(leftover.bodies);
+        return true;
+    });
+}
+
+bool SnapshotExchange::forget(GroupId group) {
+    std::erase_if(senders_, [group](const auto& sender) { return sender.first.first == group; });
+    const auto receiver = receivers_.find(group);
+    if (receiver != receivers_.end() && receiver->second->busy()) return false;
+    receivers_.erase(group);
+    leftovers_.erase(group);
+    return true;
 }
 
 }  // namespace quern::replica

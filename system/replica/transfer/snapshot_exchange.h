@@ -1,5 +1,8 @@
 // Exchanges snapshots between this node and its peers. It sends them to replicas that the log cannot catch up, and
 // receives them for this node's own replicas.
+//
+// A snapshot that is broken off does not start again from nothing. Its bodies stay, and the next attempt sends only
+// those that are missing. Otherwise a large group under load would never arrive.
 #pragma once
 
 #include <map>
@@ -29,15 +32,24 @@ public:
     // `group` is null if the group is not here.
     void offer(storage::NodeStorage& storage, GroupReplica* group, const wire::SnapshotOffer& offer, Answer answer);
     void chunk(GroupReplica* group, wire::SnapshotChunk chunk, Answer answer);
-    // Drops what was received of snapshots that their groups no longer want.
+    // Ends the snapshots that their groups no longer want, and drops bodies that no further attempt will need.
     void forget_overtaken();
+    // Ends all snapshots of a group that is about to be erased. Returns false while the disk still works on one.
+    bool forget(GroupId group);
 
     void list_work(OpenWork& work) const {
         work.add("snapshots being sent", senders_.size());
-        work.add("snapshots being received", receivers_.size());
+        work.add("snapshots being received", receivers_.size() + leftovers_.size());
     }
 
 private:
+    // The bodies that unfinished snapshots of a group have stored.
+    struct Leftover {
+        GroupReplica* group = nullptr;
+        LogIndex index;  // of the latest of these snapshots
+        std::vector<BodyRef> bodies;
+    };
+    void keep_bodies(SnapshotReceiver& receiver);
     void sent(GroupReplica& group, NodeId peer, LogIndex index, bool ok);
 
     Env& env_;
@@ -46,6 +58,7 @@ private:
     SnapshotTurns turns_;
     std::map<std::pair<GroupId, NodeId>, std::unique_ptr<SnapshotSender>> senders_;
     std::map<GroupId, std::unique_ptr<SnapshotReceiver>> receivers_;
+    std::map<GroupId, Leftover> leftovers_;
     LifeGuard guard_;
 };
 

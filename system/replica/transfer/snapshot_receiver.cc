@@ -13,17 +13,13 @@ SnapshotReceiver::SnapshotReceiver(storage::NodeStorage& storage, GroupReplica& 
 
 void SnapshotReceiver::start(Done done) {
     QUERN_ASSERT(writer_ == nullptr);
+    had_bodies_ = storage_.stores_bodies(group_.group()) && !PLANTED(snapshot_from_zero);
     writer_ = storage_.write_snapshot(group_.group(), offer_.meta.index);
     append(encode_snapshot_header(offer_.meta), std::move(done));
 }
 
 bool SnapshotReceiver::overtaken() const {
     return !busy_ && !group_.wants_snapshot(offer_.meta, offer_.from, offer_.term);
-}
-
-// Drops the bodies that were stored, unless the snapshot is being installed: then the state will need them.
-void SnapshotReceiver::give_up() {
-    if (!installing_) group_.drop_unless_live(std::exchange(stored_, {}));
 }
 
 void SnapshotReceiver::begin() {
@@ -50,11 +46,21 @@ void SnapshotReceiver::chunk(wire::SnapshotChunk chunk, Done done) {
         return reply(done, fail(ErrorCode::protocol_error), false);
     }
     ++next_ordinal_;
+    if (!chunk.named.empty()) return answer_named(chunk.named, std::move(done));
     if (!chunk.bodies.empty() || !chunk.absent.empty()) return take_bodies(std::move(chunk), std::move(done));
     if (chunk.last) return finish(std::move(done));
     if (chunk.bytes.empty()) return reply(done, {}, false);
     chunks_.push_back(chunk.bytes);
     append(std::move(chunk.bytes), std::move(done));
+}
+
+void SnapshotReceiver::answer_named(const std::vector<BodyRef>& named, Done done) {
+    wire::SnapshotReply reply = answer(true, false);
+    const std::set<BodyRef>& damaged = storage_.missing_bodies(group_.group());
+    std::ranges::copy_if(named, std::back_inserter(reply.wanted), [&](const BodyRef& body) {
+        return !storage_.stores_body(group_.group(), body) || damaged.contains(body);
+    });
+    done(std::move(reply));
 }
 
 void SnapshotReceiver::take_bodies(wire::SnapshotChunk chunk, Done done) {
@@ -143,18 +149,17 @@ void SnapshotReceiver::finish_file(Done done) {
 
 void SnapshotReceiver::install(Done done) {
     QUERN_ASSERT(busy_);
-    QUERN_ASSERT(!installing_);
-    installing_ = true;
     group_.install_snapshot(offer_.meta, offer_.from, offer_.term, std::move(chunks_),
                             guard_.wrap([this, done = std::move(done)](Result<void> installed) mutable {
-                                installing_ = false;
+                                if (installed) stored_.clear();
                                 reply(done, std::move(installed), true);
                             }));
 }
 
 void SnapshotReceiver::reply(Done& done, Result<void> result, bool finished) {
     if (!result || finished) ended_ = true;
-    if (!result) give_up();
+    // What was stored may be what fills the disk.
+    if (!result && result.error().code == ErrorCode::no_space) group_.drop_unless_live(take_stored());
     if (!busy_ || ended_) group_.set_activity(Activity::installing_snapshot, false);
     done(answer(result.has_value(), finished && result.has_value()));
 }
@@ -166,6 +171,7 @@ wire::SnapshotReply SnapshotReceiver::answer(bool accepted, bool installed) cons
     answer.ordinal = next_ordinal_;
     answer.accepted = accepted;
     answer.done = installed;
+    answer.has_bodies = had_bodies_;
     return answer;
 }
 

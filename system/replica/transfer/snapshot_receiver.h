@@ -1,9 +1,10 @@
 // Receives one snapshot from a peer: writes its chunks to the snapshot file and the body store, then installs it. A new
 // offer replaces a snapshot that waits for its next chunk. If this object is destroyed before the installation, the
-// group stays as it was.
+// group stays as it was. The bodies that it has stored are of use to the next attempt (snapshot_exchange.h).
 #pragma once
 
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "system/replica/group/group_replica.h"
@@ -19,13 +20,14 @@ public:
     void start(Done done);
     void chunk(wire::SnapshotChunk chunk, Done done);
     LogIndex index() const { return offer_.meta.index; }
+    GroupReplica& group() const { return group_; }
     bool ended() const { return ended_; }
     // True while the disk works on a part of this snapshot.
     bool busy() const { return busy_ && !ended_; }
     // True if the group no longer wants this snapshot, since its log or another snapshot has brought it further.
     bool overtaken() const;
-    // Drops what was stored. Call it before this object is destroyed, if the snapshot was not installed.
-    void give_up();
+    // Returns the bodies that were stored and may not be needed. Call it before this object is destroyed.
+    std::vector<BodyRef> take_stored() { return std::exchange(stored_, {}); }
 
 private:
     struct Body {
@@ -34,6 +36,7 @@ private:
     };
 
     void begin();
+    void answer_named(const std::vector<BodyRef>& named, Done done);
     void append(Buffer bytes, Done done);
     void take_bodies(wire::SnapshotChunk chunk, Done done);
     void store(std::vector<Body> bodies, Done done);
@@ -55,7 +58,7 @@ private:
     std::vector<BodyRef> absent_;  // those of the present chunk that are still to be looked for in the log; sorted
     uint64_t next_ordinal_ = 0;
     bool busy_ = false;
-    bool installing_ = false;
+    bool had_bodies_ = false;  // when the offer came
     bool ended_ = false;
     LifeGuard guard_;
 };

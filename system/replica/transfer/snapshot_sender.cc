@@ -33,7 +33,9 @@ void SnapshotSender::on_answer(Result<wire::Frame> frame) {
     Result<wire::SnapshotReply> reply = wire::decode_snapshot_reply(*frame);
     if (!reply || !reply->accepted || reply->snapshot_index != meta_.index) return end(false);
     if (reply->done) return end(true);
-    if (last_sent_) return end(false);
+    if (last_sent_ || reply->wanted.size() > env_.tuning.bodies_per_chunk) return end(false);
+    names_first_ = reply->has_bodies;
+    wanted_.insert(wanted_.end(), reply->wanted.begin(), reply->wanted.end());
     send_next();
 }
 
@@ -50,9 +52,22 @@ void SnapshotSender::send_next() {
         }
         state_sent_ = true;
     }
+    if (!wanted_.empty()) return send_bodies(bodies_of_a_chunk(wanted_));
     list_bodies();
     if (listed_.empty() && !all_listed_) return env_.loop.post(guard_.wrap([this] { send_next(); }));
-    send_bodies(bodies_of_a_chunk());
+    if (names_first_ && !listed_.empty()) return name_bodies();
+    send_bodies(bodies_of_a_chunk(listed_));
+}
+
+void SnapshotSender::name_bodies() {
+    wire::SnapshotChunk chunk;
+    chunk.group = group_.group();
+    chunk.snapshot_index = meta_.index;
+    chunk.ordinal = ordinal_++;
+    for (; !listed_.empty() && chunk.named.size() < env_.tuning.bodies_per_chunk; listed_.pop_front()) {
+        chunk.named.push_back(listed_.front());
+    }
+    send(wire::FrameKind::snapshot_chunk, wire::encode(chunk));
 }
 
 // Lists the next bodies to send. Empty ones are left out: nothing is stored of them, and there may be a million.
@@ -66,14 +81,14 @@ void SnapshotSender::list_bodies() {
     }
 }
 
-std::vector<BodyRef> SnapshotSender::bodies_of_a_chunk() {
+std::vector<BodyRef> SnapshotSender::bodies_of_a_chunk(std::deque<BodyRef>& from) {
     std::vector<BodyRef> bodies;
     uint64_t bytes = 0;
-    while (bodies.size() < env_.tuning.bodies_per_chunk && !listed_.empty()) {
-        bytes += listed_.front().size_bytes;
+    while (bodies.size() < env_.tuning.bodies_per_chunk && !from.empty()) {
+        bytes += from.front().size_bytes;
         if (!bodies.empty() && bytes > env_.tuning.body_bytes_per_chunk) break;
-        bodies.push_back(listed_.front());
-        listed_.pop_front();
+        bodies.push_back(from.front());
+        from.pop_front();
     }
     return bodies;
 }
@@ -103,6 +118,7 @@ void SnapshotSender::send_bodies(std::vector<BodyRef> bodies) {
                                    chunk.absent.push_back(bodies[i]);
                                }
                                QUERN_ASSERT(bodies.size() == 1 || bytes.size() <= env_.tuning.body_bytes_per_chunk);
+                               env_.metrics.counter("snapshot_body_bytes_sent_total").add(bytes.size());
                                chunk.ordinal = ordinal_++;
                                chunk.bytes = bytes.flatten();
                                last_sent_ = chunk.last;

@@ -1,5 +1,6 @@
 // Sends one peer a snapshot: freezes the group's state and sends it in chunks, first the state, then the live bodies.
-// Each chunk is answered before the next one leaves, so that live traffic always finds room.
+// Each chunk is answered before the next one leaves, so that live traffic always finds room. A peer that has
+// bodies of the group already is first asked which it wants.
 #pragma once
 
 #include <deque>
@@ -25,7 +26,8 @@ private:
     void on_answer(Result<wire::Frame> frame);
     void send_next();
     void list_bodies();
-    std::vector<BodyRef> bodies_of_a_chunk();
+    std::vector<BodyRef> bodies_of_a_chunk(std::deque<BodyRef>& from);
+    void name_bodies();
     void send_bodies(std::vector<BodyRef> bodies);
     void end(bool ok);
 
@@ -37,7 +39,9 @@ private:
     raft::SnapshotMeta meta_;
     std::unique_ptr<SnapshotSource> source_;
     std::deque<BodyRef> listed_;  // bodies that were not sent yet
+    std::deque<BodyRef> wanted_;  // those that the peer has asked for
     bool all_listed_ = false;
+    bool names_first_ = false;
     uint64_t ordinal_ = 0;
     bool state_sent_ = false;
     bool last_sent_ = false;

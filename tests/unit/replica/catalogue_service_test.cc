@@ -59,7 +59,7 @@ struct CatalogueServiceTest : OneVoter {
     Env& env = machine.env();
     RecentUsers users;
     UserTurns turns{env, users, 1};
-    ClusterClock clock{ClusterClock::Options{}, NodeId(1), 1};
+    ClusterClock clock{ClusterClock::Options{}, NodeId(1), {NodeId(1)}};
     std::unique_ptr<Life> life;
     std::unique_ptr<CatalogueService> service;
     uint64_t last = 0;

@@ -16,11 +16,16 @@ constexpr Duration uncertainty = Duration::milliseconds(10);
 // Returns the reading of a clock that is wrong by so much, but claims its usual uncertainty.
 WallReading reading(Duration wrong_by) { return {truth + wrong_by - uncertainty, truth + wrong_by + uncertainty}; }
 int64_t error_ms(const std::optional<ClusterTime>& time) { return time->ms - truth.ns / 1'000'000; }
+std::vector<NodeId> first(size_t count) {
+    std::vector<NodeId> nodes;
+    for (uint32_t id = 1; id <= count; ++id) nodes.push_back(NodeId(id));
+    return nodes;
+}
 
 // A minority of the clocks is wrong, and these clocks may agree with each other.
 RC_GTEST_PROP(ClusterClock, bad_clocks_of_a_minority_move_nothing, ()) {
     const size_t nodes = *rc::gen::element<size_t>(3, 5, 7);
-    ClusterClock clock(ClusterClock::Options{}, NodeId(1), nodes);
+    ClusterClock clock(ClusterClock::Options{}, NodeId(1), first(nodes));
     const Duration wrong_by = Duration::milliseconds(*rc::gen::inRange<int64_t>(-1'000'000, 1'000'000));
     const size_t bad = *rc::gen::inRange<size_t>(0, nodes / 2 + 1);
     for (size_t i = 0; i < nodes; ++i) {
@@ -34,7 +39,7 @@ RC_GTEST_PROP(ClusterClock, bad_clocks_of_a_minority_move_nothing, ()) {
 }
 
 TEST(ClusterClock, needs_a_majority) {
-    ClusterClock clock(ClusterClock::Options{}, NodeId(1), 3);
+    ClusterClock clock(ClusterClock::Options{}, NodeId(1), first(3));
     clock.own(now, reading(Duration::zero()));
     EXPECT_FALSE(clock.time(now).has_value());
     clock.sample(NodeId(2), now, now, reading(Duration::seconds(1)));
@@ -45,7 +50,7 @@ TEST(ClusterClock, needs_a_majority) {
 
 TEST(ClusterClock, runs_on_for_a_while_without_agreement) {
     const ClusterClock::Options options;
-    ClusterClock clock(options, NodeId(1), 1);
+    ClusterClock clock(options, NodeId(1), first(1));
     clock.own(now, reading(Duration::zero()));
     ASSERT_TRUE(clock.time(now + options.sample_age_max).has_value());
     const Instant last = now + options.sample_age_max + options.holdover_max;
@@ -56,7 +61,7 @@ TEST(ClusterClock, runs_on_for_a_while_without_agreement) {
 }
 
 TEST(ClusterClock, tells_when_a_time_will_have_been_reached) {
-    ClusterClock clock(ClusterClock::Options{}, NodeId(1), 1);
+    ClusterClock clock(ClusterClock::Options{}, NodeId(1), first(1));
     clock.own(now, reading(Duration::zero()));
     const ClusterTime soon{clock.time(now)->ms + 250};
     const Instant then = clock.instant_of(soon, now);
@@ -64,6 +69,22 @@ TEST(ClusterClock, tells_when_a_time_will_have_been_reached) {
     EXPECT_LE(std::abs((then - now).to_milliseconds() - 250), 2);
     EXPECT_EQ(clock.instant_of(ClusterTime::never(), now), Instant::never());
     EXPECT_EQ(clock.instant_of(ClusterTime{1}, now), now);
+}
+
+TEST(ClusterClock, counts_only_voters_and_either_list_while_they_change) {
+    const std::vector<NodeId> next{NodeId(4), NodeId(5), NodeId(6)};
+    ClusterClock clock(ClusterClock::Options{}, NodeId(4), first(3));
+    clock.own(now, reading(Duration::zero()));
+    for (const uint32_t id : {1u, 5u}) clock.sample(NodeId(id), now, now, reading(Duration::zero()));
+    EXPECT_FALSE(clock.knows_time(now)) << "only one of the three is a voter";
+    clock.set_voters(first(3), next);
+    EXPECT_TRUE(clock.knows_time(now));
+    clock.forget(NodeId(5));
+    EXPECT_FALSE(clock.knows_time(now)) << "one of each list is no majority";
+    clock.sample(NodeId(2), now, now, reading(Duration::zero()));
+    EXPECT_TRUE(clock.knows_time(now));
+    clock.set_voters(next, {});
+    EXPECT_FALSE(clock.knows_time(now));
 }
 
 }  // namespace

@@ -78,6 +78,16 @@ TEST_F(LostSnapshot, peers_are_asked_for_it_again_and_again_but_not_while_one_ar
     EXPECT_EQ(life->questions.size(), 3u);
 }
 
+// A node that has joined knows no peers while its groups load.
+TEST_F(LostSnapshot, it_is_asked_for_again_when_there_are_peers) {
+    const std::vector<NodeId> peers = std::exchange(life->peers, {});
+    run(Duration::seconds(10));
+    const size_t asked = life->questions.size();
+    life->peers = peers;
+    run(Duration::seconds(10));
+    EXPECT_GT(life->questions.size(), asked);
+}
+
 TEST_F(LostSnapshot, a_peers_takes_its_place_and_the_log_goes_on_from_it) {
     const wire::SnapshotOffer older = offer_of(LogIndex(index.value - 1), 1);
     EXPECT_FALSE(life->group->wants_snapshot(older.meta, older.from, older.term));

@@ -1,23 +1,18 @@
 #include "system/replica/host/hosted_groups.h"
 
+#include "system/replica/host/membership.h"
 #include "tests/unit/replica/node_parts.h"
 
 namespace quern::replica {
 namespace {
 
-struct HostedGroupsTest : NodeParts {
-    std::vector<GroupId> place() {
-        std::vector<GroupId> started;
-        parts->groups.place([&](GroupReplica& group) { started.push_back(group.group()); });
-        return started;
-    }
-};
+using HostedGroupsTest = NodeParts;
 
 TEST_F(HostedGroupsTest, a_new_node_has_the_metadata_group_alone) {
     build(1);
     EXPECT_TRUE(parts->ready.has_value());
     EXPECT_EQ(parts->groups.replicas().size(), 1u);
-    EXPECT_TRUE(place().empty());
+    EXPECT_EQ(parts->place_groups(), 0u);
     EXPECT_EQ(parts->groups.data(metadata_group), nullptr);
     EXPECT_EQ(parts->groups.replica(GroupId(1)), nullptr);
 }
@@ -30,15 +25,24 @@ TEST_F(HostedGroupsTest, groups_start_once_and_where_the_catalogue_places_them) 
         if (group.id != metadata_group && group.replicas == std::vector<NodeId>{NodeId(1)}) here = group.id;
     }
     ASSERT_TRUE(here);
-    EXPECT_EQ(place(), std::vector<GroupId>{here});
-    EXPECT_TRUE(place().empty());
-    EXPECT_NE(parts->groups.data(here), nullptr);
+    SnapshotExchange snapshots(env, parts->links, NodeId(1), Duration::seconds(1));
+    Membership membership(*parts, parts->options, parts->groups, parts->links, snapshots, [] {});
+    membership.start();
+    for (int i = 0; i < 4; ++i) {  // the node has to register its disk first
+        ping();
+        membership.every_ping();
+    }
+    const QueueService* started = parts->groups.data(here);
+    EXPECT_NE(started, nullptr);
+    membership.every_ping();
+    EXPECT_EQ(parts->groups.data(here), started);
+    EXPECT_EQ(parts->groups.replicas().size(), 2u);
 }
 
 TEST_F(HostedGroupsTest, what_is_on_the_disk_runs_again_whatever_the_catalogue_says) {
     build(1, 3);
     bootstrap();
-    ASSERT_EQ(place().size(), 3u);
+    ASSERT_EQ(parts->place_groups(), 3u);
     lead(3);
     const Uuid incarnation = parts->groups.replica(GroupId(3))->incarnation();
     parts.reset();
@@ -47,13 +51,13 @@ TEST_F(HostedGroupsTest, what_is_on_the_disk_runs_again_whatever_the_catalogue_s
     EXPECT_FALSE(parts->groups.catalogue().bootstrapped()) << "it has yet to apply its log";
     EXPECT_EQ(parts->groups.replicas().size(), 4u);
     EXPECT_EQ(parts->groups.replica(GroupId(3))->incarnation(), incarnation);
-    EXPECT_TRUE(place().empty());
+    EXPECT_EQ(parts->place_groups(), 0u);
 }
 
 TEST_F(HostedGroupsTest, a_group_with_a_snapshot_and_no_entries_does_not_wait_for_the_catalogue) {
     build(1);
     bootstrap();
-    place();
+    parts->place_groups();
     lead(1);
     parts->groups.replica(GroupId(1))->take_snapshot();
     world.run_for(Duration::seconds(1));
@@ -81,16 +85,14 @@ TEST_F(HostedGroupsTest, the_metadata_group_remembers_a_vote_from_before_its_fir
     EXPECT_EQ(status.term, Term(1));
 }
 
-TEST_F(HostedGroupsTest, a_node_is_healthy_once_all_its_groups_have_leaders) {
+TEST_F(HostedGroupsTest, all_follow_once_each_group_has_a_leader) {
     build(1);
-    lead(0);
-    EXPECT_FALSE(parts->groups.healthy()) << "there is no catalogue";
     bootstrap();
-    EXPECT_TRUE(parts->groups.healthy());
-    place();
-    EXPECT_FALSE(parts->groups.healthy());
+    EXPECT_TRUE(parts->groups.all_follow());
+    parts->place_groups();
+    EXPECT_FALSE(parts->groups.all_follow());
     lead(1);
-    EXPECT_TRUE(parts->groups.healthy());
+    EXPECT_TRUE(parts->groups.all_follow());
     const wire::GroupStatusAnswer status = parts->groups.status();
     ASSERT_EQ(status.groups.size(), 2u);
     EXPECT_TRUE(status.groups[1].is_leader);

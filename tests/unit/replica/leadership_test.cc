@@ -12,7 +12,7 @@ struct LeadershipTest : NodeParts {
     void begin(uint32_t nodes) {
         build(nodes);
         bootstrap();
-        parts->groups.place([](GroupReplica&) {});
+        parts->place_groups();
         lead(1);
         leadership.emplace(*parts, parts->options, parts->groups, parts->links);
     }

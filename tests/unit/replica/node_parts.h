@@ -32,6 +32,17 @@ public:
         links.connect(storage_->superblock().node_uuid);
         groups.start(storage_->take_recovered(), [this](Result<void> done) { ready = std::move(done); });
     }
+    GroupReplica& metadata_replica() { return *groups.replica(metadata_group); }
+    // Starts the groups that the catalogue has on this node, unless they run. Returns how many those were.
+    size_t place_groups() {
+        size_t started = 0;
+        for (const metadata::GroupRecord& record : groups.catalogue().groups()) {
+            if (groups.holds(record.id) || !metadata::has(record.replicas, options.self)) continue;
+            groups.place(record, [](GroupReplica&) {});
+            ++started;
+        }
+        return started;
+    }
 
     Env& env() override { return env_; }
     storage::NodeStorage& storage() override { return *storage_; }
@@ -82,6 +93,7 @@ public:
     PeerLinks links;  // last, since they refer to the others
     HostedGroups groups;
     Turn turn;
+    CatalogueCalls calls{*this, groups, links};
 };
 
 // Votes for every candidate and stores everything it gets. Requests of clients wait until the test answers them.
@@ -230,7 +242,7 @@ struct NodeParts : OneVoter {
     void bootstrap() {
         lead(0);
         ping();  // the nodes agree on the time
-        Registration registration(*parts, parts->options, parts->groups, parts->links);
+        Registration registration(*parts, parts->options, parts->groups, parts->links, parts->calls);
         registration.bootstrap_if_needed();
         world.run_for(Duration::milliseconds(100));
         ASSERT_TRUE(parts->groups.catalogue().bootstrapped());

@@ -53,7 +53,7 @@ struct PeerPortTest : testing::Test {
     void SetUp() override {
         options.peer_at = {"node", 9};
         options.keys = &keys;
-        port.emplace(env, options, catalogue, node,
+        port.emplace(env, options, view, node,
                      PeerPort::SessionEvents{.on_began = [this](NodeId id) { came.push_back(id); },
                                              .on_ended = [this](NodeId id) { left.push_back(id); }});
         ASSERT_TRUE(port->open());
@@ -74,6 +74,16 @@ struct PeerPortTest : testing::Test {
         port->status_changed(GroupId(group), status);
         wait();
     }
+    // Tells the port of a newer record of node 2.
+    void learn(metadata::NodeStateKind state, NodeId certificate = {}) {
+        metadata::NodeRecord record = metadata::make_node(2);
+        record.state = state;
+        record.certificate = certificate;
+        record.version = view.node(record.id) == nullptr ? CatalogueVersion(1) : view.node(record.id)->version.next();
+        view.take(std::vector{record});
+        port->nodes_changed();
+        wait();
+    }
     void wait() { world.run_for(Duration::milliseconds(100)); }
 
     sim::World world{{.seed = 4}};
@@ -81,7 +91,7 @@ struct PeerPortTest : testing::Test {
     Env& there = world.add_machine({.name = "there"}).env();
     ClusterKeys keys{{secret(1), secret(2)}};
     HostOptions options;
-    metadata::Catalogue catalogue;
+    ClusterView view;
     FakeNode node;
     Nodes came;
     Nodes left;
@@ -101,14 +111,50 @@ TEST_F(PeerPortTest, nodes_come_in_by_any_secret_of_the_cluster_and_nobody_else)
 
 // It has forgotten what it promised.
 TEST_F(PeerPortTest, a_node_whose_disk_is_another_one_than_the_catalogue_knows_is_refused) {
+    metadata::Catalogue catalogue;
     catalogue.begin_entry(LogIndex(1), ClusterTime{1});
     catalogue.apply(metadata::Command{{}, UserId(1), metadata::make_bootstrap(3)});
     ASSERT_EQ(catalogue.find_node(NodeId(2))->uuid, (NodeUuid{77, 2}));
+    view.take(catalogue);
     EXPECT_TRUE(dial(name_of(2, 2))->link.up());
     const auto wiped = dial(name_of(2, 5));
     ASSERT_FALSE(wiped->downs.empty());
     EXPECT_NE(wiped->downs[0].detail.find("another disk"), std::string::npos) << wiped->downs[0].detail;
     EXPECT_TRUE(dial(name_of(4, 4))->link.up()) << "the catalogue does not know this node yet";
+}
+
+TEST_F(PeerPortTest, a_removed_node_loses_its_session_and_is_told_why_when_it_comes_again) {
+    const auto before = dial(2);
+    learn(metadata::NodeStateKind::lost);
+    EXPECT_TRUE(before->downs.empty());
+    learn(metadata::NodeStateKind::removed);
+    EXPECT_EQ(left, Nodes{NodeId(2)});
+    const auto again = dial(2);
+    ASSERT_FALSE(again->downs.empty());
+    EXPECT_EQ(again->downs[0].code, ErrorCode::data_foreign);
+    EXPECT_EQ(again->downs[0].detail, was_removed(NodeId(2)).detail);
+    EXPECT_EQ(came, Nodes{NodeId(2)});
+}
+
+TEST_F(PeerPortTest, a_node_comes_in_only_with_the_certificate_that_its_record_names) {
+    learn(metadata::NodeStateKind::active, NodeId(7));
+    EXPECT_TRUE(dial(link::to_string({NodeId(2), NodeUuid{77, 2}, NodeId(7)}))->link.up());
+    for (const NodeId other : {NodeId{}, NodeId(8)}) {
+        const auto refused = dial(link::to_string({NodeId(2), NodeUuid{77, 2}, other}));
+        ASSERT_FALSE(refused->downs.empty());
+        EXPECT_EQ(refused->downs[0].code, ErrorCode::certificate_refused);
+    }
+}
+
+TEST_F(PeerPortTest, a_balancer_is_not_taken_for_the_node_that_has_its_number) {
+    learn(metadata::NodeStateKind::removed);
+    const Instant before = env.clock.now();
+    const auto balancer = dial(link::to_string({NodeId(2), NodeUuid{}}));
+    EXPECT_TRUE(balancer->link.up());
+    EXPECT_FALSE(port->heard_from(NodeId(2), before));
+    balancer->link.stop();
+    wait();
+    EXPECT_TRUE(came.empty() && left.empty());
 }
 
 // --- news

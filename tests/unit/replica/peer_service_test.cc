@@ -14,7 +14,8 @@ struct PeerServiceTest : NodeParts {
         parts->options.storage.soft_free_bytes = 6400;
         ASSERT_TRUE(parts->ready.has_value());
         snapshots.emplace(env, parts->links, NodeId(1), Duration::seconds(1));
-        service.emplace(*parts, parts->options, parts->groups, parts->turn, parts->links, *snapshots);
+        membership.emplace(*parts, parts->options, parts->groups, parts->links, *snapshots, [] {});
+        service.emplace(*parts, parts->options, parts->groups, parts->turn, parts->links, *snapshots, *membership);
     }
     Room told(const Room& own) {
         parts->rooms[NodeId(1)] = own;
@@ -29,6 +30,7 @@ struct PeerServiceTest : NodeParts {
     }
 
     std::optional<SnapshotExchange> snapshots;
+    std::optional<Membership> membership;
     std::optional<PeerService> service;
 };
 
@@ -52,7 +54,7 @@ TEST_F(PeerServiceTest, peers_are_told_when_this_node_has_had_no_time_for_a_whil
 }
 
 TEST_F(PeerServiceTest, a_message_for_another_life_of_the_group_is_dropped) {
-    const GroupReplica& group = parts->groups.metadata_replica();
+    const GroupReplica& group = parts->metadata_replica();
     wire::RaftMessage heartbeat;
     heartbeat.message.kind = raft::MessageKind::heartbeat_request;
     heartbeat.message.from = NodeId(2);

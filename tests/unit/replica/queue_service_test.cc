@@ -89,7 +89,7 @@ struct Service : OneVoter {
     RecentUsers users;
     UserTurns requests{machine.env(), users, 1};
     UserTurns answers{machine.env(), users, 1};
-    ClusterClock clock{ClusterClock::Options{}, NodeId(1), 1};
+    ClusterClock clock{ClusterClock::Options{}, NodeId(1), {NodeId(1)}};
     std::unique_ptr<Life> life;
     std::unique_ptr<QueueService> service;
 };

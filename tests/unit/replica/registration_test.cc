@@ -8,7 +8,7 @@ namespace {
 struct RegistrationTest : NodeParts {
     void begin(uint32_t nodes) {
         build(nodes);
-        registration.emplace(*parts, parts->options, parts->groups, parts->links);
+        registration.emplace(*parts, parts->options, parts->groups, parts->links, parts->calls);
     }
     // Lets the node hear that node 2 leads the metadata group in a later term.
     void depose() {
@@ -16,8 +16,13 @@ struct RegistrationTest : NodeParts {
         heartbeat.kind = raft::MessageKind::heartbeat_request;
         heartbeat.from = NodeId(2);
         heartbeat.to = NodeId(1);
-        heartbeat.term = parts->groups.metadata_replica().status().term.next();
-        parts->groups.metadata_replica().receive(heartbeat);
+        heartbeat.term = parts->metadata_replica().status().term.next();
+        parts->metadata_replica().receive(heartbeat);
+    }
+    void register_node() {
+        ClusterView view;
+        view.take(catalogue());
+        registration->register_node(view, [] {});
     }
     const metadata::Catalogue& catalogue() const { return parts->groups.catalogue(); }
     NodeUuid known_disk() const { return catalogue().find_node(NodeId(1))->uuid; }
@@ -84,14 +89,14 @@ TEST_F(RegistrationTest, the_first_command_is_tried_again_after_leadership_was_l
 
 TEST_F(RegistrationTest, a_disk_is_registered_once) {
     begin(1);
-    registration->register_disk();  // there is no catalogue yet
+    register_node();  // there is no catalogue yet
     bootstrap();
     EXPECT_FALSE(known_disk());
-    registration->register_disk();
+    register_node();
     world.run_for(Duration::milliseconds(100));
     EXPECT_EQ(known_disk(), own_disk());
     const LogIndex before = catalogue().index();
-    registration->register_disk();
+    register_node();
     world.run_for(Duration::milliseconds(100));
     EXPECT_EQ(catalogue().index(), before);
     EXPECT_TRUE(parts->failures.empty());
@@ -101,7 +106,7 @@ TEST_F(RegistrationTest, a_node_with_another_disk_than_the_cluster_knows_stops) 
     begin(1);
     parts->options.nodes[0].uuid = {8, 9};
     bootstrap();
-    registration->register_disk();
+    register_node();
     EXPECT_EQ(parts->failures, (std::vector<ErrorCode>{ErrorCode::data_foreign}));
     EXPECT_EQ(known_disk(), (NodeUuid{8, 9}));
 }
@@ -110,7 +115,7 @@ TEST_F(RegistrationTest, who_does_not_lead_tells_the_leader_of_its_disk) {
     begin(3);
     bootstrap();
     depose();
-    registration->register_disk();
+    register_node();
     world.run_for(Duration::milliseconds(100));
     ASSERT_EQ(followers[2]->told.size(), 1u);
     EXPECT_EQ(std::get<metadata::UpdateNode>(followers[2]->told[0].operation).node.uuid, own_disk());

@@ -21,7 +21,7 @@ struct RoutesTest : NodeParts {
         of.users = &users;
         of.requests = of.answers = &turns;
         service = std::make_unique<QueueService>(*parts, parts->links.clock(), of);
-        service->set_replica(parts->groups.metadata_replica());
+        service->set_replica(parts->metadata_replica());
     }
     uint64_t forward(QueueService* to) {
         wire::Forward forward;

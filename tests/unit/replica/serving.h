@@ -97,7 +97,7 @@ struct CommandLog : OneVoter {
     }
 
     Env& env = machine.env();
-    ClusterClock clock{ClusterClock::Options{}, NodeId(1), 1};
+    ClusterClock clock{ClusterClock::Options{}, NodeId(1), {NodeId(1)}};
     CommandMachine group{env, clock};
     std::unique_ptr<Life> life;
 };

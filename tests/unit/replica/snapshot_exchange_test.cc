@@ -59,16 +59,43 @@ TEST_F(SnapshotExchangeTest, a_leader_learns_that_all_of_its_snapshot_is_here_al
     EXPECT_FALSE(send_body()) << "nothing is expected of the sender";
 }
 
-TEST_F(SnapshotExchangeTest, a_new_offer_replaces_one_that_waits_for_its_sender_with_all_that_it_brought) {
+TEST_F(SnapshotExchangeTest, a_new_offer_replaces_one_that_waits_for_its_sender_and_drops_what_it_does_not_need) {
     ASSERT_TRUE(make_offer(offer(9)));
     ASSERT_TRUE(send_body());
     EXPECT_EQ(read(theirs), content('x'));
     EXPECT_TRUE(make_offer(offer(9)));
-    EXPECT_EQ(read(theirs), "not_found");
     EXPECT_TRUE(send_chunk(chunk(9, 0, "9")));
     EXPECT_TRUE(send_chunk(chunk(9, 1, "")));
     EXPECT_EQ(state.applied, LogIndex(9));
     EXPECT_FALSE(send_chunk(chunk(9, 2, "")));  // the transfer has ended
+    exchange.forget_overtaken();
+    EXPECT_EQ(read(theirs), "not_found");
+}
+
+TEST_F(SnapshotExchangeTest, after_one_was_broken_off_the_next_wants_only_the_bodies_that_are_missing) {
+    constexpr BodyRef later{LogIndex(10), 0, 3000};
+    ASSERT_TRUE(make_offer(offer(9)));
+    ASSERT_TRUE(send_body());
+    ASSERT_FALSE(send_chunk(chunk(9, 5, "out of order")));
+    exchange.forget_overtaken();
+    ASSERT_TRUE(make_offer(offer(11)));
+    ASSERT_TRUE(send_chunk(chunk(11, 0, "11 8 3000 10 3000")));
+    wire::SnapshotChunk names = chunk(11, 1, "");
+    names.last = false;
+    names.named = {theirs, later};
+    wire::SnapshotReply answer;
+    exchange.chunk(life->group.get(), names, [&](const wire::SnapshotReply& reply) { answer = reply; });
+    run();
+    EXPECT_TRUE(answer.has_bodies);
+    EXPECT_EQ(answer.wanted, std::vector<BodyRef>{later});
+    wire::SnapshotChunk bodies = chunk(11, 2, content('y'));
+    bodies.bodies = {later};
+    ASSERT_TRUE(send_chunk(bodies));
+    ASSERT_TRUE(send_chunk(chunk(11, 3, "")));
+    exchange.forget_overtaken();
+    EXPECT_EQ(state.applied, LogIndex(11));
+    EXPECT_EQ(read(theirs), content('x'));
+    EXPECT_EQ(read(later), content('y'));
 }
 
 // Both snapshots would be written to the same file.

@@ -184,12 +184,13 @@ TEST_F(SnapshotReceiverTest, a_message_of_the_snapshot_is_not_read_from_the_entr
     EXPECT_EQ(read(fourth), content('x'));
 }
 
-TEST_F(SnapshotReceiverTest, a_chunk_out_of_order_ends_it_and_leaves_nothing_behind) {
+TEST_F(SnapshotReceiverTest, a_chunk_out_of_order_ends_it_and_its_bodies_are_handed_on) {
     EXPECT_TRUE(send_chunk(body_chunk(0)).accepted);
     EXPECT_EQ(read(theirs), content('x'));
     EXPECT_FALSE(send_chunk(chunk(9, 2, their_state)).accepted);
     EXPECT_TRUE(receiver->ended());
-    EXPECT_EQ(read(theirs), "not_found");
+    EXPECT_EQ(read(theirs), content('x'));
+    EXPECT_EQ(receiver->take_stored(), std::vector<BodyRef>{theirs});
     EXPECT_FALSE(send_chunk(chunk(9, 1, their_state)).accepted);
     EXPECT_EQ(state.applied, LogIndex(2));
 }

@@ -49,10 +49,15 @@ struct Sending : OneVoter {
                              Callback<void(Result<wire::Frame>)> done) {
             wire::SnapshotReply reply;
             reply.accepted = true;
+            reply.has_bodies = lacks != nullptr;
             reply.snapshot_index = state.applied;
             if (kind == wire::FrameKind::snapshot_chunk) {
                 ++chunks;
-                reply.done = wire::decode_snapshot_chunk(frame_of(kind, message))->last;
+                const wire::SnapshotChunk chunk = *wire::decode_snapshot_chunk(frame_of(kind, message));
+                reply.done = chunk.last;
+                std::ranges::copy_if(chunk.named, std::back_inserter(reply.wanted), lacks);
+                sent.insert(sent.end(), chunk.bodies.begin(), chunk.bodies.end());
+                sent.insert(sent.end(), chunk.absent.begin(), chunk.absent.end());
             }
             machine.env().loop.post([answer = frame_of(wire::FrameKind::snapshot_reply, wire::encode(reply)),
                                      done = std::move(done)]() mutable { done(std::move(answer)); });
@@ -72,6 +77,9 @@ struct Sending : OneVoter {
         frame.body = body.flatten();
         return frame;
     }
+
+    std::function<bool(const BodyRef&)> lacks;  // empty: the peer has no bodies at all
+    std::vector<BodyRef> sent;
 };
 
 // Each chunk takes a round trip. A group with a hundred thousand empty messages once kept a majority from electing a
@@ -82,6 +90,13 @@ TEST_F(Sending, small_messages_share_chunks) { EXPECT_LE(chunks_for(10'000, 1), 
 
 // There are more empty ones than are searched in one turn. If that ended the snapshot, the peer would lack the message.
 TEST_F(Sending, a_message_behind_many_empty_ones_is_sent_too) { EXPECT_EQ(chunks_for(20'000, 7, 19'999), 2u); }
+
+TEST_F(Sending, a_peer_that_has_bodies_gets_only_those_that_it_lacks) {
+    const std::vector<BodyRef> missing{{LogIndex(1), 0, 7}, {LogIndex(1), 1500, 7}, {LogIndex(1), 2999, 7}};
+    lacks = [&](const BodyRef& body) { return std::ranges::count(missing, body) > 0; };
+    chunks_for(3000, 7);
+    EXPECT_EQ(sent, missing);
+}
 
 }  // namespace
 }  // namespace quern::replica

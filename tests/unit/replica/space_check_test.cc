@@ -17,7 +17,7 @@ struct SpaceCheckTest : NodeParts {
         build(3);
         ASSERT_TRUE(parts->ready.has_value());
         check.emplace(*parts, state, room);
-        check->set_replica(parts->groups.metadata_replica());
+        check->set_replica(parts->metadata_replica());
         ensure(orders, alice);
         ensure(others, bob);
     }

@@ -60,7 +60,7 @@ TEST_F(TicksTest, a_tick_that_was_refused_is_tried_again) {
 // For example, a new leader may not have heard of any time yet.
 TEST_F(TicksTest, a_tick_waits_until_there_is_a_time) {
     world.run_for(Duration::milliseconds(1'900));
-    clock = ClusterClock(ClusterClock::Options{}, NodeId(1), 1);
+    clock = ClusterClock(ClusterClock::Options{}, NodeId(1), {NodeId(1)});
     ticks.schedule();
     world.run_for(Duration::seconds(1));
     EXPECT_EQ(group.ticks, 0u);

@@ -1,0 +1,50 @@
+// What a node knows of the cluster's nodes and groups. It learns that from its own replica of the catalogue, from the
+// leader of group 0, and, for nodes, from any peer. Of two records the newer one counts, so the view never goes back.
+// Pure.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "system/metadata/catalogue.h"
+#include "system/wire/peer_messages.h"
+
+namespace quern::replica {
+
+class ClusterView {
+public:
+    // Each of these returns true if a node or a group has changed.
+    bool take(const metadata::Catalogue& catalogue);
+    bool take(const wire::QueryReply& reply, const wire::WatchAnswer& answer);
+    bool take(const std::vector<metadata::NodeRecord>& nodes);
+
+    const std::map<NodeId, metadata::NodeRecord>& nodes() const { return nodes_; }
+    std::vector<metadata::NodeRecord> node_list() const;
+    const std::map<GroupId, metadata::GroupRecord>& groups() const { return groups_; }
+    const metadata::NodeRecord* node(NodeId id) const;     // null: not known
+    const metadata::GroupRecord* group(GroupId id) const;  // likewise
+    // No record is older than the catalogue was at this version.
+    CatalogueVersion version() const { return version_; }
+    CatalogueVersion policy_version() const { return policy_version_; }
+    uint32_t level() const { return level_; }
+    ClusterTime time() const { return time_; }
+
+private:
+    bool take(const metadata::NodeRecord& record);
+    bool take(const metadata::GroupRecord& record);
+
+    std::map<NodeId, metadata::NodeRecord> nodes_;
+    std::map<GroupId, metadata::GroupRecord> groups_;
+    CatalogueVersion version_;
+    CatalogueVersion policy_version_;
+    uint32_t level_ = metadata::fixed_level;
+    ClusterTime time_;
+};
+
+// These return the errors with which a node stops: it was removed, or its id belongs to another disk.
+Error was_removed(NodeId node);
+Error has_another_disk(NodeId node);
+// Fails if this program is too old for a cluster at that level.
+Result<void> check_level(uint32_t level);
+
+}  // namespace quern::replica

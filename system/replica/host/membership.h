@@ -1,0 +1,69 @@
+// This node's part in a cluster whose nodes come and go. It only puts its parts together, and calls them when the view
+// has changed, with each round of pings, and often while one of them has something under way:
+//   view          what is known of nodes and groups                     cluster_view.h
+//   calls         the way to the leader of group 0                      catalogue_calls.h
+//   watch         reads that keep the view fresh                        placement_watch.h
+//   registration  what the catalogue has to know of this node           registration.h
+//   placing       replicas that start here, or are erased               placing.h
+//   moves         groups that this node leads to their targets          replica_moves.h
+//   seat          the planner, while this node leads group 0            planner_seat.h
+//   file          the nodes that are known after a restart              known_nodes.h
+#pragma once
+
+#include "system/replica/host/known_nodes.h"
+#include "system/replica/host/placing.h"
+#include "system/replica/host/planner_seat.h"
+#include "system/replica/host/registration.h"
+#include "system/replica/host/replica_moves.h"
+
+namespace quern::replica {
+
+class Membership {
+public:
+    // All arguments outlive this object. `nodes_changed` runs when the view has other nodes, or other records of them.
+    Membership(GroupHost& host, const HostOptions& options, HostedGroups& groups, PeerLinks& links,
+               SnapshotExchange& snapshots, Callback<void()> nodes_changed);
+
+    // Begins, once the links are connected and the groups on disk have started.
+    void start();
+    // Does nothing more, since the node stops.
+    void stop() { running_ = false; }
+    void every_ping();
+    void on_pong() { registration_.bootstrap_if_needed(); }
+    // Tells a peer of all nodes. It may not know this one yet, and its answers need a link of its own.
+    void on_peer_met(NodeId peer);
+    void status_changed(GroupId group);
+    void catalogue_changed();
+    // Takes what a peer knows of nodes.
+    void meet(const std::vector<metadata::NodeRecord>& nodes);
+
+    const ClusterView& view() const { return view_; }
+    const PlannerSeat& seat() const { return seat_; }
+    NodeId catalogue_leader() const { return calls_.leader(); }
+    // Adds what the planner and the groups that this node leads are doing.
+    void describe(wire::GroupStatusAnswer& status) const;
+
+private:
+    void view_taken(bool changed);
+    void follow_nodes();
+    void act_soon(Duration after);
+    void act();
+
+    GroupHost& host_;
+    HostedGroups& groups_;
+    PeerLinks& links_;
+    Callback<void()> nodes_changed_;
+    ClusterView view_;
+    CatalogueCalls calls_;
+    PlacementWatch watch_;
+    Registration registration_;
+    Placing placing_;
+    ReplicaMoves moves_;
+    PlannerSeat seat_;
+    KnownNodes file_;
+    bool running_ = false;
+    OwnedTimer timer_;
+    LifeGuard guard_;
+};
+
+}  // namespace quern::replica

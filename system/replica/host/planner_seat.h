@@ -1,0 +1,49 @@
+// Runs the planner (metadata/planner.h) while this node leads group 0, and proposes its steps. What it knows of nodes
+// comes from pings, and stays in memory. It also raises the cluster's level, once all nodes can work at a higher one.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "system/metadata/planner.h"
+#include "system/replica/host/hosted_groups.h"
+#include "system/replica/peers/peer_links.h"
+
+namespace quern::replica {
+
+class PlannerSeat {
+public:
+    PlannerSeat(GroupHost& host, HostedGroups& groups, PeerLinks& links)
+        : host_(host), groups_(groups), links_(links) {}
+
+    // Plans anew, if anything has changed. To be called with each round of pings, and when records have changed.
+    void act();
+    // Checks a command against what only this node knows: who answers, and with which version. Returns why it must not
+    // be proposed, if so.
+    std::optional<Error> objection(const metadata::Command& command) const;
+    // Adds the settings, and what the planner waits for.
+    void describe(wire::GroupStatusAnswer& status) const;
+
+private:
+    bool leads() const;
+    bool is_heard(NodeId node) const;
+    std::map<NodeId, metadata::NodeReport> reports(const std::vector<metadata::NodeRecord>& nodes);
+    // Returns a node that is not known to have been able to work at this level since then; 0 if there is none.
+    NodeId lacks_level(uint32_t level, Instant since) const;
+    void propose(decltype(metadata::Command::operation) operation, std::string text);
+
+    GroupHost& host_;
+    HostedGroups& groups_;
+    PeerLinks& links_;
+    Term term_;  // in which it was last seen to lead
+    Instant seated_;
+    std::map<NodeId, Instant> heard_;
+    // The last plan, and what it was made from.
+    std::vector<std::string> waits_;
+    CatalogueVersion planned_at_;
+    std::map<NodeId, metadata::NodeReport> planned_with_;
+    size_t proposals_ = 0;  // under way
+    LifeGuard guard_;
+};
+
+}  // namespace quern::replica
