@@ -11,7 +11,7 @@ std::vector<uint8_t> cluster_secret() { return std::vector<uint8_t>(32, 0x51); }
 }  // namespace
 
 Cluster::Cluster(World& world, const ClusterShape& shape) : world_(world), shape_(shape) {
-    for (uint32_t i = 1; i <= shape_.storage_nodes; ++i) {
+    for (uint32_t i = 1; i <= shape_.storage_nodes && (shape_.founders == 0 || i <= shape_.founders); ++i) {
         metadata::NodeRecord record;
         record.id = NodeId(i);
         record.host = fmt::format("s{}", i);
@@ -29,9 +29,10 @@ Cluster::Cluster(World& world, const ClusterShape& shape) : world_(world), shape
     for (std::unique_ptr<Place>& place : places_) {
         Place* p = place.get();
         p->machine->set_program([this, p](Machine&) -> std::shared_ptr<void> {
-            boot(*p);
+            if (p->in_service) boot(*p);
             return {p, [this](void* place_of_dead) {
                         ++nodes_ended_;
+                        note_homes();
                         static_cast<Place*>(place_of_dead)->started = false;
                         static_cast<Place*>(place_of_dead)->node.reset();
                     }};
@@ -84,6 +85,20 @@ void Cluster::add_place(const std::string& name, node::Role role, NodeId id) {
     config.storage.body_read_bytes = shape_.body_read_bytes;
     config.storage.soft_free_bytes = shape_.segment_bytes * 4;
     config.storage.hard_free_bytes = shape_.segment_bytes * 2;
+    config.first_level = shape_.first_level;
+    config.first_balance = shape_.balance;
+    const bool stores = role != node::Role::balancer;
+    if (stores && shape_.zones > 0) config.zone = fmt::format("z{}", (id.value - 1) % shape_.zones + 1);
+    for (uint32_t i = 1; i <= shape_.storage_nodes && shape_.founders > 0; ++i) {
+        config.join.push_back({fmt::format("s{}", i), peer_port});
+    }
+    if (stores && id.value <= records_.size()) {
+        homes_[id].machine = place->machine;
+    } else if (shape_.founders > 0) {
+        config.nodes.clear();
+        config.certificate = std::exchange(config.self, NodeId{});
+        place->in_service = !stores;
+    }
     world_.fabric().set_certificate(place->machine->index(), {node::certificate_name(config)});
     (role == node::Role::balancer ? balancers_ : storage_).push_back(place->machine);
     places_.push_back(std::move(place));
@@ -93,21 +108,67 @@ void Cluster::boot(Place& place) {
     Place* p = &place;
     p->started = false;
     if (on_boot_) on_boot_(*p->machine, false);
-    p->node = std::make_unique<node::Node>(p->machine->env(), p->config, [this, p](const Error& error) {
-        fatal_stops_.push_back({p->machine->name(), error});
-        // A real process would exist until this call has returned, so the machine is killed afterwards.
-        world_.scheduler().after(Duration::zero(), world_owner, EventKind::user, p->machine->identity(),
-                                 [p, life = p->machine->life()] {
-                                     if (p->machine->running() && p->machine->life() == life) {
-                                         p->machine->kill();
-                                     }
-                                 });
-    });
+    p->node = std::make_unique<node::Node>(p->machine->env(), p->config,
+                                           [this, p](const Error& error) { stopped(*p, error); });
     p->node->start([this, p](Result<void> started) {
         p->started = started.has_value();
+        p->failed = !started;
+        const InodeRef superblock = p->machine->disk().platter().find("superblock");
+        if (started && superblock) p->started_on = superblock->identity();
+        const bool first = !superblock || superblock->identity() != p->started_on;
+        note_homes();
         if (on_boot_) on_boot_(*p->machine, true);
-        if (!started) start_failures_.push_back({p->machine->name(), started.error()});
+        if (!started) start_failures_.push_back({p->machine->name(), started.error(), first});
     });
+}
+
+void Cluster::stopped(Place& place, const Error& error) {
+    Place* p = &place;
+    const bool removed = error.detail == replica::was_removed(p->node->id()).detail;
+    if (removed) p->in_service = false;
+    if (!removed) fatal_stops_.push_back({p->machine->name(), error});
+    // A real process would exist until this call has returned, so the machine is killed afterwards.
+    world_.scheduler().after(Duration::zero(), world_owner, EventKind::user, p->machine->identity(),
+                             [p, removed, life = p->machine->life()] {
+                                 if (!p->machine->running() || p->machine->life() != life) return;
+                                 p->machine->kill();
+                                 if (removed) p->machine->start();
+                             });
+}
+
+void Cluster::put_into_service(const Machine& machine) {
+    Place& place = place_of(machine);
+    if (!std::exchange(place.in_service, true) && machine.running() && place.node == nullptr) boot(place);
+}
+
+void Cluster::note_homes() {
+    for (const std::unique_ptr<Place>& place : places_) {
+        if (place->node == nullptr || place->node->host() == nullptr) continue;
+        Home& home = homes_[place->node->id()];
+        const InodeRef superblock = place->machine->disk().platter().find("superblock");
+        if (home.superblock == 0 && superblock) home = {place->machine, superblock->identity()};
+    }
+}
+
+std::vector<NodeId> Cluster::node_ids() {
+    if (shape_.founders > 0) note_homes();
+    std::vector<NodeId> ids;
+    for (const auto& [id, home] : homes_) ids.push_back(id);
+    return ids;
+}
+
+Machine* Cluster::machine_of(NodeId node) {
+    if (node.value - 1 < records_.size()) return storage_[node.value - 1];
+    if (!homes_.contains(node)) note_homes();
+    const auto home = homes_.find(node);
+    return home == homes_.end() ? nullptr : home->second.machine;
+}
+
+bool Cluster::has_lost_disk(NodeId node) {
+    const auto home = shape_.founders > 0 ? homes_.find(node) : homes_.end();
+    if (home == homes_.end() || home->second.superblock == 0) return false;
+    const InodeRef superblock = home->second.machine->disk().platter().find("superblock");
+    return !superblock || superblock->identity() != home->second.superblock;
 }
 
 std::vector<Endpoint> Cluster::client_endpoints() const {
@@ -151,9 +212,20 @@ bool Cluster::healthy() {
         if (leader_of(GroupId(group)) == nullptr) return false;
     }
     for (std::unique_ptr<Place>& place : places_) {
+        if (!place->in_service) continue;
         if (!place->started || place->node == nullptr || !place->node->healthy()) return false;
     }
     return true;
+}
+
+bool Cluster::connected() {
+    return std::ranges::all_of(places_, [](const std::unique_ptr<Place>& place) {
+        if (!place->started) return true;
+        const balancer::Balancer* balancer = place->node->balancer();
+        if (balancer != nullptr && balancer->stats().nodes_unconnected > 0) return false;
+        const replica::ReplicaHost* host = place->node->host();
+        return host == nullptr || host->is_connected();
+    });
 }
 
 bool Cluster::wait_healthy(Duration within) {

@@ -1,6 +1,9 @@
 // A whole Quern cluster in a simulated world: machines s1..sN run storage nodes (or both roles), b1..bM
 // balancers. The node objects are the ones quernd runs. A machine that starts again boots a new node on
 // its old disk, as a process would.
+//
+// Storage machines beyond the founders are spares: they run no node until they are put into service, and then it joins.
+// A node that was removed from the cluster ends, and its machine is out of service again.
 #pragma once
 
 #include <map>
@@ -16,6 +19,10 @@ namespace quern::sim {
 
 struct ClusterShape {
     uint32_t storage_nodes = 3;
+    uint32_t founders = 0;  // so many of the storage nodes begin the cluster; 0: all, and none can join
+    uint32_t zones = 0;     // the storage nodes stand in so many, in turn
+    uint32_t first_level = metadata::newest_level;
+    metadata::Balance balance = metadata::Balance::repair;
     uint32_t balancers = 2;  // 0: the storage nodes run both roles
     uint32_t data_groups = 2;
     uint32_t replication = 3;
@@ -63,6 +70,19 @@ public:
     const std::vector<Machine*>& balancer_machines() const { return balancers_; }
     std::vector<Machine*> machines() const;
 
+    bool in_service(const Machine& machine) const { return place_of(machine).in_service; }
+    // True if the last start there that came to an end has failed.
+    bool fails_to_start(const Machine& machine) const { return place_of(machine).failed; }
+    void put_into_service(const Machine& machine);
+    // Returns the ids under which storage nodes have run so far, and those of the founders, sorted.
+    std::vector<NodeId> node_ids();
+    // Returns the machine on which that node runs, or ran; null if it never did.
+    Machine* machine_of(NodeId node);
+    // True if the disk with which that node ran is gone.
+    bool has_lost_disk(NodeId node);
+    // The configuration with which the machine's next node starts.
+    node::Config& config_of(const Machine& machine) { return place_of(machine).config; }
+
     // Returns the node object of a machine's present life; nullptr while it is down or failed to start.
     node::Node* node_on(const Machine& machine);
     replica::ReplicaHost* host_on(const Machine& machine);
@@ -73,10 +93,13 @@ public:
     // longer than `within`.
     bool wait_healthy(Duration within);
     bool healthy();
+    // True if every running node has its links to all storage nodes.
+    bool connected();
 
     struct StartFailure {
         std::string machine;
         Error error;
+        bool first = false;  // no node has ever started on that disk
     };
     // These list the nodes that refused to start, and those that stopped because their disk failed, in order of time.
     const std::vector<StartFailure>& start_failures() const { return start_failures_; }
@@ -88,13 +111,26 @@ private:
         node::Config config;
         std::unique_ptr<node::Node> node;
         bool started = false;
+        bool failed = false;
+        uint64_t started_on = 0;  // the identity of the superblock with which a start last succeeded
+        bool in_service = true;
     };
+    struct Home {
+        Machine* machine = nullptr;
+        uint64_t superblock = 0;  // the identity of that file; 0: the node has not run yet
+    };
+    Place& place_of(const Machine& machine) const {
+        return *places_.at(machine.index() - places_.front()->machine->index());
+    }
+    void note_homes();
+    void stopped(Place& place, const Error& error);
     void add_place(const std::string& name, node::Role role, NodeId id);
     void boot(Place& place);
 
     World& world_;
     ClusterShape shape_;
     std::vector<metadata::NodeRecord> records_;
+    std::map<NodeId, Home> homes_;
     uint64_t nodes_ended_ = 0;
     std::vector<std::unique_ptr<Place>> places_;  // by machine index minus the first one's
     std::vector<Machine*> storage_;

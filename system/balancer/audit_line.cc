@@ -39,6 +39,10 @@ struct Object {
     void operator()(const wire::RemoveKeyRequest& r) const { fields.text("user", r.user); }
     void operator()(const wire::SetShareRequest& r) const { fields.text("user", r.user); }
     void operator()(const wire::TransferLeaderRequest& r) const { fields.number("group", r.group.value); }
+    void operator()(const wire::SetNodeStateRequest& r) const { fields.number("node", r.change.node.value); }
+    void operator()(const wire::SetClusterRequest& r) const {
+        fields.text("setting", metadata::setting_names[static_cast<size_t>(r.change.setting)]);
+    }
     void operator()(const auto&) const {}
 };
 
@@ -69,6 +73,10 @@ struct Change {
             .text("prefix", r.grant.queue_prefix);
     }
     void operator()(const wire::TransferLeaderRequest& r) const { fields.number("to_node", r.target.value); }
+    void operator()(const wire::SetNodeStateRequest& r) const {
+        fields.text("state", metadata::state_name(r.change.state)).flag("gone", r.change.gone);
+    }
+    void operator()(const wire::SetClusterRequest& r) const { fields.number("value", r.change.value); }
     void operator()(const auto&) const {}
 };
 

@@ -278,6 +278,7 @@ Stats Balancer::Impl::stats() const {
     stats.memory_bytes = budget_.memory_bytes();
     stats.retries = load_.retries;
     stats.catalogue_fresh = catalogue_.fresh();
+    for (const NodeId node : upstreams_.nodes()) stats.nodes_unconnected += upstreams_.connected(node) ? 0 : 1;
     return stats;
 }
 

@@ -26,6 +26,7 @@ struct Options {
     Endpoint client_at;
     NodeId self;  // this node's id, also for a node without storage
     NodeUuid self_uuid;
+    NodeId certificate;  // the number in the name of this node's certificate; 0: its id
     ClusterId cluster;
     // The keys prove this node to storage nodes, and open the secrets of access keys. They outlive the balancer.
     const ClusterKeys* keys = nullptr;
@@ -48,6 +49,7 @@ struct Stats {
     uint64_t memory_bytes = 0;  // held for clients
     uint64_t retries = 0;
     bool catalogue_fresh = false;
+    uint64_t nodes_unconnected = 0;
 };
 
 class Balancer {

@@ -75,8 +75,7 @@ private:
                 Error(ErrorCode::invalid_argument,
                       "there is no group " + std::to_string(request.group.value) + "; `cluster status` lists them"));
         }
-        const std::vector<NodeId>& replicas = group->second.replicas;
-        if (std::find(replicas.begin(), replicas.end(), request.target) == replicas.end()) {
+        if (!metadata::has(group->second.members(), request.target)) {
             return finish(Error(ErrorCode::invalid_argument, "node " + std::to_string(request.target.value) +
                                                                  " has no replica of group " +
                                                                  std::to_string(request.group.value)));
@@ -92,6 +91,25 @@ private:
     }
 };
 
+class ChangeCluster final : public CatalogueChange {
+public:
+    using CatalogueChange::CatalogueChange;
+    void start() override { authorise(Target::none); }
+
+private:
+    void permitted() override {
+        const wire::Operation& operation = arrived_.request.operation;
+        if (const auto* set = std::get_if<wire::SetClusterRequest>(&operation)) return change(set->change);
+        change(std::get<wire::SetNodeStateRequest>(operation).change);
+    }
+    void changed(const metadata::Reply&) override {
+        context_.catalogue.hurry();
+        wire::Response response = response_now();
+        response.body = wire::OkResponse{};
+        finish(response);
+    }
+};
+
 }  // namespace
 
 std::unique_ptr<ActiveRequest> make_cluster_request(const Context& context, AnswerSink& sink, Identity& identity,
@@ -99,8 +117,10 @@ std::unique_ptr<ActiveRequest> make_cluster_request(const Context& context, Answ
     if (std::holds_alternative<wire::ClusterStatusRequest>(arrived.request.operation)) {
         return std::make_unique<ClusterStatus>(context, sink, identity, std::move(arrived));
     }
-    QUERN_ASSERT(std::holds_alternative<wire::TransferLeaderRequest>(arrived.request.operation));
-    return std::make_unique<TransferLeader>(context, sink, identity, std::move(arrived));
+    if (std::holds_alternative<wire::TransferLeaderRequest>(arrived.request.operation)) {
+        return std::make_unique<TransferLeader>(context, sink, identity, std::move(arrived));
+    }
+    return std::make_unique<ChangeCluster>(context, sink, identity, std::move(arrived));
 }
 
 }  // namespace quern::balancer

@@ -23,7 +23,9 @@ const Report* report_of(const NodeReports& reports, NodeId node, GroupId group) 
 Status::Group merge_group(const metadata::GroupRecord& record, const NodeReports& reports) {
     Status::Group group;
     group.id = record.id;
-    for (const NodeId node : record.replicas) {
+    group.target = record.target;
+    group.leaving = record.leaving;
+    for (const NodeId node : record.members()) {
         const Report* report = report_of(reports, node, record.id);
         Status::Replica replica;
         replica.node = node;
@@ -41,10 +43,13 @@ Status::Group merge_group(const metadata::GroupRecord& record, const NodeReports
     return group;
 }
 
-// A replica that does not know the leader gets no entries, and its node says that it is not ready.
-bool healthy(const Status::Group& group, const NodeReports& reports) {
-    return group.leader && std::ranges::all_of(group.replicas, [&](const Status::Replica& replica) {
-               return replica.reachable && report_of(reports, replica.node, group.id)->leader == group.leader;
+// A replica that does not know the leader gets no entries, and its node says that it is not ready. One that the
+// group is moving away from only has to answer, since it gets no more entries at the end.
+bool healthy(const metadata::GroupRecord& record, NodeId leader, const NodeReports& reports) {
+    return leader && std::ranges::all_of(record.replicas, [&](NodeId node) {
+               if (!metadata::has(record.wanted(), node)) return reports.contains(node) && reports.at(node).has_value();
+               const Report* report = report_of(reports, node, record.id);
+               return report != nullptr && report->leader == leader;
            });
 }
 
@@ -60,6 +65,10 @@ wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRe
         status.nodes.push_back({record, reachable});
         if (!reachable) continue;
         status.nodes.back().secrets = found->second->secrets;
+        const wire::Moves& moves = found->second->moves;
+        std::ranges::copy(moves.under_way, std::back_inserter(status.moves.under_way));
+        std::ranges::copy(moves.waits, std::back_inserter(status.moves.waits));
+        if (found->second->settings) status.settings = found->second->settings;
         // Only nodes that have a replica of the catalogue know these numbers, and one that lags behind knows less.
         status.queues = std::max(status.queues, found->second->queues);
         status.users = std::max(status.users, found->second->users);
@@ -67,7 +76,7 @@ wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRe
     status.healthy = !groups.empty();
     for (const auto& [id, record] : groups) {
         status.groups.push_back(merge_group(record, reports));
-        status.healthy = status.healthy && healthy(status.groups.back(), reports);
+        status.healthy = status.healthy && healthy(record, status.groups.back().leader, reports);
     }
     return status;
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "system/balancer/budget.h"
+#include "system/balancer/catalogue_client.h"
 #include "system/balancer/leader_table.h"
 #include "system/base/planted_bug.h"
 #include "system/base/prng.h"
@@ -226,6 +227,7 @@ void GroupCall::next_attempt(NextStep next, NodeId hint) {
     const Instant now = context_.env.clock.now();
     LeaderTable& leaders = context_.leaders;
     leaders.not_leader(options_.group, asked_.node);
+    if (hint && !leaders.may_lead(options_.group, hint)) context_.catalogue.hurry();  // the group has moved
     if (next == NextStep::ask_leader && hint && hint != asked_.node && leaders.may_lead(options_.group, hint)) {
         leaders.learned(options_.group, hint);
         if (hops_++ >= context_.env.tuning.hops_max) return wait_then_ask();

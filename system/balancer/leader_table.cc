@@ -17,7 +17,10 @@ bool contains(const std::vector<NodeId>& nodes, NodeId node) {
 
 void LeaderTable::set_groups(const std::map<GroupId, metadata::GroupRecord>& groups) {
     placement_.clear();
-    for (const auto& [id, record] : groups) placement_[id] = record.replicas;
+    // Any node may lead group 0: an old record of that group cannot be renewed without finding its leader.
+    for (const auto& [id, record] : groups) {
+        if (id != metadata_group) placement_[id] = record.members();
+    }
     std::erase_if(leaders_,
                   [this](const auto& entry) { return entry.second.node && !may_lead(entry.first, entry.second.node); });
 }

@@ -24,6 +24,8 @@ struct HandlerOf {
     Handler operator()(const wire::SetShareRequest&) const { return Handler::user; }
     Handler operator()(const wire::ClusterStatusRequest&) const { return Handler::cluster; }
     Handler operator()(const wire::TransferLeaderRequest&) const { return Handler::cluster; }
+    Handler operator()(const wire::SetNodeStateRequest&) const { return Handler::cluster; }
+    Handler operator()(const wire::SetClusterRequest&) const { return Handler::cluster; }
     template <typename OnMessages>
     Handler operator()(const OnMessages&) const {
         return Handler::data;

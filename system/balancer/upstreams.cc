@@ -13,10 +13,6 @@ namespace quern::balancer {
 
 namespace {
 
-bool same_way(const metadata::NodeRecord& a, const metadata::NodeRecord& b) {
-    return a.host == b.host && a.peer_port == b.peer_port;
-}
-
 Result<Answer> read_answer(wire::Frame frame) {
     if (frame.kind != wire::FrameKind::forward_reply) {
         return fail(Error(ErrorCode::protocol_error, "a node answered a forward with another frame")
@@ -39,14 +35,6 @@ Result<wire::QueryReply> read_reply(const wire::Frame& frame) {
     Result<wire::QueryReply> reply = wire::decode_query_reply(frame);
     if (!reply) return fail(std::move(reply.error()).with_outcome(Outcome::unknown));
     return reply;
-}
-
-// Destroys a stopped link when all its callbacks have run. It posts them, and must live until then.
-void destroy_once_answered(Loop& loop, std::shared_ptr<link::Link> link) {
-    const bool all_posted = link->outstanding() == 0;
-    loop.post([&loop, all_posted, doomed = std::move(link)]() mutable {
-        if (!all_posted) destroy_once_answered(loop, std::move(doomed));
-    });
 }
 
 }  // namespace
@@ -81,7 +69,7 @@ void Upstreams::set_nodes(const std::map<NodeId, metadata::NodeRecord>& nodes) {
     for (const auto& [id, record] : nodes) {
         if (!wanted(id)) continue;
         Node& node = nodes_.try_emplace(id, env_.tuning).first->second;
-        const bool moved = node.link != nullptr && !same_way(node.record, record);
+        const bool moved = node.link != nullptr && !node.record.has_address_of(record);
         node.record = record;
         if (is_local(id) || (node.link != nullptr && !moved)) continue;
         dial_anew(node);
@@ -100,8 +88,9 @@ std::unique_ptr<link::Link> Upstreams::make_link(const metadata::NodeRecord& rec
     link::Link::Options options;
     options.endpoint = Endpoint{record.host, record.peer_port};
     options.port = wire::Port::peer;
-    options.name = link::to_string({options_.self, options_.self_uuid});
-    options.certificate = link::certificate_name(options_.cluster, record.id);
+    options.name = link::to_string({options_.self, options_.self_uuid, options_.certificate});
+    options.node = record.id;
+    options.certificate = link::certificate_name(options_.cluster, record.certificate_number());
     options.secret = options_.keys->current().peer;
     options.software = "quern-balancer";
     options.frame_bytes_max = limits::frame_bytes_max_peer;
@@ -120,9 +109,7 @@ void Upstreams::keys_changed(bool fewer) {
 }
 
 void Upstreams::end_link(std::unique_ptr<link::Link> link) {
-    if (link == nullptr) return;
-    link->stop();
-    destroy_once_answered(env_.loop, std::move(link));
+    if (link != nullptr) link::destroy_when_answered(env_.loop, std::move(link));
 }
 
 std::vector<NodeId> Upstreams::nodes() const {

@@ -24,10 +24,17 @@ Result<os::CertificateFacts> check_certificate(const DaemonConfig& config) {
                         config.tls->certificate));
     }
     const std::string wanted = node::certificate_name(config.node);
-    if (std::find(facts->names.begin(), facts->names.end(), wanted) != facts->names.end()) return facts;
-    return fail(ErrorCode::certificate_refused,
-                fmt::format("the certificate in {} does not name {}, as other nodes want it of node {}",
-                            config.tls->certificate, wanted, config.node.self.value));
+    if (node::certified_node(config.node, facts->names)) return facts;
+    if (!config.node.self && !config.node.certificate) {
+        return fail(
+            ErrorCode::certificate_refused,
+            fmt::format("the certificate in {} names no node of this cluster; `quern certificate node` makes one",
+                        config.tls->certificate));
+    }
+    return fail(
+        ErrorCode::certificate_refused,
+        fmt::format("the certificate in {} does not name {}, as other nodes want it of node {}",
+                    config.tls->certificate, wanted, std::max(config.node.self, config.node.certificate).value));
 }
 
 CertificateWatch::CertificateWatch(os::OsEnv& os, const DaemonConfig& config, const os::CertificateFacts& facts)

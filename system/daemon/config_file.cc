@@ -103,10 +103,23 @@ void read_test_fields([[maybe_unused]] ConfigReader& reader, [[maybe_unused]] no
 #endif
 }
 
+// Reads who and where the node is, and whom it asks.
+void read_place(ConfigReader& reader, bool joins, node::Config& config) {
+    const std::optional<int64_t> no_id = joins ? std::optional<int64_t>(0) : std::nullopt;
+    config.self = NodeId(static_cast<uint32_t>(reader.number("node", 1, 1'000'000, no_id)));
+    config.join = reader.endpoints("join");
+    config.advertised_host = reader.text("advertise", "");
+    config.zone = reader.text("zone", "");
+}
+
 Result<std::vector<metadata::NodeRecord>> parse_nodes(const std::string& path, const toml::table& table) {
     std::vector<metadata::NodeRecord> nodes;
     const toml::array* list = table["nodes"].as_array();
-    if (list == nullptr) return fail(ErrorCode::invalid_argument, path + ": [[nodes]] is missing");
+    if (list == nullptr && table.contains("join") && !table.contains("nodes")) return nodes;
+    if (list == nullptr) {
+        return fail(ErrorCode::invalid_argument,
+                    path + ": [[nodes]] is missing; a node that is added to a running cluster has `join` instead");
+    }
     for (const toml::node& item : *list) {
         const toml::table* entry = item.as_table();
         if (entry == nullptr) return fail(ErrorCode::invalid_argument, path + ": nodes must be tables");
@@ -136,7 +149,8 @@ Result<DaemonConfig> load_config(const std::string& path) {
     DaemonConfig config;
     config.file = path;
     config.node.role = parse_role(reader);
-    config.node.self = NodeId(static_cast<uint32_t>(reader.number("node", 1, 1'000'000)));
+    const bool joins = table.contains("join") && !table.contains("nodes");
+    read_place(reader, joins, config.node);
     config.node.cluster = parse_cluster(reader);
     if (config.node.role != node::Role::storage) config.node.client_at = reader.endpoint("client");
     if (config.node.role != node::Role::balancer) config.node.peer_at = reader.endpoint("peer");
@@ -145,7 +159,7 @@ Result<DaemonConfig> load_config(const std::string& path) {
     config.node.replication = static_cast<uint32_t>(reader.number("replication", 1, 7, 3));
     config.node.admin_key_id = reader.text("admin_key_id", "admin");
     config.node.cluster_secrets = read_cluster_secrets(reader);
-    config.node.admin_secret = read_admin_secret(reader);
+    if (!joins || table.contains("admin_secret_file")) config.node.admin_secret = read_admin_secret(reader);
     config.node.election_timeout = Duration::milliseconds(reader.number("election_timeout_ms", 100, 60'000, 1000));
     config.node.heartbeat_interval = Duration::milliseconds(reader.number("heartbeat_interval_ms", 10, 10'000, 100));
     constexpr int64_t mib = 1024 * 1024;

@@ -1,5 +1,5 @@
 // Reads quernd's configuration, a TOML file (docs/CONFIGURATION.md). All nodes of a cluster must have the same
-// [[nodes]] list and cluster secret.
+// cluster secret, and its first nodes the same [[nodes]] list.
 #pragma once
 
 #include <optional>

@@ -50,6 +50,20 @@ public:
         return {};
     }
 
+    // Reads a list of addresses, which may be missing.
+    std::vector<Endpoint> endpoints(std::string_view field) {
+        const toml::node* node = get(field);
+        std::vector<Endpoint> list;
+        if (node == nullptr) return list;
+        for (size_t i = 0; node->is_array() && i < node->as_array()->size(); ++i) {
+            const Result<Endpoint> parsed = Endpoint::parse((*node->as_array())[i].value_or(std::string()));
+            if (parsed) list.push_back(*parsed);
+        }
+        if (list.empty() || list.size() != node->as_array()->size())
+            complain(field, "must be a list like [\"host:port\"]");
+        return list;
+    }
+
     // Notes that the field exists and is read elsewhere.
     void know(std::string_view field) { known_.emplace(field); }
     // Complains of a field that nobody has read: it is misspelt, or belongs to another version.

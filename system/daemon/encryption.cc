@@ -19,6 +19,7 @@ std::string open_address(const node::Config& config) {
     if (config.role != node::Role::balancer) all.push_back(config.peer_at);
     if (config.admin_at) all.push_back(*config.admin_at);
     for (const metadata::NodeRecord& node : config.nodes) all.push_back({node.host, node.peer_port});
+    all.insert(all.end(), config.join.begin(), config.join.end());
     const auto open = std::find_if(all.begin(), all.end(), [](const Endpoint& at) { return !is_loopback(at.host); });
     return open == all.end() ? std::string() : open->to_string();
 }

@@ -112,19 +112,23 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate) {
         node.drain(config.drain_limit, [&] { os_env.stop(); });
     });
     os::ReloadSignal reload(os_env, [&] { reload_secrets(config, node, env.log); });
-    node.start([&](Result<void> started) {
+    // Whoever starts the first nodes one after another must not wait for each of them.
+    const auto waits = [&] { (void)notifier.ready(); };
+    const auto ready = [&](Result<void> started) {
         if (!started) {
             status = complain(started.error(), 1);
             return os_env.stop();
         }
         (void)notifier.ready();
-        env.log.write(LogLevel::info, "quernd", fmt::format("node {} is up", config.node.self.value));
+        env.log.write(LogLevel::info, "quernd",
+                      node.id() ? fmt::format("node {} is up", node.id().value) : "the balancer is up");
         if (node.admin() != nullptr) {
             env.log.write(LogLevel::info, "quernd",
                           fmt::format("health and metrics at {}://{}/", config.tls ? "https" : "http",
                                       node.admin()->local().to_string()));
         }
-    });
+    };
+    node.start(ready, waits);
     os_env.run();
     return status;
 }
@@ -146,6 +150,7 @@ int run(int argc, char** argv) {
     if (!config) return complain(config.error(), usage_error);
     const Result<os::CertificateFacts> certificate = check_certificate(*config);
     if (!certificate) return complain(certificate.error(), usage_error);
+    config->node.certificate = node::certified_node(config->node, certificate->names);
     if (check) {
         if (Result<void> writable = check_paths(*config); !writable) return complain(writable.error(), usage_error);
         fmt::print("{} is valid\nits cluster secrets are {}\n", path, secrets_text(config->node));

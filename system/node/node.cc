@@ -6,6 +6,7 @@
 #include "system/base/tuning.h"
 #include "system/link/node_name.h"
 #include "system/metadata/secret_box.h"
+#include "system/metadata/validate.h"
 
 namespace quern::node {
 
@@ -46,23 +47,54 @@ Result<void> validate_secrets(const std::vector<std::vector<uint8_t>>& secrets) 
     return {};
 }
 
-}  // namespace
+// Returns the record of a node that joins, or that of a founder in the list.
+metadata::NodeRecord own_record(const Config& config) {
+    metadata::NodeRecord own;
+    own.host = config.advertised_host.empty() ? config.peer_at.host : config.advertised_host;
+    own.peer_port = config.peer_at.port;
+    own.client_port = config.role == Role::all ? config.client_at.port : 0;
+    const auto listed = std::ranges::find(config.nodes, config.self, &metadata::NodeRecord::id);
+    if (listed != config.nodes.end()) own = *listed;
+    own.id = {};
+    own.zone = config.zone;
+    own.certificate = config.self ? config.self : config.certificate;
+    return own;
+}
 
-Result<void> validate(const Config& config) {
+Result<void> validate_joining(const Config& config) {
+    if (config.join.empty())
+        return wrong("nodes: list the first nodes of a new cluster, or name a running one in join");
+    if (config.role == Role::balancer) return {};
+    if (config.self) return wrong("node: a node that joins gets its id from the cluster; leave the field out");
+    const metadata::NodeRecord own = own_record(config);
+    if (own.host == "0.0.0.0" || own.host == "::" || own.host == "[::]") {
+        return wrong("advertise: others cannot dial " + own.host +
+                     "; say under which name or address they reach this node");
+    }
+    if (Result<void> valid = metadata::validate_host(own.host); !valid)
+        return wrong("advertise: " + valid.error().detail);
+    return own.peer_port != 0 ? Result<void>() : wrong("peer: a node that joins needs a fixed port");
+}
+
+Result<void> validate_list(const Config& config) {
     if (!config.self) return wrong("node id: must be 1 or more");
-    if (!config.cluster) return wrong("cluster id: missing");
-    if (Result<void> secrets = validate_secrets(config.cluster_secrets); !secrets) return secrets;
-    if (config.nodes.empty()) return wrong("nodes: at least one storage node is needed");
     bool self_listed = false;
     for (size_t i = 0; i < config.nodes.size(); ++i) {
         self_listed = self_listed || config.nodes[i].id == config.self;
-        if (i > 0 && config.nodes[i].id <= config.nodes[i - 1].id) {
-            return wrong("nodes: must be listed by rising id");
-        }
+        if (i > 0 && config.nodes[i].id <= config.nodes[i - 1].id) return wrong("nodes: must be listed by rising id");
     }
-    if (config.role != Role::balancer && !self_listed) {
-        return wrong(fmt::format("nodes: node {} itself is not in the list", config.self.value));
-    }
+    if (config.role == Role::balancer || self_listed) return {};
+    return wrong(fmt::format("nodes: node {} itself is not in the list", config.self.value));
+}
+
+}  // namespace
+
+Result<void> validate(const Config& config) {
+    if (!config.cluster) return wrong("cluster id: missing");
+    if (Result<void> secrets = validate_secrets(config.cluster_secrets); !secrets) return secrets;
+    if (Result<void> nodes = config.nodes.empty() ? validate_joining(config) : validate_list(config); !nodes)
+        return nodes;
+    if (Result<void> zone = metadata::validate_zone(config.zone); !zone) return wrong("zone: " + zone.error().detail);
     if (config.data_groups == 0 || config.data_groups > data_groups_max) {
         return wrong(fmt::format("data groups: must be 1 to {}, but is {}", data_groups_max, config.data_groups));
     }
@@ -72,6 +104,7 @@ Result<void> validate(const Config& config) {
                                  config.election_timeout.to_milliseconds(),
                                  config.heartbeat_interval.to_milliseconds()));
     }
+    if (config.nodes.empty()) return {};  // only a founder makes the administrator
     // Whoever observes a login can try secrets offline, so a short one would be found.
     if (config.admin_secret.size() < limits::secret_bytes_min ||
         config.admin_secret.size() > limits::secret_bytes_max) {
@@ -81,7 +114,13 @@ Result<void> validate(const Config& config) {
     return {};
 }
 
-std::string certificate_name(const Config& config) { return link::certificate_name(config.cluster, config.self); }
+std::string certificate_name(const Config& config) {
+    return link::certificate_name(config.cluster, config.self ? config.self : config.certificate);
+}
+
+NodeId certified_node(const Config& config, const std::vector<std::string>& names) {
+    return link::certified_node(names, certificate_name(config));
+}
 
 namespace {
 
@@ -116,7 +155,10 @@ replica::HostOptions host_options(Env& env, const Config& config, const ClusterK
     options.nodes = config.nodes;
     options.data_groups = config.data_groups;
     options.replication = config.replication;
-    options.first_user = first_user(env, config, keys);
+    options.own = own_record(config);
+    options.first_level = config.first_level;
+    options.first_balance = config.first_balance;
+    if (!config.nodes.empty()) options.first_user = first_user(env, config, keys);
     options.election_timeout = config.election_timeout;
     options.heartbeat_interval = config.heartbeat_interval;
     options.ping_interval = config.ping_interval;
@@ -169,7 +211,7 @@ Node::~Node() {
     host_.reset();
 }
 
-void Node::start(Callback<void(Result<void>)> ready) {
+void Node::start(Callback<void(Result<void>)> ready, Callback<void()> waits) {
     Result<void> valid = validate(config_);
     if (valid) valid = start_admin();
     if (!valid) {
@@ -183,16 +225,34 @@ void Node::start(Callback<void(Result<void>)> ready) {
         started_ = started.has_value();
         ready(std::move(started));
     };
-    if (config_.role == Role::balancer) return start_balancer(std::move(running));
-    host_ =
-        std::make_unique<replica::ReplicaHost>(env_, host_options(env_, config_, *keys_), [this](const Error& error) {
-            if (PLANTED(broken_disk_not_told)) return;
-            fatal_(error);
-        });
+    replica::HostOptions options = host_options(env_, config_, *keys_);
+    const bool stores = config_.role != Role::balancer;
+    if (!stores && config_.join.empty()) return start_roles(std::move(options), std::move(running));
+    joiner_ = std::make_unique<replica::Joiner>(env_, options, config_.join, std::move(waits));
+    auto known = [this, options, running = std::move(running)](Result<replica::Joiner::Identity> identity) mutable {
+        joiner_.reset();
+        if (!identity) return running(fail(std::move(identity.error())));
+        options.self = identity->node;
+        options.known = std::move(identity->known);
+        start_roles(std::move(options), std::move(running));
+    };
+    stores ? joiner_->start(std::move(known)) : joiner_->find_nodes(std::move(known));
+}
+
+void Node::start_roles(replica::HostOptions options, Callback<void(Result<void>)> ready) {
+    if (config_.role == Role::balancer) {
+        // No storage node has so high an id.
+        if (!options.self) options.self = NodeId(static_cast<uint32_t>(env_.entropy.next()) | 1u << 31);
+        return start_balancer(options, std::move(ready));
+    }
+    host_ = std::make_unique<replica::ReplicaHost>(env_, options, [this](const Error& error) {
+        if (PLANTED(broken_disk_not_told)) return;
+        fatal_(error);
+    });
     local_ = std::make_unique<Local>(*host_);
-    host_->start(guard_.wrap([this, running = std::move(running)](Result<void> started) mutable {
-        if (!started || config_.role == Role::storage) return running(std::move(started));
-        start_balancer(std::move(running));
+    host_->start(guard_.wrap([this, options, ready = std::move(ready)](Result<void> started) mutable {
+        if (!started || config_.role == Role::storage) return ready(std::move(started));
+        start_balancer(options, std::move(ready));
     }));
 }
 
@@ -231,13 +291,20 @@ Result<void> Node::start_admin() {
     return admin_->start();
 }
 
-void Node::start_balancer(Callback<void(Result<void>)> ready) {
+void Node::start_balancer(const replica::HostOptions& own, Callback<void(Result<void>)> ready) {
     balancer::Options options;
     options.client_at = config_.client_at;
-    options.self = config_.self;
+    options.self = own.self;
+    options.certificate = own.own.certificate;
     options.cluster = config_.cluster;
     options.keys = keys_.get();
-    options.seeds = config_.nodes;
+    // Of two seeds with one id the later counts. The storage of this process is one, also if no list names it.
+    if (host_ != nullptr) options.seeds.emplace_back(own.own).id = own.self;
+    options.seeds.insert(options.seeds.end(), own.nodes.begin(), own.nodes.end());
+    for (const metadata::NodeRecord& node : own.known) {
+        const bool listed = std::ranges::count(own.nodes, node.id, &metadata::NodeRecord::id) > 0;
+        if (!listed || node.state == metadata::NodeStateKind::removed) options.seeds.push_back(node);
+    }
     options.audit = config_.audit;
     options.audit_level = config_.audit_level;
     options.memory_bytes = config_.client_memory_bytes;
@@ -268,6 +335,7 @@ void Node::drain(Duration limit, Callback<void()> done) {
 }
 
 std::string Node::reason_not_ready() const {
+    if (joiner_ != nullptr) return "starting: the node waits for other nodes to answer; its log says for which";
     if (!started_) return "starting: the data directory is being read";
     if (draining_) return "draining: the node is about to stop";
     if (host_ != nullptr && !host_->healthy()) {
@@ -280,6 +348,7 @@ std::string Node::reason_not_ready() const {
 }
 
 bool Node::healthy() const {
+    if (joiner_ != nullptr) return false;
     const bool storage_ok = host_ == nullptr || host_->healthy();
     const bool balancer_ok = balancer_ == nullptr || balancer_->stats().catalogue_fresh;
     return storage_ok && balancer_ok;

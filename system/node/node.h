@@ -12,6 +12,7 @@
 #include "system/io/env.h"
 #include "system/node/node_pages.h"
 #include "system/replica/host/host.h"
+#include "system/replica/host/joiner.h"
 
 namespace quern::node {
 
@@ -19,7 +20,7 @@ enum class Role : uint8_t { all, balancer, storage };
 
 struct Config {
     Role role = Role::all;
-    NodeId self;
+    NodeId self;  // 0: the cluster gives the id, or a balancer draws one
     ClusterId cluster;
     Endpoint client_at;                // balancer, all
     Endpoint peer_at;                  // storage, all
@@ -27,7 +28,14 @@ struct Config {
     // The cluster's secrets, 32 bytes each. The first is used; the others are accepted as well, while secrets are
     // replaced (base/cluster_keys.h).
     std::vector<std::vector<uint8_t>> cluster_secrets;
-    std::vector<metadata::NodeRecord> nodes;  // the first storage nodes, equal on all nodes
+    std::vector<metadata::NodeRecord> nodes;  // the first storage nodes, equal on all of them
+    std::vector<Endpoint> join;               // peer ports of nodes to ask for the others; needed without `nodes`
+    std::string advertised_host;              // where others reach a node that joins; empty: the host of `peer_at`
+    std::string zone;
+    NodeId certificate;  // the number in the name of the node's certificate, if `self` is 0
+    // Of a new cluster.
+    uint32_t first_level = metadata::newest_level;
+    metadata::Balance first_balance = metadata::Balance::on;
     uint32_t data_groups = 4;
     uint32_t replication = 3;
     // The administrator of a new cluster.
@@ -53,18 +61,24 @@ constexpr uint32_t data_groups_max = limits::groups_max - 1;  // group 0 is the 
 // Checks the configuration. The error invalid_argument names a field that is wrong or missing.
 Result<void> validate(const Config& config);
 
-// Returns the DNS name that the node's certificate must have if the network uses TLS.
+// Returns the DNS name that the node's certificate must have if the network uses TLS. It names node 0 if any
+// node's name will do.
 std::string certificate_name(const Config& config);
+// Returns the number for which a certificate with these names lets this node speak; 0 if it does not.
+NodeId certified_node(const Config& config, const std::vector<std::string>& names);
 
 class Node {
 public:
-    // `fatal` is called once if the node must stop because its disk failed.
+    // `fatal` is called once if the node must stop because its disk failed, or it was removed from the cluster.
     Node(Env& env, Config config, Callback<void(const Error&)> fatal);
     ~Node();
     Node(const Node&) = delete;
     Node& operator=(const Node&) = delete;
 
-    void start(Callback<void(Result<void>)> ready);
+    // `waits` runs first if the start depends on other nodes, which may take any time.
+    void start(Callback<void(Result<void>)> ready, Callback<void()> waits = {});
+    // Returns the id under which the node runs, once it has started.
+    NodeId id() const { return host_ != nullptr ? host_->self() : config_.self; }
     // Refuses new work, finishes work under way and transfers leaderships. Calls `done` within `limit`.
     void drain(Duration limit, Callback<void()> done);
     // Replaces the cluster's secrets. Connections stay. Fails with invalid_argument as validate() does.
@@ -84,7 +98,8 @@ public:
 private:
     class Local;
     Result<void> start_admin();
-    void start_balancer(Callback<void(Result<void>)> ready);
+    void start_roles(replica::HostOptions options, Callback<void(Result<void>)> ready);
+    void start_balancer(const replica::HostOptions& own, Callback<void(Result<void>)> ready);
 
     Env& env_;
     Config config_;
@@ -94,6 +109,7 @@ private:
     bool draining_ = false;
     std::unique_ptr<NodePages> pages_;
     std::unique_ptr<AdminEndpoint> admin_;
+    std::unique_ptr<replica::Joiner> joiner_;  // until the node knows who it is
     std::unique_ptr<replica::ReplicaHost> host_;
     std::unique_ptr<Local> local_;
     std::unique_ptr<balancer::Balancer> balancer_;

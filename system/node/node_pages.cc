@@ -1,19 +1,32 @@
 #include "system/node/node_pages.h"
 
+#include "system/node/departure.h"
 #include "system/node/node.h"
 
 namespace quern::node {
 
+namespace {
+
+HttpPage verdict(const std::string& reason_against, const std::string& yes) {
+    return {reason_against.empty() ? 200 : 503, HttpPage{}.type,
+            (reason_against.empty() ? yes : reason_against) + "\n"};
+}
+
+}  // namespace
+
 std::optional<HttpPage> NodePages::page(const std::string& path) {
     if (path == "/health") return HttpPage{200, HttpPage{}.type, "alive\n"};
-    if (path == "/ready") {
-        const std::string reason = node_.reason_not_ready();
-        if (reason.empty()) return HttpPage{200, HttpPage{}.type, "ready\n"};
-        return HttpPage{503, HttpPage{}.type, reason + "\n"};
-    }
+    if (path == "/ready") return verdict(node_.reason_not_ready(), "ready");
+    if (path == "/drained") return verdict(of_storage(reason_not_drained), "drained");
+    if (path == "/safe-to-stop") return verdict(of_storage(reason_not_safe_to_stop), "safe to stop");
     if (path != "/metrics") return std::nullopt;
     take_gauges();
     return HttpPage{200, "text/plain; version=0.0.4; charset=utf-8", env_.metrics.to_prometheus()};
+}
+
+std::string NodePages::of_storage(std::string (*reason)(const replica::ReplicaHost&)) {
+    if (node_.config().role == Role::balancer) return {};
+    return node_.storing() ? reason(*node_.host()) : node_.reason_not_ready();
 }
 
 void NodePages::take_gauges() {
@@ -26,6 +39,7 @@ void NodePages::take_gauges() {
         metrics.gauge("balancer_polls_parked").set(static_cast<int64_t>(stats.parked));
         metrics.gauge("balancer_client_memory_bytes").set(static_cast<int64_t>(stats.memory_bytes));
         metrics.gauge("balancer_catalogue_fresh").set(stats.catalogue_fresh ? 1 : 0);
+        metrics.gauge("balancer_nodes_unconnected").set(static_cast<int64_t>(stats.nodes_unconnected));
         metrics.counter("balancer_requests_total").value = stats.requests;
         metrics.counter("balancer_retries_total").value = stats.retries;
     }
@@ -58,7 +72,18 @@ void NodePages::take_storage_gauges() {
     metrics.gauge("group_entries_unapplied").set(behind);
     metrics.gauge("group_queues").set(queues);
     metrics.gauge("messages").set(static_cast<int64_t>(host.messages()));
-    metrics.gauge("catalogue_version").set(static_cast<int64_t>(host.catalogue().version().value));
+    metrics.gauge("catalogue_version").set(static_cast<int64_t>(host.view().version().value));
+    int64_t moving = 0;
+    int64_t short_of_replicas = 0;
+    for (const auto& [id, record] : host.view().groups()) {
+        moving += record.target.empty() ? 0 : 1;
+        short_of_replicas += std::ranges::any_of(record.replicas, [&](NodeId node) {
+            const metadata::NodeRecord* known = host.view().node(node);
+            return known != nullptr && known->state == metadata::NodeStateKind::lost;
+        });
+    }
+    metrics.gauge("moves_under_way").set(moving);
+    metrics.gauge("groups_short_of_replicas").set(short_of_replicas);
 }
 
 }  // namespace quern::node

@@ -414,6 +414,16 @@ TEST(UserRequests, only_administrators_manage_users_and_cluster) {
     EXPECT_EQ(user->code(of(wire::ListUsersRequest{})), ErrorCode::access_denied);
     EXPECT_EQ(user->code(of(wire::ClusterStatusRequest{})), ErrorCode::access_denied);
     EXPECT_EQ(user->code(of(wire::TransferLeaderRequest{GroupId(1), NodeId(1)})), ErrorCode::access_denied);
+    const wire::SetNodeStateRequest lose{{NodeId(3), metadata::NodeStateKind::lost}};
+    const wire::SetClusterRequest set{{metadata::Setting::replication, 1}};
+    const CatalogueVersion before = f.cluster.catalogue.version();
+    EXPECT_EQ(user->code(of(lose)), ErrorCode::access_denied);
+    EXPECT_EQ(user->code(of(set)), ErrorCode::access_denied);
+    EXPECT_EQ(f.cluster.catalogue.version(), before);
+    EXPECT_EQ(f.admin->code(of(lose)), ErrorCode::ok);
+    EXPECT_EQ(f.admin->code(of(set)), ErrorCode::ok);
+    EXPECT_EQ(f.cluster.catalogue.find_node(NodeId(3))->state, metadata::NodeStateKind::lost);
+    EXPECT_EQ(f.cluster.catalogue.settings().replication, 1u);
 }
 
 TEST(UserRequests, a_list_shows_keys_but_no_secrets) {

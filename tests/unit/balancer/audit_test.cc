@@ -111,6 +111,10 @@ TEST(Audit, each_change_names_what_it_is_about) {
         {plain(wire::SetShareRequest{"bob", 50}), "\"on\":{\"user\":\"bob\"}", "\"change\":{\"share\":50}"},
         {plain(wire::DeleteUserRequest{"bob"}), "\"on\":{\"user\":\"bob\"}", "delete_user"},
         {plain(wire::TransferLeaderRequest{GroupId(1), NodeId(2)}), "\"on\":{\"group\":1}", "\"to_node\":2"},
+        {plain(wire::SetNodeStateRequest{{NodeId(3), metadata::NodeStateKind::removed, true}}), "\"on\":{\"node\":3}",
+         "\"change\":{\"state\":\"removed\",\"gone\":true}"},
+        {plain(wire::SetClusterRequest{{metadata::Setting::replication, 2}}), "\"on\":{\"setting\":\"replication\"}",
+         "\"change\":{\"value\":2}"},
     };
     size_t count = 0;
     for (const auto& [request, on, change] : changes) {

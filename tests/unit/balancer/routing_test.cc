@@ -444,5 +444,21 @@ TEST_F(Routing, what_never_left_is_not_cancelled_at_the_node) {
     EXPECT_EQ(node.cancelled.size(), arrived);
 }
 
+// Only that leader could give the balancer a newer record.
+TEST(RoutingOfFour, a_leader_of_group_0_is_found_that_the_known_record_does_not_name) {
+    FakeCluster cluster(1, 4);
+    const metadata::Nodes three{NodeId(1), NodeId(2), NodeId(3)};
+    const auto record = [&] { return cluster.catalogue.groups().at(0); };
+    cluster.change(metadata::SetCluster{metadata::Setting::metadata_replicas, 3});
+    cluster.change(metadata::SetTarget{metadata_group, three, record().version});
+    cluster.change(metadata::SettleGroup{metadata_group, three, LogIndex(5), record().version});
+    ASSERT_EQ(record().members(), three);
+    auto admin = cluster.admin();
+    ASSERT_EQ(admin->code(on_queue("a", wire::CreateQueueRequest{})), ErrorCode::ok);
+    cluster.run(Duration::seconds(1));
+    cluster.leaders[metadata_group] = NodeId(4);
+    EXPECT_EQ(admin->code(on_queue("b", wire::CreateQueueRequest{})), ErrorCode::ok);
+}
+
 }  // namespace
 }  // namespace quern::balancer

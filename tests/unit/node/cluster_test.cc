@@ -6,6 +6,11 @@
 namespace quern::sim {
 namespace {
 
+// One of the three nodes leads nothing.
+struct TwoGroups : ClusterFixture {
+    TwoGroups() : ClusterFixture({.data_groups = 1}) {}
+};
+
 TEST_F(ClusterFixture, a_message_is_sent_received_and_deleted) {
     send("hello");
     auto messages = receive(0);
@@ -258,10 +263,8 @@ TEST_F(ClusterFixture, a_node_with_a_wiped_disk_is_not_let_in_under_its_old_id) 
     world.run_for(Duration::seconds(10));
     replica::ReplicaHost* host = cluster.host_on(wiped);
     ASSERT_NE(host, nullptr);
-    const raft::Status status = host->groups().at(metadata_group)->status();
-    EXPECT_EQ(status.commit, LogIndex(0));
-    EXPECT_EQ(status.role == raft::Role::leader, false);
-    send("the other two go on");
+    EXPECT_EQ(host->self(), NodeId(4));
+    send("the cluster goes on");
 }
 
 // faults.md S45, S44: a majority hears the leader, so it stays leader. A follower that does not hear it would get no
@@ -302,7 +305,7 @@ TEST_F(ClusterFixture, leadership_goes_to_where_all_replicas_are_in_reach) {
 
 // A machine stands still. The leader notices that first, but the others are no better connected, so leadership must
 // stay.
-TEST_F(ClusterFixture, leadership_stays_when_a_node_is_gone_for_all) {
+TEST_F(TwoGroups, leadership_stays_when_a_node_is_gone_for_all) {
     const auto leaders = [this] {
         std::map<GroupId, std::pair<NodeId, Term>> found;
         for (const Machine* machine : cluster.storage_machines()) {

@@ -39,6 +39,7 @@ TEST_F(CutLinks, depose_nobody) {
     constexpr Cut cuts[] = {{0, 1, false}, {1, 0, false}, {0, 1, true},  {0, 2, false}, {2, 0, false},
                             {0, 2, true},  {1, 2, false}, {2, 1, false}, {1, 2, true}};
     const auto& machines = cluster.storage_machines();
+    ASSERT_TRUE(world.run_until([this] { return cluster.connected(); }, Duration::seconds(1)));
     for (const Cut& cut : cuts) {
         const auto before = terms();
         const uint32_t a = machines[cut.a]->index();

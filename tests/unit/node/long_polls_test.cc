@@ -117,6 +117,7 @@ TEST_F(LongPolls, receives_that_do_not_wait_have_time_pass_once_for_all) {
 
 // An entry ends at most a thousand leases, and queues take turns.
 TEST_F(LongPolls, receives_that_do_not_wait_find_what_is_there_behind_leases_of_many_queues) {
+    const SimTime began = world.now();
     for (int queue = 0; queue < 12; ++queue) {
         const std::string name = "other" + std::to_string(queue);
         ASSERT_TRUE(client.call(name, wire::CreateQueueRequest{}).has_value());
@@ -129,12 +130,13 @@ TEST_F(LongPolls, receives_that_do_not_wait_find_what_is_there_behind_leases_of_
     const queue::GroupState& state = leader().data(group)->state();
     const ClusterTime others_end = state.time().plus_ms(10'000);
     ASSERT_TRUE(client.call("orders", wire::ReceiveRequest{1, 0, 10'000}).has_value());
-    // Nothing is committed until all leases have ended.
+    // Nothing is committed until all leases have ended. The cut is too short for an election, wherever the pings fall.
+    ASSERT_LT(world.now() - began, Duration::milliseconds(200));
     Machine& machine = leading_machine();
-    world.run_for(Duration::milliseconds(9'500));
+    world.run_for(Duration::milliseconds(9'800));
     ASSERT_LT(state.time(), others_end);
     cut_off(machine);
-    world.run_for(Duration::milliseconds(700));
+    world.run_for(Duration::milliseconds(250));
     size_t found = 0;
     leader().requests().forward(forward_of(wire::ReceiveRequest{1, 0, 60'000}), [&found](const wire::Encoded& answer) {
         const auto response = wire::decode_response(answer.head, static_cast<uint32_t>(answer.head.size()));

@@ -74,6 +74,7 @@ TEST_F(SecretRotation, shows_who_has_which_secret) {
     EXPECT_EQ(after[1], before[0]);
     EXPECT_NE(after[0], before[0]);
     const size_t nodes = cluster.storage_machines().size();
+    ASSERT_TRUE(world.run_until([this] { return cluster.connected(); }, Duration::seconds(1)));
     EXPECT_EQ(shown(), std::vector<Fingerprints>(nodes, before));
     replace_everywhere({secret_old, secret_new});
     ASSERT_TRUE(cluster.node_on(*cluster.machines()[1])->replace_secrets({secret_new, secret_old}));

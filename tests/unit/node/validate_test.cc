@@ -51,5 +51,43 @@ TEST(Config, has_a_secret_of_the_administrator_that_is_not_found_by_trying) {
     EXPECT_FALSE(validate(c).has_value());
 }
 
+// Returns the field that is wrong; empty if none is.
+std::string wrong_field(const Config& c) {
+    const Result<void> valid = validate(c);
+    return valid ? "" : valid.error().detail.substr(0, valid.error().detail.find(':'));
+}
+
+TEST(Config, of_a_node_that_joins_says_whom_to_ask_and_where_it_is_reached) {
+    Config c = config();
+    c.nodes.clear();
+    c.admin_secret.clear();
+    EXPECT_EQ(wrong_field(c), "nodes");
+    c.join = {{"a", 7500}};
+    EXPECT_EQ(wrong_field(c), "node");
+    c.self = {};
+    for (const char* anywhere : {"0.0.0.0", "::", ""}) {
+        c.peer_at = {anywhere, 7500};
+        EXPECT_EQ(wrong_field(c), "advertise") << anywhere;
+    }
+    c.advertised_host = "no host";
+    EXPECT_EQ(wrong_field(c), "advertise");
+    c.advertised_host = "b";
+    EXPECT_EQ(wrong_field(c), "");
+    c.peer_at.port = 0;
+    EXPECT_EQ(wrong_field(c), "peer");
+    c.role = Role::balancer;
+    EXPECT_EQ(wrong_field(c), "");
+}
+
+TEST(Config, has_a_zone_with_a_short_and_plain_name) {
+    Config c = config();
+    c.zone = std::string(limits::zone_bytes_max, 'z');
+    EXPECT_EQ(wrong_field(c), "");
+    c.zone += 'z';
+    EXPECT_EQ(wrong_field(c), "zone");
+    c.zone = "rack 1";
+    EXPECT_EQ(wrong_field(c), "zone");
+}
+
 }  // namespace
 }  // namespace quern::node

@@ -1,0 +1,36 @@
+#include "system/node/departure.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace quern::node {
+
+std::string reason_not_drained(const replica::ReplicaHost& host) {
+    const metadata::NodeRecord* own = host.view().node(host.self());
+    if (own == nullptr || host.view().groups().empty()) return "the node has not read the catalogue yet";
+    if (own->state == metadata::NodeStateKind::active) {
+        return fmt::format("the node is active; `quern cluster drain {}` empties it", host.self().value);
+    }
+    const auto held = std::ranges::count_if(
+        host.view().groups(), [&](const auto& group) { return metadata::has(group.second.held, host.self()); });
+    return held == 0 ? std::string() : fmt::format("the node still holds {} of the cluster's groups", held);
+}
+
+std::string reason_not_safe_to_stop(const replica::ReplicaHost& host) {
+    if (!host.healthy()) return "a group on this node has no leader";
+    for (const auto& [id, group] : host.groups()) {
+        if (!group->started()) continue;
+        const raft::Configuration& members = group->configuration();
+        for (const std::vector<NodeId>* voters : {&members.voters, &members.voters_old}) {
+            if (!raft::contains(*voters, host.self())) continue;
+            const auto others = std::ranges::count_if(
+                *voters, [&](NodeId voter) { return voter != host.self() && host.is_ready(voter); });
+            if (static_cast<size_t>(others) > voters->size() / 2) continue;
+            return fmt::format("group {} would have only {} of its {} voters", id.value, others, voters->size());
+        }
+    }
+    return {};
+}
+
+}  // namespace quern::node

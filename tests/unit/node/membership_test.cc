@@ -1,0 +1,336 @@
+// Whole nodes join, drain, leave and are replaced.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <functional>
+
+#include "tests/unit/node/direct_client.h"
+
+namespace quern::sim {
+namespace {
+
+using State = metadata::NodeStateKind;
+constexpr Duration patience = Duration::seconds(60);
+
+// Three founders and three spares, all with both roles.
+ClusterShape with_spares() { return {.storage_nodes = 6, .founders = 3, .balancers = 0}; }
+
+struct Site {
+    explicit Site(const ClusterShape& shape = with_spares(), uint64_t seed = 7)
+        : world({.seed = seed}), cluster(world, shape) {}
+
+    Machine& machine(uint32_t number) { return *cluster.storage_machines().at(number - 1); }
+    bool until(const std::function<bool()>& reached) {
+        for (const SimTime end = world.now() + patience; !reached(); world.run_for(Duration::milliseconds(20))) {
+            if (world.now() > end) return false;
+        }
+        return true;
+    }
+    // Waits until the cluster is healthy and knows the disks of its nodes.
+    bool settle() {
+        if (!cluster.wait_healthy(patience)) return false;
+        world.run_for(Duration::seconds(3));
+        return cluster.wait_healthy(patience);
+    }
+    // Returns the id under which the machine's node runs; 0 if it does not start.
+    NodeId started(uint32_t number) {
+        const auto runs = [&] { return cluster.node_on(machine(number)) != nullptr; };
+        return until(runs) ? cluster.node_on(machine(number))->id() : NodeId{};
+    }
+    NodeId join(uint32_t number) {
+        cluster.put_into_service(machine(number));
+        return started(number);
+    }
+    Error failed_join(uint32_t number) {
+        cluster.put_into_service(machine(number));
+        const bool failed = until([&] { return cluster.fails_to_start(machine(number)); });
+        return failed ? cluster.start_failures().back().error : Error(ErrorCode::ok);
+    }
+    void restart(std::initializer_list<uint32_t> numbers) {
+        for (const uint32_t number : numbers) machine(number).power_loss();
+        for (const uint32_t number : numbers) machine(number).start();
+    }
+
+    const metadata::Catalogue& catalogue() {
+        QUERN_ASSERT(until([this] { return cluster.leader_of(metadata_group) != nullptr; }));
+        return cluster.leader_of(metadata_group)->catalogue();
+    }
+    // Returns the status and the text of a page of the admin port.
+    std::string page(uint32_t number, const std::string& path) {
+        node::NodePages pages(machine(number).env(), *cluster.node_on(machine(number)));
+        const auto [status, type, text] = pages.page(path).value();
+        return fmt::format("{} {}", status, text);
+    }
+    bool drained(uint32_t number) {
+        return until([&] { return page(number, "/drained") == "200 drained\n"; });
+    }
+
+    // Asks as a new client of the machine `entrance`.
+    wire::Response ask(const std::string& queue, wire::Operation operation) {
+        const Endpoint at{machine(entrance).name(), client_port};
+        DirectClient& client = clients.emplace_back(world, fmt::format("c{}", clients.size()), at);
+        EXPECT_TRUE(client.connect()) << client.last_error.to_string();
+        return client.call(queue, std::move(operation)).value();
+    }
+    ErrorCode set_state(uint32_t node, State state, bool gone = false) {
+        return ask("", wire::SetNodeStateRequest{{NodeId(node), state, gone}}).error.code;
+    }
+    // Leaves a message in each of several queues, so that each group has some.
+    void send_messages() {
+        for (const char* queue : queues) {
+            EXPECT_EQ(ask(queue, wire::CreateQueueRequest{}).error.code, ErrorCode::ok);
+            EXPECT_EQ(ask(queue, send_request(queue)).error.code, ErrorCode::ok);
+        }
+    }
+    void expect_messages() {
+        wire::ReceiveRequest receive;
+        receive.messages_max = 10;
+        for (const char* queue : queues) {
+            const wire::Response response = ask(queue, receive);
+            ASSERT_EQ(response.error.code, ErrorCode::ok) << response.error.to_string();
+            const auto& messages = std::get<wire::ReceiveResponse>(response.body).messages;
+            ASSERT_EQ(messages.size(), 1u) << queue;
+            EXPECT_EQ(messages[0].content.text(), queue);
+        }
+    }
+    void move_off_the_founders() {
+        for (const uint32_t number : {4u, 5u, 6u}) ASSERT_EQ(join(number), NodeId(number));
+        entrance = 4;
+        for (const uint32_t number : {1u, 2u, 3u}) ASSERT_EQ(set_state(number, State::draining), ErrorCode::ok);
+        for (const uint32_t number : {1u, 2u, 3u}) ASSERT_TRUE(drained(number)) << page(number, "/drained");
+    }
+
+    static constexpr const char* queues[] = {"alpha", "beta", "gamma", "delta"};
+    World world;
+    Cluster cluster;
+    std::deque<DirectClient> clients;
+    uint32_t entrance = 1;
+};
+
+struct Members : testing::Test, Site {
+    void SetUp() override { ASSERT_TRUE(settle()); }
+    void TearDown() override { EXPECT_TRUE(cluster.fatal_stops().empty()); }
+
+    void expect_third_replaced() {
+        ASSERT_EQ(started(3), NodeId(4));
+        ASSERT_TRUE(until([this] { return catalogue().find_node(NodeId(3))->state == State::removed; }));
+        machine(2).kill();  // the new node is needed for each majority
+        world.run_for(Duration::seconds(3));
+        expect_messages();
+    }
+    void expect_refusal(ErrorCode code, const std::string& words) {
+        const std::vector<metadata::NodeRecord> before = catalogue().nodes();
+        const Error error = failed_join(4);
+        EXPECT_EQ(error.code, code);
+        EXPECT_NE(error.detail.find(words), std::string::npos) << error.detail;
+        EXPECT_TRUE(error.to_string().ends_with(error.detail)) << "no general advice follows";
+        EXPECT_EQ(error.detail.find(":9000"), error.detail.rfind(":9000")) << error.detail;
+        EXPECT_EQ(cluster.start_failures().size(), 1u);
+        EXPECT_EQ(catalogue().nodes(), before);
+    }
+};
+
+TEST_F(Members, messages_outlive_all_founders_and_a_restart_of_the_rest) {
+    send_messages();
+    ASSERT_NO_FATAL_FAILURE(move_off_the_founders());
+    for (const uint32_t number : {1u, 2u, 3u}) {
+        ASSERT_EQ(set_state(number, State::removed), ErrorCode::ok);
+        EXPECT_TRUE(until([&] { return !cluster.in_service(machine(number)); })) << number;
+    }
+    restart({4, 5, 6});
+    ASSERT_TRUE(cluster.wait_healthy(patience));
+    expect_messages();
+}
+
+// They would be a majority of the first configuration, and begin a second catalogue.
+TEST_F(Members, founders_that_left_group_0_do_not_found_it_again) {
+    ASSERT_NO_FATAL_FAILURE(move_off_the_founders());
+    for (const uint32_t number : {4u, 5u, 6u}) machine(number).kill();
+    restart({1, 2, 3});
+    world.run_for(Duration::seconds(10));
+    for (const uint32_t number : {1u, 2u, 3u}) {
+        ASSERT_EQ(started(number), NodeId(number));
+        EXPECT_TRUE(cluster.host_on(machine(number))->groups().empty());
+    }
+}
+
+TEST_F(Members, a_wiped_founder_joins_under_a_new_id) {
+    send_messages();
+    machine(3).power_loss();
+    machine(3).disk().platter().wipe();
+    machine(3).start();
+    expect_third_replaced();
+}
+
+// The others have not applied their logs yet when it asks them.
+TEST_F(Members, a_wiped_founder_joins_under_a_new_id_right_after_a_restart_of_the_others) {
+    send_messages();
+    machine(3).power_loss();
+    machine(3).disk().platter().wipe();
+    restart({1, 2});
+    machine(3).start();
+    expect_third_replaced();
+}
+
+TEST_F(Members, a_node_with_a_wrong_secret_does_not_join) {
+    cluster.config_of(machine(4)).cluster_secrets = {std::vector<uint8_t>(32, 1)};
+    expect_refusal(ErrorCode::unauthenticated, "give this node the secret_file of the other nodes");
+}
+
+TEST_F(Members, a_node_of_another_cluster_does_not_join) {
+    cluster.config_of(machine(4)).cluster = {5, 5};
+    expect_refusal(ErrorCode::certificate_refused, "correct `cluster` or `join`");
+}
+
+TEST_F(Members, a_node_with_the_address_of_a_running_one_does_not_join) {
+    cluster.config_of(machine(4)).advertised_host = "s2";
+    expect_refusal(ErrorCode::already_exists, "node 2 runs at s2:9000");
+}
+
+// The cluster takes a machine out of service only for the very sentence of was_removed().
+TEST_F(Members, a_removed_node_that_returns_stops) {
+    ASSERT_EQ(join(4), NodeId(4));
+    ASSERT_TRUE(settle());
+    machine(3).kill();
+    ASSERT_EQ(set_state(3, State::lost), ErrorCode::ok);
+    ASSERT_TRUE(until([this] { return set_state(3, State::removed, true) == ErrorCode::ok; }));
+    machine(3).start();
+    EXPECT_TRUE(until([this] { return !cluster.in_service(machine(3)); }));
+    EXPECT_EQ(catalogue().nodes().size(), 4u);
+}
+
+TEST_F(Members, a_node_says_when_it_is_drained) {
+    EXPECT_EQ(page(2, "/drained"), "503 the node is active; `quern cluster drain 2` empties it\n");
+    ASSERT_EQ(join(4), NodeId(4));
+    machine(4).pause();
+    ASSERT_EQ(set_state(2, State::draining), ErrorCode::ok);
+    world.run_for(Duration::seconds(3));
+    EXPECT_TRUE(page(2, "/drained").starts_with("503 the node still holds")) << page(2, "/drained");
+    machine(4).resume();
+    ASSERT_TRUE(drained(2));
+    EXPECT_TRUE(cluster.host_on(machine(2))->groups().empty());
+}
+
+TEST_F(Members, a_node_is_safe_to_stop_while_the_others_are_a_majority) {
+    EXPECT_EQ(page(1, "/safe-to-stop"), "200 safe to stop\n");
+    machine(2).kill();
+    world.run_for(Duration::seconds(5));
+    EXPECT_EQ(page(1, "/safe-to-stop"), "503 group 0 would have only 1 of its 3 voters\n");
+    machine(2).start();
+    EXPECT_TRUE(until([this] { return page(1, "/safe-to-stop").starts_with("200"); }));
+}
+
+TEST(Joiner, gets_one_id_whenever_it_is_killed) {
+    size_t ids_not_known = 0;  // the cluster had given one, and the node had not started
+    bool had_started = false;
+    for (int64_t moment = 0; !had_started; ++moment) {
+        ASSERT_LT(moment, 1000);
+        Site site;
+        ASSERT_TRUE(site.cluster.wait_healthy(patience));
+        Machine& joiner = site.machine(4);
+        site.cluster.put_into_service(joiner);
+        site.world.run_for(Duration::microseconds(moment * 250));
+        had_started = site.cluster.node_on(joiner) != nullptr;
+        ids_not_known += !had_started && site.catalogue().nodes().size() == 4;
+        moment % 2 == 0 ? joiner.kill() : joiner.power_loss();
+        joiner.start();
+        ASSERT_EQ(site.started(4), NodeId(4)) << moment;
+        ASSERT_EQ(site.catalogue().nodes().size(), 4u) << moment;
+    }
+    EXPECT_GT(ids_not_known, 1u);
+}
+
+TEST(Founder, that_comes_late_takes_its_own_id_and_votes) {
+    Site site;
+    site.machine(3).kill();
+    site.world.run_for(Duration::seconds(10));
+    site.send_messages();
+    site.machine(3).start();
+    ASSERT_EQ(site.started(3), NodeId(3));
+    ASSERT_TRUE(site.settle());
+    EXPECT_EQ(site.catalogue().nodes().size(), 3u);
+    site.machine(2).kill();
+    site.world.run_for(Duration::seconds(3));
+    site.expect_messages();
+}
+
+// Two such nodes are a majority of their list, and would found a second cluster under the same id.
+TEST(Founder, that_the_running_cluster_does_not_list_is_told_to_join) {
+    Site site({.storage_nodes = 3, .founders = 1, .balancers = 0, .replication = 1});
+    ASSERT_TRUE(site.settle());
+    std::vector<metadata::NodeRecord> list(3, site.cluster.config_of(site.machine(1)).nodes.at(0));
+    for (const uint32_t number : {2u, 3u}) {
+        list[number - 1].id = NodeId(number);
+        list[number - 1].host = site.machine(number).name();
+    }
+    for (const uint32_t number : {2u, 3u}) {
+        node::Config& config = site.cluster.config_of(site.machine(number));
+        config.nodes = list;
+        config.self = NodeId(number);
+        config.join.clear();
+        site.cluster.put_into_service(site.machine(number));
+    }
+    ASSERT_TRUE(site.until([&] { return site.cluster.start_failures().size() == 2; }));
+    const std::string& said = site.cluster.start_failures().back().error.detail;
+    EXPECT_NE(said.find("replace `node` and `[[nodes]]` by `join`"), std::string::npos) << said;
+}
+
+// The one that is down may be the only one that knows of an earlier disk under this id.
+TEST(Founder, that_comes_late_does_not_count_itself) {
+    Site site;
+    site.machine(3).kill();
+    site.world.run_for(Duration::seconds(10));
+    site.machine(2).kill();
+    site.machine(3).start();
+    site.world.run_for(Duration::seconds(10));
+    EXPECT_EQ(site.cluster.node_on(site.machine(3)), nullptr);
+    site.machine(2).start();
+    EXPECT_EQ(site.started(3), NodeId(3));
+}
+
+TEST(Founder, is_not_healthy_before_there_is_a_catalogue) {
+    Site site;
+    const auto leader = [&] { return site.cluster.leader_of(metadata_group); };
+    ASSERT_TRUE(site.world.run_until([&] { return leader() != nullptr; }, patience));
+    ASSERT_FALSE(leader()->catalogue().bootstrapped());
+    EXPECT_FALSE(leader()->healthy());
+}
+
+ClusterShape at_first_level() {
+    ClusterShape shape = with_spares();
+    shape.first_level = metadata::fixed_level;
+    return shape;
+}
+
+TEST(Level, keeps_the_nodes_fixed_until_it_is_raised_while_all_answer) {
+    Site site(at_first_level());
+    ASSERT_TRUE(site.settle());
+    EXPECT_NE(site.failed_join(4).detail.find("`quern cluster set level=2`"), std::string::npos);
+    EXPECT_EQ(site.set_state(3, State::draining), ErrorCode::unsupported_operation);
+    const wire::SetClusterRequest raise{{metadata::Setting::level, metadata::elastic_level}};
+    site.machine(2).kill();
+    site.world.run_for(Duration::seconds(5));
+    EXPECT_TRUE(site.ask("", raise).error.detail.starts_with("node 2 does not answer"));
+    site.machine(2).start();
+    site.world.run_for(Duration::seconds(3));
+    ASSERT_EQ(site.ask("", raise).error.code, ErrorCode::ok);
+    site.restart({4});
+    ASSERT_EQ(site.started(4), NodeId(4));
+    EXPECT_EQ(site.set_state(3, State::draining), ErrorCode::ok);
+}
+
+TEST(Level, rises_by_itself_when_no_node_has_restarted_for_a_while) {
+    ClusterShape shape = at_first_level();
+    shape.tuning.level_rest = Duration::seconds(30);
+    Site site(shape);
+    site.world.run_for(Duration::seconds(20));
+    site.restart({2});
+    site.world.run_for(Duration::seconds(29));
+    EXPECT_EQ(site.catalogue().settings().level, metadata::fixed_level);
+    site.world.run_for(Duration::seconds(6));
+    EXPECT_EQ(site.catalogue().settings().level, metadata::newest_level);
+}
+
+}  // namespace
+}  // namespace quern::sim
