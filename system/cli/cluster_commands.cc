@@ -1,9 +1,9 @@
 // quern cluster status|transfer-leader
 #include <fmt/format.h>
 
+#include "system/cli/cluster_members.h"
 #include "system/cli/cluster_output.h"
 #include "system/cli/command.h"
-#include "system/cli/session.h"
 
 namespace quern::cli {
 
@@ -16,9 +16,7 @@ void add_status(CLI::App& group, Commands& commands) {
     commands.run(command, [](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
-        wire::Request request;
-        request.operation = wire::ClusterStatusRequest{};
-        auto status = (*session)->ask_for<wire::ClusterStatusResponse>(std::move(request));
+        Result<wire::ClusterStatusResponse> status = ask_cluster_status(**session);
         if (!status) {
             if (!global.json) fmt::print(stderr, "{}", (*session)->listeners());
             return fail(std::move(status.error()));
@@ -54,10 +52,12 @@ void add_transfer(CLI::App& group, Commands& commands) {
 }  // namespace
 
 void add_cluster_commands(CLI::App& app, Commands& commands) {
-    CLI::App* group = commands.add(app, "cluster", "Look at the cluster, move leaders",
-                                   "  quern cluster status\n  quern cluster transfer-leader 1 3\n");
+    CLI::App* group =
+        commands.add(app, "cluster", "Look at the cluster, drain and remove nodes, move leaders",
+                     "  quern cluster status\n  quern cluster drain 4 --wait\n  quern cluster transfer-leader 1 3\n");
     group->require_subcommand(1);
     add_status(*group, commands);
+    add_member_commands(*group, commands);
     add_transfer(*group, commands);
 }
 

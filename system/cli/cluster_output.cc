@@ -7,6 +7,7 @@
 
 #include "system/base/secret_fingerprints.h"
 #include "system/cli/output.h"
+#include "system/cli/units.h"
 #include "system/io/network.h"
 
 namespace quern::cli {
@@ -15,15 +16,6 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 using Status = wire::ClusterStatusResponse;
-
-std::string state_name(metadata::NodeStateKind state) {
-    switch (state) {
-        case metadata::NodeStateKind::active: return "active";
-        case metadata::NodeStateKind::draining: return "draining";
-        case metadata::NodeStateKind::removed: break;
-    }
-    return "removed";
-}
 
 std::string uuid_text(const Uuid& id) { return fmt::format("{:016x}{:016x}", id.high, id.low); }
 
@@ -40,6 +32,8 @@ Json to_json(const Status& status) {
                          {"client", address(node.record, node.record.client_port)},
                          {"peer", address(node.record, node.record.peer_port)},
                          {"state", state_name(node.record.state)},
+                         {"zone", node.record.zone},
+                         {"replicas", status.groups_on(node.record.id)},
                          {"reachable", node.reachable},
                          {"secrets", std::move(secrets)}});
     }
@@ -52,11 +46,14 @@ Json to_json(const Status& status) {
                                 {"reachable", replica.reachable},
                                 {"applied", replica.applied.value}});
         }
+        Json target = Json::array();
+        for (const NodeId node : group.target) target.push_back(node.value);
         groups.push_back({{"group", group.id.value},
                           {"leader", group.leader.value},
                           {"term", group.term.value},
                           {"commit", group.commit.value},
-                          {"replicas", std::move(replicas)}});
+                          {"replicas", std::move(replicas)},
+                          {"target", std::move(target)}});
     }
     return {{"cluster", uuid_text(status.cluster)},
             {"healthy", status.healthy},
@@ -79,15 +76,28 @@ bool secrets_differ(const Status& status) {
 }
 
 void print_nodes(const Status& status) {
-    std::vector<std::vector<std::string>> rows = {{"node", "clients at", "peers at", "state", "", "secrets"}};
+    std::vector<std::vector<std::string>> rows = {
+        {"node", "clients at", "peers at", "zone", "replicas", "state", "", "secrets"}};
     for (const Status::Node& node : status.nodes) {
+        if (node.record.state == metadata::NodeStateKind::removed) continue;
         rows.push_back({std::to_string(node.record.id.value), address(node.record, node.record.client_port),
-                        address(node.record, node.record.peer_port), state_name(node.record.state),
+                        address(node.record, node.record.peer_port), node.record.zone.empty() ? "-" : node.record.zone,
+                        std::to_string(status.groups_on(node.record.id)), std::string(state_name(node.record.state)),
                         node.reachable ? "reachable" : "NOT REACHABLE",
                         node.secrets.empty() ? "-" : fingerprints_text(node.secrets)});
     }
     print_table(rows);
     if (secrets_differ(status)) fmt::print("\nThe nodes do not have the same secrets of the cluster.\n");
+}
+
+bool is_reachable(const Status& status, NodeId id) {
+    return std::ranges::any_of(status.nodes,
+                               [id](const Status::Node& node) { return node.record.id == id && node.reachable; });
+}
+
+void print_moves(const wire::Moves& moves) {
+    for (const std::string& move : moves.under_way) fmt::print("moves: {}\n", printable(move, move.size()));
+    for (const std::string& wait : moves.waits) fmt::print("waits: {}\n", printable(wait, wait.size()));
 }
 
 void print_groups(const Status& status) {
@@ -96,6 +106,10 @@ void print_groups(const Status& status) {
         std::string replicas;
         for (const Status::Replica& replica : group.replicas) {
             replicas += replicas.empty() ? "" : ", ";
+            if (!replica.reachable && !group.target.empty() && is_reachable(status, replica.node)) {
+                replicas += fmt::format("node {} (starting)", replica.node.value);
+                continue;
+            }
             if (!replica.reachable) {
                 replicas += fmt::format("node {} NOT REACHABLE", replica.node.value);
                 continue;
@@ -120,12 +134,40 @@ void print_cluster_status(const Status& status, bool json) {
     print_nodes(status);
     fmt::print("\n");
     print_groups(status);
+    if (!status.moves.under_way.empty() || !status.moves.waits.empty()) fmt::print("\n");
+    print_moves(status.moves);
     const bool complete = std::ranges::all_of(status.groups, [](const Status::Group& group) {
         return group.leader && std::ranges::all_of(group.replicas, &Status::Replica::reachable);
     });
     if (!status.healthy && complete && !status.groups.empty()) {
         fmt::print("\nA replica does not hear its group's leader. If that lasts, check the links between the nodes.\n");
     }
+}
+
+void print_cluster_plan(const Status& status, bool json) {
+    const auto balance = [&] { return metadata::balance_names[static_cast<size_t>(status.settings->balance)]; };
+    if (json) {
+        Json plan = {{"settings", nullptr}, {"moves", status.moves.under_way}, {"waits", status.moves.waits}};
+        if (const auto& settings = status.settings) {
+            plan["settings"] = {{"level", settings->level},
+                                {"replication", settings->replication},
+                                {"metadata_replicas", settings->metadata_replicas},
+                                {"replace_after_ms", settings->replace_after_ms},
+                                {"balance", balance()}};
+        }
+        return fmt::print("{}\n", plan.dump(-1, ' ', false, Json::error_handler_t::replace));
+    }
+    if (const auto& settings = status.settings) {
+        fmt::print("level={} replication={} metadata_replicas={} replace_after={} balance={}\n", settings->level,
+                   settings->replication, settings->metadata_replicas, typed_duration(settings->replace_after_ms),
+                   balance());
+    } else {
+        fmt::print("waits: group 0 has no leader that answers, so nothing is planned\n");
+    }
+    print_moves(status.moves);
+    const bool settled =
+        std::ranges::all_of(status.groups, [](const Status::Group& group) { return group.target.empty(); });
+    if (status.settings && settled && status.moves.waits.empty()) fmt::print("no group is moving\n");
 }
 
 }  // namespace quern::cli

@@ -6,5 +6,6 @@
 namespace quern::cli {
 
 void print_cluster_status(const wire::ClusterStatusResponse& status, bool json);
+void print_cluster_plan(const wire::ClusterStatusResponse& status, bool json);
 
 }  // namespace quern::cli

@@ -1,10 +1,12 @@
-// quern dev
+// quern dev [add|remove]
 #include <fmt/format.h>
 
 #include <cstdio>
 #include <cstdlib>
 
 #include "system/cli/command.h"
+#include "system/cli/dev_changes.h"
+#include "system/cli/dev_lock.h"
 #include "system/cli/dev_session.h"
 #include "system/cli/main_job.h"
 #include "system/cli/output.h"
@@ -16,6 +18,7 @@ namespace {
 struct DevOptions {
     DevRequest request{.directory = "quern-data", .nodes = 0, .port = 0};
     std::string once;
+    uint32_t node = 0;  // to remove
 };
 
 // Returns the name by which this program was called. The script of a checkout sets it.
@@ -25,13 +28,13 @@ std::string program_name() {
 }
 
 void print_welcome(const DevCluster& cluster, bool default_directory, Duration took) {
-    std::string endpoints;
+    const std::string endpoints = endpoints_text(cluster);
     std::string pages;
-    for (uint32_t node = 1; node <= cluster.nodes; ++node) {
-        endpoints += (node == 1 ? "" : ",") + cluster.client_endpoint(node).to_string();
-        pages += fmt::format("{}http://{}/metrics", node == 1 ? "" : " ", cluster.admin_endpoint(node).to_string());
+    for (const uint32_t node : cluster.members()) {
+        pages += fmt::format("{}http://{}/metrics", pages.empty() ? "" : " ", cluster.admin_endpoint(node).to_string());
     }
-    fmt::print("Quern runs: {} nodes, healthy after {}\n", cluster.nodes, duration_text(took.to_milliseconds()));
+    fmt::print("Quern runs: {} nodes, healthy after {}\n", cluster.members().size(),
+               duration_text(took.to_milliseconds()));
     fmt::print("  endpoints  {}\n  data       {}\n  metrics    {}\n\n", endpoints, cluster.directory, pages);
     fmt::print("Try in another terminal{}:\n", default_directory ? ", in the same directory" : "");
     if (!default_directory) {
@@ -56,6 +59,8 @@ Result<int> dev(const GlobalOptions& global, const DevOptions& options) {
         (*session)->stop();
         return status;
     }
+    const DevLock lock((*session)->cluster());
+    lock.mark_running();
     print_welcome((*session)->cluster(), options.request.directory == "quern-data", (*session)->startup_time());
     Result<void> watched = (*session)->watch();
     fmt::print("\nstopping\n");
@@ -75,18 +80,39 @@ void add_dev_command(CLI::App& app, Commands& commands) {
                      "  quern dev\n"
                      "  quern dev --data /tmp/try --nodes 1 --port 7500\n"
                      "  quern dev --once words.txt   send, receive and delete each line, kill a leader\n"
-                     "                               half-way, check that nothing is lost, stop\n");
-    command->add_option("--data", options->request.directory, "directory for everything it keeps")
-        ->capture_default_str()
-        ->type_name("DIR");
-    command->add_option("--nodes", options->request.nodes, "1 to 7, default 3; cannot be changed later")
-        ->check(CLI::Range(1u, dev_nodes_max));
-    command
-        ->add_option("--port", options->request.port,
-                     "first of three ports for each node, default 7400; cannot be changed later")
-        ->check(CLI::Range(1, 65000));
-    command->add_option("--once", options->once, "run the main job on the lines of FILE, then stop")->type_name("FILE");
-    commands.run(command, [options](const GlobalOptions& global) { return dev(global, *options); });
+                     "                               half-way, check that nothing is lost, stop\n"
+                     "  quern dev add                in another terminal: one more node\n"
+                     "  quern dev remove 1           and one less\n");
+    CLI::App* add = commands.add(*command, "add", "Add a node to the cluster that `quern dev` runs",
+                                 "  quern dev add\n  quern dev add --data /tmp/try --port 7600\n");
+    CLI::App* take = commands.add(*command, "remove", "Move all replicas away from one of its nodes, and erase it",
+                                  "  quern dev remove 1\n");
+    for (CLI::App* each : {command, add, take}) {
+        each->add_option("--data", options->request.directory, "directory for everything it keeps")
+            ->capture_default_str()
+            ->type_name("DIR");
+    }
+    CLI::Option* nodes =
+        command->add_option("--nodes", options->request.nodes, "1 to 7, default 3; `add` and `remove` change it later")
+            ->check(CLI::Range(1u, dev_nodes_max));
+    CLI::Option* port = command
+                            ->add_option("--port", options->request.port,
+                                         "first of three ports for each node, default 7400; cannot be changed later")
+                            ->check(CLI::Range(1, 65000));
+    CLI::Option* once = command->add_option("--once", options->once, "run the main job on the lines of FILE, then stop")
+                            ->type_name("FILE");
+    add->add_option("--port", options->request.port, "first of its three ports; default: after those of the others")
+        ->check(CLI::Range(1, int{dev_first_port_max}));
+    add->excludes(nodes)->excludes(once);
+    take->add_option("node", options->node, "as `quern cluster status` shows it")->required();
+    take->excludes(nodes)->excludes(once)->excludes(port);
+    // The action of a command would replace that of a command below it, so one action serves all three.
+    commands.run(command, [options, add, take](const GlobalOptions& global) {
+        const DevRequest& request = options->request;
+        if (add->parsed()) return add_dev_node(global, request.directory, request.port);
+        if (take->parsed()) return remove_dev_node(global, request.directory, NodeId(options->node));
+        return dev(global, *options);
+    });
 }
 
 }  // namespace quern::cli

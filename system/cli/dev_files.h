@@ -1,15 +1,19 @@
 // The files that `quern dev` keeps in its directory:
 //
-//   dev.toml          describes the cluster: format, cluster id, nodes, port. It is written last, so a
-//                     directory that has it is complete
+//   dev.toml          describes the cluster: format, cluster id, first nodes, port, and the nodes that were added
+//                     and removed since. It is written last, so a directory that has it is complete
 //   cluster.secret    the nodes' common secret, 64 hexadecimal digits, mode 0600
 //   admin.secret      the secret of the access key "admin", mode 0600
 //   client.toml       tells other commands where the cluster is (client_file.h)
-//   nodeN.toml        quernd's configuration, written anew at every start
+//   nodeN.toml        quernd's configuration, written anew at every start and when nodes come or go
 //   nodeN/, nodeN.log the node's data and its log
 //   nodeN.audit       who changed something, or was refused
+//
+// N is a node's number in this directory. It is also its id, unless the node has lost its data and joined anew.
 #pragma once
 
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,17 +27,26 @@ namespace quern::cli {
 struct DevCluster {
     std::string directory;  // absolute
     ClusterId id;
-    uint32_t nodes = 3;
-    uint16_t port = 7400;  // clients of node n: port + n - 1; peers: + nodes; monitoring: + 2 nodes
+    uint32_t nodes = 3;    // that founded it
+    uint16_t port = 7400;  // clients of founder n: port + n - 1; peers: + nodes; monitoring: + 2 nodes
     bool fresh = true;     // this call created it
+
+    std::map<uint32_t, uint16_t> added;  // later nodes that are still there, with the first of their three ports
+    std::set<uint32_t> removed;
+
+    // Returns the numbers of the nodes that it has now, in rising order.
+    std::vector<uint32_t> members() const;
+    void remove(uint32_t node);
 
     Endpoint client_endpoint(uint32_t node) const;
     Endpoint peer_endpoint(uint32_t node) const;
     Endpoint admin_endpoint(uint32_t node) const;  // health and metrics
     std::string config_file(uint32_t node) const;
+    std::string data_directory(uint32_t node) const;
     std::string log_file(uint32_t node) const;
     std::string secret_file() const;  // of the administrator's secret
     std::string client_file() const;
+    std::string record_file() const;
 };
 
 struct DevRequest {
@@ -43,6 +56,7 @@ struct DevRequest {
 };
 
 constexpr uint32_t dev_nodes_max = 7;
+constexpr uint16_t dev_first_port_max = 65533;     // of a node that is added
 constexpr uint64_t dev_node_bytes = 400ull << 20;  // disk space a new node takes
 
 // Looks at the directory without changing it. Returns the cluster in it, or the one that would be created. Errors:
@@ -53,6 +67,14 @@ Result<DevCluster> inspect_dev_directory(const DevRequest& request);
 // Writes the files that are missing. Secrets are made once; configurations are written every time.
 Result<void> write_dev_files(DevCluster& cluster, Entropy& entropy);
 
+Result<void> write_dev_record(const DevCluster& cluster);
+// Erases the data of a node that was removed, and then its configuration. Its logs stay.
+Result<void> erase_dev_node(const DevCluster& cluster, uint32_t node);
+// Fails with no_space unless the disk has room for one more node.
+Result<void> check_space_for_node(const DevCluster& cluster);
+
+// Returns the error with which a node has ended, if its log has one near its end.
+std::string last_error_line(const DevCluster& cluster, uint32_t node);
 // Returns the last line of a node's log, for error texts.
 std::string last_log_line(const DevCluster& cluster, uint32_t node);
 

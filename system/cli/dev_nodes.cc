@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <utility>
 
 namespace quern::cli {
 
@@ -19,29 +20,33 @@ std::string quernd_path() {
 
 }  // namespace
 
+Result<void> check_node_ports(Env& env, const DevCluster& cluster, uint32_t node, std::string_view advice) {
+    const std::pair<Endpoint, const char*> wanted[] = {{cluster.client_endpoint(node), "clients"},
+                                                       {cluster.peer_endpoint(node), "peers"},
+                                                       {cluster.admin_endpoint(node), "monitoring"}};
+    for (const auto& [endpoint, who] : wanted) {
+        auto listener = env.network.listen(endpoint, [](std::unique_ptr<Connection>) {});
+        if (listener) continue;
+        Error error = std::move(listener.error());
+        if (error.code == ErrorCode::address_in_use) {
+            error.detail = fmt::format("port {} at {}, needed for node {}'s {}, is in use (another `quern dev`?); {}",
+                                       endpoint.port, endpoint.host, node, who, advice);
+            error.advises = true;
+        }
+        return fail(std::move(error));
+    }
+    return {};
+}
+
 DevNodes::DevNodes(os::OsEnv& os, const DevCluster& cluster, Callback<void(uint32_t, os::ChildExit)> died)
-    : os_(os), env_(os.env()), cluster_(cluster), died_(std::move(died)), nodes_(cluster.nodes) {}
+    : os_(os), env_(os.env()), cluster_(cluster), died_(std::move(died)) {}
 
 DevNodes::~DevNodes() = default;
 
 Result<void> DevNodes::check_ports() {
-    for (uint32_t node = 1; node <= cluster_.nodes; ++node) {
-        const std::pair<Endpoint, const char*> wanted[] = {{cluster_.client_endpoint(node), "clients"},
-                                                           {cluster_.peer_endpoint(node), "peers"},
-                                                           {cluster_.admin_endpoint(node), "monitoring"}};
-        for (const auto& [endpoint, who] : wanted) {
-            auto listener = env_.network.listen(endpoint, [](std::unique_ptr<Connection>) {});
-            if (listener) continue;
-            Error error = std::move(listener.error());
-            if (error.code == ErrorCode::address_in_use) {
-                error.detail = fmt::format(
-                    "port {} at {}, needed for node {}'s {}, is in use (another "
-                    "`quern dev`?); --port chooses others for a new cluster",
-                    endpoint.port, endpoint.host, node, who);
-                error.advises = true;
-            }
-            return fail(std::move(error));
-        }
+    for (const uint32_t node : cluster_.members()) {
+        Result<void> unused = check_node_ports(env_, cluster_, node, "--port chooses others for a new cluster");
+        if (!unused) return unused;
     }
     return {};
 }
@@ -62,10 +67,24 @@ Result<void> DevNodes::start(uint32_t node) {
 
 std::string DevNodes::command(uint32_t node) const { return quernd_path() + " --config " + cluster_.config_file(node); }
 
-Result<void> DevNodes::start_all() {
-    for (uint32_t node = 1; node <= cluster_.nodes; ++node) {
+Result<void> DevNodes::start_new() {
+    for (const uint32_t node : cluster_.members()) {
+        if (nodes_.contains(node)) continue;
         Result<void> started = start(node);
         if (!started) return started;
+    }
+    return {};
+}
+
+Result<void> DevNodes::clear_removed() {
+    for (const uint32_t node : cluster_.removed) {
+        if (running(node)) {
+            if (!std::exchange(at(node).asked_to_end, true)) at(node).process->signal(SIGTERM);
+            continue;
+        }
+        nodes_.erase(node);
+        Result<void> erased = erase_dev_node(cluster_, node);
+        if (!erased) return erased;
     }
     return {};
 }
@@ -77,25 +96,23 @@ void DevNodes::kill(uint32_t node) {
 }
 
 void DevNodes::stop() {
-    for (Node& node : nodes_) {
+    for (auto& [number, node] : nodes_) {
         node.asked_to_end = true;
         if (node.process != nullptr) node.process->signal(SIGTERM);
     }
 }
 
 void DevNodes::kill_all() {
-    for (uint32_t node = 1; node <= cluster_.nodes; ++node) kill(node);
+    for (const auto& node : nodes_) kill(node.first);
 }
 
 bool DevNodes::running(uint32_t node) const {
-    const Node& it = nodes_[node - 1];
-    return it.process != nullptr && it.process->running();
+    const auto found = nodes_.find(node);
+    return found != nodes_.end() && found->second.process != nullptr && found->second.process->running();
 }
 
 size_t DevNodes::running() const {
-    return static_cast<size_t>(std::count_if(nodes_.begin(), nodes_.end(), [](const Node& node) {
-        return node.process != nullptr && node.process->running();
-    }));
+    return static_cast<size_t>(std::ranges::count_if(nodes_, [this](const auto& node) { return running(node.first); }));
 }
 
 }  // namespace quern::cli

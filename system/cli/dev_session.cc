@@ -2,8 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 
+#include "system/cli/dev_lock.h"
+#include "system/cli/dev_record.h"
 #include "system/cli/options.h"
 #include "system/cli/output.h"
 #include "system/cli/progress.h"
@@ -18,16 +21,7 @@ constexpr Duration stop_patience = Duration::seconds(15);
 constexpr Duration ask_interval = Duration::milliseconds(100);
 constexpr Duration watch_interval = Duration::seconds(1);
 constexpr Duration ask_timeout = Duration::seconds(2);
-
-size_t reachable(const wire::ClusterStatusResponse& status) {
-    size_t count = 0;
-    for (const auto& node : status.nodes) count += node.reachable ? 1 : 0;
-    return count;
-}
-
-bool all_well(const std::optional<wire::ClusterStatusResponse>& status, size_t nodes) {
-    return status && status->healthy && reachable(*status) == nodes;
-}
+constexpr Duration change_patience = Duration::seconds(3);  // a node that comes or goes is not missed for so long
 
 }  // namespace
 
@@ -60,7 +54,7 @@ Result<void> DevSession::bring_up() {
     if (!done) return done;
     signals_ = std::make_unique<os::StopSignals>(*os_, [this](int) { ++interrupts_; });
     const Instant began = env_.clock.now();
-    done = nodes_->start_all();
+    done = nodes_->start_new();
     if (!done) return done;
     client_ = std::make_unique<client::Client>(env_, client_options());
     done = wait_until_healthy();
@@ -70,7 +64,7 @@ Result<void> DevSession::bring_up() {
 
 client::Options DevSession::client_options() const {
     client::Options options;
-    for (uint32_t node = 1; node <= cluster_.nodes; ++node) options.endpoints.push_back(cluster_.client_endpoint(node));
+    for (const uint32_t node : cluster_.members()) options.endpoints.push_back(cluster_.client_endpoint(node));
     options.key_id = "admin";
     if (auto secret = os::read_secret_file(cluster_.secret_file())) options.secret = secret->front();
     options.software = "quern-dev";
@@ -79,6 +73,8 @@ client::Options DevSession::client_options() const {
 }
 
 void DevSession::node_died(uint32_t node, os::ChildExit how) {
+    // A node that was removed stops by itself, and may do so before the cluster's status says why.
+    if (last_error_line(cluster_, node).find("was removed from the cluster") != std::string::npos) return;
     death_ = fmt::format("node {} {}; its log {} ends with: {}", node, how.to_string(), cluster_.log_file(node),
                          last_log_line(cluster_, node));
     restart_ = nodes_->command(node);
@@ -106,25 +102,83 @@ std::optional<wire::ClusterStatusResponse> DevSession::ask_status() {
     if (!answer->has_value() || !**answer || (**answer)->error.code != ErrorCode::ok) return {};
     auto* status = std::get_if<wire::ClusterStatusResponse>(&(**answer)->body);
     if (status == nullptr) return {};
+    known_ = *status;
     return std::move(*status);
 }
 
+size_t DevSession::answering(const std::optional<wire::ClusterStatusResponse>& status) const {
+    return static_cast<size_t>(std::ranges::count_if(cluster_.members(), [&](uint32_t number) {
+        const auto* node = status ? node_of_member(cluster_, *status, number) : nullptr;
+        return node != nullptr && node->reachable;
+    }));
+}
+
+bool DevSession::all_well(const std::optional<wire::ClusterStatusResponse>& status) const {
+    return status && status->healthy && answering(status) == cluster_.members().size();
+}
+
+Result<void> DevSession::record_removals() {
+    const auto is_removed = [this](uint32_t number) {
+        const auto* node = node_of_member(cluster_, known_, number);
+        return node != nullptr && node->record.state == metadata::NodeStateKind::removed;
+    };
+    const std::vector<uint32_t> members = cluster_.members();
+    const auto gone = std::ranges::find_if(members, is_removed);
+    if (gone == members.end()) return {};
+    const DevLock lock(cluster_);
+    if (!lock.try_to_change()) return {};
+    DevCluster recorded = cluster_;
+    if (Result<void> read = read_dev_record(recorded.record_file(), recorded); !read) return read;
+    recorded.remove(*gone);
+    return write_dev_record(recorded);
+}
+
+Result<void> DevSession::follow_record() {
+    DevCluster recorded = cluster_;
+    Result<void> done = record_removals();
+    if (done) done = read_dev_record(recorded.record_file(), recorded);
+    if (!done) return done;
+    const std::vector<uint32_t> before = cluster_.members();
+    if (recorded.members() != before) done = write_dev_files(recorded, env_.entropy);
+    if (!done) return done;
+    cluster_ = std::move(recorded);
+    if (cluster_.members() != before) {
+        changed_at_ = env_.clock.now();
+        client_ = std::make_unique<client::Client>(env_, client_options());
+        if (!quiet_) fmt::print("nodes now: {}, at {}\n", cluster_.members().size(), endpoints_text(cluster_));
+        std::fflush(stdout);
+        done = nodes_->start_new();
+    }
+    return done ? nodes_->clear_removed() : done;
+}
+
+Result<void> DevSession::follow_for(Duration time) {
+    const Instant end = env_.clock.now() + time;
+    Result<void> followed;
+    do {
+        followed = follow_record();
+        pause(ask_interval);
+    } while (env_.clock.now() < end && !interrupted() && death_.empty());
+    return followed;
+}
+
 Result<void> DevSession::wait_until_healthy() {
-    Progress progress("waiting for the cluster, nodes that answer:", cluster_.nodes, !quiet_);
+    Progress progress("waiting for the cluster, nodes that answer:", cluster_.members().size(), !quiet_);
     const Instant deadline = env_.clock.now() + start_patience;
     while (!interrupted()) {
         const auto status = ask_status();
         if (!death_.empty()) return fail(Error(ErrorCode::unavailable, death_).with_advice());
-        if (all_well(status, cluster_.nodes)) return {};
+        if (Result<void> followed = follow_record(); !followed) return followed;
+        if (all_well(status)) return {};
         if (env_.clock.now() > deadline) {
             return fail(Error(ErrorCode::unavailable,
                               fmt::format("the cluster was not healthy within {} s ({} of {} nodes answer); "
                                           "see the logs in {}",
-                                          start_patience.to_milliseconds() / 1000, status ? reachable(*status) : 0,
-                                          cluster_.nodes, cluster_.directory))
+                                          start_patience.to_milliseconds() / 1000, answering(status),
+                                          cluster_.members().size(), cluster_.directory))
                             .with_advice());
         }
-        progress.update(status ? reachable(*status) : 0, env_.clock.now());
+        progress.update(answering(status), env_.clock.now());
         pause(ask_interval);
     }
     return fail(ErrorCode::cancelled, "interrupted while the cluster was starting");
@@ -132,8 +186,11 @@ Result<void> DevSession::wait_until_healthy() {
 
 Result<void> DevSession::watch() {
     bool healthy = true;
+    std::string trouble;
     while (!interrupted()) {
-        pause(watch_interval);
+        const Result<void> followed = follow_for(watch_interval);
+        const std::string text = followed ? std::string() : followed.error().to_string();
+        if (std::exchange(trouble, text) != text && !followed) fmt::print("nodes cannot come or go: {}\n", text);
         if (!death_.empty()) {
             fmt::print("{}\n", std::exchange(death_, {}));
             fmt::print("start it again: {}\n", restart_);
@@ -142,10 +199,14 @@ Result<void> DevSession::watch() {
         if (interrupted()) break;
         const auto status = ask_status();
         if (interrupted()) break;
-        if (const bool now = all_well(status, cluster_.nodes); now != healthy) {
+        // A group that moves is without a leader for a moment.
+        const auto moves = [](const auto& group) { return !group.target.empty() || !group.leaving.empty(); };
+        const bool moving = answering(status) == cluster_.members().size() && std::ranges::any_of(known_.groups, moves);
+        const bool changing = moving || env_.clock.now() < changed_at_ + change_patience;
+        if (const bool now = all_well(status); now != healthy && (now || !changing)) {
             healthy = now;
             fmt::print("the cluster is {} ({} of {} nodes answer)\n", healthy ? "healthy again" : "not healthy",
-                       status ? reachable(*status) : 0, cluster_.nodes);
+                       answering(status), cluster_.members().size());
         }
         std::fflush(stdout);
     }

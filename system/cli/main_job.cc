@@ -69,22 +69,23 @@ public:
 private:
     void ask(LineJob& job) {
         client_.queue_status(queue_, [this, &job](Result<wire::QueueStatusResponse> status) {
-            if (!status || !status->leader || status->leader.value > session_.cluster().nodes) {
+            if (!status || session_.number_of(status->leader) == 0) {
                 timer_.start(session_.env().clock.now() + Duration::milliseconds(50), [this, &job] { ask(job); });
                 return;
             }
             victim_ = status->leader;
+            number_ = session_.number_of(victim_);
             job.watch_gaps();
-            session_.nodes().kill(victim_.value);
+            session_.nodes().kill(number_);
             timer_.start(session_.env().clock.now() + restart_after, [this] { restart(); });
         });
     }
     void restart() {
-        if (session_.nodes().running(victim_.value)) {
+        if (session_.nodes().running(number_)) {
             timer_.start(session_.env().clock.now() + Duration::milliseconds(10), [this] { restart(); });
             return;
         }
-        Result<void> started = session_.nodes().start(victim_.value);
+        Result<void> started = session_.nodes().start(number_);
         if (!started) error_ = std::move(started.error());
         done_ = true;
     }
@@ -96,6 +97,7 @@ private:
     bool begun_ = false;
     bool done_ = false;
     NodeId victim_;
+    uint32_t number_ = 0;  // the victim's in the directory
     Error error_;
 };
 

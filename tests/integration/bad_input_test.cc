@@ -165,6 +165,9 @@ TEST(BadInput, wrong_command_lines_are_usage_errors) {
         {"user", "grant", "u", "fly"},
         {"bench", "--operation", "dance"},
         {"dev", "--nodes", "99"},
+        {"dev", "remove"},
+        {"dev", "add", "--nodes", "5"},
+        {"cluster", "set", "replication=many"},
     };
     for (const std::vector<std::string>& arguments : wrong) {
         const Output output = run_quern(arguments);

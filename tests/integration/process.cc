@@ -130,6 +130,12 @@ std::string read_file(const std::string& path) {
     return text.str();
 }
 
+std::string secret_line(char digit) {
+    std::string line(65, digit);
+    line.back() = '\n';
+    return line;
+}
+
 void write_file(const std::string& path, const std::string& text) {
     std::ofstream file(path, std::ios::binary);
     file << text;

@@ -58,6 +58,8 @@ private:
 int free_ports(int count);
 std::string read_file(const std::string& path);  // empty if there is none
 void write_file(const std::string& path, const std::string& text);
+// Returns a line for the file of a cluster's secret, which repeats one hexadecimal digit.
+std::string secret_line(char digit);
 
 // Listens on a port of 127.0.0.1 for as long as it lives.
 class PortHolder {

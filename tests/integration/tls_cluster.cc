@@ -8,7 +8,7 @@
 namespace quern::tests {
 
 TlsCluster::TlsCluster(const TemporaryFolder& folder) : folder_(folder), port_(free_ports(3 * tls_nodes)) {
-    write_file(file("cluster.secret"), std::string(64, 'a') + "\n");
+    write_file(file("cluster.secret"), secret_line('a'));
     write_file(file("admin.secret"), "the administrator's secret\n");
     for (const char* name : {"cluster.secret", "admin.secret"}) {
         std::filesystem::permissions(file(name), std::filesystem::perms::owner_read);

@@ -1,0 +1,19 @@
+// The steps that `quern cluster` and `quern dev` take to change the members of a cluster.
+#pragma once
+
+#include "system/cli/session.h"
+
+namespace quern::cli {
+
+Result<wire::ClusterStatusResponse> ask_cluster_status(Session& session);
+// Makes a request that changes a node or a setting. The cluster's refusals say themselves what to do next.
+Result<void> change_cluster(Session& session, wire::Operation operation);
+inline Result<void> set_node_state(Session& session, metadata::SetNodeState change) {
+    return change_cluster(session, wire::SetNodeStateRequest{change});
+}
+
+// Waits until no group has data on the node, or with `gone` until none needs it. Prints each change of how far that has
+// come, and of what it waits for, unless `quiet`. Fails if the node becomes active again.
+Result<void> wait_until_empty(Session& session, NodeId node, bool gone, bool quiet);
+
+}  // namespace quern::cli
