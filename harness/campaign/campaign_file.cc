@@ -19,7 +19,7 @@ constexpr const char* format_name = "quern-campaign";
 constexpr int64_t format_version = 1;
 constexpr std::array canary_names = {"none", "caught", "missed"};
 
-std::string shape_name(PlanKind kind) { return kind == PlanKind::small ? "small" : "swarm"; }
+std::string shape_name(PlanKind kind) { return std::string(name_of(kind)); }
 
 // Reads the head of a file. Throws if something is missing or has another type.
 CampaignHead head_from(const json& line) {
@@ -29,7 +29,7 @@ CampaignHead head_from(const json& line) {
     head.shard = line.at("shard");
     head.shards = line.at("shards");
     const std::string shape = line.at("shape");
-    head.kind = shape == "small" ? PlanKind::small : PlanKind::swarm;
+    head.kind = shape == "small" ? PlanKind::small : shape == "members" ? PlanKind::members : PlanKind::swarm;
     head.faults = line.at("faults");
     head.hostile = line.at("hostile");
     head.program = line.at("program");

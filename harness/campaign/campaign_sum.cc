@@ -77,7 +77,8 @@ void add_report(CampaignResult& result, const SeedReport& report, const Campaign
 }
 
 std::string replay_command(uint64_t seed, bool faults, PlanKind kind, std::string_view program) {
-    return fmt::format("{} replay {}{}{}", program, seed, kind == PlanKind::small ? " --shape small" : "",
+    return fmt::format("{} replay {}{}{}", program, seed,
+                       kind == PlanKind::swarm ? "" : fmt::format(" --shape {}", name_of(kind)),
                        faults ? "" : " --no-faults");
 }
 

@@ -193,8 +193,11 @@ void check_emptiness(const HistoryIndex& index, const CheckOptions& options, Ver
 }
 
 bool phases_tell(const History& history) {
-    for (const auto& [first, second] :
-         {std::pair{"before", "after"}, {"calm", "hot"}, {"sound", "one_slow"}, {"unharmed", "attacked"}}) {
+    for (const auto& [first, second] : {std::pair{"before", "after"},
+                                        {"calm", "hot"},
+                                        {"sound", "one_slow"},
+                                        {"unharmed", "attacked"},
+                                        {"at_rest", "growing"}}) {
         const Phase* calm = find_phase(history, first);
         const Phase* then = find_phase(history, second);
         if (calm == nullptr || then == nullptr) continue;
@@ -217,6 +220,7 @@ void check_phases(const HistoryIndex& index, Verdict& verdict) {
         }
     }
     check_slower(history, "L13", "calm", "hot", fair_factor, fair_floor_ns, verdict);
+    check_slower(history, "L31", "at_rest", "growing", 2, fair_floor_ns, verdict);
     check_slower(history, "L14", "sound", "one_slow", 2, fair_floor_ns, verdict);
     check_slower(history, "H5", "unharmed", "attacked", 2, fair_floor_ns, verdict);
 }

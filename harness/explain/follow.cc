@@ -48,6 +48,8 @@ OpKind kind_of(const wire::Request& request) {
         OpKind operator()(const wire::RemoveKeyRequest&) const { return OpKind::count; }
         OpKind operator()(const wire::SetShareRequest&) const { return OpKind::count; }
         OpKind operator()(const wire::SetOwnerRequest&) const { return OpKind::count; }
+        OpKind operator()(const wire::SetNodeStateRequest&) const { return OpKind::count; }
+        OpKind operator()(const wire::SetClusterRequest&) const { return OpKind::count; }
     };
     return std::visit(Kind{}, request.operation);
 }

@@ -42,9 +42,12 @@ bool write_between_marks(const std::string& path, const std::string& name, const
 }
 
 void add_shape_option(CLI::App& command, PlanKind& kind) {
-    const std::map<std::string, PlanKind> kinds{{"swarm", PlanKind::swarm}, {"small", PlanKind::small}};
+    const std::map<std::string, PlanKind> kinds{
+        {"swarm", PlanKind::swarm}, {"small", PlanKind::small}, {"members", PlanKind::members}};
     command
-        .add_option("--shape", kind, "what seeds draw: everything (swarm), or faults for a cluster of three (small)")
+        .add_option("--shape", kind,
+                    "what seeds draw: everything (swarm), faults for a cluster of three (small), or nodes that come "
+                    "and go (members)")
         ->transform(CLI::CheckedTransformer(kinds))
         ->default_str("swarm");
 }

@@ -34,6 +34,7 @@ enum class Drill : uint8_t {
     succession,
     repetitions,
     snapshots,
+    grow_and_shrink,
     count
 };
 
@@ -76,6 +77,7 @@ constexpr std::array<DrillKind, drill_count> drill_kinds = {{
     {"succession", 0, 2, 1, true},
     {"repetitions", 0, 1, 2, true},
     {"snapshots", 0, 2, 0, true},
+    {"grow and shrink", 0, 2, 1, true},
 }};
 
 constexpr const DrillKind& kind_of(Drill drill) { return drill_kinds[static_cast<size_t>(drill)]; }

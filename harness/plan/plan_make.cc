@@ -215,8 +215,8 @@ void draw_faults(RunPlan& plan, PlanKind kind, const SwarmWeights& towards) {
     }
     // Rot is only noticed if data is read from the disk and not from memory.
     if (knobs.worn_disks || knobs.rot_payloads) plan.payload_cache_kib = 16;
-    // Nodes cannot be replaced yet.
-    knobs.forbid(sim::FaultKind::disk_lost);
+    if (plan.founders == 0) knobs.forbid(sim::FaultKind::disk_lost);  // nothing would replace the node
+    if (plan.founders > 0) knobs.forbidden[static_cast<uint8_t>(sim::FaultKind::disk_lost)] = false;
     knobs.forbid(sim::FaultKind::disks_swapped);
     knobs.forbid(sim::FaultKind::group_cut);  // it comes with the faults by role
     plan.faults = sim::generate_plan(plan.seed, shape, knobs, atlas);
@@ -256,6 +256,10 @@ void make_calm(RunPlan& plan, const Swarm& w) {
     plan.latency_us = std::min<int64_t>(plan.latency_us, 500);
     plan.sync_us = std::min<int64_t>(plan.sync_us, 1'000);
     plan.segment_kib = std::min<int64_t>(plan.segment_kib, 256);
+    if (plan.drill != static_cast<int64_t>(Drill::grow_and_shrink)) return;
+    plan.founders = plan.replication = plan.zones = 3;
+    plan.storage_nodes = 6;
+    plan.replace_after_ms = 5'000;
 }
 
 }  // namespace
@@ -272,20 +276,41 @@ RunPlan make_plan(uint64_t seed, bool faults, PlanKind kind, const SwarmWeights&
     }
     if (faults) draw_faults(plan, kind, weights);
     if (faults && kind != PlanKind::small) draw_drill(plan);
+    if (kind == PlanKind::members) add_member_changes(plan);
+    if (!faults) plan.faults.faults.clear();
+    if (!faults) plan.fault_points = 0;
     return plan;
 }
 
+void add_member_changes(RunPlan& plan) {
+    const Swarm w(plan.seed, Concern::members);
+    plan.drill = 0;
+    plan.attacks.clear();
+    plan.replication = 3;
+    plan.founders = w.one_of(1001, {3, 3, 4});
+    plan.storage_nodes = plan.founders + w.one_of(1002, {1, 2, 3});
+    plan.balancers = std::max<int64_t>(plan.balancers, 1);
+    plan.zones = w.one_of(1003, {0, 0, 2, 3});
+    plan.member_changes = w.one_of(1004, {4, 12, 30});
+    plan.replace_after_ms = w.one_of(1005, {1'000, 3'000, 10'000});
+    plan.ping_ms = std::min(plan.ping_ms, w.one_of(1006, {300, 1000}));
+    plan.chaos_ms = std::clamp<int64_t>(plan.chaos_ms, 10'000, 40'000);
+    draw_faults(plan, PlanKind::swarm, {});
+}
+
 void add_extras(RunPlan& plan, uint32_t hostile) {
-    add_attacks(plan, hostile);
+    if (plan.founders == 0) add_attacks(plan, hostile);
     const Swarm w(plan.seed, Concern::extras);
     plan.probes = 1;
     // The longest runs wait for retention, which they would not reach as calm ones.
-    const bool usual = !plan.faults.faults.empty() && plan.attacks.empty() && plan.drill == 0 && plan.chaos_ms < 90'000;
+    const bool usual = plan.founders == 0 && !plan.faults.faults.empty() && plan.attacks.empty() && plan.drill == 0 &&
+                       plan.chaos_ms < 90'000;
     const bool calm = usual && w.between(10, 1, 4) == 1;
     if (calm) make_calm(plan, w);
+    if (usual && !calm && w.between(12, 1, 3) == 1) add_member_changes(plan);
     std::vector<sim::Fault>& faults = plan.faults.faults;
     if (!faults.empty()) plan.late_answers = w.one_of(1, {0, 0, 0, 0, 3, 30});
-    if (!faults.empty()) plan.lost_syncs = w.one_of(8, {0, 0, 50, 100});
+    if (!faults.empty() && plan.founders == 0) plan.lost_syncs = w.one_of(8, {0, 0, 50, 100});
     if (!faults.empty() && w.one_of(2, {0, 1}) == 1) {
         const auto more = draw_role_faults(plan.seed, Duration::milliseconds(plan.chaos_ms), plan.data_groups);
         faults.insert(faults.end(), more.begin(), more.end());

@@ -57,6 +57,10 @@ std::vector<Knob> knobs_of(RunPlan& p) {
         {"settle_ms", &p.settle_ms},
         {"drill", &p.drill},
         {"core_size", &p.core_size},
+        {"founders", &p.founders},
+        {"zones", &p.zones},
+        {"member_changes", &p.member_changes},
+        {"replace_after_ms", &p.replace_after_ms},
         {"stop_ms", &p.stop_ms},
         {"deep_per_million", &p.deep_per_million},
     };

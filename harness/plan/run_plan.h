@@ -23,6 +23,10 @@ struct RunPlan {
     uint64_t seed = 1;
     // The cluster.
     int64_t storage_nodes = 3;
+    int64_t founders = 0;  // so many storage nodes begin the cluster, and the others may join; 0: all, and it stays so
+    int64_t zones = 0;
+    int64_t member_changes = 0;          // that an operator asks for while faults strike
+    int64_t replace_after_ms = 600'000;  // with founders: a node that is silent for so long is lost
     int64_t balancers = 2;
     int64_t data_groups = 2;
     int64_t replication = 3;
@@ -105,12 +109,19 @@ void add_attacks(RunPlan& plan, uint32_t per_cent);
 // faults. Such a plan may get another drill, and the balancers, hardware and segments that this drill needs.
 void add_extras(RunPlan& plan, uint32_t hostile);
 
+// Makes this a plan whose members change: more machines, other faults for them, and an operator. add_extras() does it
+// for one plan in ten.
+void add_member_changes(RunPlan& plan);
+
 // Says what a seed may draw.
 enum class PlanKind : uint8_t {
-    swarm,  // everything
-    small,  // faults alone, at most 15 short ones, for three nodes, two balancers, eight clients and the
-            // usual workload: the run by which the simulator's speed is measured
+    swarm,    // everything
+    small,    // faults alone, at most 15 short ones, for three nodes, two balancers, eight clients and the
+              // usual workload: the run by which the simulator's speed is measured
+    members,  // as swarm, but in every run nodes come and go
 };
+constexpr std::array<std::string_view, 3> plan_kind_names = {"swarm", "small", "members"};
+constexpr std::string_view name_of(PlanKind kind) { return plan_kind_names[static_cast<size_t>(kind)]; }
 
 // Makes the plan of a seed. `faults` allows the faults of sim/faults/plan_generate.h. Weights change how often the
 // kind `swarm` draws each fault and each operation.

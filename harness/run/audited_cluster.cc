@@ -20,6 +20,12 @@ const balancer::Balancer* AuditedCluster::balancer(uint64_t n) const {
     return node != nullptr ? node->balancer() : nullptr;
 }
 
+replica::ReplicaHost* AuditedCluster::host(NodeId node) const {
+    const sim::Machine* machine = cluster_->machine_of(node);
+    replica::ReplicaHost* host = machine == nullptr ? nullptr : cluster_->host_on(*machine);
+    return host != nullptr && host->self() == node ? host : nullptr;
+}
+
 const raft::Raft* AuditedCluster::core(NodeId node, GroupId group) const {
     const replica::ReplicaHost* on = host(node);
     if (on == nullptr) return nullptr;
@@ -55,6 +61,8 @@ ReplicaRecord& AuditedCluster::record(NodeId node, GroupId group) {
 }
 
 bool AuditedCluster::durable_on(NodeId node, GroupId group, LogIndex index, Term term, Look how) {
+    if (!has_run(node)) return false;
+    if (has_lost_disk(node)) return true;
     DurableLog& log = disk(node);
     auto holds = [&] {
         const DurableLog::Group* found = log.find(group);

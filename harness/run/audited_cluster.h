@@ -44,11 +44,14 @@ public:
     sim::World& world() const { return world_; }
     const sim::ClusterShape& shape() const { return cluster_->shape(); }
     size_t node_count() const { return cluster_->storage_machines().size(); }
-    sim::Machine& machine(NodeId node) const { return *cluster_->storage_machines()[node.value - 1]; }
+    std::vector<NodeId> nodes() const { return cluster_->node_ids(); }
+    bool has_run(NodeId node) const { return cluster_->machine_of(node) != nullptr; }
+    sim::Machine& machine(NodeId node) const { return *cluster_->machine_of(node); }  // it must have run
+    bool has_lost_disk(NodeId node) const { return cluster_->has_lost_disk(node); }
     // Returns the balancer on the cluster's n-th machine, counted round and round; null if none runs there.
     const balancer::Balancer* balancer(uint64_t n) const;
     // These return null where no node runs, or the group has not started.
-    replica::ReplicaHost* host(NodeId node) const { return cluster_->host_on(machine(node)); }
+    replica::ReplicaHost* host(NodeId node) const;
     const raft::Raft* core(NodeId node, GroupId group) const;
     const replica::QueueService* data(NodeId node, GroupId group) const;
     // When the catalogue created the queue; zero if no node knows it.
@@ -56,9 +59,12 @@ public:
     // Returns what is remembered of a replica. The first call after a restart begins a new life of it.
     ReplicaRecord& record(NodeId node, GroupId group);
 
-    DurableLog& disk(NodeId node) { return *disks_[node.value - 1]; }
+    DurableLog& disk(NodeId node) {
+        return *disks_[machine(node).index() - cluster_->storage_machines().front()->index()];
+    }
     enum class Look : uint8_t { quick, thorough };
-    // Returns whether the node's disk holds that entry. A term of zero stands for any.
+    // Returns whether the node's disk holds that entry. A term of zero stands for any. A disk that was lost counts
+    // as holding everything, since nobody can tell any more.
     bool durable_on(NodeId node, GroupId group, LogIndex index, Term term, Look how);
 
     RaftRules& rules() { return rules_; }
@@ -75,7 +81,7 @@ private:
     sim::Cluster* cluster_ = nullptr;
     RaftRules rules_;
     std::map<std::pair<NodeId, GroupId>, ReplicaRecord> records_;
-    std::vector<std::unique_ptr<DurableLog>> disks_;  // by node id - 1
+    std::vector<std::unique_ptr<DurableLog>> disks_;  // in the order of the machines
 };
 
 // "s1 group 2", as the rules name it.

@@ -17,7 +17,7 @@ void BodyAudit::left_out(NodeId sender, GroupId group, const BodyRef& body) {
     if (!destroyed) return;
     // A replica that does not know the commit index needs the snapshot's earlier terms to trust its copy.
     const bool terms_kept = cluster_.shape().tuning.earlier_terms_kept >= cluster_.rules().term_count(group);
-    for (NodeId node(1); node.value <= cluster_.node_count(); node = node.next()) {
+    for (const NodeId node : cluster_.nodes()) {
         const raft::Raft* core = cluster_.core(node, group);
         const Term term = cluster_.rules().term_at(group, body.index);
         const bool has_copy =
@@ -33,7 +33,7 @@ void BodyAudit::applied(NodeId self, GroupId group, LogIndex index) {
     // After a crash the replica may be back in front of a snapshot that it had not finished installing.
     const bool given_up = index <= due->second.snapshot;
     replica::ReplicaHost* host = cluster_.host(self);
-    if (!given_up && (index < due->second.from || host == nullptr)) return;
+    if (!given_up && (index < due->second.from || cluster_.core(self, group) == nullptr)) return;
     const uint64_t steps = turn_steps;  // the audit is not the node's work
     if (!given_up && !(damaged_ && damaged_(self))) check(*host, group, due->second.snapshot);
     if (!given_up) check_cache(*host, group, due->second.snapshot);

@@ -24,6 +24,7 @@ public:
 
     void restored(NodeId self, GroupId group, LogIndex index);
     void left_out(NodeId sender, GroupId group, const BodyRef& body);
+    void erased(NodeId self, GroupId group) { due_.erase({self, group}); }
     void applied(NodeId self, GroupId group, LogIndex index);
 
 private:

@@ -17,7 +17,7 @@ std::string bytes_of(const metadata::Catalogue& catalogue) {
 void check_catalogues(TestBed& bed, const std::vector<sim::Machine*>& storage) {
     for (const sim::Machine* machine : storage) {
         const replica::ReplicaHost* host = bed.cluster().host_on(*machine);
-        if (host == nullptr) continue;
+        if (host == nullptr || !host->groups().contains(metadata_group)) continue;
         const metadata::Catalogue& catalogue = host->catalogue();
         const std::string bytes = bytes_of(catalogue);
         const Result<metadata::Catalogue> restored =

@@ -54,7 +54,7 @@ FaultInjector::FaultInjector(TestBed& bed, RunOptions& options) : bed_(bed), opt
 
 void FaultInjector::follow_nodes() {
     bed_.auditor().watch_activities([this](NodeId node, replica::Activity activity, bool on) {
-        const uint32_t machine = bed_.cluster().storage_machines()[node.value - 1]->index();
+        const uint32_t machine = bed_.cluster().machine_of(node)->index();
         if (on) return states_.begins(state_of(activity), machine);
         states_.ends(state_of(activity), machine, bed_.now().ns);
     });
@@ -128,7 +128,10 @@ std::vector<std::string> FaultInjector::replicas_of(GroupId group) {
     for (const auto& [node, rank] : ranks) nodes.push_back(node);
     std::stable_sort(nodes.begin(), nodes.end(), [&ranks](NodeId a, NodeId b) { return ranks[a] > ranks[b]; });
     std::vector<std::string> machines;
-    for (const NodeId node : nodes) machines.push_back(storage[node.value - 1]->name());
+    for (const NodeId node : nodes) {
+        const sim::Machine* machine = bed_.cluster().machine_of(node);
+        if (machine != nullptr && !names(machines, machine->name())) machines.push_back(machine->name());
+    }
     return machines;
 }
 
@@ -148,8 +151,7 @@ void FaultInjector::start(const std::vector<sim::Machine*>& clients) {
         roles_.replicas = replicas_of(GroupId(static_cast<uint32_t>(fault.parameter("group", 0))));
         place_roles(fault, roles_, bed_.plan().seed);
     });
-    bed_.auditor().excuse_disks(
-        [this](NodeId node) { return damaged(*bed_.cluster().storage_machines()[node.value - 1]); });
+    bed_.auditor().excuse_disks([this](NodeId node) { return damaged(*bed_.cluster().machine_of(node)); });
     aims_ = std::make_unique<AimRun>(world, *run_, plan.aims, bed_.cluster().machines(), storage.size());
     if (plan.fault_points != 0) world.fault_points().activate();
     if (plan.fault_points == 2) {

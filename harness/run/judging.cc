@@ -29,7 +29,8 @@ bool most_clocks_are_right(const RunPlan& plan, const std::vector<sim::Fault>& f
     for (const sim::Fault& fault : faults) {
         if (is_of_clock(fault)) wrong.insert(fault.a.begin(), fault.a.end());
     }
-    return wrong.size() <= static_cast<size_t>(plan.storage_nodes - 1) / 2;
+    // The clocks of group 0's voters count, and it may have as few as a data group.
+    return wrong.size() <= static_cast<size_t>((plan.founders > 0 ? plan.replication : plan.storage_nodes) - 1) / 2;
 }
 
 bool undisturbed(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
@@ -83,7 +84,7 @@ Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, i
 
 bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
     return !throttles(plan.limits) && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 &&
-           plan.sessions_max == 0 && plan.attacks.empty();
+           plan.sessions_max == 0 && plan.member_changes == 0 && plan.attacks.empty();
 }
 
 bool has_narrow_watch(const RunPlan& plan) {

@@ -22,6 +22,7 @@ void LinkAudit::peer_died(NodeId self, NodeId peer) {
     constexpr uint32_t reports_per_death = 3;
     Belief& believed = belief(self, peer);
     believed.process = 0;
+    if (!cluster_.has_run(peer)) return;
     const sim::Machine& machine = cluster_.machine(peer);
     const uint32_t deaths = machine.life() - (machine.running() ? 1 : 0);
     const bool may_look_dead = cluster_.world().counters().count(sim::FaultKind::refuse) > 0;

@@ -8,8 +8,8 @@ namespace {
 
 // Leaves out `relayed`, which a node in between sets, and the bytes of entries, which R15 judges.
 uint64_t hash_of(const raft::Message& m) {
-    const uint64_t flags =
-        uint64_t{m.reject} | uint64_t{m.transfer} << 1 | uint64_t{m.recovering} << 2 | uint64_t{m.successor} << 3;
+    const uint64_t flags = uint64_t{m.reject} | uint64_t{m.transfer} << 1 | uint64_t{m.recovering} << 2 |
+                           uint64_t{m.successor} << 3 | uint64_t{m.joining} << 4 | uint64_t{m.lacks_bodies} << 5;
     uint64_t hash = 0;
     const auto add = [&hash](std::initializer_list<uint64_t> words) {
         for (const uint64_t word : words) hash = hash * 0x100000001b3 + word;

@@ -24,8 +24,8 @@ void PeriodicAudit::after_event() {
     if (++events_ < next_node_event_ || !watching) return;
     const uint64_t random = draw(cluster_.world().seed(), Concern::sample, 1, events_);
     next_node_event_ = events_ + 1 + bounded(random, 2 * events_between_nodes);
-    const auto nodes = static_cast<uint64_t>(cluster_.node_count());
-    const NodeId node(static_cast<uint32_t>(1 + bounded(mix64(random), nodes)));
+    const std::vector<NodeId> nodes = cluster_.nodes();
+    const NodeId node = nodes[bounded(mix64(random), nodes.size())];
     check_node(node);
     if (const balancer::Balancer* balancer = cluster_.balancer(random)) check_balancer(*balancer, node);
 }

@@ -68,21 +68,24 @@ void PromiseAudit::check_answer(NodeId self, GroupId group, LogIndex index) {
     // The answer leaves while its entry is being applied, so the rules may not know the entry yet.
     const Term known = cluster_.rules().term_at(group, index);
     const Term term = known ? known : raft->term_at(index);
-    const raft::Configuration& members = raft->configuration();
-    for (const std::vector<NodeId>* voters : {&members.voters, &members.voters_old}) {
-        if (voters->empty()) continue;
-        auto count = [&](Look how) {
-            size_t durable = 0;
-            for (const NodeId node : *voters) {
-                durable += cluster_.durable_on(node, group, index, term, how) ? 1 : 0;
-            }
-            return durable;
+    const auto count = [&](const std::vector<NodeId>& voters) {
+        const auto durable = [&](Look how) {
+            const auto holds = [&](NodeId node) { return cluster_.durable_on(node, group, index, term, how); };
+            return static_cast<size_t>(std::ranges::count_if(voters, holds));
         };
-        const size_t majority = voters->size() / 2 + 1;
-        size_t durable = count(Look::quick);
-        if (durable < majority) durable = count(Look::thorough);
-        cluster_.rules().answer({self, group}, index, {{voters->size(), durable}});
+        const size_t quickly = durable(Look::quick);
+        return RaftRules::Voters{voters.size(), quickly > voters.size() / 2 ? quickly : durable(Look::thorough)};
+    };
+    // The leader may have counted by any configuration from the entry's own on.
+    std::vector<RaftRules::Voters> halves;
+    for (LogIndex at = std::max(index, raft->status().first.prev());; at = at.next()) {
+        const raft::Configuration& members = raft->configuration_at(at);
+        halves = {count(members.voters)};
+        if (members.joint()) halves.push_back(count(members.voters_old));
+        const bool held = std::ranges::all_of(halves, [](const auto& half) { return half.durable > half.size / 2; });
+        if (held || at >= raft->configuration_index()) break;
     }
+    cluster_.rules().answer({self, group}, index, halves);
 }
 
 // --- votes --------------------------------------------------------------------------------------------

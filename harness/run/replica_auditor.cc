@@ -20,6 +20,7 @@ ReplicaAuditor::ReplicaAuditor(sim::World& world, Verdict& verdict, uint64_t dee
 void ReplicaAuditor::message_leaves(NodeId self, const raft::Message& message) {
     if (!cluster_.watching()) return;
     messages_.leaves(message);
+    members_.message_leaves(self, message);
     elections_.check_term(self, message);
     promises_.check_kept(self, message.group);
     if (message.kind == raft::MessageKind::heartbeat_request) {
@@ -82,6 +83,7 @@ void ReplicaAuditor::applied(NodeId self, GroupId group, const raft::Entry& entr
     if (!cluster_.watching()) return;
     cluster_.record(self, group);
     cluster_.rules().applied({self, group}, {entry.index, entry.term, hash64(entry.payload.span()), rolling_hash});
+    members_.applied(group, entry);
     if (group == metadata_group) {
         if (on_catalogue_ && cluster_.host(self) != nullptr) on_catalogue_(cluster_.host(self)->catalogue());
         return;
@@ -103,6 +105,17 @@ void ReplicaAuditor::recovered(NodeId self, GroupId group, const raft::Restored&
     if (!cluster_.watching()) return;
     cluster_.record(self, group);
     promises_.check_recovery(self, group, restored);
+    members_.recovered(self, group, restored);
+}
+
+void ReplicaAuditor::erases(NodeId self, GroupId group, Term term) {
+    if (!cluster_.watching()) return;
+    members_.erases(self, group, term);
+    bodies_.erased(self, group);
+}
+
+void ReplicaAuditor::changes_members(NodeId self, GroupId group) {
+    if (cluster_.watching()) members_.changes_members(self, group);
 }
 
 void ReplicaAuditor::restored(NodeId self, GroupId group, LogIndex index, uint64_t rolling_hash) {
@@ -111,6 +124,7 @@ void ReplicaAuditor::restored(NodeId self, GroupId group, LogIndex index, uint64
     cluster_.record(self, group);
     cluster_.rules().restored({self, group}, index, rolling_hash);
     bodies_.restored(self, group, index);
+    members_.restored(self, group, index);
 }
 
 void ReplicaAuditor::body_left_out(NodeId self, GroupId group, const BodyRef& body) {

@@ -1,5 +1,5 @@
 // Watches every storage node from the inside (replica/observer.h) and checks each of its actions at once against the
-// invariants of Raft and storage: R1–R11, R13–R17, R19, R20. It knows all nodes and their disks, and changes nothing.
+// invariants of Raft and storage: R1–R11, R13–R17, R19, R20, R23–R25. It knows all nodes and their disks, and changes nothing.
 //
 // It only passes on what it observes. Its parts do the checks:
 //   cluster     what all parts share                             audited_cluster.h
@@ -9,6 +9,7 @@
 //   leaders     what leaders do with their logs                  leader_audit.h
 //   promises    what is durable when it is promised              promise_audit.h
 //   bodies      whether a snapshot has its bodies beside it      body_audit.h
+//   members     how replicas come and go                         membership_audit.h
 //   losses      what a disk may lose without a trace             loss_ledger.h
 //   models      what commands do to queues                       model_audit.h
 //   periodic    costly checks, now and then                      periodic_audit.h
@@ -19,6 +20,7 @@
 #include "harness/run/body_audit.h"
 #include "harness/run/link_audit.h"
 #include "harness/run/loss_ledger.h"
+#include "harness/run/membership_audit.h"
 #include "harness/run/message_audit.h"
 #include "harness/run/model_audit.h"
 #include "harness/run/periodic_audit.h"
@@ -40,6 +42,7 @@ public:
     // See BodyAudit::excuse.
     void excuse_disks(Callback<bool(NodeId)> damaged) { bodies_.excuse(std::move(damaged)); }
     MessageAudit& messages() { return messages_; }
+    const MembershipAudit& members() const { return members_; }
     LossLedger& losses() { return losses_; }
     // Sets a callback for the activities that replicas begin and end.
     using ActivityWatch = Callback<void(NodeId, replica::Activity, bool on)>;
@@ -65,6 +68,8 @@ private:
                          const queue::Reply& reply) override;
     void applied(NodeId self, GroupId group, const raft::Entry& entry, uint64_t rolling_hash) override;
     void recovered(NodeId self, GroupId group, const raft::Restored& restored) override;
+    void erases(NodeId self, GroupId group, Term term) override;
+    void changes_members(NodeId self, GroupId group) override;
     void body_left_out(NodeId self, GroupId group, const BodyRef& body) override;
     void known_committed(NodeId self, GroupId group, LogIndex index, Term term) override;
     void restored(NodeId self, GroupId group, LogIndex index, uint64_t rolling_hash) override;
@@ -86,6 +91,7 @@ private:
     BodyAudit bodies_;
     MessageAudit messages_{cluster_};
     LinkAudit links_{cluster_};
+    MembershipAudit members_{cluster_};
     LossLedger losses_{cluster_};
     std::vector<Callback<void(const AppliedCommand&)>*> on_command_;
     Callback<void(const metadata::Catalogue&)> on_catalogue_;

@@ -29,7 +29,7 @@ Run::Run(const RunPlan& plan, RunOptions options)
 
 RunResult Run::execute() {
     const bool whole = come_up() && prepare() && work_under_faults() && (plan_.stop_ms > 0 || (settle() && drill()));
-    if (whole) judge_history(bed_, faults_.faults(), drill_ns_);
+    if (whole) judge_history(bed_, faults_.faults(), drill_.at_ns);
     bed_.history().ended_ns = bed_.now().ns;
     if (options_.state) options_.state(describe_state(bed_.world(), bed_.cluster()));
     CheckOptions outside = check_options(plan_, faults_.faults());
@@ -41,7 +41,8 @@ RunResult Run::execute() {
 // --- phases -------------------------------------------------------------------------------------------
 
 bool Run::come_up() {
-    const bool up = bed_.clock().run_until([this] { return bed_.cluster().healthy(); }, come_up_within);
+    const bool up = bed_.clock().run_until([this] { return bed_.cluster().healthy() && bed_.cluster().connected(); },
+                                           come_up_within);
     if (!up && bed_.clock().time_left()) bed_.found("L1", "the cluster did not come up, without any fault");
     if (up && has_usual_limits(plan_) && bed_.now().ns > start_within.ns) {
         bed_.found("L1", "the cluster took more than a second to come up, without any fault");
@@ -56,6 +57,8 @@ bool Run::prepare() {
     if (plan_.tours != 0) tours_ = std::make_unique<Tours>(bed_, faults_, supervisor_);
     if (plan_.listings != 0 && plan_.attacks.empty() && !tours_) listing_ = std::make_unique<ListingRun>(bed_);
     good = good && (!library_ || library_->prepare(administrator)) && (!listing_ || listing_->prepare(administrator));
+    if (plan_.founders > 0) members_ = std::make_unique<ClusterOperator>(bed_, faults_, supervisor_, crew_);
+    good = good && (!members_ || members_->prepare());
     if (!good && bed_.clock().time_left()) {
         bed_.found("L2", "queues and users could not be created, without any fault");
     }
@@ -78,6 +81,7 @@ bool Run::work_under_faults() {
     if (listing_) listing_->start();
     if (hostile_) hostile_->begin();
     const sim::SimTime end = bed_.now() + Duration::milliseconds(plan_.stop_ms > 0 ? plan_.stop_ms : plan_.chaos_ms);
+    if (members_) members_->start(end - bed_.now());
     if (tours_) tours_->go_until(end);
     supervisor_.wait(end - bed_.now());
     if (undisturbed_before_drill(plan_, faults_.faults()) && has_usual_limits(plan_)) calm.judge();
@@ -117,6 +121,7 @@ bool Run::settle() {
     if (hostile_ && bed_.clock().time_left()) hostile_->evict();
     settling_.await_answers();
     if (plan_.probes != 0) settling_.probe();
+    if (members_) members_->settle();
     settling_.await_repairs();
     settling_.drain(plan_.queues);
     if (!bed_.clock().time_left()) return false;
@@ -132,12 +137,12 @@ bool Run::settle() {
 // drain may still be open then.
 bool Run::drill() {
     if (plan_.drill == 0 || !bed_.verdict().good()) return true;
-    drill_ns_ = bed_.now().ns;
+    drill_.at_ns = bed_.now().ns;
     RunDrill drill(bed_, faults_, supervisor_, crew_, settling_);
     bed_.history().drained = false;
     if (!drill.perform()) return false;
-    ++drills_begun_;
-    drills_judged_ += drill.judged() ? 1 : 0;
+    ++drill_.begun;
+    drill_.judged += drill.judged() ? 1 : 0;
     settling_.drain(plan_.queues + DrillGround::queues);
     if (!bed_.clock().time_left()) return false;
     settling_.converge();
@@ -157,8 +162,8 @@ RunResult Run::result() {
     result.coverage = faults_.coverage();
     result.aims_met = faults_.aims_met();
     const auto drill = static_cast<size_t>(plan_.drill) % drill_count;
-    result.drills[drill] = drills_begun_;
-    result.drills_judged[drill] = drills_judged_;
+    result.drills[drill] = drill_.begun;
+    result.drills_judged[drill] = drill_.judged;
     if (hostile_) hostile_->count(result);
     result.most_memory = watch_.most_memory();
     result.longest_turn = watch_.longest_turn();

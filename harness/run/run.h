@@ -8,6 +8,7 @@
 //   library     producers and consumers of the client library                        library_run.h
 //   listing     a client that lists queues and users                                 listing_run.h
 //   tours       a client that tries all operations and knows the answers             tours.h
+//   members     an operator who adds, drains and removes nodes                       cluster_operator.h
 //   calm        what must not happen without a fault                                 calm_watch.h
 //   hostile     hostile clients                                                      hostile_run.h
 //   settling    answers, the drain, equal replicas                                   settling.h
@@ -17,6 +18,7 @@
 
 #include <memory>
 
+#include "harness/run/cluster_operator.h"
 #include "harness/run/fault_injector.h"
 #include "harness/run/hostile_run.h"
 #include "harness/run/library_run.h"
@@ -56,15 +58,18 @@ private:
     FaultInjector faults_;
     Supervisor supervisor_;
     ClientCrew crew_;
-    std::unique_ptr<HostileRun> hostile_;  // null: the plan has no attack
-    std::unique_ptr<LibraryRun> library_;  // null: the plan has none
-    std::unique_ptr<ListingRun> listing_;  // likewise
-    std::unique_ptr<Tours> tours_;         // likewise
+    std::unique_ptr<HostileRun> hostile_;       // null: the plan has no attack
+    std::unique_ptr<LibraryRun> library_;       // null: the plan has none
+    std::unique_ptr<ListingRun> listing_;       // likewise
+    std::unique_ptr<Tours> tours_;              // likewise
+    std::unique_ptr<ClusterOperator> members_;  // likewise
     Settling settling_;
     int64_t begun_ns_ = 0;
-    int64_t drill_ns_ = INT64_MAX;  // when the drill began
-    uint64_t drills_begun_ = 0;
-    uint64_t drills_judged_ = 0;
+    struct {
+        int64_t at_ns = INT64_MAX;  // when it began
+        uint64_t begun = 0;
+        uint64_t judged = 0;
+    } drill_;
 };
 
 }  // namespace quern::harness

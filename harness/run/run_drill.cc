@@ -37,6 +37,7 @@ bool RunDrill::perform() {
         case Drill::full_disks: full_disks(); break;
         case Drill::hostile: hostile(); break;
         case Drill::leader_dies: leader_dies(); break;
+        case Drill::grow_and_shrink: grow_and_shrink(); break;
         default: one_group(drill);
     }
     judged_ = judged_ || phases_tell(bed_.history());
@@ -99,7 +100,8 @@ bool RunDrill::perform_on(const GroupDrill& on, Drill drill) {
 
 // True if no disk is damaged, and every replica has caught up.
 bool RunDrill::all_is_well() const {
-    const std::vector<sim::Machine*>& storage = bed_.cluster().storage_machines();
+    std::vector<sim::Machine*> storage = bed_.cluster().storage_machines();
+    std::erase_if(storage, [this](const sim::Machine* machine) { return !bed_.cluster().in_service(*machine); });
     return std::ranges::none_of(storage, [this](const sim::Machine* machine) { return faults_.damaged(*machine); }) &&
            replica_difference(bed_.cluster(), storage).empty();
 }

@@ -28,13 +28,14 @@ private:
     bool all_is_well() const;
     using Who = DrillGround::Who;
     bool prepare();
-    void overload();     // L12: ten times the load, and disks that do nothing for three seconds
-    void hot_queue();    // L13: a queue is flooded
-    void slow_node();    // L14: a node that leads nothing is slow or gone
-    void churn();        // L7, L8: a backlog comes and goes, while one old lease is kept
-    void full_disks();   // L9: no disk has room for a while
-    void hostile();      // H5: all attacks of the plan at once, and nothing else
-    void leader_dies();  // L1: the leader of a loaded group is killed, stands still, or looks dead to one follower
+    void overload();         // L12: ten times the load, and disks that do nothing for three seconds
+    void hot_queue();        // L13: a queue is flooded
+    void slow_node();        // L14: a node that leads nothing is slow or gone
+    void churn();            // L7, L8: a backlog comes and goes, while one old lease is kept
+    void full_disks();       // L9: no disk has room for a while
+    void hostile();          // H5: all attacks of the plan at once, and nothing else
+    void leader_dies();      // L1: the leader of a loaded group is killed, stands still, or looks dead to one follower
+    void grow_and_shrink();  // L29, L31: nodes join, lose a disk, are cut off and leave, under a steady load
 
     void one_group(Drill drill);  // group_drills.h
     bool perform_on(const GroupDrill& on, Drill drill);

@@ -66,7 +66,8 @@ void Supervisor::check_stops() {
     if (!bed_.verdict().good()) return;
     for (const auto* list : {&bed_.cluster().fatal_stops(), &bed_.cluster().start_failures()}) {
         for (const auto& stop : *list) {
-            if (!faults_.disk_is_good(stop.machine)) continue;
+            const bool cannot_format = stop.first && stop.error.code == ErrorCode::no_space;
+            if (cannot_format || !faults_.disk_is_good(stop.machine)) continue;
             return bed_.found(
                 "R10", fmt::format("{} stopped though its disk is good: {}", stop.machine, stop.error.to_string()));
         }

@@ -30,6 +30,9 @@ void make_tables_small(sim::ClusterShape& shape) {
 sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& observer) {
     sim::ClusterShape shape;
     shape.storage_nodes = static_cast<uint32_t>(plan.storage_nodes);
+    shape.founders = static_cast<uint32_t>(plan.founders);
+    shape.zones = static_cast<uint32_t>(plan.zones);
+    if (plan.founders > 0) shape.balance = metadata::Balance::on;
     shape.balancers = static_cast<uint32_t>(plan.balancers);
     shape.data_groups = static_cast<uint32_t>(plan.data_groups);
     shape.replication = static_cast<uint32_t>(plan.replication);

@@ -177,8 +177,9 @@ void Tours::cluster() {
     const auto status = ask<wire::ClusterStatusResponse>(wire::ClusterStatusRequest{});
     if (!calm() || !has_usual_limits(plan)) return;
     expect(counted() != before || status.queues == before.second, "the cluster's status counts the queues wrong");
-    expect(std::ssize(status.nodes) == plan.storage_nodes && std::ssize(status.groups) == plan.data_groups + 1 &&
-               status.healthy && status.version && status.users > 0 && status.cluster != ClusterId{},
+    expect(std::ssize(status.nodes) == (plan.founders > 0 ? plan.founders : plan.storage_nodes) &&
+               std::ssize(status.groups) == plan.data_groups + 1 && status.healthy && status.version &&
+               status.users > 0 && status.cluster != ClusterId{},
            "the cluster's status lacks nodes, groups or users, or is not healthy");
     for (const auto& node : status.nodes) {
         expect(node.reachable && node.secrets.size() == 1 &&

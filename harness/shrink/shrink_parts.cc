@@ -150,6 +150,7 @@ void Shrinker::fewer_nodes() {
             RunPlan& plan = plans.back();
             plan.*part = n;
             plan.replication = std::min(plan.replication, plan.storage_nodes);
+            plan.founders = std::min(plan.founders, plan.storage_nodes);
             plan.core_size = std::min(plan.core_size, plan.storage_nodes);
             forget_machines(plan);
         }

@@ -1,0 +1,193 @@
+#include "harness/run/cluster_operator.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "harness/plan/concerns.h"
+
+namespace quern::harness {
+
+namespace {
+
+using metadata::NodeStateKind;
+using metadata::Setting;
+
+constexpr Duration call_timeout = Duration::seconds(3);
+constexpr Duration moved_within = Duration::seconds(120);
+
+wire::Request setting(Setting which, int64_t value) {
+    wire::Request request;
+    request.operation = wire::SetClusterRequest{{which, value}};
+    return request;
+}
+
+wire::Request state_change(NodeId node, NodeStateKind state, bool gone = false) {
+    wire::Request request;
+    request.operation = wire::SetNodeStateRequest{{node, state, gone}};
+    return request;
+}
+
+}  // namespace
+
+bool ClusterOperator::prepare() {
+    return administrator_.ask(setting(Setting::replace_after_ms, bed_.plan().replace_after_ms)).has_value();
+}
+
+void ClusterOperator::start(Duration within) {
+    for (uint64_t number = 0; number < static_cast<uint64_t>(bed_.plan().member_changes); ++number) {
+        const uint64_t at =
+            bounded(draw(bed_.plan().seed, Concern::members, number, 0), static_cast<uint64_t>(within.ns));
+        bed_.world().scheduler().after(Duration::nanoseconds(static_cast<int64_t>(at)), sim::world_owner,
+                                       sim::EventKind::user, number, guard_.wrap([this, number] { change(number); }));
+    }
+}
+
+// Goes by what any running node believes, which may be old.
+NodeId ClusterOperator::draw_node(uint64_t random, bool active) {
+    std::vector<NodeId> nodes;
+    for (const sim::Machine* machine : bed_.cluster().storage_machines()) {
+        const replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
+        if (host == nullptr) continue;
+        for (const auto& [id, node] : host->view().nodes()) {
+            if (node.state != NodeStateKind::removed && (node.state == NodeStateKind::active) == active)
+                nodes.push_back(id);
+        }
+    }
+    return nodes.empty() ? NodeId(1) : nodes[bounded(random, nodes.size())];
+}
+
+void ClusterOperator::change(uint64_t number) {
+    const uint64_t random = draw(bed_.plan().seed, Concern::members, number, 2);
+    const uint64_t lot = bounded(draw(bed_.plan().seed, Concern::members, number, 1), 16);
+    const std::vector<sim::Machine*>& storage = bed_.cluster().storage_machines();
+    const auto spare =
+        std::find_if(storage.begin() + bed_.plan().founders, storage.end(), [this](const sim::Machine* machine) {
+            return !bed_.cluster().in_service(*machine) && machine->disk().platter().paths().empty();
+        });
+    if (lot < 6 && spare != storage.end()) {
+        bed_.tell("operator", "starts " + (*spare)->name());
+        return bed_.cluster().put_into_service(**spare);
+    }
+    const int64_t voters = bed_.plan().replication + static_cast<int64_t>(random % 3);
+    wire::Request request = lot == 15   ? setting(Setting::replication, voters)
+                            : lot == 14 ? setting(Setting::metadata_replicas, voters)
+                            : lot == 13
+                                ? state_change(draw_node(random, false), NodeStateKind::removed, random % 2 == 0)
+                            : lot % 2 ? state_change(draw_node(random, false), NodeStateKind::active)
+                                      : state_change(draw_node(random, true), NodeStateKind::draining);
+    if (const auto* set = std::get_if<wire::SetNodeStateRequest>(&request.operation)) {
+        bed_.tell("operator",
+                  fmt::format("node {} is to be {}", set->change.node.value, state_name(set->change.state)));
+    } else {
+        bed_.tell("operator", fmt::format("{} is to be {}", lot == 15 ? "replication" : "metadata_replicas", voters));
+    }
+    calls_.push_back(
+        std::make_unique<AwaitedCall>(crew_.first().library(), std::move(request), client::CallOptions{call_timeout}));
+}
+
+bool ClusterOperator::set_state(NodeId node, NodeStateKind state) {
+    return administrator_.ask(state_change(node, state)).has_value();
+}
+
+const metadata::Catalogue* ClusterOperator::catalogue() {
+    const replica::ReplicaHost* leader = bed_.cluster().leader_of(metadata_group);
+    return leader == nullptr ? nullptr : &leader->catalogue();
+}
+
+bool ClusterOperator::runs(const metadata::NodeRecord& node) {
+    const sim::Machine* machine = bed_.cluster().machine_of(node.id);
+    const replica::ReplicaHost* host = machine == nullptr ? nullptr : bed_.cluster().host_on(*machine);
+    return host != nullptr && host->self() == node.id;
+}
+
+// Says what is wrong with where the group is; empty if nothing, or if there are too few nodes to mend it.
+std::string ClusterOperator::misplaced(const metadata::GroupRecord& group) {
+    const metadata::Catalogue& now = *catalogue();
+    const std::vector<metadata::NodeRecord> nodes = now.nodes();
+    const auto is_active = [&](NodeId node) { return now.find_node(node)->state == NodeStateKind::active; };
+    const auto active = std::ranges::count_if(nodes, [&](const auto& node) { return is_active(node.id); });
+    const auto fit = std::ranges::count_if(nodes, [&](const auto& node) { return is_active(node.id) && runs(node); });
+    int64_t voters = now.settings().replication;
+    if (group.id == metadata_group)
+        voters = std::min<int64_t>(now.settings().metadata_replicas, std::max(voters, active));
+    for (const NodeId node : group.leaving) {
+        if (runs(*now.find_node(node))) return fmt::format("is not erased on node {}", node.value);
+    }
+    if (fit < voters) return {};
+    if (!group.target.empty()) return "has not reached its target";
+    if (std::ssize(group.replicas) != voters)
+        return fmt::format("has {} voters, not {}", group.replicas.size(), voters);
+    if (!std::ranges::all_of(group.replicas, is_active)) return "is on a node that is not active";
+    const replica::ReplicaHost* leader = bed_.cluster().leader_of(group.id);
+    if (leader == nullptr) return "has no leader";
+    const raft::Configuration& members = leader->groups().at(group.id)->configuration();
+    return members == raft::Configuration{group.replicas, {}, {}} ? "" : "has other members than its record says";
+}
+
+// Says what keeps the cluster from being as it should; empty if nothing does.
+std::string ClusterOperator::unfinished() {
+    if (catalogue() == nullptr) return "group 0 has no leader";
+    for (const sim::Machine* machine : bed_.cluster().storage_machines()) {
+        if (!bed_.cluster().in_service(*machine)) continue;
+        const replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
+        if (host == nullptr && faults_.damaged(*machine) && bed_.cluster().fails_to_start(*machine)) continue;
+        const metadata::NodeRecord* node = host == nullptr ? nullptr : catalogue()->find_node(host->self());
+        if (node == nullptr) return machine->name() + " has not joined";
+        if (node->state == NodeStateKind::removed) return machine->name() + " was removed, and goes on running";
+        if (node->state == NodeStateKind::lost) return machine->name() + " runs, and counts as lost";
+    }
+    for (const metadata::GroupRecord& group : catalogue()->groups()) {
+        const std::string wrong = misplaced(group);
+        if (!wrong.empty()) return fmt::format("group {} {}", group.id.value, wrong);
+    }
+    return {};
+}
+
+bool ClusterOperator::await_targets() {
+    // A planner that has just taken office waits for three pings, and a node that has died may be lost only now.
+    const Duration rest =
+        bed_.cluster().shape().ping_interval * 8 + Duration::milliseconds(bed_.plan().replace_after_ms);
+    const sim::SimTime limit = bed_.now() + moved_within + rest;
+    sim::SimTime changed = bed_.now();
+    CatalogueVersion version;
+    std::string left;
+    while (bed_.now() < changed + rest && bed_.clock().time_left()) {
+        if (bed_.now() > limit) {
+            bed_.found(left.empty() ? "L30" : "L29",
+                       left.empty() ? "the planner does not come to rest" : "long after the last change " + left);
+            return false;
+        }
+        supervisor_.wait(Duration::milliseconds(200));
+        left = unfinished();
+        if (!left.empty() || std::exchange(version, catalogue()->placement_version()) != version) changed = bed_.now();
+    }
+    return bed_.clock().time_left();
+}
+
+void ClusterOperator::check_empty(const sim::Machine& machine) {
+    for (const std::string& path : machine.disk().platter().paths()) {
+        if (!path.starts_with("bodies/") && !path.starts_with("snapshots/")) continue;
+        return bed_.found("L29", fmt::format("{} is drained, but still has {}", machine.name(), path));
+    }
+}
+
+void ClusterOperator::settle() {
+    const auto answered = [](const auto& call) { return call->answer().has_value(); };
+    supervisor_.run_until([&] { return std::ranges::all_of(calls_, answered); }, call_timeout * 2);
+    calls_.clear();
+    if (!await_targets()) return;
+    const std::vector<metadata::GroupRecord> groups = catalogue()->groups();
+    bool removed = false;
+    for (const metadata::NodeRecord& node : catalogue()->nodes()) {
+        const auto holds = [&](const metadata::GroupRecord& group) { return metadata::has(group.held, node.id); };
+        if (node.state != NodeStateKind::draining || std::ranges::any_of(groups, holds) || !runs(node)) continue;
+        check_empty(*bed_.cluster().machine_of(node.id));
+        removed = true;
+        if (set_state(node.id, NodeStateKind::removed) || !bed_.clock().time_left()) continue;
+        bed_.found("L29", fmt::format("node {} is drained, but cannot be removed", node.id.value));
+    }
+    if (removed) await_targets();
+}
+
+}  // namespace quern::harness

@@ -1,0 +1,50 @@
+// Changes the members of the cluster, as an operator or an autoscaler would: it puts spare machines into service, drains
+// nodes, changes its mind, removes them, and sets the number of replicas. While faults strike it does so blindly, and
+// waits for no answer. After the heal it judges where that has led (L29, L30).
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "harness/run/administrator.h"
+#include "harness/run/awaited_call.h"
+
+namespace quern::harness {
+
+class ClusterOperator {
+public:
+    // All must outlive this object.
+    ClusterOperator(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor, ClientCrew& crew)
+        : bed_(bed), faults_(faults), supervisor_(supervisor), crew_(crew), administrator_(bed, supervisor, crew) {}
+
+    // Sets after how long a silent node is lost. Returns false if that fails.
+    bool prepare();
+    // Lets the plan's changes happen within this time from now.
+    void start(Duration within);
+    // Waits until the groups are where they should be, and the planner rests. Then removes the nodes that are drained.
+    void settle();
+
+    // These wait for their answer.
+    bool set_state(NodeId node, metadata::NodeStateKind state);
+    bool await_targets();
+
+private:
+    void change(uint64_t number);
+    NodeId draw_node(uint64_t random, bool active);
+    const metadata::Catalogue* catalogue();  // of the leader of group 0; null if there is none
+    bool runs(const metadata::NodeRecord& node);
+    std::string unfinished();
+    std::string misplaced(const metadata::GroupRecord& group);
+    void check_empty(const sim::Machine& machine);
+
+    TestBed& bed_;
+    const FaultInjector& faults_;
+    Supervisor& supervisor_;
+    ClientCrew& crew_;
+    Administrator administrator_;
+    std::vector<std::unique_ptr<AwaitedCall>> calls_;
+    LifeGuard guard_;
+};
+
+}  // namespace quern::harness
