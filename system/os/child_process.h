@@ -1,5 +1,5 @@
 // Starts and stops another program: for `quern dev`, which runs a cluster of quernd on one machine, for `quern receive
-// --exec`, and for tests that kill real nodes.
+// --exec`, for the children of quernd, and for tests that kill real nodes.
 #pragma once
 
 #include <memory>
@@ -23,6 +23,8 @@ struct ChildOptions {
     bool dies_with_parent = true;
     // Keeps the terminal's Ctrl-C from the child, so that the parent decides how it stops.
     bool own_group = true;
+    // A descriptor that the child gets under the same number; -1: none.
+    int inherited = -1;
 };
 
 // How a process ended: the exit status, or the signal that ended it.

@@ -52,7 +52,8 @@ private:
 
 class SpdLog final : public Log {
 public:
-    SpdLog(LogLevel level, spdlog::sink_ptr sink) : logger_("quern", std::move(sink)) {
+    SpdLog(LogLevel level, spdlog::sink_ptr sink, const std::string& speaker)
+        : logger_("quern", std::move(sink)), prefix_(speaker.empty() ? "" : "[" + speaker + "] ") {
         logger_.set_level(level_of(level));
         logger_.flush_on(spdlog::level::info);
         logger_.set_formatter(std::make_unique<spdlog::pattern_formatter>("%Y-%m-%dT%H:%M:%S.%fZ %-7l %v",
@@ -61,22 +62,23 @@ public:
 
     bool enabled(LogLevel level) const override { return logger_.should_log(level_of(level)); }
     void write(LogLevel level, std::string_view room, std::string_view text) override {
-        logger_.log(level_of(level), "{}: {}", room, text);
+        logger_.log(level_of(level), "{}{}: {}", prefix_, room, text);
     }
 
 private:
     spdlog::logger logger_;
+    const std::string prefix_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Log>> make_log(LogLevel level, const std::string& file) {
+Result<std::unique_ptr<Log>> make_log(LogLevel level, const std::string& file, const std::string& speaker) {
     if (file.empty()) {
-        return std::make_unique<SpdLog>(level, std::make_shared<spdlog::sinks::stderr_sink_mt>());
+        return std::make_unique<SpdLog>(level, std::make_shared<spdlog::sinks::stderr_sink_mt>(), speaker);
     }
     const Result<int> opened = open_to_append(file);
     if (!opened) return fail(opened.error());
-    return std::make_unique<SpdLog>(level, std::make_shared<FileSink>(file, *opened));
+    return std::make_unique<SpdLog>(level, std::make_shared<FileSink>(file, *opened), speaker);
 }
 
 }  // namespace quern::os

@@ -12,7 +12,7 @@ Result<std::unique_ptr<OsEnv>> OsEnv::open(const OsOptions& options) {
         options.connect_limit > Duration::seconds(10)) {
         return fail(ErrorCode::invalid_argument, "a time limit of the environment is out of range");
     }
-    Result<std::unique_ptr<Log>> log = make_log(options.log_level, options.log_file);
+    Result<std::unique_ptr<Log>> log = make_log(options.log_level, options.log_file, options.log_speaker);
     if (!log) return fail(std::move(log.error()));
     DataDirectory directory;
     if (!options.data_directory.empty()) {
@@ -31,6 +31,7 @@ Result<std::unique_ptr<OsEnv>> OsEnv::open(const OsOptions& options) {
     // A peer that went away is an error of the write, not the end of the process.
     std::signal(SIGPIPE, SIG_IGN);
     auto parts = std::make_unique<Parts>(options, std::move(directory), std::move(*log));
+    parts->network.share_port(options.shared_port);
     parts->network.set_tls(std::move(tls));
     parts->network.follow_tls(std::move(follower));
     return std::unique_ptr<OsEnv>(new OsEnv(std::move(parts)));

@@ -20,6 +20,8 @@ struct OsOptions {
     std::string data_directory;
     LogLevel log_level = LogLevel::info;
     std::string log_file;  // empty: stderr
+    // Stands in each line of the log, where several processes write into one. Empty: nothing does.
+    std::string log_speaker{};
     // Half the width of wall-clock readings: how far the operator lets clocks be off.
     Duration wall_uncertainty = Duration::milliseconds(50);
     // The longest that a connect may take, with name look-up and all addresses of the host; at most 10 s.
@@ -32,6 +34,9 @@ struct OsOptions {
     // The port where nodes meet, if this process listens at one: TLS handshakes of those who connect
     // to it go before those of others.
     uint16_t nodes_port = 0;
+    // A port at which other processes of this user may listen as well, if they say so too (SO_REUSEPORT). The kernel
+    // then spreads new connections over them. 0: there is none.
+    uint16_t shared_port = 0;
 };
 
 class OsEnv {

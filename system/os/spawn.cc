@@ -26,6 +26,7 @@ struct ChildSide {
     char* const* arguments;
     bool dies_with_parent;
     bool own_group;
+    int inherited;  // -1: none
 
     [[noreturn]] void run() const {
         prepare();
@@ -42,6 +43,7 @@ struct ChildSide {
             ::prctl(PR_SET_PDEATHSIG, SIGKILL);
             if (::getppid() != parent) ::_exit(127);  // it died meanwhile
         }
+        if (inherited >= 0) ::fcntl(inherited, F_SETFD, 0);
         ::dup2(input, STDIN_FILENO);
         if (output >= 0) {
             ::dup2(output, STDOUT_FILENO);
@@ -121,7 +123,7 @@ Result<pid_t> spawn(const ChildOptions& options) {
 
     const ChildSide side{::getpid(),          input.number,     output.number,
                          report_write.number, arguments.data(), options.dies_with_parent,
-                         options.own_group};
+                         options.own_group,   options.inherited};
     const pid_t child = ::fork();
     if (child < 0) return posix_failure(errno, "start a process");
     if (child == 0) side.run();

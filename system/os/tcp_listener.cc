@@ -1,6 +1,9 @@
 #include "system/os/tcp_listener.h"
 
+#include <sys/socket.h>
+
 #include <asio/socket_base.hpp>
+#include <cerrno>
 #include <optional>
 
 #include "system/base/seldom_log.h"
@@ -31,6 +34,7 @@ public:
         acceptor_.open(at.protocol(), error);
         if (!error) close_on_exec(acceptor_.native_handle());
         if (!error) acceptor_.set_option(asio::socket_base::reuse_address(true), error);
+        if (!error && at.port() != 0 && at.port() == context_.shared_port) error = share_port();
         if (!error) acceptor_.bind(at, error);
         if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
         tcp::endpoint local;
@@ -55,6 +59,12 @@ public:
     }
 
 private:
+    asio::error_code share_port() {
+        const int on = 1;
+        if (::setsockopt(acceptor_.native_handle(), SOL_SOCKET, SO_REUSEPORT, &on, sizeof(on)) == 0) return {};
+        return {errno, asio::error::get_system_category()};
+    }
+
     void on_accept(const asio::error_code& error, tcp::socket socket) {
         if (stopped_) return;
         if (error && error != asio::error::connection_aborted) return pause(error);

@@ -27,6 +27,9 @@ public:
     // Sets the follower that is asked before each connect whether the TLS files have changed.
     void follow_tls(std::optional<TlsFollower> follower) { follower_ = std::move(follower); }
 
+    // Lets other processes listen at this port, too; see OsOptions.
+    void share_port(uint16_t port) { context_.shared_port = port; }
+
     BusyStreams& busy() { return busy_; }
     const HandshakeTurns& turns() const { return turns_; }
 
