@@ -1,6 +1,7 @@
 #include "system/node/node_pages.h"
 
 #include "system/node/departure.h"
+#include "system/node/host_departure.h"
 #include "system/node/node.h"
 
 namespace quern::node {
@@ -19,6 +20,8 @@ std::optional<HttpPage> NodePages::page(const std::string& path) {
     if (path == "/ready") return verdict(node_.reason_not_ready(), "ready");
     if (path == "/drained") return verdict(of_storage(reason_not_drained), "drained");
     if (path == "/safe-to-stop") return verdict(of_storage(reason_not_safe_to_stop), "safe to stop");
+    if (path == "/host/drained") return verdict(of_storage(reason_own_host_not_drained), "drained");
+    if (path == "/host/safe-to-stop") return verdict(of_storage(reason_own_host_not_safe_to_stop), "safe to stop");
     if (path != "/metrics") return std::nullopt;
     take_gauges();
     return HttpPage{200, "text/plain; version=0.0.4; charset=utf-8", env_.metrics.to_prometheus()};
