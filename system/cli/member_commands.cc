@@ -6,6 +6,7 @@
 #include "system/cli/cluster_members.h"
 #include "system/cli/cluster_output.h"
 #include "system/cli/command.h"
+#include "system/cli/host_changes.h"
 #include "system/cli/units.h"
 
 namespace quern::cli {
@@ -16,7 +17,8 @@ using metadata::NodeStateKind;
 using metadata::Setting;
 
 struct NodeOptions {
-    uint32_t node = 0;
+    std::string name;   // of a host, or the number of a node
+    uint32_t node = 0;  // set once the name is known to be a number
     bool wait = false;
     bool lost = false;
 };
@@ -72,12 +74,21 @@ Result<int> remove(Session& session, const GlobalOptions& global, const NodeOpti
 
 using NodeAction = Result<int> (*)(Session&, const GlobalOptions&, const NodeOptions&);
 
-std::shared_ptr<NodeOptions> on_node(CLI::App* command, Commands& commands, NodeAction action) {
+std::shared_ptr<NodeOptions> on_node(CLI::App* command, Commands& commands, NodeAction action, HostChange change) {
     auto options = std::make_shared<NodeOptions>();
-    command->add_option("node", options->node, "as `quern cluster status` shows it")->required();
-    commands.run(command, [options, action](const GlobalOptions& global) -> Result<int> {
+    command
+        ->add_option("node", options->name,
+                     "a node's number, or a host for all its nodes, as `quern cluster status` shows them")
+        ->required();
+    commands.run(command, [options, action, change](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
-        return session ? action(**session, global, *options) : fail(std::move(session.error()));
+        if (!session) return fail(std::move(session.error()));
+        const std::string& name = options->name;
+        const std::from_chars_result read = std::from_chars(name.data(), name.data() + name.size(), options->node);
+        if (read.ec == std::errc() && read.ptr == name.data() + name.size()) return action(**session, global, *options);
+        const HostOrder order{name, options->lost ? HostChange::remove_lost : change, options->wait, global.json};
+        if (Result<void> done = change_host(**session, order); !done) return fail(std::move(done.error()));
+        return 0;
     });
     return options;
 }
@@ -129,16 +140,20 @@ void add_set(CLI::App& group, Commands& commands) {
 }  // namespace
 
 void add_member_commands(CLI::App& group, Commands& commands) {
-    CLI::App* command = commands.add(group, "drain", "Move all replicas away from a node",
-                                     "  quern cluster drain 4 --wait && quern cluster remove 4\n");
-    command->add_flag("--wait", on_node(command, commands, drain)->wait, "return when the node holds nothing");
-    on_node(commands.add(group, "undrain", "Let a draining node take replicas again", "  quern cluster undrain 4\n"),
-            commands, undrain);
+    CLI::App* command = commands.add(group, "drain", "Move all replicas away from a node or a host",
+                                     "  quern cluster drain 4 --wait && quern cluster remove 4\n"
+                                     "  quern cluster drain 10.0.0.4 --wait   all nodes of that host\n");
+    command->add_flag("--wait", on_node(command, commands, drain, HostChange::drain)->wait,
+                      "return when the node holds nothing");
+    on_node(commands.add(group, "undrain", "Let a draining node or host take replicas again",
+                         "  quern cluster undrain 4\n"),
+            commands, undrain, HostChange::undrain);
     command =
-        commands.add(group, "remove", "Forget a node that holds nothing; it never comes back",
+        commands.add(group, "remove", "Forget a node or a host that holds nothing; it never comes back",
                      "  quern cluster remove 4\n"
                      "  quern cluster remove 2 --lost   its machine is gone: rebuild its replicas, then forget it\n");
-    command->add_flag("--lost", on_node(command, commands, remove)->lost, "the node is gone for good");
+    command->add_flag("--lost", on_node(command, commands, remove, HostChange::remove)->lost,
+                      "the node is gone for good");
     add_set(group, commands);
     command =
         commands.add(group, "plan", "Show the settings, which groups move, and what waits", "  quern cluster plan\n");
