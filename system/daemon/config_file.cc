@@ -169,6 +169,7 @@ Result<DaemonConfig> load_config(const std::string& path) {
     config.node.message_memory_bytes = static_cast<uint64_t>(
         mib * reader.number("message_memory_mib", 64, 1 << 24, replica::message_memory_default / mib));
     read_test_fields(reader, config.node);
+    config.cores = static_cast<uint32_t>(reader.number("cores", 0, cores_max, 1));
     config.data_directory = reader.text("data");
     config.log_level = parse_level(reader);
     config.log_file = reader.text("log_file", "");

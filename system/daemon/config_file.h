@@ -10,9 +10,13 @@
 
 namespace quern::daemon {
 
+// One host cannot have more nodes than a cluster.
+constexpr uint32_t cores_max = limits::nodes_max;
+
 struct DaemonConfig {
     std::string file;  // the path it was read from
     node::Config node;
+    uint32_t cores = 1;  // how many nodes run on this host; 0: as the machine allows (cores.h)
     std::string data_directory;
     LogLevel log_level = LogLevel::info;
     std::string log_file;    // empty: stderr

@@ -1,32 +1,30 @@
-// quernd, one node of a Quern cluster. Its exit status is 0 after an orderly stop, 2 for a wrong command line or
-// configuration, and 1 for everything else.
+// quernd, one node of a Quern cluster, or the parent of several. Its exit status is 0 after an orderly stop, 2 for a
+// wrong command line or configuration, and 1 for everything else.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
-#include <cstdio>
+#include <csignal>
 
 #include "system/base/client_limits.h"
 #include "system/base/secret_fingerprints.h"
 #include "system/daemon/certificate_watch.h"
+#include "system/daemon/child_data.h"
 #include "system/daemon/config_file.h"
+#include "system/daemon/cores.h"
+#include "system/daemon/exit_status.h"
+#include "system/daemon/parent.h"
+#include "system/daemon/supervision.h"
 #include "system/os/append_file.h"
 #include "system/os/audit_file.h"
 #include "system/os/freed_memory.h"
 #include "system/os/os_env.h"
 #include "system/os/process_limits.h"
-#include "system/os/sd_notify.h"
 #include "system/os/signals.h"
+#include "system/os/usable_cores.h"
 
 namespace quern::daemon {
 
 namespace {
-
-constexpr int usage_error = 2;
-
-int complain(const Error& error, int status) {
-    fmt::print(stderr, "quernd: {}\n", error.to_string());
-    return status;
-}
 
 // Raises the limit of descriptors, and returns how many the process may open; 0: not known. A limit that is too low
 // is logged now, since otherwise it would show only under load.
@@ -78,7 +76,7 @@ Result<void> check_paths(const DaemonConfig& config) {
 }
 
 // Runs the node until a signal or a fatal error, and returns the exit status.
-int serve(const DaemonConfig& config, const os::CertificateFacts& certificate) {
+int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, const Supervision& supervision) {
     os::OsOptions options;
     options.data_directory = config.data_directory;
     options.log_level = config.log_level;
@@ -87,39 +85,42 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate) {
     options.tls = config.tls;
     options.tls_followed = false;  // changed files are only used after SIGHUP, once they name this node
     options.nodes_port = config.node.peer_at.port;
+    options.log_speaker = supervision.speaker();
+    if (supervision.is_child()) options.shared_port = config.node.client_at.port;
     Result<std::unique_ptr<os::OsEnv>> opened = os::OsEnv::open(options);
-    if (!opened) return complain(opened.error(), 1);
+    if (!opened) return supervision.failed(opened.error(), Phase::starting, config);
     os::OsEnv& os_env = **opened;
     Env env = os_env.env();
     node::Config node_config = config.node;
     node_config.descriptors_max = raise_limits(env.log);
     const CertificateWatch watch(os_env, config, certificate);
-    // Starting the node by hand works as well, so the notifier's result does not matter.
-    const os::ServiceNotifier notifier = os::ServiceNotifier::from_environment();
     os::AuditFile audit(os_env, config.audit_file.empty() ? config.log_file : config.audit_file);
-    if (Result<void> writable = audit.check(); !writable) return complain(writable.error(), 1);
+    if (Result<void> writable = audit.check(); !writable)
+        return supervision.failed(writable.error(), Phase::starting, config);
     node_config.audit = &audit;
     int status = 0;
     bool draining = false;
     node::Node node(env, std::move(node_config), [&](const Error& error) {
-        status = complain(error, 1);
+        status = supervision.failed(error, Phase::running, config);
         os_env.stop();
     });
-    os::StopSignals signals(os_env, [&](int) {
+    os::StopSignals signals(os_env, [&](int number) {
+        // A child may get SIGTERM from both its parent and the service manager, which is one request to stop.
+        if (draining && number == SIGTERM && supervision.is_child()) return;
         if (std::exchange(draining, true)) return os_env.stop();
         env.log.write(LogLevel::info, "quernd", "draining");
-        (void)notifier.stopping();
+        supervision.stopping();
         node.drain(config.drain_limit, [&] { os_env.stop(); });
     });
     os::ReloadSignal reload(os_env, [&] { reload_secrets(config, node, env.log); });
     // Whoever starts the first nodes one after another must not wait for each of them.
-    const auto waits = [&] { (void)notifier.ready(); };
+    const auto waits = [&] { supervision.ready(); };
     const auto ready = [&](Result<void> started) {
         if (!started) {
-            status = complain(started.error(), 1);
+            status = supervision.failed(started.error(), Phase::starting, config);
             return os_env.stop();
         }
-        (void)notifier.ready();
+        supervision.ready();
         env.log.write(LogLevel::info, "quernd",
                       node.id() ? fmt::format("node {} is up", node.id().value) : "the balancer is up");
         if (node.admin() != nullptr) {
@@ -133,35 +134,71 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate) {
     return status;
 }
 
+int serve_as_child(const DaemonConfig& config, const os::CertificateFacts& certificate,
+                   const Supervision& supervision) {
+    ChildPlace place{supervision.child, supervision.children};
+    place.first_joins = place.child == 1 && founder_must_join(config, place.count);
+    const DaemonConfig own = child_config(config, place);
+    // A node that was removed must not take connections at the shared port.
+    if (holds_removed_node(own.data_directory)) return supervision.was_removed(own);
+    return serve(own, certificate, supervision);
+}
+
+int print_check(const DaemonConfig& config, const os::CertificateFacts& certificate, uint32_t count) {
+    fmt::print("{} is valid\nits cluster secrets are {}\n", config.file, secrets_text(config.node));
+    if (config.tls) fmt::print("its certificate is valid until {}\n", os::date_text(certificate.expires));
+    if (config.cores != 1) fmt::print("on this machine cores comes to {}\n", count);
+    return 0;
+}
+
+int start(const std::string& path, bool check, const Supervision& supervision) {
+    Result<DaemonConfig> config = load_config(path);
+    if (!config) return supervision.complain(config.error(), status_usage);
+    const Result<os::CertificateFacts> certificate = check_certificate(*config);
+    if (!certificate) return supervision.complain(certificate.error(), status_usage);
+    config->node.certificate = node::certified_node(config->node, certificate->names);
+    // For a child the parent's count holds, whatever the file says by now.
+    uint32_t count = supervision.children;
+    if (!supervision.is_child()) count = child_count(config->cores, config->cores == 0 ? os::usable_cores() : 0);
+    Result<void> valid = check_child_ports(*config, count);
+    if (valid && !supervision.is_child()) valid = check_none_left_out(*config, count);
+    if (valid && check) valid = check_paths(*config);
+    if (!valid) return supervision.complain(valid.error(), status_usage);
+    if (check) return print_check(*config, *certificate, count);
+    if (!config->core_files) {
+        if (Result<void> forbidden = os::forbid_core_files(); !forbidden) {
+            return supervision.complain(forbidden.error(), status_failed);
+        }
+    }
+    os::give_back_freed_memory();
+    if (supervision.is_child()) return serve_as_child(*config, *certificate, supervision);
+    if (count == 1) return serve(*config, *certificate, supervision);
+    const Result<int> status = run_parent(*config, count);
+    return status ? *status : supervision.complain(status.error(), status_failed);
+}
+
 }  // namespace
 
 int run(int argc, char** argv) {
-    CLI::App app{"quernd: one node of a Quern cluster"};
+    CLI::App app{"quernd: one node of a Quern cluster, or one for each core"};
     std::string path;
     app.add_option("--config", path, "TOML configuration file (docs/CONFIGURATION.md)")->required();
     bool check = false;
     app.add_flag("--check", check, "read the configuration, say whether it is right, and stop");
+    // Only a parent gives these options, so the help leaves them out.
+    Supervision supervision;
+    const CLI::Range cores(1u, cores_max);
+    app.add_option("--child", supervision.child)
+        ->group("")
+        ->check(cores)
+        ->needs(app.add_option("--children", supervision.children)->group("")->check(cores))
+        ->needs(app.add_option("--ready-descriptor", supervision.ready_descriptor)->group(""));
     try {
         app.parse(argc, argv);
     } catch (const CLI::ParseError& error) {
-        return app.exit(error) == 0 ? 0 : usage_error;
+        return app.exit(error) == 0 ? 0 : status_usage;
     }
-    Result<DaemonConfig> config = load_config(path);
-    if (!config) return complain(config.error(), usage_error);
-    const Result<os::CertificateFacts> certificate = check_certificate(*config);
-    if (!certificate) return complain(certificate.error(), usage_error);
-    config->node.certificate = node::certified_node(config->node, certificate->names);
-    if (check) {
-        if (Result<void> writable = check_paths(*config); !writable) return complain(writable.error(), usage_error);
-        fmt::print("{} is valid\nits cluster secrets are {}\n", path, secrets_text(config->node));
-        if (config->tls) fmt::print("its certificate is valid until {}\n", os::date_text(certificate->expires));
-        return 0;
-    }
-    if (!config->core_files) {
-        if (Result<void> forbidden = os::forbid_core_files(); !forbidden) return complain(forbidden.error(), 1);
-    }
-    os::give_back_freed_memory();
-    return serve(*config, *certificate);
+    return start(path, check, supervision);
 }
 
 }  // namespace quern::daemon

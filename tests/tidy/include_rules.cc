@@ -68,7 +68,7 @@ const std::vector<Room>& system_rooms() {
          {}},
         {"system/daemon",
          {"system/base", "system/io", "system/os", "system/node", "system/balancer"},
-         {QUERN_METADATA_TYPES, "system/metadata/secret_box.h"},
+         {QUERN_METADATA_TYPES, "system/metadata/secret_box.h", "system/storage/superblock_file.h"},
          {"CLI/", "posix"}},
         {"system/cli",
          {"system/base", "system/io", "system/os", "system/wire", "system/link", "system/client"},

@@ -1,0 +1,32 @@
+#include "system/daemon/exit_status.h"
+
+#include <csignal>
+
+namespace quern::daemon {
+
+int child_status(const Error& error, Phase phase) {
+    switch (error.code) {
+        case ErrorCode::data_foreign:
+            // Removal shares its code with other errors, so only the words tell it apart.
+            return error.detail.find("was removed from the cluster") != std::string::npos ? status_removed
+                                                                                          : status_hopeless;
+        case ErrorCode::data_version_unknown: return status_hopeless;
+        // These may pass. The parent has found all ports free before it started the first child.
+        case ErrorCode::io_failed:
+        case ErrorCode::no_space:
+        case ErrorCode::address_in_use: return status_failed;
+        // A start repairs much of what stops a running node, and says so if it cannot.
+        default: return phase == Phase::running ? status_failed : status_hopeless;
+    }
+}
+
+bool is_worth_a_restart(os::ChildExit how) {
+    return how.status != status_usage && how.status != status_removed && how.status != status_hopeless;
+}
+
+bool is_orderly_stop(os::ChildExit how) {
+    // A child that has only just begun, or is about to end, has no handlers for the signals.
+    return how.ok() || how.status == status_removed || how.signal == SIGTERM || how.signal == SIGINT;
+}
+
+}  // namespace quern::daemon
