@@ -117,12 +117,15 @@ wait_healthy() {
     exit 1
 }
 
-# cpu_us NAME: prints the CPU time that all threads of the cluster's nodes have used.
-cpu_us() {
-    local node
-    for node in 1 2 3; do cat "/proc/${nodes[$1$node]}"/task/*/schedstat; done |
+# cpu_us_of PROCESS...: prints the CPU time that all their threads have used.
+cpu_us_of() {
+    local process
+    for process in "$@"; do cat "/proc/$process"/task/*/schedstat; done |
         awk '{ sum += $1 } END { printf "%.0f\n", sum / 1000 }'
 }
+
+# cpu_us NAME: prints that of the cluster's nodes.
+cpu_us() { cpu_us_of "${nodes[${1}1]}" "${nodes[${1}2]}" "${nodes[${1}3]}"; }
 
 # field NAME: prints that number of the JSON object on stdin.
 field() { sed -n "s/.*\"$1\":\([0-9.]*\).*/\1/p"; }
