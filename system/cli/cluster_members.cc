@@ -11,10 +11,6 @@ namespace {
 
 using Status = wire::ClusterStatusResponse;
 
-constexpr Duration look_interval = Duration::milliseconds(250);
-// The balancer that answers may not have heard of the change for so long.
-constexpr Duration change_known_within = Duration::seconds(3);
-
 size_t groups_that_need(const Status& status, NodeId node) {
     return static_cast<size_t>(std::ranges::count_if(status.groups, [node](const Status::Group& group) {
         return std::ranges::count(group.replicas, node, &Status::Replica::node) > 0;

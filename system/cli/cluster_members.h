@@ -5,6 +5,10 @@
 
 namespace quern::cli {
 
+constexpr Duration look_interval = Duration::milliseconds(250);
+// The balancer that answers may not have heard of a change for so long.
+constexpr Duration change_known_within = Duration::seconds(3);
+
 Result<wire::ClusterStatusResponse> ask_cluster_status(Session& session);
 // Makes a request that changes a node or a setting. The cluster's refusals say themselves what to do next.
 Result<void> change_cluster(Session& session, wire::Operation operation);

@@ -8,6 +8,17 @@ namespace quern::cli {
 
 namespace {
 
+// The status is one balancer's, which may lag behind the one that the last command met. So a refusal has to last.
+Result<metadata::Nodes> checked_nodes(Session& session, const HostOrder& order) {
+    const Instant known_by = session.env().clock.now() + change_known_within;
+    for (;; session.run_until([] { return false; }, session.env().clock.now() + look_interval)) {
+        const Result<wire::ClusterStatusResponse> status = ask_cluster_status(session);
+        if (!status) return fail(status.error());
+        Result<metadata::Nodes> nodes = nodes_to_change(*status, order.host, order.change);
+        if (nodes || session.env().clock.now() >= known_by) return nodes;
+    }
+}
+
 Result<void> set_states(Session& session, const metadata::Nodes& nodes, metadata::NodeStateKind state, bool gone) {
     for (const NodeId node : nodes) {
         Result<void> done = set_node_state(session, {node, state, gone});
@@ -50,9 +61,7 @@ void print_host(const HostOrder& order, const metadata::Nodes& nodes) {
 }  // namespace
 
 Result<void> change_host(Session& session, const HostOrder& order) {
-    const Result<wire::ClusterStatusResponse> status = ask_cluster_status(session);
-    if (!status) return fail(status.error());
-    const Result<metadata::Nodes> nodes = nodes_to_change(*status, order.host, order.change);
+    const Result<metadata::Nodes> nodes = checked_nodes(session, order);
     if (!nodes) return fail(nodes.error());
     const bool gone = order.change == HostChange::remove_lost;
     // All nodes change before any is waited for, so that no replica moves to another node of this host.

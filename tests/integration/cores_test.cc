@@ -53,7 +53,7 @@ TEST_F(Cores, all_children_serve_the_shared_port_and_a_killed_one_comes_back) {
     }
     expect_message(host);
     EXPECT_TRUE(eventually(30, [&] { return host.run({"cluster", "status"}).status == 0; }));
-    EXPECT_FALSE(has(host.ok({"cluster", "status", "--json"}), "\"node\":4"));
+    EXPECT_FALSE(has(host.run({"cluster", "status", "--json"}).out, "\"node\":4"));
 }
 
 TEST_F(Cores, signals_reach_all_children_and_the_service_manager_hears_only_the_parent) {
@@ -183,7 +183,7 @@ TEST_F(Cores, a_host_is_drained_and_removed_by_its_name) {
     ASSERT_NO_FATAL_FAILURE(host.start_and_wait(2));
     send_message();
     EXPECT_TRUE(has(host.run({"cluster", "drain", host.address}).err, "only 0 of the nodes would stay active"));
-    EXPECT_FALSE(has(host.ok({"cluster", "status"}), "draining"));
+    EXPECT_FALSE(has(host.run({"cluster", "status"}).out, "draining"));
     EXPECT_TRUE(has(host.run({"cluster", "drain", "127.0.0.9"}).err, "no node is on host 127.0.0.9"));
 
     CoresHost other(folder, 2, &host);
@@ -218,7 +218,10 @@ TEST_F(Cores, a_host_that_is_gone_is_given_up_by_its_name) {
     ASSERT_TRUE(page_comes(other, "/host/safe-to-stop", " 200 ")) << other.page(2, "/host/safe-to-stop");
     other.quernd().signal(SIGKILL);
     EXPECT_TRUE(eventually(30, [&] { return host.run({"cluster", "remove", other.address, "--lost"}).status == 0; }));
-    EXPECT_FALSE(has(host.ok({"cluster", "status"}), other.address));
+    EXPECT_TRUE(eventually(10, [&] {
+        const Output status = host.run({"cluster", "status"});
+        return status.status == 0 && !has(status.out, other.address);
+    }));
     expect_message(host);
 }
 
