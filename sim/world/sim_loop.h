@@ -17,10 +17,14 @@ public:
         : scheduler_(scheduler), owner_(owner), running_(running) {}
     void post(Callback<void()> task) override {
         if (!running_) return;
+        ++posted_;
         scheduler_.at(scheduler_.now(), owner_, EventKind::post, 0, std::move(task));
     }
+    // Simulated work takes no time. But a node that does more has to look busier.
+    Duration busy() const override { return Duration::microseconds(20) * posted_; }
 
 private:
+    int64_t posted_ = 0;
     Scheduler& scheduler_;
     Owner owner_;
     const bool& running_;

@@ -10,7 +10,9 @@ std::string Metrics::to_prometheus() const {
         out += fmt::format("# TYPE quern_{0} counter\nquern_{0} {1}\n", name, counter.value);
     }
     for (const auto& [name, gauge] : gauges_) {
-        out += fmt::format("# TYPE quern_{0} gauge\nquern_{0} {1}\n", name, gauge.value);
+        const std::string value = gauge.in_thousandths ? fmt::format("{}.{:03}", gauge.value / 1000, gauge.value % 1000)
+                                                       : std::to_string(gauge.value);
+        out += fmt::format("# TYPE quern_{0} gauge\nquern_{0} {1}\n", name, value);
     }
     return out;
 }

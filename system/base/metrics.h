@@ -15,7 +15,10 @@ struct Counter {
 
 struct Gauge {
     int64_t value = 0;
+    bool in_thousandths = false;
     void set(int64_t v) { value = v; }
+    // Sets a value that is shown as a fraction: 600 as 0.600.
+    void set_thousandths(uint32_t v) { *this = {v, true}; }
 };
 
 class Metrics {

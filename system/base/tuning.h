@@ -95,6 +95,8 @@ struct Tuning {
     // A chunk must fit into a frame between nodes. A single body may be larger than this.
     size_t body_bytes_per_chunk = 4u << 20;
     size_t body_lists_per_turn = 16;  // of `bodies_per_chunk` each; they may all be empty bodies
+    size_t rests_per_chunk = 3;       // a copy for a newcomer rests so many times as long as a chunk took
+    Duration chunk_rest_max = Duration::seconds(1);
     Duration chunk_answer_timeout = Duration::seconds(10);
     Duration next_chunk_timeout = Duration::seconds(2);     // then a replica that lacks its snapshot asks again
     Duration snapshot_resend_pause = Duration::seconds(1);  // and four heartbeats
@@ -107,9 +109,14 @@ struct Tuning {
     Duration placement_watch_interval = Duration::milliseconds(250);  // of a node without the catalogue
     Duration placement_check_interval = Duration::seconds(10);        // of a node with it
     Duration placement_answer_timeout = Duration::seconds(1);
-    size_t groups_received_at_once = 2;                  // by one node
-    Duration newcomer_patience = Duration::seconds(60);  // then a silent node is taken out of a target
-    Duration level_rest = Duration::seconds(600);        // without a restart, before the cluster's level rises
+    size_t groups_received_at_once = 2;                       // by one node
+    Duration newcomer_patience = Duration::seconds(60);       // then a silent node is taken out of a target
+    Duration level_rest = Duration::seconds(600);             // without a restart, before the cluster's level rises
+    size_t pings_per_report = 5;                              // the planner asks all nodes for their load
+    Duration load_period = Duration::seconds(60);             // loads are averages of so long
+    Duration moved_group_rest = Duration::seconds(600);       // before it moves again for its load
+    Duration leader_rest = Duration::seconds(60);             // a group's leader, and a node that has come back
+    Duration spare_nodes_patience = Duration::seconds(1800);  // before fewer nodes are wanted
 
     // Leaders.
     // While a disk writes large entries, every later command waits for all that are under way.

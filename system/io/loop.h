@@ -2,6 +2,7 @@
 #pragma once
 
 #include "system/base/callback.h"
+#include "system/base/time.h"
 
 namespace quern {
 
@@ -10,6 +11,8 @@ public:
     virtual ~Loop() = default;
     // Runs `task` later from the loop, after callbacks posted before it.
     virtual void post(Callback<void()> task) = 0;
+    // Returns for how long the loop has worked, and not waited, since it was made. Only the loop's own tasks may ask.
+    virtual Duration busy() const = 0;
 };
 
 }  // namespace quern

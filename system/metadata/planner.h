@@ -2,16 +2,19 @@
 // names the version on which it was decided. Pure; integers only.
 //
 // It lowers one cost, whose parts are compared like those of a version number: replicas that are missing or on nodes
-// that are not active; pairs of a group's replicas on one host; pairs in one zone; the squares of how many replicas each
-// node has. Targets count, not replicas, so a move under way is a move made, and none is ever worth taking back.
+// that are not active; pairs of a group's replicas on one host; pairs in one zone; nodes that are more than 80 % full;
+// the squares of the nodes' loads; the squares of how many replicas each node has. Targets count, not replicas, so a
+// move under way is a move made, and none is ever worth taking back. Leaders are spread by the last two parts.
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "system/metadata/command.h"
+#include "system/metadata/load.h"
 
 namespace quern::metadata {
 
@@ -24,9 +27,12 @@ struct NodeReport {
 
 struct PlannerInput {
     ClusterRecord settings;
-    std::vector<NodeRecord> nodes;          // by id
-    std::vector<GroupRecord> groups;        // by id
-    std::map<NodeId, NodeReport> reports;   // of each storage node that was not removed
+    std::vector<NodeRecord> nodes;         // by id
+    std::vector<GroupRecord> groups;       // by id
+    std::map<NodeId, NodeReport> reports;  // of each storage node that was not removed
+    Loads loads;
+    std::set<GroupId> moved_lately;  // these do not move for their load
+    std::set<GroupId> handed_over_lately;
     size_t groups_received_at_once = 2;     // by one node
     int64_t newcomer_patience_ms = 60'000;  // a node that is silent for so long is taken out of a target
 };
@@ -42,13 +48,19 @@ struct Plan {
 
 Plan make_plan(const PlannerInput& input);
 
+struct HandOver {
+    GroupId group;
+    NodeId from;
+    NodeId to;
+    std::string text;
+};
+// Returns changes of leaders that even out the nodes' work; each node gives one group at most (planner_leaders.cc).
+std::vector<HandOver> plan_leaders(const PlannerInput& input);
+
 // Returns how many voters the group should have. That never depends on who answers.
 size_t voters_wanted(const PlannerInput& input, GroupId group);
 
 // Returns "1, 2, 5".
 std::string nodes_text(const Nodes& nodes);
-
-// Adds the steps that change the states of nodes (planner_nodes.cc).
-void plan_node_states(const PlannerInput& input, Plan& plan);
 
 }  // namespace quern::metadata

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "system/metadata/planner.h"
+#include "system/metadata/layout.h"
 
 namespace quern::metadata {
 
@@ -50,6 +50,13 @@ void plan_lost_node(const PlannerInput& input, const NodeRecord& node, Plan& pla
         if (input.reports.at(node.id).silent_ms > 0) return;
         return plan.steps.push_back({SetNodeState{node.id, NodeStateKind::active},
                                      fmt::format("node {} is active again: it answers", node.id.value)});
+    }
+    // Somebody may have started the node once without its disk.
+    if (input.reports.at(node.id).silent_ms == 0 && input.reports.at(successor->id).silent_ms > 0) {
+        return plan.waits.push_back(
+            fmt::format("node {0} answers again, but node {1} has replaced it at its address; `quern cluster remove "
+                        "{1} --lost` makes node {0} active again",
+                        node.id.value, successor->id.value));
     }
     const auto needs_it = [&](const GroupRecord& group) { return has(group.members(), node.id); };
     if (std::ranges::any_of(input.groups, needs_it)) return;

@@ -3,6 +3,7 @@
 #include <asio/executor_work_guard.hpp>
 #include <asio/post.hpp>
 #include <chrono>
+#include <ctime>
 
 namespace quern::os {
 
@@ -19,6 +20,12 @@ EventLoop::~EventLoop() = default;
 void EventLoop::post(Callback<void()> task) {
     posted_.push_back(std::move(task));
     schedule();
+}
+
+Duration EventLoop::busy() const {
+    timespec used{};
+    ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return Duration::seconds(used.tv_sec) + Duration::nanoseconds(used.tv_nsec);
 }
 
 void EventLoop::schedule() {

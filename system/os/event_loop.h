@@ -20,6 +20,7 @@ public:
     EventLoop& operator=(const EventLoop&) = delete;
 
     void post(Callback<void()> task) override;
+    Duration busy() const override;
     // As post(), but may be called from any thread; tasks of one thread keep their order. Several tasks that arrive
     // between two turns of the loop cost one wake-up.
     void post_from_any_thread(Callback<void()> task);

@@ -72,6 +72,12 @@ UserId GroupState::owner(QueueId queue) const {
     return state == nullptr ? UserId{} : state->data().owner;
 }
 
+uint64_t GroupState::live_bytes() const {
+    uint64_t bytes = 0;
+    for (const auto& [owner, usage] : impl_->usage) bytes += usage.bytes;
+    return bytes;
+}
+
 Usage GroupState::usage(UserId owner) const {
     const auto found = impl_->usage.find(owner);
     Usage all = found == impl_->usage.end() ? Usage{} : found->second;

@@ -85,6 +85,8 @@ public:
     UserId owner(QueueId queue) const;
     // Returns what the queues of this owner hold together.
     Usage usage(UserId owner) const;
+    // Returns the bytes of all live messages' bodies. O(owners).
+    uint64_t live_bytes() const;
     size_t queue_count() const;
     std::vector<QueueId> queues() const;  // sorted; O(queues)
     // Up to `count_max` live messages with seq >= from, oldest first, without leasing; for Peek.

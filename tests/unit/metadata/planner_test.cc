@@ -1,92 +1,34 @@
-// Applies the planner's steps to a real catalogue, and plays the leaders and nodes that carry them out.
-#include "system/metadata/planner.h"
-
-#include "system/base/prng.h"
-#include "tests/unit/metadata/placement_fixture.h"
+// The planner repairs groups, and spreads them over hosts, zones and nodes.
+#include "tests/unit/metadata/planner_fixture.h"
 
 namespace quern::metadata {
+
+// What an administrator asks for may be refused.
+void Planner::disturb(Prng& random) {
+    const auto id = static_cast<uint32_t>(1 + random.below(state.nodes.size()));
+    switch (random.below(8)) {
+        case 0: {
+            NodeRecord joining =
+                random.chance(1, 3) ? node(id) : make_node(100 + static_cast<uint32_t>(random.below(4)));
+            joining.uuid = Uuid{78, state.nodes.size()};
+            if (random.chance(2, 3)) joining.peer_port = static_cast<uint16_t>(state.nodes.size());
+            joining.zone = std::string(random.below(3), 'z');
+            EXPECT_EQ(code(Join{joining}), ok);
+            break;
+        }
+        case 1: make(id, static_cast<NodeStateKind>(random.below(4)), random.chance(1, 2)); break;
+        case 2: silence({id}, random.chance(1, 2) ? 1 : long_ms); break;
+        case 3: reports[id].has_room = false; break;
+        case 4:
+            set(random.chance(1, 2) ? Setting::replication : Setting::metadata_replicas,
+                1 + static_cast<int64_t>(random.below(5)));
+            break;
+        case 5: group_loads[static_cast<uint32_t>(random.below(state.groups.size()))].work = random.below(80); break;
+        default: reports[id] = {}; break;
+    }
+}
+
 namespace {
-
-constexpr int64_t long_ms = ClusterRecord{}.replace_after_ms;
-
-class Planner : public PlacementTest {
-protected:
-    PlannerInput input() {
-        PlannerInput result;
-        result.settings = state.settings;
-        result.groups_received_at_once = at_once;
-        for (const auto& [id, record] : state.groups) result.groups.push_back(record);
-        for (const auto& [id, record] : state.nodes) {
-            result.nodes.push_back(record);
-            if (record.storage && record.state != removed) result.reports[id] = reports[id.value];
-        }
-        return result;
-    }
-    bool rests() { return make_plan(input()).steps.empty(); }
-    // Returns the waits, a line each.
-    std::string waits() {
-        std::string text;
-        for (const std::string& wait : make_plan(input()).waits) text += wait + "\n";
-        return text;
-    }
-    bool waits_for(const std::string& reason) { return waits().find(reason) != std::string::npos; }
-
-    // Proposes one plan, and returns how many steps it had.
-    size_t plan() {
-        const Plan made = make_plan(input());
-        for (const Plan::Step& step : made.steps) {
-            EXPECT_EQ(std::visit([&](const auto& command) { return code(command); }, step.command), ok) << step.text;
-        }
-        std::map<NodeId, size_t> received;
-        for (const auto& [id, record] : state.groups) {
-            for (const NodeId to : record.target) received[to] += has(record.replicas, to) ? 0 : 1;
-        }
-        for (const auto& [to, count] : received) EXPECT_LE(count, at_once) << "node " << to.value;
-        return made.steps.size();
-    }
-    void carry_out(uint32_t id) {
-        if (!group(id).target.empty()) {
-            EXPECT_EQ(settle(id), ok);
-        }
-        const Nodes leaving = group(id).leaving;
-        for (const NodeId leaver : leaving) {
-            if (reports[leaver.value].silent_ms > 0) continue;
-            EXPECT_EQ(forget(id, leaver.value), ok);
-        }
-    }
-    // Goes on until nothing happens any more, and returns the number of steps.
-    size_t run_to_rest() {
-        size_t steps = 0;
-        for (int round = 0; round < 100; ++round) {
-            const CatalogueVersion before = state.version;
-            steps += plan();
-            for (uint32_t id = 0; id < state.groups.size(); ++id) carry_out(id);
-            if (state.version == before) return steps;
-        }
-        ADD_FAILURE() << "the planner never rests";
-        return steps;
-    }
-
-    void place(uint32_t id, const std::string& host, const std::string& zone) {
-        NodeRecord record = node(id);
-        record.host = host;
-        record.peer_port = static_cast<uint16_t>(7000 + id);
-        record.zone = zone;
-        ASSERT_EQ(code(UpdateNode{record}), ok);
-    }
-    void silence(std::initializer_list<uint32_t> nodes, int64_t ms) {
-        for (const uint32_t id : nodes) reports[id].silent_ms = ms;
-    }
-    size_t load(uint32_t id) const {
-        size_t count = 0;
-        for (const auto& [number, record] : state.groups) count += has(record.wanted(), NodeId(id)) ? 1 : 0;
-        return count;
-    }
-    void disturb(Prng& random);
-
-    std::map<uint32_t, NodeReport> reports;
-    size_t at_once = 2;
-};
 
 TEST_F(Planner, a_drained_node_ends_empty_even_if_balancing_is_off) {
     begin(4, 6);
@@ -175,7 +117,18 @@ TEST_F(Planner, sharing_a_zone_is_better_than_sharing_a_host) {
     place(3, "y", "b");
     place(4, "z", "c");
     run_to_rest();
-    EXPECT_EQ(group(1).replicas, node_ids({1, 2, 4}));
+    EXPECT_TRUE(group(1).replicas == node_ids({1, 2, 4}) || group(1).replicas == node_ids({1, 3, 4}));
+}
+
+TEST_F(Planner, a_host_with_many_nodes_gets_one_vote_in_group_0) {
+    begin(3, 1);
+    for (const uint32_t id : {4u, 5u}) {
+        ASSERT_EQ(join(id), ok);
+        place(id, node(1).host, "");
+    }
+    run_to_rest();
+    EXPECT_EQ(group(0).replicas.size(), 3u);
+    EXPECT_TRUE(has(group(0).replicas, NodeId(2)) && has(group(0).replicas, NodeId(3)));
 }
 
 TEST_F(Planner, growth_evens_out_with_few_moves_and_then_rests) {
@@ -303,28 +256,17 @@ TEST_F(Planner, plans_nothing_at_level_1) {
     EXPECT_FALSE(rests());
 }
 
-// What an administrator asks for may be refused.
-void Planner::disturb(Prng& random) {
-    const auto id = static_cast<uint32_t>(1 + random.below(state.nodes.size()));
-    switch (random.below(8)) {
-        case 0: {
-            NodeRecord joining =
-                random.chance(1, 3) ? node(id) : make_node(100 + static_cast<uint32_t>(random.below(4)));
-            joining.uuid = Uuid{78, state.nodes.size()};
-            if (random.chance(2, 3)) joining.peer_port = static_cast<uint16_t>(state.nodes.size());
-            joining.zone = std::string(random.below(3), 'z');
-            EXPECT_EQ(code(Join{joining}), ok);
-            break;
-        }
-        case 1: make(id, static_cast<NodeStateKind>(random.below(4)), random.chance(1, 2)); break;
-        case 2: silence({id}, random.chance(1, 2) ? 1 : long_ms); break;
-        case 3: reports[id].has_room = false; break;
-        case 4:
-            set(random.chance(1, 2) ? Setting::replication : Setting::metadata_replicas,
-                1 + static_cast<int64_t>(random.below(5)));
-            break;
-        default: reports[id] = {}; break;
-    }
+TEST_F(Planner, a_node_that_was_started_once_without_its_disk_can_come_back) {
+    begin(3, 1);
+    NodeRecord stranger = node(3);
+    stranger.uuid = Uuid{78, 4};
+    ASSERT_EQ(code(Join{stranger}), ok);
+    silence({4}, 1);
+    run_to_rest();
+    EXPECT_TRUE(waits_for("`quern cluster remove 4 --lost` makes node 3 active again")) << waits();
+    ASSERT_TRUE(make(4, lost) == ok && make(4, removed, true) == ok);
+    run_to_rest();
+    EXPECT_EQ(node(3).state, active);
 }
 
 TEST_F(Planner, whatever_happens_its_steps_are_accepted_and_it_comes_to_rest) {

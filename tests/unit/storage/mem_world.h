@@ -15,6 +15,7 @@ public:
 
     // Loop, timers and clock. Virtual time passes when nothing is left to run.
     void post(Callback<void()> task) override { tasks_.push_back(std::move(task)); }
+    Duration busy() const override { return {}; }
     TimerId start(Instant deadline, Callback<void()> expired) override;
     void cancel(TimerId id) override { timers_.erase(id.value); }
     Instant now() const override { return now_; }

@@ -1,0 +1,120 @@
+// Targets for groups that have too few or too many replicas, or some on nodes that are not active.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "system/base/planted_bug.h"
+#include "system/metadata/layout.h"
+
+namespace quern::metadata {
+
+namespace {
+
+// Says why the node should not be in the group's target; empty if it may stay.
+std::string reason_to_leave(const Layout& layout, const GroupRecord& group, NodeId id) {
+    const Layout::Node& node = layout.node(id);
+    if (node.state != NodeStateKind::active) return fmt::format("node {} is {}", id.value, state_name(node.state));
+    if (has(group.replicas, id)) return {};
+    if (node.report.silent_ms >= layout.input().newcomer_patience_ms) return fmt::format("node {} is silent", id.value);
+    return node.report.has_room ? std::string() : fmt::format("node {} has no room", id.value);
+}
+
+// Returns a silent voter if the others are no majority; else 0.
+NodeId lacks_majority(const Layout& layout, const GroupRecord& group) {
+    Nodes silent = group.replicas;
+    std::erase_if(silent, [&](NodeId node) { return layout.node(node).answers(); });
+    return silent.size() * 2 >= group.replicas.size() ? silent.front() : NodeId{};
+}
+
+// Returns what a replica costs on this node. A busy group goes by the nodes' loads first.
+auto place_cost(const Layout& layout, const GroupRecord& group, const Layout::Node& node, const Layout::Members& others,
+                bool busy) {
+    const Burden burden = layout.burden_without(node, group);
+    return std::tuple(Layout::closeness(node, others), busy ? burden.load : 0, burden.groups);
+}
+
+// Returns the node that the group does best without: a silent one, or else the most costly.
+NodeId worst_of(const Layout& layout, const GroupRecord& group, const Nodes& nodes) {
+    const bool busy = layout.load_of(group.id) > 0;
+    return *std::ranges::max_element(nodes, {}, [&](NodeId id) {
+        const bool first = layout.node(id).answers() == PLANTED(live_voter_leaves_first);
+        return std::tuple(first, place_cost(layout, group, layout.node(id), layout.members(without(nodes, id)), busy),
+                          id);
+    });
+}
+
+// Returns the best node to add to these; 0 if there is none. One that has the data goes first among equals.
+NodeId best_within(const Layout& layout, const GroupRecord& group, const Nodes& others, bool in_its_turn,
+                   uint64_t percent) {
+    const Layout::Members members = layout.members(others);
+    const GroupLoad* load = layout.input().loads.of(group.id);
+    const bool busy = layout.load_of(group.id) > 0;
+    const auto rank = [&](const Layout::Node& node) {
+        return std::tuple(!node.answers(), place_cost(layout, group, node, members, busy),
+                          !has(group.replicas, node.id));
+    };
+    const Layout::Node* best = nullptr;
+    for (const Layout::Node& node : layout.nodes()) {
+        if (!in_its_turn && layout.is_busy(node) && !has(group.replicas, node.id)) continue;
+        if (has(others, node.id) || !layout.may_take(node, group, load, percent)) continue;
+        if (best == nullptr || rank(node) < rank(*best)) best = &node;
+    }
+    return best == nullptr ? NodeId{} : best->id;
+}
+
+// A full node is better than a missing replica.
+NodeId best_for(const Layout& layout, const GroupRecord& group, const Nodes& others, bool in_its_turn) {
+    constexpr uint64_t brimful_percent = 97;
+    const auto is_lost = [&](NodeId node) { return layout.node(node).state == NodeStateKind::lost; };
+    const bool must_fill =
+        std::ranges::any_of(group.replicas, is_lost) && !best_within(layout, group, others, true, Layout::full_percent);
+    return best_within(layout, group, others, in_its_turn, must_fill ? brimful_percent : Layout::full_percent);
+}
+
+std::string reason_for_no_place(const Layout& layout, const GroupRecord& group, const Nodes& others) {
+    if (best_for(layout, group, others, true)) return "it waits for its turn";
+    for (const Layout::Node& node : layout.nodes()) {
+        const uint32_t id = node.id.value;
+        if (has(others, node.id) || node.state != NodeStateKind::active) continue;
+        if (!node.answers()) return fmt::format("node {} does not answer: start it, or add a node", id);
+        if (has(group.leaving, node.id)) return fmt::format("node {} is still erasing its earlier replica", id);
+        return fmt::format("node {} has no room: free its disk or memory, or add a node", id);
+    }
+    return "no other node is active: add one";
+}
+
+}  // namespace
+
+bool plan_repair(Layout& layout, const GroupRecord& group, Plan& plan) {
+    Nodes target = group.wanted();
+    std::string why;
+    std::erase_if(target, [&](NodeId node) {
+        const std::string reason = reason_to_leave(layout, group, node);
+        if (!reason.empty()) why = reason;
+        return !reason.empty();
+    });
+    const size_t wanted = voters_wanted(layout.input(), group.id);
+    if (why.empty() && target.size() == wanted) return false;
+    if (why.empty()) why = fmt::format("it should have {} replicas", wanted);
+    // A target that is set can still be mended: the group's log may be past the voters that the catalogue knows.
+    if (const NodeId silent = lacks_majority(layout, group); silent && group.target.empty()) {
+        plan.waits.push_back(fmt::format("group {} has to move ({}), but it has no majority: start node {}",
+                                         group.id.value, why, silent.value));
+        return false;
+    }
+    while (target.size() > wanted) target = without(target, worst_of(layout, group, target));
+    while (target.size() < wanted) {
+        const NodeId next = best_for(layout, group, target, false);
+        if (!next) {
+            plan.waits.push_back(fmt::format("group {} has to move ({}), but {}", group.id.value, why,
+                                             reason_for_no_place(layout, group, target)));
+            return true;
+        }
+        target = with(target, next);
+    }
+    layout.decide(group, std::move(target), why, plan);
+    return true;
+}
+
+}  // namespace quern::metadata
