@@ -68,6 +68,7 @@ wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRe
         const wire::Moves& moves = found->second->moves;
         std::ranges::copy(moves.under_way, std::back_inserter(status.moves.under_way));
         std::ranges::copy(moves.waits, std::back_inserter(status.moves.waits));
+        if (moves.capacity) status.moves.capacity = moves.capacity;
         if (found->second->settings) status.settings = found->second->settings;
         // Only nodes that have a replica of the catalogue know these numbers, and one that lags behind knows less.
         status.queues = std::max(status.queues, found->second->queues);

@@ -23,17 +23,26 @@ std::string address(const metadata::NodeRecord& node, uint16_t port) {
     return port == 0 ? "-" : Endpoint{node.host, port}.to_string();
 }
 
+// Returns in how many per cent of the time the node works; nothing if the planner does not know.
+std::optional<uint32_t> busy_percent(const Status& status, NodeId node) {
+    const std::optional<metadata::Capacity>& capacity = status.moves.capacity;
+    if (!capacity || !capacity->busy.contains(node)) return std::nullopt;
+    return capacity->busy.at(node) / 10;
+}
+
 Json to_json(const Status& status) {
     Json nodes = Json::array();
     for (const Status::Node& node : status.nodes) {
         Json secrets = Json::array();
         for (const uint32_t secret : node.secrets) secrets.push_back(fingerprint_text(secret));
+        const std::optional<uint32_t> busy = busy_percent(status, node.record.id);
         nodes.push_back({{"node", node.record.id.value},
                          {"client", address(node.record, node.record.client_port)},
                          {"peer", address(node.record, node.record.peer_port)},
                          {"state", state_name(node.record.state)},
                          {"zone", node.record.zone},
                          {"replicas", status.groups_on(node.record.id)},
+                         {"busy_percent", busy ? Json(*busy) : Json()},
                          {"reachable", node.reachable},
                          {"secrets", std::move(secrets)}});
     }
@@ -77,13 +86,14 @@ bool secrets_differ(const Status& status) {
 
 void print_nodes(const Status& status) {
     std::vector<std::vector<std::string>> rows = {
-        {"node", "clients at", "peers at", "zone", "replicas", "state", "", "secrets"}};
+        {"node", "clients at", "peers at", "zone", "replicas", "busy", "state", "", "secrets"}};
     for (const Status::Node& node : status.nodes) {
         if (node.record.state == metadata::NodeStateKind::removed) continue;
+        const std::optional<uint32_t> busy = busy_percent(status, node.record.id);
         rows.push_back({std::to_string(node.record.id.value), address(node.record, node.record.client_port),
                         address(node.record, node.record.peer_port), node.record.zone.empty() ? "-" : node.record.zone,
-                        std::to_string(status.groups_on(node.record.id)), std::string(state_name(node.record.state)),
-                        node.reachable ? "reachable" : "NOT REACHABLE",
+                        std::to_string(status.groups_on(node.record.id)), busy ? fmt::format("{} %", *busy) : "-",
+                        std::string(state_name(node.record.state)), node.reachable ? "reachable" : "NOT REACHABLE",
                         node.secrets.empty() ? "-" : fingerprints_text(node.secrets)});
     }
     print_table(rows);
@@ -146,8 +156,10 @@ void print_cluster_status(const Status& status, bool json) {
 
 void print_cluster_plan(const Status& status, bool json) {
     const auto balance = [&] { return metadata::balance_names[static_cast<size_t>(status.settings->balance)]; };
+    const std::optional<metadata::Capacity>& capacity = status.moves.capacity;
     if (json) {
         Json plan = {{"settings", nullptr}, {"moves", status.moves.under_way}, {"waits", status.moves.waits}};
+        plan["nodes_wanted"] = capacity ? Json(capacity->nodes_wanted) : Json();
         if (const auto& settings = status.settings) {
             plan["settings"] = {{"level", settings->level},
                                 {"replication", settings->replication},
@@ -163,6 +175,10 @@ void print_cluster_plan(const Status& status, bool json) {
                    balance());
     } else {
         fmt::print("waits: group 0 has no leader that answers, so nothing is planned\n");
+    }
+    if (capacity) {
+        fmt::print("wanted: {} storage node{} ({})\n", capacity->nodes_wanted, capacity->nodes_wanted == 1 ? "" : "s",
+                   printable(capacity->reason, capacity->reason.size()));
     }
     print_moves(status.moves);
     const bool settled =

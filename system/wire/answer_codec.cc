@@ -4,6 +4,28 @@ namespace quern::wire {
 
 namespace {
 
+Offset<fb::GroupLoad> make_group_load(FlatBufferBuilder& builder, const metadata::GroupLoad& load) {
+    const auto fit = make_nodes(builder, load.fit_to_lead);
+    return fb::CreateGroupLoad(builder, load.id.value, load.bytes, load.messages, load.work, fit);
+}
+
+metadata::GroupLoad read_group_load(Reader& reader, const fb::GroupLoad* from) {
+    return {GroupId(from->id()), from->bytes(), from->messages(), from->work(),
+            read_nodes(reader, from->fit_to_lead())};
+}
+
+Offset<fb::NodeLoad> make_load(FlatBufferBuilder& builder, const std::optional<metadata::NodeLoad>& load) {
+    if (!load) return {};
+    const auto led = make_tables<fb::GroupLoad>(builder, load->led, make_group_load);
+    return fb::CreateNodeLoad(builder, load->busy, load->free_bytes, load->free_messages, led);
+}
+
+std::optional<metadata::NodeLoad> read_load(Reader& reader, const fb::NodeLoad* from) {
+    if (from == nullptr) return std::nullopt;
+    return metadata::NodeLoad{from->busy(), from->free_bytes(), from->free_messages(),
+                              reader.tables<metadata::GroupLoad>(from->led(), read_group_load)};
+}
+
 // --- encoding ---------------------------------------------------------------------------------------
 
 struct AnswerMaker {
@@ -41,8 +63,10 @@ struct AnswerMaker {
         const auto secrets = builder.CreateVector(a.secrets);
         const auto settings = make_settings(builder, a.settings);
         const auto moves = make_moves(builder, a.moves);
-        return {fb::Answer::GroupStatusAnswer,
-                fb::CreateGroupStatusAnswer(builder, groups, a.queues, a.users, secrets, settings, moves).Union()};
+        const auto load = make_load(builder, a.load);
+        return {
+            fb::Answer::GroupStatusAnswer,
+            fb::CreateGroupStatusAnswer(builder, groups, a.queues, a.users, secrets, settings, moves, load).Union()};
     }
     EncodedAnswer operator()(const MeetAnswer& a) const {
         const auto nodes = make_tables<fb::NodeRecord>(builder, a.nodes, make_node);
@@ -93,6 +117,7 @@ GroupStatusAnswer read(Reader& reader, const fb::GroupStatusAnswer& from) {
     answer.secrets = reader.numbers(from.secrets());
     answer.settings = read_settings(reader, from.settings());
     answer.moves = read_moves(reader, from.moves());
+    answer.load = read_load(reader, from.load());
     return answer;
 }
 ChangeAnswer read(Reader& reader, const fb::ChangeAnswer& from) {

@@ -167,15 +167,44 @@ std::optional<metadata::ClusterRecord> read_settings(Reader& reader, const fb::C
                                    table->replace_after_ms(), read_balance(reader, table->balance())};
 }
 
+namespace {
+
+Offset<fb::Capacity> make_capacity(FlatBufferBuilder& builder, const std::optional<metadata::Capacity>& capacity) {
+    if (!capacity) return {};
+    std::vector<NodeId> ids;
+    std::vector<uint32_t> shares;
+    for (const auto& [id, share] : capacity->busy) {
+        ids.push_back(id);
+        shares.push_back(share);
+    }
+    const auto reason = make_text(builder, capacity->reason);
+    const auto nodes = make_nodes(builder, ids);
+    const auto busy = builder.CreateVector(shares);
+    return fb::CreateCapacity(builder, capacity->nodes_wanted, reason, nodes, busy);
+}
+
+std::optional<metadata::Capacity> read_capacity(Reader& reader, const fb::Capacity* table) {
+    if (table == nullptr) return std::nullopt;
+    metadata::Capacity capacity{table->nodes_wanted(), reader.text(table->reason())};
+    const std::vector<uint32_t> nodes = reader.numbers(table->nodes());
+    const std::vector<uint32_t> busy = reader.numbers(table->busy());
+    reader.require(nodes.size() == busy.size(), "there are not as many loads as nodes");
+    for (size_t i = 0; i < std::min(nodes.size(), busy.size()); ++i) capacity.busy[NodeId(nodes[i])] = busy[i];
+    return capacity;
+}
+
+}  // namespace
+
 Offset<fb::Moves> make_moves(FlatBufferBuilder& builder, const Moves& moves) {
     const auto under_way = make_texts(builder, moves.under_way);
     const auto waits = make_texts(builder, moves.waits);
-    return fb::CreateMoves(builder, under_way, waits);
+    const auto capacity = make_capacity(builder, moves.capacity);
+    return fb::CreateMoves(builder, under_way, waits, capacity);
 }
 
 Moves read_moves(Reader& reader, const fb::Moves* table) {
     if (table == nullptr) return {};
-    return {reader.texts(table->under_way()), reader.texts(table->waits())};
+    return {reader.texts(table->under_way()), reader.texts(table->waits()), read_capacity(reader, table->capacity())};
 }
 
 }  // namespace quern::wire

@@ -11,6 +11,7 @@
 #include "system/base/result.h"
 #include "system/base/token.h"
 #include "system/metadata/command.h"
+#include "system/metadata/load.h"
 #include "system/queue/command.h"
 #include "system/queue/receipt.h"
 #include "system/wire/frame.h"
@@ -198,7 +199,8 @@ struct ListUsersResponse {
 // What the planner and the leaders of groups are doing, one sentence each.
 struct Moves {
     std::vector<std::string> under_way;
-    std::vector<std::string> waits;  // what cannot go on, and why
+    std::vector<std::string> waits;                // what cannot go on, and why
+    std::optional<metadata::Capacity> capacity{};  // from a planner that has asked for the nodes' loads
 };
 struct ClusterStatusResponse {
     struct Node {

@@ -112,8 +112,10 @@ struct ListUsers {
 struct ListDeleting {  // queues whose DropQueue is not confirmed, by id, without names and tags
     QueueId after;
 };
-struct GroupStatus {};  // of all groups this node hosts; any node answers for itself
-struct Change {         // a catalogue command
+struct GroupStatus {  // of all groups this node hosts; any node answers for itself
+    bool load_alone = false;
+};
+struct Change {  // a catalogue command
     metadata::Command command;
 };
 struct TransferLeader {  // asked of the group's leader
@@ -167,6 +169,7 @@ struct GroupStatusAnswer {
     std::vector<uint32_t> secrets{};                    // base/secret_fingerprints.h
     std::optional<metadata::ClusterRecord> settings{};  // from the leader of group 0 alone
     Moves moves{};
+    std::optional<metadata::NodeLoad> load{};  // if that alone was asked for
 };
 struct MeetAnswer {
     std::vector<metadata::NodeRecord> nodes;

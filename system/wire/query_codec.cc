@@ -44,8 +44,8 @@ struct QueryMaker {
     EncodedQuery operator()(const ListDeleting& q) const {
         return {fb::Query::ListDeleting, fb::CreateListDeleting(builder, q.after.value).Union()};
     }
-    EncodedQuery operator()(const GroupStatus&) const {
-        return {fb::Query::GroupStatus, fb::CreateGroupStatus(builder).Union()};
+    EncodedQuery operator()(const GroupStatus& q) const {
+        return {fb::Query::GroupStatus, fb::CreateGroupStatus(builder, q.load_alone).Union()};
     }
     EncodedQuery operator()(const Change& q) const {
         const auto command = make_command(builder, q.command);
@@ -80,7 +80,7 @@ Query read_query(Reader& reader, const fb::QueryFrame& from) {
             return ListUsers{reader.text(list.after()), list.count_max(), UserId(list.user())};
         }
         case fb::Query::ListDeleting: return ListDeleting{QueueId(from.query_as_ListDeleting()->after())};
-        case fb::Query::GroupStatus: return GroupStatus{};
+        case fb::Query::GroupStatus: return GroupStatus{from.query_as_GroupStatus()->load_alone()};
         case fb::Query::Change: return Change{read_command(reader, from.query_as_Change()->command())};
         case fb::Query::TransferLeader: {
             const auto& transfer = *from.query_as_TransferLeader();

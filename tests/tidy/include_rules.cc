@@ -19,8 +19,8 @@ struct Room {
 
 #define QUERN_RAFT_TYPES "system/raft/types.h"
 #define QUERN_QUEUE_TYPES "system/queue/types.h", "system/queue/command.h", "system/queue/receipt.h"
-#define QUERN_METADATA_TYPES                                                               \
-    "system/metadata/types.h", "system/metadata/command.h", "system/metadata/authorise.h", \
+#define QUERN_METADATA_TYPES                                                                                         \
+    "system/metadata/load.h", "system/metadata/types.h", "system/metadata/command.h", "system/metadata/authorise.h", \
         "system/metadata/listable.h", "system/metadata/validate.h"
 
 // Headers of the kernel, which no other room may include.

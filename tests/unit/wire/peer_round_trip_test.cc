@@ -80,7 +80,13 @@ TEST(PeerRoundTrip, nodes_that_meet_and_the_settings_arrive) {
         EXPECT_EQ(answered(status).settings, status.settings);
         EXPECT_EQ(answered(status).moves.under_way, status.moves.under_way);
         EXPECT_EQ(answered(status).moves.waits, status.moves.waits);
+        EXPECT_EQ(answered(status).moves.capacity, status.moves.capacity);
     }
+    GroupStatusAnswer loaded;
+    loaded.load = {310, 2, 3, {{GroupId(4), 5, 6, 7, {NodeId(8), NodeId(9)}}}};
+    EXPECT_EQ(answered(loaded).load, loaded.load);
+    const Frame asked = samples::frame_of(FrameKind::query, encode(Query(GroupStatus{true})));
+    EXPECT_TRUE(std::get<GroupStatus>(decode_query(asked).value()).load_alone);
 }
 
 TEST(PeerRoundTrip, records_are_equal) {

@@ -86,7 +86,9 @@ std::optional<metadata::ClusterRecord> settings(Prng& prng) {
 
 Moves moves(Prng& prng) {
     const auto sentence = [](Prng& p) { return text(p); };
-    return {list(prng, sentence), list(prng, sentence)};
+    Moves moves{list(prng, sentence), list(prng, sentence)};
+    if (moves.waits.size() % 2 == 1) moves.capacity = {5, moves.waits.front(), {{NodeId(1), 310}, {NodeId(7), 0}}};
+    return moves;
 }
 
 metadata::SetNodeState set_node_state(Prng& prng) {
