@@ -85,6 +85,7 @@ void Cluster::add_place(const std::string& name, node::Role role, NodeId id) {
     config.storage.body_read_bytes = shape_.body_read_bytes;
     config.storage.soft_free_bytes = shape_.segment_bytes * 4;
     config.storage.hard_free_bytes = shape_.segment_bytes * 2;
+    config.founding_pause = shape_.founding_pause;
     config.first_level = shape_.first_level;
     config.first_balance = shape_.balance;
     const bool stores = role != node::Role::balancer;
@@ -108,7 +109,10 @@ void Cluster::boot(Place& place) {
     Place* p = &place;
     p->started = false;
     if (on_boot_) on_boot_(*p->machine, false);
-    p->node = std::make_unique<node::Node>(p->machine->env(), p->config,
+    node::Config config = p->config;
+    // An operator gives a founder `join` only once the cluster runs.
+    if (!config.nodes.empty() && config.role != node::Role::balancer && p->started_on == 0) config.join.clear();
+    p->node = std::make_unique<node::Node>(p->machine->env(), std::move(config),
                                            [this, p](const Error& error) { stopped(*p, error); });
     p->node->start([this, p](Result<void> started) {
         p->started = started.has_value();

@@ -23,7 +23,8 @@ struct ClusterShape {
     uint32_t zones = 0;     // the storage nodes stand in so many, in turn
     uint32_t first_level = metadata::newest_level;
     metadata::Balance balance = metadata::Balance::repair;
-    uint32_t balancers = 2;  // 0: the storage nodes run both roles
+    Duration founding_pause{};  // see node::Config
+    uint32_t balancers = 2;     // 0: the storage nodes run both roles
     uint32_t data_groups = 2;
     uint32_t replication = 3;
     Duration election_timeout = Duration::milliseconds(500);

@@ -156,6 +156,7 @@ replica::HostOptions host_options(Env& env, const Config& config, const ClusterK
     options.data_groups = config.data_groups;
     options.replication = config.replication;
     options.own = own_record(config);
+    options.founding_pause = config.founding_pause;
     options.first_level = config.first_level;
     options.first_balance = config.first_balance;
     if (!config.nodes.empty()) options.first_user = first_user(env, config, keys);
@@ -234,6 +235,9 @@ void Node::start(Callback<void(Result<void>)> ready, Callback<void()> waits) {
         if (!identity) return running(fail(std::move(identity.error())));
         options.self = identity->node;
         options.known = std::move(identity->known);
+        // A node that joined with a certificate keeps that number in its name, also once TLS is switched off.
+        const auto own = std::ranges::find(options.known, options.self, &metadata::NodeRecord::id);
+        if (!options.own.certificate && own != options.known.end()) options.own.certificate = own->certificate;
         start_roles(std::move(options), std::move(running));
     };
     stores ? joiner_->start(std::move(known)) : joiner_->find_nodes(std::move(known));

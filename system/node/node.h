@@ -36,6 +36,8 @@ struct Config {
     // Of a new cluster.
     uint32_t first_level = metadata::newest_level;
     metadata::Balance first_balance = metadata::Balance::on;
+    // How long a founder waits for members to call, unless its whole list answers. They dial twice in this time.
+    Duration founding_pause = Duration::milliseconds(1200);
     uint32_t data_groups = 4;
     uint32_t replication = 3;
     // The administrator of a new cluster.

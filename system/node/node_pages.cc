@@ -1,5 +1,6 @@
 #include "system/node/node_pages.h"
 
+#include "system/base/tuning.h"
 #include "system/node/departure.h"
 #include "system/node/host_departure.h"
 #include "system/node/node.h"
@@ -43,6 +44,10 @@ void NodePages::take_gauges() {
         metrics.gauge("balancer_client_memory_bytes").set(static_cast<int64_t>(stats.memory_bytes));
         metrics.gauge("balancer_catalogue_fresh").set(stats.catalogue_fresh ? 1 : 0);
         metrics.gauge("balancer_nodes_unconnected").set(static_cast<int64_t>(stats.nodes_unconnected));
+        metrics.gauge("balancer_load")
+            .set_thousandths(node_.storing()
+                                 ? node_.host()->membership().meter().busy()
+                                 : busy_.take_busy(env_.clock.now(), env_.loop.busy(), env_.tuning.load_period));
         metrics.counter("balancer_requests_total").value = stats.requests;
         metrics.counter("balancer_retries_total").value = stats.retries;
     }
@@ -76,15 +81,20 @@ void NodePages::take_storage_gauges() {
     metrics.gauge("group_queues").set(queues);
     metrics.gauge("messages").set(static_cast<int64_t>(host.messages()));
     metrics.gauge("catalogue_version").set(static_cast<int64_t>(host.view().version().value));
+    metrics.gauge("node_load").set_thousandths(host.membership().meter().busy());
+    metrics.gauge("nodes_wanted").set(host.membership().seat().capacity().value_or(metadata::Capacity{}).nodes_wanted);
     int64_t moving = 0;
+    int64_t here = 0;
     int64_t short_of_replicas = 0;
     for (const auto& [id, record] : host.view().groups()) {
+        here += metadata::has(record.held, host.self()) ? 1 : 0;
         moving += record.target.empty() ? 0 : 1;
         short_of_replicas += std::ranges::any_of(record.replicas, [&](NodeId node) {
             const metadata::NodeRecord* known = host.view().node(node);
             return known != nullptr && known->state == metadata::NodeStateKind::lost;
         });
     }
+    metrics.gauge("replicas_here").set(here);
     metrics.gauge("moves_under_way").set(moving);
     metrics.gauge("groups_short_of_replicas").set(short_of_replicas);
 }

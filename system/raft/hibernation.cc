@@ -24,8 +24,9 @@ bool Raft::may_hibernate() const {
     const LogIndex last = log_.last();
     if (!is_leader() || transfer_to_ || !reads_.empty() || !own_term_committed()) return false;
     if (commit_ != last || emitted_ != last || persisted_ != last) return false;
-    return std::all_of(peers_.begin(), peers_.end(), [last](const Progress& peer) {
-        return peer.match == last && peer.state == PeerState::replicate && !peer.recovering && !peer.lacks_bodies;
+    return std::all_of(peers_.begin(), peers_.end(), [this, last](const Progress& peer) {
+        if (peer.lacks_bodies && !is_voter(configuration(), peer.id)) return false;  // it votes once it has them
+        return peer.match == last && peer.state == PeerState::replicate && !peer.recovering;
     });
 }
 

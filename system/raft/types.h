@@ -88,7 +88,7 @@ enum class MessageKind : uint8_t {
 //  heartbeat_response: context echoed; index echoed = the sender sleeps.
 //  append_response/heartbeat_response: recovering = the sender lost entries that it may have
 //      acknowledged (Restored::faulty_from); a refusal then holds even against what it acknowledged.
-//      lacks_bodies = the sender is a learner whose state refers to bodies that it does not have.
+//      lacks_bodies = the sender's state refers to bodies that it does not have.
 //  append_response: joining = the sender has nothing of the group, and takes only a snapshot (joining.cc).
 struct Message {
     MessageKind kind{};

@@ -107,8 +107,7 @@ void GroupReplica::mark_dirty() {
 void GroupReplica::receive(raft::Message message) {
     if (state_ != State::running) return;  // lost, as on a network
     if (ReplicaObserver* observer = host_.observer()) observer->message_arrives(host_.self(), message);
-    const bool learns = !raft::is_voter(configuration(), host_.self());
-    raft_->set_lacks_bodies(learns && !host_.storage().missing_bodies(group()).empty());
+    raft_->set_lacks_bodies(lacks_bodies());
     raft_->step(std::move(message), now());
     mark_dirty();
 }

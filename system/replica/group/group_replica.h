@@ -123,6 +123,8 @@ public:
 
     // Drops the body of a message that the state machine no longer holds.
     void drop_body(const BodyRef& body);
+    // True if bodies of live messages are known to be missing or damaged here.
+    bool lacks_bodies() const { return !host_.storage().missing_bodies(group()).empty(); }
     GroupBodies& bodies() { return bodies_; }
     // Reports to the observer that a snapshot is sent without this body, which is damaged.
     void note_left_out(const BodyRef& body);

@@ -49,8 +49,7 @@ void GroupReplica::install_snapshot(const raft::SnapshotMeta& meta, NodeId from,
         bodies_.retain_live(meta.index);
         snapshots_.restored(meta.index);
         note_restored();
-        raft_->set_lacks_bodies(!raft::is_voter(meta.configuration, host_.self()) &&
-                                !host_.storage().missing_bodies(group()).empty());
+        raft_->set_lacks_bodies(lacks_bodies());
         raft_->snapshot_installed(meta, from, term, now());
         raft_->applied(meta.index);
         mark_dirty();

@@ -17,7 +17,8 @@ struct MembershipState {
     raft::Configuration configuration;  // the latest in the log
     bool committed = false;             // that configuration
     std::vector<raft::PeerStatus> peers;
-    LogIndex caught_up_from;  // a peer that has this entry is close enough to vote
+    LogIndex caught_up_from;    // a peer that has this entry is close enough to vote
+    bool lacks_bodies = false;  // the leader
 };
 
 struct MembershipStep {

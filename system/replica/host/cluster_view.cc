@@ -65,6 +65,16 @@ bool ClusterView::take(const wire::QueryReply& reply, const wire::WatchAnswer& a
     return changed;
 }
 
+metadata::Nodes ClusterView::with_other_disks(const std::vector<metadata::NodeRecord>& nodes) const {
+    metadata::Nodes disputed;
+    for (const metadata::NodeRecord& told : nodes) {
+        const metadata::NodeRecord* known = node(told.id);
+        if (known != nullptr && known->uuid && told.uuid && known->uuid != told.uuid) disputed.push_back(told.id);
+    }
+    std::ranges::sort(disputed);
+    return disputed;
+}
+
 std::vector<metadata::NodeRecord> ClusterView::node_list() const {
     std::vector<metadata::NodeRecord> list;
     for (const auto& [id, node] : nodes_) list.push_back(node);
@@ -77,7 +87,7 @@ const metadata::GroupRecord* ClusterView::group(GroupId id) const { return find_
 Error was_removed(NodeId node) {
     return Error(ErrorCode::data_foreign,
                  fmt::format("node {} was removed from the cluster; to use this machine again, empty its data "
-                             "directory, and it joins as a new node",
+                             "directory and name a running node in `join`",
                              node.value))
         .with_advice();
 }
@@ -86,6 +96,14 @@ Error has_another_disk(NodeId node) {
     return Error(ErrorCode::data_foreign,
                  fmt::format("node {} joined the cluster with another disk; empty this data directory, and it joins as "
                              "a new node",
+                             node.value))
+        .with_advice();
+}
+
+Error has_a_double(NodeId node) {
+    return Error(ErrorCode::data_foreign,
+                 fmt::format("a peer knows node {} with another disk, so two clusters have the same id and secret; "
+                             "stop all nodes of the one that you do not want, and start the others again",
                              node.value))
         .with_advice();
 }

@@ -18,6 +18,8 @@ public:
     bool take(const wire::QueryReply& reply, const wire::WatchAnswer& answer);
     bool take(const std::vector<metadata::NodeRecord>& nodes);
 
+    // Returns the nodes that have one disk in the view, and another in these records. A catalogue never changes that.
+    metadata::Nodes with_other_disks(const std::vector<metadata::NodeRecord>& nodes) const;
     const std::map<NodeId, metadata::NodeRecord>& nodes() const { return nodes_; }
     std::vector<metadata::NodeRecord> node_list() const;
     const std::map<GroupId, metadata::GroupRecord>& groups() const { return groups_; }
@@ -41,9 +43,11 @@ private:
     ClusterTime time_;
 };
 
-// These return the errors with which a node stops: it was removed, or its id belongs to another disk.
+// These return the errors with which a node stops: it was removed; its id belongs to another disk; or another
+// cluster has the same id, and a node with the same number.
 Error was_removed(NodeId node);
 Error has_another_disk(NodeId node);
+Error has_a_double(NodeId node);
 // Fails if this program is too old for a cluster at that level.
 Result<void> check_level(uint32_t level);
 

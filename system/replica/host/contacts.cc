@@ -126,6 +126,7 @@ void Contacts::on_session(std::unique_ptr<link::FrameConnection> connection, con
 void Contacts::on_frame(link::FrameConnection& connection, wire::Frame frame) {
     const Result<wire::Query> query = wire::decode_query(frame);
     if (!query || !std::holds_alternative<wire::Meet>(*query)) return connection.close();
+    if (view_.take(std::get<wire::Meet>(*query).nodes)) tell_change();
     wire::QueryReply reply;
     reply.answer = wire::MeetAnswer{};
     connection.send(wire::encode_frame(wire::FrameKind::query_reply, frame.request_id, wire::encode(reply).head));

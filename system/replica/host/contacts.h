@@ -1,6 +1,6 @@
 // The links of a node that has no id yet, or of a balancer that knows only addresses. It asks everybody there which
 // nodes the cluster has, and dials those, too. It answers the same question itself, with "none": founders that start
-// together ask each other.
+// together ask each other. Members that call may tell it of nodes, too (introductions.h).
 #pragma once
 
 #include <memory>

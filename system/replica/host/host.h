@@ -66,6 +66,7 @@ public:
     const HostedGroups::Replicas& groups() const { return groups_.replicas(); }
     const metadata::Catalogue& catalogue() const { return groups_.catalogue(); }  // empty unless group 0 is here
     const ClusterView& view() const { return membership_.view(); }
+    const Membership& membership() const { return membership_; }
     // True if the links to all peers are up.
     bool is_connected() const { return links_.all_up(); }
     bool is_ready(NodeId peer) const { return links_.is_ready(peer); }
@@ -112,6 +113,7 @@ private:
     void on_link_made(const std::string& address) override;
     void on_pong() override;
     void on_peer_met(NodeId peer) override { membership_.on_peer_met(peer); }
+    void on_stranger(const link::Link& link) override { membership_.on_stranger(link); }
     void on_expelled(const Error& reason) override { storage_failed(Error(reason).with_advice()); }
     bool heard_from(NodeId peer, Instant since) const override { return port_.heard_from(peer, since); }
 

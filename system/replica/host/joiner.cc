@@ -125,7 +125,16 @@ void Joiner::decide() {
     if (listed && shows_a_cluster(view) && (holder == nullptr || !holder->version)) {
         return finish(fail(is_no_founder(options_.self)));
     }
-    if (listed && may_take_listed_id()) return take_id(options_.self, true);
+    if (listed && may_take_listed_id()) {
+        if (!shows_a_cluster(view) && !std::ranges::all_of(contacts_->all(), &Contacts::Contact::founder)) {
+            log_.write(env_.clock.now(), LogLevel::warning, "join",
+                       "no node in `join` knows the cluster so far; this node waits for one, since it founds a "
+                       "new cluster only without `join`");
+            return;
+        }
+        if (!waits_for_members()) return take_id(options_.self, true);
+        return timer_.start(began_ + options_.founding_pause, [this] { decide(); });
+    }
     if (Result<void> hopeful = check_refusals(); !hopeful) finish(fail(std::move(hopeful.error())));
 }
 
@@ -137,6 +146,11 @@ bool Joiner::may_take_listed_id() const {
         answers += contact.founder && contact.answered ? 1 : 0;
     }
     return answers > options_.nodes.size() / 2;
+}
+
+bool Joiner::waits_for_members() const {
+    if (shows_a_cluster(contacts_->view()) || env_.clock.now() >= began_ + options_.founding_pause) return false;
+    return options_.nodes.size() == 1 || !std::ranges::all_of(contacts_->all(), &Contacts::Contact::answered);
 }
 
 // Says in the log what this node waits for. Fails if it is refused wherever anybody answers. A founder goes on, since

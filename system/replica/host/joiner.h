@@ -8,7 +8,8 @@
 //
 // A founder with an empty disk cannot tell a new cluster from one in which it has lost its disk. So it takes its listed
 // id only when a majority of the list has answered, all others have failed to, and nobody knows another disk under that
-// id. Otherwise it joins as a new node, and the cluster replaces the old one.
+// id. Otherwise it joins as a new node, and the cluster replaces the old one. Unless a whole list of several has
+// answered, it also waits a moment for members that the list does not name: they keep dialling its address.
 #pragma once
 
 #include <memory>
@@ -42,6 +43,7 @@ private:
     void ask_others();
     void decide();
     bool may_take_listed_id() const;
+    bool waits_for_members() const;
     Result<void> check_refusals();
     void join();
     void on_join_answer(const Result<wire::Frame>& frame);

@@ -8,15 +8,14 @@ Membership::Membership(GroupHost& host, const HostOptions& options, HostedGroups
                        SnapshotExchange& snapshots, Callback<void()> nodes_changed)
     : host_(host),
       groups_(groups),
-      links_(links),
-      nodes_changed_(std::move(nodes_changed)),
       calls_(host, groups, links),
       watch_(host, groups, calls_, view_, [this](bool changed) { view_taken(changed); }),
       registration_(host, options, groups, links, calls_),
       placing_(host, groups, links, snapshots, calls_, watch_, view_),
       moves_(host, options, groups, calls_, watch_, view_),
-      seat_(host, groups, links),
-      file_(host.env()),
+      meter_(host, groups, links),
+      seat_(host, groups, links, meter_),
+      news_(host, links, view_, std::move(nodes_changed)),
       timer_(host.env().timers) {
     view_.take(options.nodes);
     view_.take(options.known);
@@ -31,15 +30,14 @@ void Membership::start() {
 
 void Membership::every_ping() {
     registration_.bootstrap_if_needed();
-    if (file_.wants_write()) file_.write();
+    news_.every_ping();
+    meter_.measure();
+    if (running_) seat_.every_ping();
     act();
 }
 
-void Membership::on_peer_met(NodeId peer) {
-    if (links_.level(peer).first < metadata::elastic_level) return;
-    const Instant deadline = host_.env().clock.now() + links_.ping_patience();
-    links_.ask(peer, wire::FrameKind::query, wire::encode(wire::Query(wire::Meet{view_.node_list()})), deadline,
-               [](const Result<wire::Frame>&) {});
+void Membership::on_stranger(const link::Link& link) {
+    if (running_) news_.tell_stranger(link);
 }
 
 void Membership::status_changed(GroupId group) {
@@ -59,24 +57,15 @@ void Membership::catalogue_changed() {
 }
 
 void Membership::meet(const std::vector<metadata::NodeRecord>& nodes) {
-    if (view_.take(nodes)) view_taken(true);
+    if (news_.believes(nodes) && view_.take(nodes)) view_taken(true);
 }
 
 // Acts from the loop, since this may be called while an entry is applied.
 void Membership::view_taken(bool changed) {
     groups_.permissions_changed(view_.policy_version());
     if (!running_) return;
-    if (changed) follow_nodes();
+    if (changed) news_.follow_view();
     if (changed || !placing_.has_acted()) act_soon(Duration::zero());
-}
-
-void Membership::follow_nodes() {
-    if (const metadata::GroupRecord* record = view_.group(metadata_group)) {
-        links_.clock().set_voters(record->replicas, record->target);
-    }
-    for (const auto& [id, node] : view_.nodes()) links_.set_node(node);
-    file_.set(view_.node_list());
-    nodes_changed_();
 }
 
 void Membership::act_soon(Duration after) {

@@ -6,11 +6,12 @@
 //   registration  what the catalogue has to know of this node           registration.h
 //   placing       replicas that start here, or are erased               placing.h
 //   moves         groups that this node leads to their targets          replica_moves.h
+//   meter         this node's load, for the planner                     load_meter.h
 //   seat          the planner, while this node leads group 0            planner_seat.h
-//   file          the nodes that are known after a restart              known_nodes.h
+//   news          tells links, file and peers of the nodes              node_news.h
 #pragma once
 
-#include "system/replica/host/known_nodes.h"
+#include "system/replica/host/node_news.h"
 #include "system/replica/host/placing.h"
 #include "system/replica/host/planner_seat.h"
 #include "system/replica/host/registration.h"
@@ -30,37 +31,36 @@ public:
     void stop() { running_ = false; }
     void every_ping();
     void on_pong() { registration_.bootstrap_if_needed(); }
-    // Tells a peer of all nodes. It may not know this one yet, and its answers need a link of its own.
-    void on_peer_met(NodeId peer);
+    void on_peer_met(NodeId peer) { news_.tell(peer); }
+    void on_stranger(const link::Link& link);
     void status_changed(GroupId group);
     void catalogue_changed();
-    // Takes what a peer knows of nodes.
+    // Takes what a peer knows of nodes, unless that shows it to be of another cluster.
     void meet(const std::vector<metadata::NodeRecord>& nodes);
 
     const ClusterView& view() const { return view_; }
     const PlannerSeat& seat() const { return seat_; }
+    const LoadMeter& meter() const { return meter_; }
     NodeId catalogue_leader() const { return calls_.leader(); }
     // Adds what the planner and the groups that this node leads are doing.
     void describe(wire::GroupStatusAnswer& status) const;
 
 private:
     void view_taken(bool changed);
-    void follow_nodes();
     void act_soon(Duration after);
     void act();
 
     GroupHost& host_;
     HostedGroups& groups_;
-    PeerLinks& links_;
-    Callback<void()> nodes_changed_;
     ClusterView view_;
     CatalogueCalls calls_;
     PlacementWatch watch_;
     Registration registration_;
     Placing placing_;
     ReplicaMoves moves_;
+    LoadMeter meter_;
     PlannerSeat seat_;
-    KnownNodes file_;
+    NodeNews news_;
     bool running_ = false;
     OwnedTimer timer_;
     LifeGuard guard_;

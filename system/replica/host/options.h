@@ -26,6 +26,7 @@ struct HostOptions {
     std::vector<metadata::NodeRecord> nodes;
     std::vector<metadata::NodeRecord> known;  // nodes that this one has heard of before it started
     metadata::NodeRecord own;                 // its address, zone and certificate
+    Duration founding_pause{};                // see joiner.h
     uint32_t data_groups = 4;
     uint32_t replication = 3;
     uint32_t first_level = metadata::newest_level;

@@ -74,9 +74,15 @@ void PeerService::query(wire::Query query, QueryDone done) {
 std::optional<wire::QueryReply> PeerService::answer_here(const wire::Query& query) {
     if (const auto* transfer = std::get_if<wire::TransferLeader>(&query)) return transfer_leader(*transfer);
     wire::QueryReply reply = own_reply();
-    if (std::holds_alternative<wire::GroupStatus>(query)) {
-        wire::GroupStatusAnswer status = groups_.status();
-        membership_.describe(status);
+    if (const auto* asked = std::get_if<wire::GroupStatus>(&query)) {
+        wire::GroupStatusAnswer status;
+        if (asked->load_alone) {
+            // The planner gives nothing to a node that does not report.
+            if (!turn_.disk_is_stuck()) status.load = membership_.meter().report();
+        } else {
+            status = groups_.status();
+            membership_.describe(status);
+        }
         reply.answer = std::move(status);
         return reply;
     }

@@ -7,45 +7,141 @@
 
 namespace quern::replica {
 
+namespace {
+
+// A node that has just died is still heard of for some pings. So a lost node returns only by a report that is new.
+bool is_return(const metadata::Plan::Step& step) {
+    const auto* change = std::get_if<metadata::SetNodeState>(&step.command);
+    return change != nullptr && change->state == metadata::NodeStateKind::active;
+}
+
+}  // namespace
+
 bool PlannerSeat::leads() const {
     const GroupReplica* own = groups_.replica(metadata_group);
     return own != nullptr && own->status().leader_ready && groups_.catalogue().bootstrapped();
 }
 
-void PlannerSeat::act() {
-    if (!leads()) return;
-    const Instant now = host_.env().clock.now();
-    const Tuning& tuning = host_.env().tuning;
-    const metadata::Catalogue& catalogue = groups_.catalogue();
+// Returns true if this node leads group 0. In each new term it forgets what it knew.
+bool PlannerSeat::is_seated() {
+    if (!leads()) return false;
     if (const Term term = groups_.replica(metadata_group)->status().term; std::exchange(term_, term) != term) {
-        seated_ = now;
+        seated_ = host_.env().clock.now();
         heard_.clear();
         waits_.clear();
         planned_at_ = {};
+        loads_.clear();
+        demand_ = {};
+        capacity_.reset();
     }
+    return true;
+}
+
+// Without balancing, loads matter only while a group may need a place.
+bool PlannerSeat::needs_loads() const {
+    const metadata::ClusterRecord& settings = groups_.catalogue().settings();
+    if (settings.level < metadata::elastic_level) return false;
+    return settings.balance == metadata::Balance::on ||
+           std::ranges::any_of(groups_.catalogue().nodes(), [](const metadata::NodeRecord& node) {
+               return node.state == metadata::NodeStateKind::draining || node.state == metadata::NodeStateKind::lost;
+           });
+}
+
+void PlannerSeat::every_ping() {
+    if (!is_seated()) return;
+    if (!needs_loads()) {
+        loads_.clear();
+        capacity_.reset();
+        return;
+    }
+    // A node that has just joined should not wait for its first replicas.
+    const auto is_new = [this](NodeId node) { return is_heard(node) && !loads_.loads().nodes.contains(node); };
+    loads_.every_ping(std::ranges::any_of(links_.nodes(), is_new));
+}
+
+metadata::PlannerInput PlannerSeat::input() {
+    const Instant now = host_.env().clock.now();
+    const Tuning& tuning = host_.env().tuning;
+    const metadata::Catalogue& catalogue = groups_.catalogue();
+    metadata::PlannerInput input;
+    input.settings = catalogue.settings();
+    // Nodes that fall silent together are missed some pings apart, and the first must not look like a single failure.
+    input.settings.replace_after_ms =
+        std::max(input.settings.replace_after_ms, (links_.ping_patience() * 2).to_milliseconds());
+    input.nodes = catalogue.nodes();
+    input.groups = catalogue.groups();
+    input.reports = reports(input.nodes);
+    input.loads = loads_.loads();
+    for (auto& [id, report] : input.reports) {
+        const bool lost = catalogue.find_node(id)->state == metadata::NodeStateKind::lost;
+        if (lost && !input.loads.nodes.contains(id)) report.silent_ms = std::max<int64_t>(report.silent_ms, 1);
+    }
+    rests_.add_to(input, now, tuning);
+    input.groups_received_at_once = tuning.groups_received_at_once;
+    input.newcomer_patience_ms = tuning.newcomer_patience.to_milliseconds();
+    return input;
+}
+
+void PlannerSeat::act() {
+    if (!is_seated()) return;
+    const Instant now = host_.env().clock.now();
+    const metadata::Catalogue& catalogue = groups_.catalogue();
     // Who has just taken office may know nothing yet, and an empty list of live nodes is not a small cluster.
     if (proposals_ > 0 || now < seated_ + links_.ping_patience()) return;
     if (catalogue.settings().level < metadata::newest_level) {
-        const Instant since = now - tuning.level_rest;
+        const Instant since = now - host_.env().tuning.level_rest;
         if (seated_ > since || lacks_level(metadata::newest_level, since)) return;
         return propose(metadata::SetCluster{metadata::Setting::level, metadata::newest_level},
                        fmt::format("the cluster's level rises to {}", metadata::newest_level));
     }
-    metadata::PlannerInput input;
-    input.nodes = catalogue.nodes();
-    input.reports = reports(input.nodes);
-    if (planned_at_ == catalogue.placement_version() && planned_with_ == input.reports) return;
+    if (needs_loads() && loads_.loads().nodes.empty()) return;
+    std::map<NodeId, metadata::NodeReport> known = reports(catalogue.nodes());
+    // How long a node has been silent changes all the time. That is worth one plan in a second.
+    for (auto& [id, report] : known) report.silent_ms = (report.silent_ms + 999) / 1000;
+    if (planned_at_ == catalogue.placement_version() && planned_with_ == known) return;
     planned_at_ = catalogue.placement_version();
-    planned_with_ = input.reports;
-    input.settings = catalogue.settings();
-    input.groups = catalogue.groups();
-    input.groups_received_at_once = tuning.groups_received_at_once;
-    input.newcomer_patience_ms = tuning.newcomer_patience.to_milliseconds();
-    metadata::Plan plan = metadata::make_plan(input);
+    planned_with_ = std::move(known);
+    metadata::Plan plan = metadata::make_plan(input());
     waits_ = std::move(plan.waits);
     for (metadata::Plan::Step& step : plan.steps) {
+        if (is_return(step)) continue;
+        if (const auto* move = std::get_if<metadata::SetTarget>(&step.command)) rests_.moves(move->group, now);
         std::visit([&](auto& command) { propose(std::move(command), std::move(step.text)); }, step.command);
     }
+}
+
+void PlannerSeat::on_loads() {
+    if (!is_seated()) return;
+    const Instant now = host_.env().clock.now();
+    const metadata::PlannerInput known = input();
+    planned_at_ = {};
+    for (const metadata::GroupRecord& group : known.groups) {
+        if (!group.target.empty()) rests_.moves(group.id, now);  // its rest begins when it has arrived
+    }
+    capacity_ = demand_.take(known, (now - seated_).to_milliseconds(),
+                             host_.env().tuning.spare_nodes_patience.to_milliseconds());
+    if (now < seated_ + links_.ping_patience()) return;
+    if (std::ranges::count(known.nodes, metadata::NodeStateKind::lost, &metadata::NodeRecord::state) > 0) {
+        for (metadata::Plan::Step& step : metadata::make_plan(known).steps) {
+            if (is_return(step)) propose(std::get<metadata::SetNodeState>(step.command), std::move(step.text));
+        }
+    }
+    for (const metadata::HandOver& step : metadata::plan_leaders(known)) hand_over(step);
+    act();
+}
+
+// Nobody waits for the outcome. The next reports show it.
+void PlannerSeat::hand_over(const metadata::HandOver& step) {
+    const Instant now = host_.env().clock.now();
+    rests_.changes_leader(step.group, now);
+    host_.env().log.write(LogLevel::info, "planner", step.text);
+    if (step.from != host_.self()) {
+        return links_.ask(step.from, wire::FrameKind::query,
+                          wire::encode(wire::Query(wire::TransferLeader{step.group, step.to})),
+                          now + links_.ping_patience(), [](const Result<wire::Frame>&) {});
+    }
+    GroupReplica* group = groups_.replica(step.group);
+    if (group != nullptr && group->started()) (void)group->transfer_leadership(step.to);
 }
 
 void PlannerSeat::propose(decltype(metadata::Command::operation) operation, std::string text) {
@@ -123,6 +219,7 @@ void PlannerSeat::describe(wire::GroupStatusAnswer& status) const {
     if (!leads()) return;
     status.settings = groups_.catalogue().settings();
     status.moves.waits = waits_;
+    status.moves.capacity = capacity_;
 }
 
 }  // namespace quern::replica

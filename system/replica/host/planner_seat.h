@@ -1,21 +1,24 @@
 // Runs the planner (metadata/planner.h) while this node leads group 0, and proposes its steps. What it knows of nodes
-// comes from pings, and stays in memory. It also raises the cluster's level, once all nodes can work at a higher one.
+// comes from pings and from reports of their loads, and stays in memory. It also raises the cluster's level, once all
+// nodes can work at a higher one.
 #pragma once
 
 #include <map>
 #include <optional>
 
-#include "system/metadata/planner.h"
-#include "system/replica/host/hosted_groups.h"
-#include "system/replica/peers/peer_links.h"
+#include "system/metadata/demand.h"
+#include "system/replica/host/group_rests.h"
+#include "system/replica/host/load_reports.h"
 
 namespace quern::replica {
 
 class PlannerSeat {
 public:
-    PlannerSeat(GroupHost& host, HostedGroups& groups, PeerLinks& links)
-        : host_(host), groups_(groups), links_(links) {}
+    PlannerSeat(GroupHost& host, HostedGroups& groups, PeerLinks& links, const LoadMeter& meter)
+        : host_(host), groups_(groups), links_(links), loads_(host, links, meter, [this] { on_loads(); }) {}
 
+    // Asks for the nodes' loads, every few pings.
+    void every_ping();
     // Plans anew, if anything has changed. To be called with each round of pings, and when records have changed.
     void act();
     // Checks a command against what only this node knows: who answers, and with which version. Returns why it must not
@@ -23,9 +26,16 @@ public:
     std::optional<Error> objection(const metadata::Command& command) const;
     // Adds the settings, and what the planner waits for.
     void describe(wire::GroupStatusAnswer& status) const;
+    // Returns nothing unless this node plans, and has asked for the loads.
+    std::optional<metadata::Capacity> capacity() const { return leads() ? capacity_ : std::nullopt; }
 
 private:
     bool leads() const;
+    bool is_seated();
+    bool needs_loads() const;
+    metadata::PlannerInput input();
+    void on_loads();
+    void hand_over(const metadata::HandOver& step);
     bool is_heard(NodeId node) const;
     std::map<NodeId, metadata::NodeReport> reports(const std::vector<metadata::NodeRecord>& nodes);
     // Returns a node that is not known to have been able to work at this level since then; 0 if there is none.
@@ -43,6 +53,10 @@ private:
     CatalogueVersion planned_at_;
     std::map<NodeId, metadata::NodeReport> planned_with_;
     size_t proposals_ = 0;  // under way
+    LoadReports loads_;
+    GroupRests rests_;
+    metadata::Demand demand_;
+    std::optional<metadata::Capacity> capacity_;
     LifeGuard guard_;
 };
 

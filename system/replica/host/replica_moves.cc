@@ -25,10 +25,13 @@ void ReplicaMoves::step(GroupReplica& group, const metadata::GroupRecord& record
     const Instant now = host_.env().clock.now();
     const LogIndex commit = group.status().commit;
     const LogIndex configured = group.core().configuration_index();
+    // The voters of a group that sleeps say nothing, and a step may wait for what they say of their bodies.
+    if (group.status().hibernating) return group.read_barrier([](const Result<void>&) {});
     if (!move.round_commit) move.round_commit = commit;
-    MembershipStep step = next_membership_step({host_.self(), group.configuration(), configured <= commit,
-                                                group.peers(), std::max(configured, move.round_commit)},
-                                               record.target);
+    MembershipStep step =
+        next_membership_step({host_.self(), group.configuration(), configured <= commit, group.peers(),
+                              std::max(configured, move.round_commit), group.lacks_bodies()},
+                             record.target);
     if (now >= move.round_ends) {
         move.round_commit = commit;
         move.round_ends = now + options_.election_timeout;

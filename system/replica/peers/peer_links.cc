@@ -252,6 +252,7 @@ void PeerLinks::on_link_down(link::Link& link, const Error& reason) {
     }
     log_refusal(link, reason);
     if (reason.code == ErrorCode::data_foreign) handler_.on_expelled(reason);
+    if (reason.code == ErrorCode::unavailable) handler_.on_stranger(link);
 }
 
 // Logs only errors that an operator has to fix. Links come and go without that.

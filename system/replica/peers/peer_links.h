@@ -36,6 +36,8 @@ public:
     virtual void on_pong() = 0;
     // Reports that a peer has answered its first ping on a new connection.
     virtual void on_peer_met(NodeId /*peer*/) {}
+    // Reports that a node without an id answers at a peer's address.
+    virtual void on_stranger(const link::Link& /*link*/) {}
     // Reports that a peer says that this node is no part of the cluster any more.
     virtual void on_expelled(const Error& /*reason*/) {}
     // True if a connection that the peer made to this node has brought anything since then.

@@ -40,14 +40,13 @@ void QueueService::set_replica(GroupReplica& replica) {
 }
 
 std::vector<queue::Reply> QueueService::apply_commands(const raft::Entry& entry) {
-    const Result<void> decoded = wire::decode_commands(entry.payload, batch_);
-    QUERN_ASSERT_MSG(decoded.has_value(), "a committed entry does not decode");
-    if (PLANTED(apply_by_local_clock)) batch_.time = clock_.time(now()).value_or(batch_.time);
-    state_.begin_entry(entry.index, batch_.time);
+    wire::CommandBatch& batch = decoder_.decode(entry.payload);
+    if (PLANTED(apply_by_local_clock)) batch.time = clock_.time(now()).value_or(batch.time);
+    state_.begin_entry(entry.index, batch.time);
     std::vector<queue::Reply> replies;
-    replies.reserve(batch_.commands.size());
+    replies.reserve(batch.commands.size());
     UserId last;
-    for (const queue::Command& command : batch_.commands) {
+    for (const queue::Command& command : batch.commands) {
         if (std::holds_alternative<queue::Tick>(command.operation)) ticks_.applied();
         if (command.principal != last) options_.users->came(last = command.principal, now());
         replies.push_back(state_.apply(command, entry.payload.data()));

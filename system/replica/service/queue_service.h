@@ -14,6 +14,7 @@
 #include "system/replica/service/answers.h"
 #include "system/replica/service/askers.h"
 #include "system/replica/service/catch_up.h"
+#include "system/replica/service/entry_decoder.h"
 #include "system/replica/service/long_polls.h"
 #include "system/replica/service/proposals.h"
 #include "system/replica/service/space_check.h"
@@ -49,6 +50,8 @@ public:
 
     const queue::GroupState& state() const override { return state_; }
     queue::GroupState& state() { return state_; }
+    // Returns a measure of what has been applied so far: the commands, and their KiB.
+    uint64_t work() const { return decoder_.work(); }
     const LongPolls& polls() const { return polls_; }
     const Ticks& ticks() const { return ticks_; }
 
@@ -120,7 +123,7 @@ private:
     GroupReplica* replica_ = nullptr;
     queue::GroupState state_;
     raft::Status status_;
-    wire::CommandBatch batch_;  // reused by apply
+    EntryDecoder decoder_;
     SpaceCheck space_;
     Proposals proposals_;
     Ticks ticks_;

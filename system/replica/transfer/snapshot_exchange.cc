@@ -13,7 +13,7 @@ void SnapshotExchange::send(GroupReplica& group, NodeId peer) {
         return group.snapshot_put_off(peer);
     }
     auto sender = std::make_unique<SnapshotSender>(
-        env_, group, self_,
+        env_, group, self_, peer,
         [this, peer](wire::FrameKind kind, wire::Encoded message, Instant deadline,
                      Callback<void(Result<wire::Frame>)> answered) {
             links_.ask(peer, kind, std::move(message), deadline, std::move(answered));
@@ -82,6 +82,12 @@ void SnapshotExchange::chunk(GroupReplica* group, wire::SnapshotChunk chunk, Ans
 }
 
 void SnapshotExchange::keep_bodies(SnapshotReceiver& receiver) {
+    // Earlier attempts may be what fills the disk.
+    if (const auto earlier = leftovers_.find(receiver.group().group());
+        receiver.met_full_disk() && earlier != leftovers_.end()) {
+        receiver.group().drop_unless_live(earlier->second.bodies);
+        leftovers_.erase(earlier);
+    }
     const std::vector<BodyRef> stored = receiver.take_stored();
     if (stored.empty()) return;
     Leftover& leftover = leftovers_[receiver.group().group()];

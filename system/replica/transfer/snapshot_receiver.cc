@@ -158,8 +158,10 @@ void SnapshotReceiver::install(Done done) {
 
 void SnapshotReceiver::reply(Done& done, Result<void> result, bool finished) {
     if (!result || finished) ended_ = true;
-    // What was stored may be what fills the disk.
-    if (!result && result.error().code == ErrorCode::no_space) group_.drop_unless_live(take_stored());
+    if (!result && result.error().code == ErrorCode::no_space) {
+        met_full_disk_ = true;
+        group_.drop_unless_live(take_stored());  // they may be what fills the disk
+    }
     if (!busy_ || ended_) group_.set_activity(Activity::installing_snapshot, false);
     done(answer(result.has_value(), finished && result.has_value()));
 }

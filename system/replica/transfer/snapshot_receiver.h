@@ -22,6 +22,7 @@ public:
     LogIndex index() const { return offer_.meta.index; }
     GroupReplica& group() const { return group_; }
     bool ended() const { return ended_; }
+    bool met_full_disk() const { return met_full_disk_; }
     // True while the disk works on a part of this snapshot.
     bool busy() const { return busy_ && !ended_; }
     // True if the group no longer wants this snapshot, since its log or another snapshot has brought it further.
@@ -60,6 +61,7 @@ private:
     bool busy_ = false;
     bool had_bodies_ = false;  // when the offer came
     bool ended_ = false;
+    bool met_full_disk_ = false;
     LifeGuard guard_;
 };
 

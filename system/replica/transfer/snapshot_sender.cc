@@ -7,8 +7,9 @@
 
 namespace quern::replica {
 
-SnapshotSender::SnapshotSender(Env& env, GroupReplica& group, NodeId self, Ask ask, Callback<void(LogIndex, bool)> done)
-    : env_(env), group_(group), self_(self), ask_(std::move(ask)), done_(std::move(done)) {}
+SnapshotSender::SnapshotSender(Env& env, GroupReplica& group, NodeId self, NodeId peer, Ask ask,
+                               Callback<void(LogIndex, bool)> done)
+    : env_(env), group_(group), self_(self), ask_(std::move(ask)), done_(std::move(done)), pace_(env, group, peer) {}
 
 void SnapshotSender::start() {
     QUERN_ASSERT(source_ == nullptr);
@@ -33,15 +34,15 @@ void SnapshotSender::on_answer(Result<wire::Frame> frame) {
     Result<wire::SnapshotReply> reply = wire::decode_snapshot_reply(*frame);
     if (!reply || !reply->accepted || reply->snapshot_index != meta_.index) return end(false);
     if (reply->done) return end(true);
-    if (last_sent_ || reply->wanted.size() > env_.tuning.bodies_per_chunk) return end(false);
+    if (stage_ == Stage::all_sent || reply->wanted.size() > env_.tuning.bodies_per_chunk) return end(false);
     names_first_ = reply->has_bodies;
     wanted_.insert(wanted_.end(), reply->wanted.begin(), reply->wanted.end());
-    send_next();
+    pace_.chunk_done(meta_.index, names_first_, [this] { send_next(); });
 }
 
 void SnapshotSender::send_next() {
-    QUERN_ASSERT(!last_sent_);
-    if (!state_sent_) {
+    QUERN_ASSERT(stage_ != Stage::all_sent);
+    if (stage_ == Stage::state) {
         wire::SnapshotChunk chunk;
         chunk.group = group_.group();
         chunk.snapshot_index = meta_.index;
@@ -50,7 +51,7 @@ void SnapshotSender::send_next() {
             chunk.ordinal = ordinal_++;
             return send(wire::FrameKind::snapshot_chunk, wire::encode(chunk));
         }
-        state_sent_ = true;
+        stage_ = Stage::bodies;
     }
     if (!wanted_.empty()) return send_bodies(bodies_of_a_chunk(wanted_));
     list_bodies();
@@ -121,7 +122,7 @@ void SnapshotSender::send_bodies(std::vector<BodyRef> bodies) {
                                env_.metrics.counter("snapshot_body_bytes_sent_total").add(bytes.size());
                                chunk.ordinal = ordinal_++;
                                chunk.bytes = bytes.flatten();
-                               last_sent_ = chunk.last;
+                               if (chunk.last) stage_ = Stage::all_sent;
                                send(wire::FrameKind::snapshot_chunk, wire::encode(chunk));
                            }));
 }

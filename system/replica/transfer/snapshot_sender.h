@@ -8,6 +8,7 @@
 
 #include "system/replica/group/group_replica.h"
 #include "system/replica/group/state_machine.h"
+#include "system/replica/transfer/copy_pace.h"
 #include "system/wire/peer_messages.h"
 
 namespace quern::replica {
@@ -18,7 +19,8 @@ public:
     using Ask =
         Callback<void(wire::FrameKind, wire::Encoded, Instant deadline, Callback<void(Result<wire::Frame>)> done)>;
     // `done` gets the snapshot's index, and whether the peer has installed it. It may destroy this object.
-    SnapshotSender(Env& env, GroupReplica& group, NodeId self, Ask ask, Callback<void(LogIndex, bool)> done);
+    SnapshotSender(Env& env, GroupReplica& group, NodeId self, NodeId peer, Ask ask,
+                   Callback<void(LogIndex, bool)> done);
     void start();
 
 private:
@@ -43,8 +45,9 @@ private:
     bool all_listed_ = false;
     bool names_first_ = false;
     uint64_t ordinal_ = 0;
-    bool state_sent_ = false;
-    bool last_sent_ = false;
+    enum class Stage : uint8_t { state, bodies, all_sent };
+    Stage stage_ = Stage::state;
+    CopyPace pace_;
     LifeGuard guard_;
 };
 

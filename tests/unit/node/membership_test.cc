@@ -1,112 +1,8 @@
 // Whole nodes join, drain, leave and are replaced.
-#include <fmt/format.h>
-#include <gtest/gtest.h>
+#include "tests/unit/node/site.h"
 
-#include <deque>
-#include <functional>
-
-#include "tests/unit/node/direct_client.h"
-
-namespace quern::sim {
+namespace quern::sim::site {
 namespace {
-
-using State = metadata::NodeStateKind;
-constexpr Duration patience = Duration::seconds(60);
-
-// Three founders and three spares, all with both roles.
-ClusterShape with_spares() { return {.storage_nodes = 6, .founders = 3, .balancers = 0}; }
-
-struct Site {
-    explicit Site(const ClusterShape& shape = with_spares(), uint64_t seed = 7)
-        : world({.seed = seed}), cluster(world, shape) {}
-
-    Machine& machine(uint32_t number) { return *cluster.storage_machines().at(number - 1); }
-    bool until(const std::function<bool()>& reached) {
-        for (const SimTime end = world.now() + patience; !reached(); world.run_for(Duration::milliseconds(20))) {
-            if (world.now() > end) return false;
-        }
-        return true;
-    }
-    // Waits until the cluster is healthy and knows the disks of its nodes.
-    bool settle() {
-        if (!cluster.wait_healthy(patience)) return false;
-        world.run_for(Duration::seconds(3));
-        return cluster.wait_healthy(patience);
-    }
-    // Returns the id under which the machine's node runs; 0 if it does not start.
-    NodeId started(uint32_t number) {
-        const auto runs = [&] { return cluster.node_on(machine(number)) != nullptr; };
-        return until(runs) ? cluster.node_on(machine(number))->id() : NodeId{};
-    }
-    NodeId join(uint32_t number) {
-        cluster.put_into_service(machine(number));
-        return started(number);
-    }
-    Error failed_join(uint32_t number) {
-        cluster.put_into_service(machine(number));
-        const bool failed = until([&] { return cluster.fails_to_start(machine(number)); });
-        return failed ? cluster.start_failures().back().error : Error(ErrorCode::ok);
-    }
-    void restart(std::initializer_list<uint32_t> numbers) {
-        for (const uint32_t number : numbers) machine(number).power_loss();
-        for (const uint32_t number : numbers) machine(number).start();
-    }
-
-    const metadata::Catalogue& catalogue() {
-        QUERN_ASSERT(until([this] { return cluster.leader_of(metadata_group) != nullptr; }));
-        return cluster.leader_of(metadata_group)->catalogue();
-    }
-    // Returns the status and the text of a page of the admin port.
-    std::string page(uint32_t number, const std::string& path) {
-        node::NodePages pages(machine(number).env(), *cluster.node_on(machine(number)));
-        const auto [status, type, text] = pages.page(path).value();
-        return fmt::format("{} {}", status, text);
-    }
-    bool drained(uint32_t number) {
-        return until([&] { return page(number, "/drained") == "200 drained\n"; });
-    }
-
-    // Asks as a new client of the machine `entrance`.
-    wire::Response ask(const std::string& queue, wire::Operation operation) {
-        const Endpoint at{machine(entrance).name(), client_port};
-        DirectClient& client = clients.emplace_back(world, fmt::format("c{}", clients.size()), at);
-        EXPECT_TRUE(client.connect()) << client.last_error.to_string();
-        return client.call(queue, std::move(operation)).value();
-    }
-    ErrorCode set_state(uint32_t node, State state, bool gone = false) {
-        return ask("", wire::SetNodeStateRequest{{NodeId(node), state, gone}}).error.code;
-    }
-    // Leaves a message in each of several queues, so that each group has some.
-    void send_messages() {
-        for (const char* queue : queues) {
-            EXPECT_EQ(ask(queue, wire::CreateQueueRequest{}).error.code, ErrorCode::ok);
-            EXPECT_EQ(ask(queue, send_request(queue)).error.code, ErrorCode::ok);
-        }
-    }
-    void expect_messages() {
-        wire::ReceiveRequest receive;
-        receive.messages_max = 10;
-        for (const char* queue : queues) {
-            const wire::Response response = ask(queue, receive);
-            ASSERT_EQ(response.error.code, ErrorCode::ok) << response.error.to_string();
-            const auto& messages = std::get<wire::ReceiveResponse>(response.body).messages;
-            ASSERT_EQ(messages.size(), 1u) << queue;
-            EXPECT_EQ(messages[0].content.text(), queue);
-        }
-    }
-    void move_off_the_founders() {
-        for (const uint32_t number : {4u, 5u, 6u}) ASSERT_EQ(join(number), NodeId(number));
-        entrance = 4;
-        for (const uint32_t number : {1u, 2u, 3u}) ASSERT_EQ(set_state(number, State::draining), ErrorCode::ok);
-        for (const uint32_t number : {1u, 2u, 3u}) ASSERT_TRUE(drained(number)) << page(number, "/drained");
-    }
-
-    static constexpr const char* queues[] = {"alpha", "beta", "gamma", "delta"};
-    World world;
-    Cluster cluster;
-    std::deque<DirectClient> clients;
-    uint32_t entrance = 1;
-};
 
 struct Members : testing::Test, Site {
     void SetUp() override { ASSERT_TRUE(settle()); }
@@ -200,6 +96,16 @@ TEST_F(Members, a_removed_node_that_returns_stops) {
     EXPECT_EQ(catalogue().nodes().size(), 4u);
 }
 
+// The other nodes say for a while that they reach it.
+TEST_F(Members, a_node_that_is_given_up_just_after_its_death_stays_lost_until_it_answers) {
+    machine(3).kill();
+    ASSERT_EQ(set_state(3, State::lost), ErrorCode::ok);
+    world.run_for(Duration::seconds(10));
+    EXPECT_EQ(catalogue().find_node(NodeId(3))->state, State::lost);
+    machine(3).start();
+    EXPECT_TRUE(until([this] { return catalogue().find_node(NodeId(3))->state == State::active; }));
+}
+
 TEST_F(Members, a_node_says_when_it_is_drained) {
     EXPECT_EQ(page(2, "/drained"), "503 the node is active; `quern cluster drain 2` empties it\n");
     ASSERT_EQ(join(4), NodeId(4));
@@ -241,62 +147,6 @@ TEST(Joiner, gets_one_id_whenever_it_is_killed) {
     EXPECT_GT(ids_not_known, 1u);
 }
 
-TEST(Founder, that_comes_late_takes_its_own_id_and_votes) {
-    Site site;
-    site.machine(3).kill();
-    site.world.run_for(Duration::seconds(10));
-    site.send_messages();
-    site.machine(3).start();
-    ASSERT_EQ(site.started(3), NodeId(3));
-    ASSERT_TRUE(site.settle());
-    EXPECT_EQ(site.catalogue().nodes().size(), 3u);
-    site.machine(2).kill();
-    site.world.run_for(Duration::seconds(3));
-    site.expect_messages();
-}
-
-// Two such nodes are a majority of their list, and would found a second cluster under the same id.
-TEST(Founder, that_the_running_cluster_does_not_list_is_told_to_join) {
-    Site site({.storage_nodes = 3, .founders = 1, .balancers = 0, .replication = 1});
-    ASSERT_TRUE(site.settle());
-    std::vector<metadata::NodeRecord> list(3, site.cluster.config_of(site.machine(1)).nodes.at(0));
-    for (const uint32_t number : {2u, 3u}) {
-        list[number - 1].id = NodeId(number);
-        list[number - 1].host = site.machine(number).name();
-    }
-    for (const uint32_t number : {2u, 3u}) {
-        node::Config& config = site.cluster.config_of(site.machine(number));
-        config.nodes = list;
-        config.self = NodeId(number);
-        config.join.clear();
-        site.cluster.put_into_service(site.machine(number));
-    }
-    ASSERT_TRUE(site.until([&] { return site.cluster.start_failures().size() == 2; }));
-    const std::string& said = site.cluster.start_failures().back().error.detail;
-    EXPECT_NE(said.find("replace `node` and `[[nodes]]` by `join`"), std::string::npos) << said;
-}
-
-// The one that is down may be the only one that knows of an earlier disk under this id.
-TEST(Founder, that_comes_late_does_not_count_itself) {
-    Site site;
-    site.machine(3).kill();
-    site.world.run_for(Duration::seconds(10));
-    site.machine(2).kill();
-    site.machine(3).start();
-    site.world.run_for(Duration::seconds(10));
-    EXPECT_EQ(site.cluster.node_on(site.machine(3)), nullptr);
-    site.machine(2).start();
-    EXPECT_EQ(site.started(3), NodeId(3));
-}
-
-TEST(Founder, is_not_healthy_before_there_is_a_catalogue) {
-    Site site;
-    const auto leader = [&] { return site.cluster.leader_of(metadata_group); };
-    ASSERT_TRUE(site.world.run_until([&] { return leader() != nullptr; }, patience));
-    ASSERT_FALSE(leader()->catalogue().bootstrapped());
-    EXPECT_FALSE(leader()->healthy());
-}
-
 ClusterShape at_first_level() {
     ClusterShape shape = with_spares();
     shape.first_level = metadata::fixed_level;
@@ -333,4 +183,4 @@ TEST(Level, rises_by_itself_when_no_node_has_restarted_for_a_while) {
 }
 
 }  // namespace
-}  // namespace quern::sim
+}  // namespace quern::sim::site

@@ -61,6 +61,18 @@ TEST(MembershipStep, a_group_shrinks_without_learners) {
     expect_proposal(next_membership_step(leading(), nodes({1})), nodes({1}), {});
 }
 
+TEST(MembershipStep, a_group_shrinks_only_when_one_who_stays_has_all_bodies) {
+    MembershipState state = leading();
+    state.lacks_bodies = true;
+    EXPECT_TRUE(next_membership_step(state, nodes({1})).reason.starts_with("node 1 lacks messages"));
+    expect_proposal(next_membership_step(state, nodes({1, 2})), nodes({1, 2}), {});
+    state.peers[0].lacks_bodies = true;
+    EXPECT_TRUE(next_membership_step(state, nodes({1, 2})).reason.starts_with("node 2 lacks messages"));
+    state.lacks_bodies = false;
+    EXPECT_EQ(next_membership_step(state, nodes({2})).kind, Kind::wait);
+    expect_proposal(next_membership_step(state, nodes({1, 2})), nodes({1, 2}), {});
+}
+
 TEST(MembershipStep, a_leader_that_leaves_names_a_voter_that_stays_and_is_ready) {
     MembershipState state = leading(nodes({4}));
     EXPECT_FALSE(next_membership_step(state, nodes({1, 2, 4})).successor);

@@ -62,7 +62,8 @@ struct Sending : OneVoter {
             machine.env().loop.post([answer = frame_of(wire::FrameKind::snapshot_reply, wire::encode(reply)),
                                      done = std::move(done)]() mutable { done(std::move(answer)); });
         };
-        SnapshotSender sender(machine.env(), *life->group, NodeId(1), ask, [&](LogIndex, bool ok) { installed = ok; });
+        SnapshotSender sender(machine.env(), *life->group, NodeId(1), NodeId(2), ask,
+                              [&](LogIndex, bool ok) { installed = ok; });
         sender.start();
         EXPECT_TRUE(world.run_until([&] { return installed; }, Duration::seconds(60)));
         EXPECT_LE(turns.most(), 16u);

@@ -1,0 +1,30 @@
+// Remembers which groups the planner has disturbed lately, so that it leaves them alone for a while. Pure.
+#pragma once
+
+#include <map>
+
+#include "system/base/tuning.h"
+#include "system/metadata/planner.h"
+
+namespace quern::replica {
+
+class GroupRests {
+public:
+    void moves(GroupId group, Instant now) { moved_[group] = now; }
+    void changes_leader(GroupId group, Instant now) { handed_over_[group] = now; }
+    // Names the groups that still rest.
+    void add_to(metadata::PlannerInput& input, Instant now, const Tuning& tuning) const {
+        for (const auto& [group, at] : moved_) {
+            if (now - at < tuning.moved_group_rest) input.moved_lately.insert(group);
+        }
+        for (const auto& [group, at] : handed_over_) {
+            if (now - at < tuning.leader_rest) input.handed_over_lately.insert(group);
+        }
+    }
+
+private:
+    std::map<GroupId, Instant> moved_;
+    std::map<GroupId, Instant> handed_over_;
+};
+
+}  // namespace quern::replica
