@@ -192,7 +192,9 @@ void RaftRules::identity(Who who, uint64_t disk) {
 
 void RaftRules::configuration(Who who, Term term, Members members, LogIndex commit, Term commit_term) {
     Group& g = groups_[who.group];
-    if (g.configuration > commit && g.configuration < members.index) {
+    // That of an earlier term may have been overwritten. If it was not, the next rule covers it.
+    if (std::exchange(g.configuration_term, term) == term && g.configuration > commit &&
+        g.configuration < members.index) {
         found("R12", fmt::format("{} appends a configuration at {} while that at {} is not committed",
                                  replica_name(who), members.index.value, g.configuration.value));
     }

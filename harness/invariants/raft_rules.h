@@ -102,6 +102,7 @@ private:
         std::map<std::pair<LogIndex, Term>, uint64_t> other_payloads;
         std::map<Term, NodeId> leaders;
         LogIndex configuration;  // the latest that was appended
+        Term configuration_term;
     };
     struct Replica {
         LogIndex applied;

@@ -35,6 +35,7 @@ enum class Drill : uint8_t {
     repetitions,
     snapshots,
     grow_and_shrink,
+    hard_moves,
     count
 };
 
@@ -78,6 +79,7 @@ constexpr std::array<DrillKind, drill_count> drill_kinds = {{
     {"repetitions", 0, 1, 2, true},
     {"snapshots", 0, 2, 0, true},
     {"grow and shrink", 0, 2, 1, true},
+    {"hard moves", 0, 1, 1, true},
 }};
 
 constexpr const DrillKind& kind_of(Drill drill) { return drill_kinds[static_cast<size_t>(drill)]; }

@@ -256,10 +256,16 @@ void make_calm(RunPlan& plan, const Swarm& w) {
     plan.latency_us = std::min<int64_t>(plan.latency_us, 500);
     plan.sync_us = std::min<int64_t>(plan.sync_us, 1'000);
     plan.segment_kib = std::min<int64_t>(plan.segment_kib, 256);
-    if (plan.drill != static_cast<int64_t>(Drill::grow_and_shrink)) return;
-    plan.founders = plan.replication = plan.zones = 3;
-    plan.storage_nodes = 6;
-    plan.replace_after_ms = 5'000;
+    if (plan.drill == static_cast<int64_t>(Drill::grow_and_shrink)) {
+        plan.founders = plan.replication = plan.zones = 3;
+        plan.storage_nodes = 6;
+        plan.replace_after_ms = 5'000;
+    } else if (plan.drill == static_cast<int64_t>(Drill::hard_moves)) {
+        plan.founders = plan.replication = 3;
+        plan.storage_nodes = 5;
+        plan.data_groups = 6;
+        plan.replace_after_ms = 5'000;
+    }
 }
 
 }  // namespace

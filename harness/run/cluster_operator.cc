@@ -30,8 +30,10 @@ wire::Request state_change(NodeId node, NodeStateKind state, bool gone = false) 
 
 }  // namespace
 
-bool ClusterOperator::prepare() {
-    return administrator_.ask(setting(Setting::replace_after_ms, bed_.plan().replace_after_ms)).has_value();
+bool ClusterOperator::prepare() { return set(Setting::replace_after_ms, bed_.plan().replace_after_ms); }
+
+bool ClusterOperator::set(Setting which, int64_t value) {
+    return administrator_.ask(setting(which, value)).has_value();
 }
 
 void ClusterOperator::start(Duration within) {
@@ -144,10 +146,25 @@ std::string ClusterOperator::unfinished() {
     return {};
 }
 
+Duration ClusterOperator::silence_until_lost() const {
+    return std::max(Duration::milliseconds(bed_.plan().replace_after_ms), bed_.cluster().shape().ping_interval * 6);
+}
+
+void ClusterOperator::check_receivers() {
+    if (catalogue() == nullptr) return;
+    std::map<NodeId, size_t> receives;
+    for (const metadata::GroupRecord& group : catalogue()->groups()) {
+        for (const NodeId node : group.target) receives[node] += metadata::has(group.replicas, node) ? 0 : 1;
+    }
+    for (const auto& [node, groups] : receives) {
+        if (groups <= bed_.cluster().shape().tuning.groups_received_at_once) continue;
+        bed_.found("L30", fmt::format("node {} receives {} groups at once", node.value, groups));
+    }
+}
+
 bool ClusterOperator::await_targets() {
     // A planner that has just taken office waits for three pings, and a node that has died may be lost only now.
-    const Duration rest =
-        bed_.cluster().shape().ping_interval * 8 + Duration::milliseconds(bed_.plan().replace_after_ms);
+    const Duration rest = bed_.cluster().shape().ping_interval * 8 + silence_until_lost();
     const sim::SimTime limit = bed_.now() + moved_within + rest;
     sim::SimTime changed = bed_.now();
     CatalogueVersion version;
@@ -159,6 +176,7 @@ bool ClusterOperator::await_targets() {
             return false;
         }
         supervisor_.wait(Duration::milliseconds(200));
+        check_receivers();
         left = unfinished();
         if (!left.empty() || std::exchange(version, catalogue()->placement_version()) != version) changed = bed_.now();
     }

@@ -25,8 +25,11 @@ public:
     // Waits until the groups are where they should be, and the planner rests. Then removes the nodes that are drained.
     void settle();
 
+    Duration silence_until_lost() const;
+
     // These wait for their answer.
     bool set_state(NodeId node, metadata::NodeStateKind state);
+    bool set(metadata::Setting setting, int64_t value);
     bool await_targets();
 
 private:
@@ -36,6 +39,7 @@ private:
     bool runs(const metadata::NodeRecord& node);
     std::string unfinished();
     std::string misplaced(const metadata::GroupRecord& group);
+    void check_receivers();
     void check_empty(const sim::Machine& machine);
 
     TestBed& bed_;

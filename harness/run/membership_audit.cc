@@ -1,5 +1,7 @@
 #include "harness/run/membership_audit.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 namespace quern::harness {
@@ -57,9 +59,36 @@ void MembershipAudit::check_append(NodeId self, const raft::Message& message) {
                                       message.to.value, message.commit.value));
 }
 
+void MembershipAudit::check_order(NodeId self, GroupId group, const raft::Raft& raft) {
+    const LogIndex index = raft.configuration_index();
+    std::vector<NodeId> changed;
+    std::ranges::set_symmetric_difference(raft.configuration().voters, raft.configuration_at(index.prev()).voters,
+                                          std::back_inserter(changed));
+    const LogIndex commit = raft.status().commit;
+    const Term commit_term = raft.term_at(commit) == raft.term() ? raft.term() : Term{};
+    cluster_.rules().configuration({self, group}, raft.term(), {index, changed.size(), raft.configuration().joint()},
+                                   commit, commit_term);
+}
+
+void MembershipAudit::check_majorities(NodeId self, GroupId group, const raft::Raft& raft) {
+    std::vector<NodeId> heard{self};
+    for (const raft::PeerStatus& peer : raft.peers()) {
+        if (peer.active) heard.push_back(peer.id);
+    }
+    for (const std::vector<NodeId>* voters : {&raft.configuration().voters, &raft.configuration().voters_old}) {
+        const auto live = std::ranges::count_if(heard, [&](NodeId node) { return raft::contains(*voters, node); });
+        if (voters->empty() || static_cast<size_t>(live) > voters->size() / 2) continue;
+        cluster_.found("R25", fmt::format("{} proposes {} voters of whom {} answer", replica_name(self, group),
+                                          voters->size(), live));
+    }
+}
+
 void MembershipAudit::changes_members(NodeId self, GroupId group) {
     const raft::Raft* raft = cluster_.core(self, group);
-    if (raft == nullptr || !raft->configuration().joint()) return;
+    if (raft == nullptr) return;
+    check_order(self, group, *raft);
+    check_majorities(self, group, *raft);
+    if (!raft->configuration().joint()) return;
     ++swaps_;
     const LogIndex needed = groups_[group].committed_at;
     for (const NodeId voter : raft->configuration().voters) {

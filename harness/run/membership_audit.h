@@ -1,5 +1,6 @@
 // Checks how replicas come and go: newcomers have no past (R23), a replica is erased only when its group has settled
 // without it (R24), and a learner gets only what is committed, and votes only once it holds the log (R25).
+// Members change one step at a time (R12), and only while those who decide on it answer (R25).
 #pragma once
 
 #include <map>
@@ -36,6 +37,8 @@ private:
         Term erased_in;
         LogIndex erased_after;  // the group's latest configuration then
     };
+    void check_order(NodeId self, GroupId group, const raft::Raft& raft);
+    void check_majorities(NodeId self, GroupId group, const raft::Raft& raft);
     void check_append(NodeId self, const raft::Message& message);
 
     AuditedCluster& cluster_;

@@ -38,6 +38,7 @@ bool RunDrill::perform() {
         case Drill::hostile: hostile(); break;
         case Drill::leader_dies: leader_dies(); break;
         case Drill::grow_and_shrink: grow_and_shrink(); break;
+        case Drill::hard_moves: hard_moves(); break;
         default: one_group(drill);
     }
     judged_ = judged_ || phases_tell(bed_.history());

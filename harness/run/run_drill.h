@@ -36,6 +36,7 @@ private:
     void hostile();          // H5: all attacks of the plan at once, and nothing else
     void leader_dies();      // L1: the leader of a loaded group is killed, stands still, or looks dead to one follower
     void grow_and_shrink();  // L29, L31: nodes join, lose a disk, are cut off and leave, under a steady load
+    void hard_moves();  // L29, L30, L32: groups move over links that are slow or break, and shrink beside dead nodes
 
     void one_group(Drill drill);  // group_drills.h
     bool perform_on(const GroupDrill& on, Drill drill);

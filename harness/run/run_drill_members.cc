@@ -24,7 +24,7 @@ std::pair<size_t, size_t> spread_of(sim::Cluster& cluster) {
 }
 
 // Cuts the first zone off for longer than it takes to lose a node. Each group must go on, and nothing may be copied.
-void cut_a_zone(const GroupDrill& drill) {
+void cut_a_zone(const GroupDrill& drill, Duration until_lost) {
     sim::Cluster& cluster = drill.bed.cluster();
     const uint64_t swaps = drill.bed.auditor().members().swaps();
     const auto cut = [&](bool on) {
@@ -33,8 +33,7 @@ void cut_a_zone(const GroupDrill& drill) {
         }
     };
     cut(true);
-    drill.supervisor.wait(Duration::milliseconds(drill.bed.plan().replace_after_ms) +
-                          cluster.shape().ping_interval * 8);
+    drill.supervisor.wait(until_lost + cluster.shape().ping_interval * 8);
     if (!drill.ground.send_one() && drill.good())
         drill.bed.found("L29", "a queue does not work without one of three zones");
     if (drill.bed.auditor().members().swaps() > swaps) drill.bed.found("L30", "groups move because a zone is cut off");
@@ -50,6 +49,7 @@ void RunDrill::grow_and_shrink() {
     if (bed_.plan().founders == 0 || !all_is_well()) return;
     const GroupDrill drill{bed_, supervisor_, ground_, {}, {}};
     ClusterOperator members(bed_, faults_, supervisor_, crew_);
+    if (!members.set(metadata::Setting::balance, static_cast<int64_t>(metadata::Balance::on))) return;
     SteadyLoad& steady = ground_.usual_load();
     ground_.phase("at_rest", Duration::seconds(4));
     for (const sim::Machine* machine : storage) cluster.put_into_service(*machine);
@@ -67,7 +67,7 @@ void RunDrill::grow_and_shrink() {
     wiped.power_loss(sim::CrashLoss::everything);
     wiped.disk().platter().wipe();
     wiped.start();
-    if (members.await_targets() && drill.good()) cut_a_zone(drill);
+    if (members.await_targets() && drill.good()) cut_a_zone(drill, members.silence_until_lost());
     for (size_t i = 0; i < static_cast<size_t>(bed_.plan().founders) && drill.good(); ++i) {
         if (members.set_state(cluster.host_on(*storage[i])->self(), metadata::NodeStateKind::draining)) continue;
         if (drill.good()) bed_.found("L29", storage[i]->name() + " cannot be drained");

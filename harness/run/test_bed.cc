@@ -1,5 +1,6 @@
 #include "harness/run/test_bed.h"
 
+#include "harness/plan/drill.h"
 #include "harness/plan/node_limits.h"
 
 namespace quern::harness {
@@ -32,7 +33,7 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
     shape.storage_nodes = static_cast<uint32_t>(plan.storage_nodes);
     shape.founders = static_cast<uint32_t>(plan.founders);
     shape.zones = static_cast<uint32_t>(plan.zones);
-    if (plan.founders > 0) shape.balance = metadata::Balance::on;
+    if (plan.member_changes > 0) shape.balance = metadata::Balance::on;  // drills switch it on when they begin
     shape.balancers = static_cast<uint32_t>(plan.balancers);
     shape.data_groups = static_cast<uint32_t>(plan.data_groups);
     shape.replication = static_cast<uint32_t>(plan.replication);
@@ -52,6 +53,11 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
     shape.body_read_bytes = limits.resources.body_read_bytes;
     shape.descriptors_max = limits.resources.descriptors_max;
     shape.tuning = limits.tuning;
+    if (plan.founders > 0) {  // no run lasts as long as these
+        shape.tuning.leader_rest = std::min(shape.tuning.leader_rest, Duration::seconds(5));
+        shape.tuning.load_period = std::min(shape.tuning.load_period, Duration::seconds(10));
+    }
+    if (plan.drill == static_cast<int64_t>(Drill::hard_moves)) shape.tuning.bodies_per_chunk = 4;  // for many chunks
     shape.tables = limits.tables;
     if (plan.sessions_max > 0) shape.tables.group.sessions.sessions_max = static_cast<size_t>(plan.sessions_max);
     shape.disk.sync.least = Duration::microseconds(plan.sync_us);

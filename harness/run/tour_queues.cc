@@ -177,9 +177,9 @@ void Tours::cluster() {
     const auto status = ask<wire::ClusterStatusResponse>(wire::ClusterStatusRequest{});
     if (!calm() || !has_usual_limits(plan)) return;
     expect(counted() != before || status.queues == before.second, "the cluster's status counts the queues wrong");
-    expect(std::ssize(status.nodes) == (plan.founders > 0 ? plan.founders : plan.storage_nodes) &&
-               std::ssize(status.groups) == plan.data_groups + 1 && status.healthy && status.version &&
-               status.users > 0 && status.cluster != ClusterId{},
+    const int64_t nodes = plan.founders > 0 ? plan.founders : plan.storage_nodes;
+    expect(std::ssize(status.nodes) == nodes && std::ssize(status.groups) == plan.data_groups + 1 && status.healthy &&
+               status.version && status.users > 0 && status.cluster != ClusterId{},
            "the cluster's status lacks nodes, groups or users, or is not healthy");
     for (const auto& node : status.nodes) {
         expect(node.reachable && node.secrets.size() == 1 &&
@@ -191,7 +191,7 @@ void Tours::cluster() {
     for (const auto& group : status.groups) {
         const replica::ReplicaHost* leader = bed_.cluster().leader_of(group.id);
         expect(leader != nullptr && leader->self() == group.leader && group.term && group.commit &&
-                   std::ssize(group.replicas) == (group.id == metadata_group ? plan.storage_nodes : plan.replication),
+                   std::ssize(group.replicas) == (group.id == metadata_group ? nodes : plan.replication),
                "the cluster's status has a group wrong");
         for (const auto& replica : group.replicas) {
             expect(replica.reachable && replica.applied && replica.leader == (replica.node == group.leader),

@@ -19,8 +19,8 @@ TEST(Oddities, are_faults_that_strike_nobody_and_limits_that_cannot_work) {
 }
 
 TEST(Oddities, a_drill_that_does_not_exist_is_an_error) {
-    EXPECT_TRUE(RunPlan::parse("drill 23").has_value());
-    EXPECT_FALSE(RunPlan::parse("drill 24").has_value());
+    EXPECT_TRUE(RunPlan::parse("drill 25").has_value());
+    EXPECT_FALSE(RunPlan::parse("drill 26").has_value());
 }
 
 }  // namespace
