@@ -117,6 +117,21 @@ wait_healthy() {
     exit 1
 }
 
+# wait_placed NAME NODES [TEXT]: waits until so many nodes are active and have replicas, no group moves, and the
+# cluster's status in JSON has the text.
+wait_placed() {
+    local until=$((SECONDS + 300)) status
+    while [ $SECONDS -lt $until ]; do
+        sleep 0.1
+        status=$(quern "$1" cluster status --json --timeout 5 2>/dev/null) || continue
+        [[ $status = *'"healthy":true'* && $status = *"${3:-}"* && ! $status =~ \"target\":\[[0-9] ]] || continue
+        [ "$(grep -o '"state":"active","zone":"[^"]*","replicas":[1-9]' <<<"$status" | wc -l)" -ne "$2" ] || return 0
+    done
+    echo "the groups were not in place within 300 s; the logs end with:" >&2
+    tail -n 5 "$folder/$1"/node*.log >&2
+    exit 1
+}
+
 # cpu_us_of PROCESS...: prints the CPU time that all their threads have used.
 cpu_us_of() {
     local process
