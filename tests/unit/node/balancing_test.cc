@@ -36,6 +36,17 @@ TEST_F(Balancing, a_node_that_was_restarted_leads_its_share_again_after_a_while)
     EXPECT_TRUE(until([this] { return led_by(1) == 2 && led_by(2) == 2 && led_by(3) == 2; }));
 }
 
+// The other nodes say for a while that they reach it.
+TEST_F(Balancing, a_node_that_is_given_up_just_after_its_death_stays_lost_until_it_answers) {
+    ASSERT_NE(cluster.leader_of(metadata_group)->self(), NodeId(3));
+    machine(3).kill();
+    ASSERT_EQ(set_state(3, State::lost), ErrorCode::ok);
+    world.run_for(Duration::seconds(10));
+    EXPECT_EQ(catalogue().find_node(NodeId(3))->state, State::lost);
+    machine(3).start();
+    EXPECT_TRUE(until([this] { return catalogue().find_node(NodeId(3))->state == State::active; }));
+}
+
 TEST_F(Balancing, an_idle_cluster_wants_fewer_nodes_after_a_while) {
     for (const uint32_t number : {4u, 5u}) ASSERT_EQ(join(number), NodeId(number));
     ASSERT_TRUE(until([this] { return planner_shows("quern_nodes_wanted 5\n"); }));

@@ -96,14 +96,15 @@ TEST_F(Members, a_removed_node_that_returns_stops) {
     EXPECT_EQ(catalogue().nodes().size(), 4u);
 }
 
-// The other nodes say for a while that they reach it.
-TEST_F(Members, a_node_that_is_given_up_just_after_its_death_stays_lost_until_it_answers) {
+// A planner once missed one node of a zone that was cut off ten seconds before the other, and replaced both (L30).
+TEST_F(Members, no_node_is_lost_before_others_that_failed_with_it_can_be_missed) {
+    ASSERT_EQ(ask("", wire::SetClusterRequest{{metadata::Setting::replace_after_ms, 1000}}).error.code, ErrorCode::ok);
+    ASSERT_NE(cluster.leader_of(metadata_group)->self(), NodeId(3));
     machine(3).kill();
-    ASSERT_EQ(set_state(3, State::lost), ErrorCode::ok);
-    world.run_for(Duration::seconds(10));
+    world.run_for(cluster.shape().ping_interval * 5);
+    EXPECT_EQ(catalogue().find_node(NodeId(3))->state, State::active);
+    world.run_for(cluster.shape().ping_interval * 5);
     EXPECT_EQ(catalogue().find_node(NodeId(3))->state, State::lost);
-    machine(3).start();
-    EXPECT_TRUE(until([this] { return catalogue().find_node(NodeId(3))->state == State::active; }));
 }
 
 TEST_F(Members, a_node_says_when_it_is_drained) {
