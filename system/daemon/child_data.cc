@@ -64,7 +64,7 @@ Result<void> check_none_left_out(const DaemonConfig& config, uint32_t count) {
 }
 
 bool founder_must_join(const DaemonConfig& config, uint32_t count) {
-    if (config.node.role == node::Role::balancer || config.node.nodes.size() != 1) return false;
+    if (config.node.role == node::Role::balancer || config.node.nodes.empty()) return false;
     if (const Result<NodeId> first = node_in(config.data_directory); !first || *first) return false;
     for (uint32_t child = 2; child <= count; ++child) {
         const Result<NodeId> node = node_in(child_directory(config.data_directory, child));

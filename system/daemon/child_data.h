@@ -18,8 +18,8 @@ bool holds_removed_node(const std::string& directory);
 // Checks that no node would be abandoned if only `count` children ran. The error invalid_argument says what to do.
 Result<void> check_none_left_out(const DaemonConfig& config, uint32_t count);
 
-// True if the only founder has an empty directory, while another child shows that the cluster exists. Such a founder
-// asks nobody, and would found a second cluster.
+// True if a founder has an empty directory, while another child shows that the cluster exists. The founder would ask
+// only its list, in which nobody else may know of it any more.
 bool founder_must_join(const DaemonConfig& config, uint32_t count);
 
 }  // namespace quern::daemon

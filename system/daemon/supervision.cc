@@ -29,6 +29,12 @@ int Supervision::complain(const Error& error, int status) const {
 
 int Supervision::failed(const Error& error, Phase phase, const DaemonConfig& config) const {
     const int status = is_child() ? child_status(error, phase) : status_failed;
+    if (status == status_hopeless && child == 1) {
+        complain(error, status);
+        fmt::print(stderr, "[{}] quernd: if you empty {}, keep the folders child-*: they hold other nodes\n", speaker(),
+                   config.data_directory);
+        return status;
+    }
     if (status != status_removed) return complain(error, status);
     note_removal(config.data_directory);
     return was_removed(config);

@@ -64,7 +64,7 @@ TEST_F(ChildData, a_directory_without_an_id_holds_nothing_but_a_damaged_one_may)
     EXPECT_TRUE(refuses(1, "whose superblock cannot be read"));
 }
 
-TEST_F(ChildData, a_single_founder_founds_no_second_cluster_beside_its_children) {
+TEST_F(ChildData, a_founder_founds_no_second_cluster_beside_its_children) {
     put_node(2, 0);
     EXPECT_FALSE(founder_must_join(config, 2));
     put_node(2, 2);
@@ -73,7 +73,7 @@ TEST_F(ChildData, a_single_founder_founds_no_second_cluster_beside_its_children)
     EXPECT_FALSE(founder_must_join(config, 2));
     put_node(1, 0);
     config.node.nodes.resize(3);
-    EXPECT_FALSE(founder_must_join(config, 2));
+    EXPECT_TRUE(founder_must_join(config, 2));
 }
 
 }  // namespace
