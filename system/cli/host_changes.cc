@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "system/cli/cluster_members.h"
 
 namespace quern::cli {
@@ -68,6 +70,17 @@ Result<void> change_host(Session& session, const HostOrder& order) {
     Result<void> done =
         set_states(session, *nodes, gone ? metadata::NodeStateKind::lost : state_after(order.change), false);
     if (done && (gone || order.wait)) done = wait_until_all_empty(session, *nodes, gone, order.json);
+    if (done && order.wait && order.change == HostChange::drain) {
+        const Result<metadata::Nodes> now = checked_nodes(session, order);
+        if (!now) return fail(now.error());
+        if (!std::ranges::includes(*nodes, *now)) {
+            return fail(
+                Error(ErrorCode::invalid_argument, fmt::format("a node has joined on host {} meanwhile, and may hold "
+                                                               "replicas: run this command again",
+                                                               order.host))
+                    .with_advice());
+        }
+    }
     if (done && gone) done = set_states(session, *nodes, metadata::NodeStateKind::removed, true);
     if (done) print_host(order, *nodes);
     return done;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 namespace quern::cli {
 
@@ -24,17 +25,27 @@ bool is_replaced(const ClusterStatus& status, const metadata::NodeRecord& node) 
 Result<void> check_host_drain(const ClusterStatus& status, const std::string& host) {
     size_t leaving = 0;
     size_t staying = 0;
+    std::set<std::string> hosts;
     for (const ClusterStatus::Node& node : status.nodes) {
-        if (node.record.storage && node.record.state == NodeState::active)
-            ++(node.record.host == host ? leaving : staying);
+        if (!node.record.storage || node.record.state != NodeState::active) continue;
+        ++(node.record.host == host ? leaving : staying);
+        hosts.insert(node.record.host);
     }
     if (leaving == 0) return {};
     if (!status.settings) return fail(ErrorCode::unavailable, "the leader of the metadata group does not answer");
-    if (staying >= status.settings->replication) return {};
+    const uint32_t replication = status.settings->replication;
+    if (staying >= replication && hosts.size() == replication) {
+        return refuse_host(
+            ErrorCode::invalid_argument,
+            fmt::format("replication is {}, and without host {} only {} would be left, so replicas would "
+                        "share a host: add one first, or drain the nodes by their numbers",
+                        replication, host, hosts.size() - 1));
+    }
+    if (staying >= replication) return {};
     return refuse_host(ErrorCode::invalid_argument,
                        fmt::format("replication is {}, and without host {} only {} of the nodes would stay active: add "
                                    "nodes on other hosts first",
-                                   status.settings->replication, host, staying));
+                                   replication, host, staying));
 }
 
 Result<void> check_node_of_host(const ClusterStatus& status, const ClusterStatus::Node& node, HostChange change) {
@@ -59,7 +70,8 @@ Result<metadata::Nodes> nodes_to_change(const ClusterStatus& status, const std::
         const bool removed = node.record.state == NodeState::removed;
         known = known || !removed || change == HostChange::remove || change == HostChange::remove_lost;
         if (removed || is_replaced(status, node.record)) continue;
-        if (change == HostChange::undrain && node.record.state == NodeState::lost) continue;
+        const bool needs_it_alive = change == HostChange::drain || change == HostChange::undrain;
+        if (needs_it_alive && node.record.state == NodeState::lost) continue;
         if (Result<void> fit = check_node_of_host(status, node, change); !fit) return fail(std::move(fit.error()));
         nodes.push_back(node.record.id);
     }

@@ -33,6 +33,8 @@ protected:
 };
 
 TEST_F(HostNodes, a_drain_must_leave_enough_nodes_on_other_hosts) {
+    EXPECT_TRUE(verdict(HostChange::drain).starts_with("replication is 2, and without host a only 1 would be left"));
+    node(4).host = "c";
     EXPECT_EQ(verdict(HostChange::drain), "12");
     node(4).state = State::draining;
     EXPECT_TRUE(verdict(HostChange::drain).starts_with("replication is 2, and without host a only 1 of"));
@@ -64,9 +66,11 @@ TEST_F(HostNodes, a_host_is_not_lost_while_one_node_answers) {
 TEST_F(HostNodes, lost_nodes_are_not_made_active_and_replaced_ones_are_left_alone) {
     node(1).state = State::lost;
     EXPECT_EQ(verdict(HostChange::undrain), "2");
-    EXPECT_EQ(verdict(HostChange::drain), "12");
-    node(2).peer_port = node(1).peer_port;
+    node(4).host = "c";
     EXPECT_EQ(verdict(HostChange::drain), "2");
+    EXPECT_EQ(verdict(HostChange::remove_lost), "12");
+    node(2).peer_port = node(1).peer_port;
+    EXPECT_EQ(verdict(HostChange::remove_lost), "2");
 }
 
 TEST_F(HostNodes, a_removal_may_be_repeated_but_the_host_must_be_known) {
