@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ranges>
 
 #include "system/metadata/catalogue_state.h"
 #include "system/metadata/validate.h"
@@ -29,7 +28,7 @@ quern::Result<void> validate_place(const NodeRecord& node) {
 }
 
 const NodeRecord* find_by_uuid(const CatalogueState& state, const NodeUuid& uuid) {
-    for (const NodeRecord& node : std::views::values(state.nodes)) {
+    for (const auto& [id, node] : state.nodes) {
         if (uuid && node.uuid == uuid) return &node;
     }
     return nullptr;
@@ -70,7 +69,7 @@ std::optional<Error> refuses_removal(const CatalogueState& state, const NodeReco
     }
     size_t needed = 0;
     size_t unerased = 0;
-    for (const GroupRecord& group : std::views::values(state.groups)) {
+    for (const auto& [number, group] : state.groups) {
         if (has(group.held, node.id)) ++(has(group.leaving, node.id) ? unerased : needed);
     }
     if (needed > 0) {
@@ -110,7 +109,7 @@ std::optional<Error> refuses_setting(const CatalogueState& state, const SetClust
 
 size_t CatalogueState::count_nodes(NodeStateKind state) const {
     return static_cast<size_t>(std::ranges::count_if(
-        std::views::values(nodes), [state](const NodeRecord& node) { return node.storage && node.state == state; }));
+        nodes, [state](const auto& node) { return node.second.storage && node.second.state == state; }));
 }
 
 NodeRecord CatalogueState::update_node(NodeRecord record) {
@@ -153,8 +152,8 @@ CatalogueState::Result CatalogueState::run(const Join& command) {
     if (const NodeRecord* known = find_by_uuid(*this, record.uuid)) {
         return known->state == NodeStateKind::removed ? Result(was_removed(known->id)) : Result(*known);
     }
-    const auto present = std::ranges::count_if(
-        std::views::values(nodes), [](const NodeRecord& node) { return node.state != NodeStateKind::removed; });
+    const auto present =
+        std::ranges::count_if(nodes, [](const auto& node) { return node.second.state != NodeStateKind::removed; });
     if (static_cast<size_t>(present) >= limits::nodes_max) {
         return Error(ErrorCode::over_limit,
                      fmt::format("a cluster has at most {} nodes: remove one first", limits::nodes_max));
@@ -164,7 +163,7 @@ CatalogueState::Result CatalogueState::run(const Join& command) {
                      fmt::format("at most {} nodes can join a cluster in its life", limits::node_records_max));
     }
     raise_version();
-    for (NodeRecord before : std::views::values(nodes)) {
+    for (auto [id, before] : nodes) {
         const bool in_use = before.state == NodeStateKind::active || before.state == NodeStateKind::draining;
         if (!in_use || !before.has_address_of(record)) continue;
         before.state = NodeStateKind::lost;
@@ -190,7 +189,7 @@ CatalogueState::Result CatalogueState::run(const SetNodeState& command) {
     }
     if (refused) return std::move(*refused);
     raise_version();
-    for (GroupRecord group : std::views::values(groups)) {
+    for (auto [id, group] : groups) {
         if (command.state != NodeStateKind::removed || std::erase(group.leaving, record.id) == 0) continue;
         std::erase(group.held, record.id);
         update_group(std::move(group));
