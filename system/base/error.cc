@@ -71,6 +71,7 @@ constexpr Row error_table[] = {
      {"outcome_unknown", unknown, true, "it may have been done; only with the same token is it safe to repeat"}},
     {ErrorCode::shutting_down, {"shutting_down", no, true, "use another endpoint"}},
     {ErrorCode::group_does_not_exist, {"group_does_not_exist", no, true, "refresh the catalogue"}},
+    {ErrorCode::queue_moving, {"queue_moving", no, true, "ask again with the same token"}},
     {ErrorCode::protocol_error, {"protocol_error", no, false, ""}},
     {ErrorCode::protocol_version, {"protocol_version", no, false, "use a client of a matching version"}},
     {ErrorCode::frame_too_large, {"frame_too_large", no, false, "send less in one request"}},

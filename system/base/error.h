@@ -64,6 +64,7 @@ enum class ErrorCode : uint16_t {
     outcome_unknown = 306,
     shutting_down = 307,
     group_does_not_exist = 308,
+    queue_moving = 309,  // the group has closed the queue, or may have given it away; this attempt did nothing
     // Protocol.
     protocol_error = 400,
     protocol_version = 401,

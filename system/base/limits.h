@@ -28,10 +28,11 @@ constexpr size_t secret_bytes_min = 16;          // of the administrator; other 
 constexpr size_t secret_bytes_max = 128;         // of an access key, in clear
 constexpr size_t secret_sealed_bytes_max = 256;  // the same encrypted
 constexpr size_t grants_per_user_max = 64;
-constexpr size_t nodes_max = 64;           // that were not removed
-constexpr size_t node_records_max = 2048;  // removed ones included
+constexpr size_t founders_max = 64;        // group 0 begins on all of them
+constexpr size_t nodes_max = 2048;         // that were not removed
+constexpr size_t node_records_max = 4096;  // removed ones included
 constexpr size_t zone_bytes_max = 63;
-constexpr size_t groups_max = 4096;  // group 0 included
+constexpr size_t groups_max = 16 * 1024;  // group 0 and ended ones included
 constexpr size_t replication_max = 7;
 constexpr size_t host_bytes_max = 253;
 // What watchers can catch up on; a cache further behind starts anew.
@@ -54,7 +55,7 @@ constexpr size_t frame_bytes_max_peer = 32 * 1024 * 1024;
 // Raft messages of one turn share a frame until their entries take this much. One message may be longer.
 constexpr size_t raft_frame_bytes_target = 8 * 1024 * 1024;
 constexpr unsigned flatbuffer_depth_max = 16;
-constexpr unsigned flatbuffer_tables_max = 20'000;
+constexpr unsigned flatbuffer_tables_max = 30'000;  // a status has one for each group, and two for each node
 
 // The most that a log entry may hold.
 constexpr size_t entry_commands_max = 1024;
@@ -86,6 +87,11 @@ constexpr int64_t request_horizon_ms_max = 2 * 60 * 1000;
 constexpr size_t waiters_max = 64 * 1024;
 // Work done on expired leases, delays, retention and purges by one entry; the rest waits for the next.
 constexpr size_t sweep_messages_per_entry_max = 1000;
+
+// A queue moves to another group in one log entry. A longer one stays where it is.
+constexpr size_t moved_messages_max = 16 * 1024;
+constexpr size_t moved_bytes_max = 4 * 1024 * 1024;
+constexpr size_t queue_image_bytes_max = 8 * 1024 * 1024;  // with the messages' records, and remembered replies
 
 // Leased messages of one queue, by default; beyond it a receive gets over_limit.
 constexpr uint64_t leased_messages_default_max = 120'000;

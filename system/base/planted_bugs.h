@@ -440,5 +440,23 @@
     X(factor_from_live_nodes, "metadata", \
       "a group gets as many voters as there are nodes that answer") \
     X(plans_by_what_is, "metadata", \
-      "the planner counts replicas where they are, not where they go")
+      "the planner counts replicas where they are, not where they go") \
+    X(seal_ignored, "queue", \
+      "a closed queue goes on taking requests") \
+    X(copy_opens_itself, "queue", \
+      "any record opens a closed copy of a queue") \
+    X(results_left_behind, "queue", \
+      "the replies to a queue's tokens do not move with it") \
+    X(acknowledged_left_behind, "queue", \
+      "what sessions have acknowledged does not move with a queue") \
+    X(late_adoption_taken, "queue", \
+      "a group adopts a queue whose copy it has dropped since") \
+    X(late_drop_takes_all, "queue", \
+      "a late DropCopy removes a queue that has come back") \
+    X(both_decisions_win, "metadata", \
+      "a move that was decided is decided again") \
+    X(owner_not_told, "balancer", \
+      "a move is forgotten before the queue's group knows its outcome") \
+    X(moving_is_final, "replica", \
+      "the answer of a closed queue stands for all attempts with its token")
 // clang-format on

@@ -239,6 +239,53 @@ void SessionTable::remember(UserId user, const Token& token, uint64_t fingerprin
     keep_bounds(place, now);
 }
 
+// --- sessions of another group
+
+void SessionTable::join(const SessionImage& arrived, ClusterTime now) {
+    const auto floor_there = [&arrived](UserId user) {
+        const auto found = arrived.floors.find(user);
+        return found == arrived.floors.end() ? arrived.floor : std::max(arrived.floor, found->second);
+    };
+    std::set<Key> known_there;
+    for (const Shared<SessionData>& session : arrived.sessions) {
+        known_there.insert({session->id, session->user});
+        join(*session, now);
+    }
+    // The other group may have forgotten any session that it does not name.
+    for (auto& [key, place] : places_) {
+        const ClusterTime floor = floor_there(key.user);
+        if (floor > place.data->floor && !known_there.contains(key)) place.data.edit().floor = floor;
+    }
+    floor_ = std::max(floor_, arrived.floor);
+    for (const auto& [user, floor] : arrived.floors) {
+        if (floor < now) {
+            floor_ = std::max(floor_, floor);
+        } else {
+            raise_floor(user, users_[user], floor, now);
+        }
+    }
+}
+
+// Where both groups have a reply to one token, the one that is here stays.
+void SessionTable::join(const SessionData& arrived, ClusterTime now) {
+    const auto found = places_.find({arrived.id, arrived.user});
+    Place& place = found != places_.end() ? found->second
+                                          : insert(make_session(arrived.id, arrived.user, floor_under(arrived.user)));
+    use(place, now);
+    SessionData& session = place.data.edit();
+    while (!session.results.empty() && session.results.front().seq < arrived.low) drop_first(session);
+    session.low = std::max(session.low, arrived.low);
+    session.floor = std::max(session.floor, arrived.floor);
+    session.expires_max = std::max(session.expires_max, arrived.expires_max);
+    for (const StoredResult& result : arrived.results) {
+        const auto at = position(session, result.seq);
+        if (result.seq < session.low || (at != session.results.end() && at->seq == result.seq)) continue;
+        bytes_held_.add(session.user, result.bytes());
+        session.results.insert(at, result);
+    }
+    keep_bounds(place, now);
+}
+
 // --- the whole
 
 uint64_t SessionTable::memory_bytes() const {

@@ -62,6 +62,10 @@ public:
     // each at most SessionBounds::expired_per_entry_max.
     void expire(ClusterTime now);
 
+    // Takes over what another group remembers, since a queue comes from there. No token that the other group may have
+    // applied to that queue counts as fresh or late afterwards. `arrived` is valid() at `now`.
+    void join(const SessionImage& arrived, ClusterTime now);
+
     size_t size() const { return places_.size(); }
     uint64_t results_bytes() const { return bytes_held_.total(); }
     uint64_t memory_bytes() const;
@@ -103,6 +107,7 @@ private:
     void end(Place& place, ClusterTime now);
     void drop_first(SessionData& session);
     void keep_bounds(Place& current, ClusterTime now);
+    void join(const SessionData& arrived, ClusterTime now);
     bool has_idle(ClusterTime now) const;
     void end_idle(ClusterTime now);
     void merge_floors(ClusterTime now);

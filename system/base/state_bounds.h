@@ -24,6 +24,8 @@ struct GroupBounds {
     size_t removals_per_entry_max = 32 * 1024;
     size_t removals_per_message_min = 4;
     size_t due_run_max = 256;  // see DueIndex; at least 2
+    size_t moved_messages_max = limits::moved_messages_max;
+    size_t moved_bytes_max = limits::moved_bytes_max;
 };
 
 struct CatalogueBounds {

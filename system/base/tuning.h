@@ -117,6 +117,21 @@ struct Tuning {
     Duration moved_group_rest = Duration::seconds(600);       // before it moves again for its load
     Duration leader_rest = Duration::seconds(60);             // a group's leader, and a node that has come back
     Duration spare_nodes_patience = Duration::seconds(1800);  // before fewer nodes are wanted
+    Duration group_count_patience = Duration::seconds(60);    // before a group is made or ended
+    size_t queues_searched_per_plan = 64 * 1024;              // for those of a group that ends
+
+    // Queues that move.
+    Duration move_look_min = Duration::milliseconds(2);  // between two steps that bring nothing new; it doubles
+    Duration move_look_max = Duration::milliseconds(100);
+    Duration mover_patience = Duration::milliseconds(200);  // then a balancer that waits for a move takes it over
+    Duration adoption_patience = Duration::seconds(2);      // then the queue stays where it was
+    // The old group keeps its closed copy so long. Balancers that have not heard of the move learn of it there.
+    Duration closed_copy_time = Duration::seconds(1);
+    size_t moves_at_once = 4;  // that one balancer's janitor begins; each may hold an image of some MiB
+
+    // Links.
+    size_t linked_nodes_min = 16;                      // up to so many nodes, each is linked to all
+    Duration idle_link_time = Duration::seconds(600);  // beyond them, a balancer closes a link that it does not use
 
     // Leaders.
     // While a disk writes large entries, every later command waits for all that are under way.

@@ -55,18 +55,38 @@ struct EnsureQueue {
     // The user whose share of the nodes' memory and disks the queue's messages take. 0: a queue that the group knows
     // already keeps its owner.
     UserId owner{};
+    // The version at which the queue's last move was decided; 0: it never moved. A queue that has moved is not begun
+    // anew, and a closed copy opens only if this is later than the move that closed it.
+    CatalogueVersion home{};
 };
 // The catalogue deleted the queue at version `record_version`. Idempotent.
 struct DropQueue {};
 // Lets time pass: due leases, delays and retention are swept. Proposed by the leader's driver.
 struct Tick {};
 
+// The next three move a queue between groups (docs/ARCHITECTURE.md, tests/models/queue_move). Each may come twice, or
+// late.
+
+// Closes the queue for the move that began at `record_version`. It then answers queue_moving to everybody, and time
+// does not pass in it. over_limit: it is too long to move, and stays open.
+struct SealQueue {};
+// Makes a closed copy of the queue, for the move that began at `record_version`. overloaded: this group's time has not
+// reached that of the image yet.
+struct AdoptQueue {
+    ByteSpan image;          // see queue_image.h
+    CatalogueVersion as_of;  // the move was still under way at this version; it is compared with the floor
+};
+// Drops a copy that is older than the decision at `record_version`.
+struct DropCopy {};
+
 struct Command {
     QueueId queue;  // 0 for Tick
     CatalogueVersion record_version;
     UserId principal;  // who asked, for audit (Q19)
     Token token;
-    std::variant<Send, Receive, Delete, ChangeVisibility, Purge, EnsureQueue, DropQueue, Tick> operation;
+    std::variant<Send, Receive, Delete, ChangeVisibility, Purge, EnsureQueue, DropQueue, Tick, SealQueue, AdoptQueue,
+                 DropCopy>
+        operation;
 };
 
 // --- replies --------------------------------------------------------------------------------------
@@ -102,7 +122,7 @@ struct ChangeVisibilityReply {
 struct PurgeReply {
     uint64_t purged = 0;  // live messages at the fence; their removal may go on in slices
 };
-struct Done {};  // EnsureQueue, DropQueue, Tick
+struct Done {};  // the commands without a token
 
 // What applying one command yielded. An Error here is definite: nothing was changed.
 struct Reply {

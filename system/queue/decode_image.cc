@@ -122,6 +122,7 @@ private:
     bool session(ByteReader& in);
     bool result(ByteReader& in);
     bool queue(ByteReader& in);
+    bool place(ByteReader& in);
     bool page(ByteReader& in);
     bool close();
 
@@ -211,6 +212,15 @@ bool Decoder::queue(ByteReader& in) {
     return true;
 }
 
+bool Decoder::place(ByteReader& in) {
+    if (open_ != Open::queue || page_from_ != 0) return false;
+    QueueData& data = image_.queues.back().data.edit();
+    if (data.home || data.move) return false;
+    data.home = CatalogueVersion{in.u64()};
+    data.move = CatalogueVersion{in.u64()};
+    return data.home || data.move;
+}
+
 bool Decoder::page(ByteReader& in) {
     if (open_ != Open::queue && open_ != Open::retired) return false;
     const uint64_t number = in.u64();
@@ -260,7 +270,8 @@ bool Decoder::close() {
 bool Decoder::item(ItemKind kind, ByteSpan body) {
     ByteReader in(body);
     if (ended_ || begun_ == (kind == ItemKind::group)) return false;
-    if (kind != ItemKind::page && kind != ItemKind::result && !close()) return false;
+    const bool continues = kind == ItemKind::page || kind == ItemKind::result || kind == ItemKind::place;
+    if (!continues && !close()) return false;
     ++items_;
     bool good = false;
     switch (kind) {
@@ -269,6 +280,11 @@ bool Decoder::item(ItemKind kind, ByteSpan body) {
         case ItemKind::session: good = session(in); break;
         case ItemKind::result: good = result(in); break;
         case ItemKind::queue: good = queue(in); break;
+        case ItemKind::copies_dropped:
+            image_.copies_dropped = CatalogueVersion{in.u64()};
+            good = items_ == 2 && image_.copies_dropped;
+            break;
+        case ItemKind::place: good = place(in); break;
         case ItemKind::page: good = page(in); break;
         case ItemKind::retired:
             image_.retired.push_back({QueueId{in.u64()}, {}, {}});

@@ -34,6 +34,9 @@ struct AddAsked {
     void operator()(const EnsureQueue&) const {}
     void operator()(const DropQueue&) const {}
     void operator()(const Tick&) const {}
+    void operator()(const SealQueue&) const {}
+    void operator()(const AdoptQueue&) const {}
+    void operator()(const DropCopy&) const {}
 
     void add(const Receipt& receipt) const {
         hash.add(receipt.queue.value);

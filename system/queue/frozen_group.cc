@@ -154,6 +154,10 @@ void FrozenState::write_group(ByteWriter out) {
     out.u64(image_.rolling_hash);
     out.i64(image_.sessions.floor.ms);
     close();
+    if (!image_.copies_dropped) return;
+    open(ItemKind::copies_dropped);
+    out.u64(image_.copies_dropped.value);
+    close();
 }
 
 void FrozenState::write_floors(ByteWriter out) {
@@ -204,6 +208,12 @@ void FrozenState::write_queue(ByteWriter out) {
         out.i64(image.due_turn.ms);
         out.i64(image.excess_turn.ms);
         close();
+        if (image.data->home || image.data->move) {
+            open(ItemKind::place);
+            out.u64(image.data->home.value);
+            out.u64(image.data->move.value);
+            close();
+        }
         opened_ = true;
         page_from_ = 0;
     } else if (!write_next_page(image.data->table)) {

@@ -50,6 +50,13 @@ Reply GroupState::Impl::apply(const Command& command, const uint8_t* payload) {
         return ensure(command, *operation);
     }
     if (std::holds_alternative<DropQueue>(command.operation)) return drop(command);
+    if (std::holds_alternative<SealQueue>(command.operation)) return seal(command);
+    if (const auto* operation = std::get_if<AdoptQueue>(&command.operation)) return adopt(command, *operation, payload);
+    if (std::holds_alternative<DropCopy>(command.operation)) return drop_copy(command);
+    // Only the group that has the queue open may speak of a token, since another one may have applied it.
+    const QueueState* queue = find(command.queue);
+    if (queue != nullptr && queue->data().move && !PLANTED(seal_ignored)) return {Error(ErrorCode::queue_moving)};
+    if (queue == nullptr && copies_dropped) return {Error(ErrorCode::needs_attributes)};
     if (!command.token.session) return apply_to_queue(command, payload);
 
     const OperationKind kind = *token_kind(command);
@@ -118,6 +125,17 @@ Reply GroupState::Impl::ensure(const Command& command, const EnsureQueue& operat
                       static_cast<int64_t>(floor.value), static_cast<int64_t>(version.value))};
     }
     QueueState* queue = find(command.queue);
+    if (queue == nullptr && operation.home) {
+        return {Error(ErrorCode::stale_catalogue, "the queue has moved, and this group has no copy of it")};
+    }
+    if (queue != nullptr && queue->data().move && operation.home <= queue->data().move && !PLANTED(copy_opens_itself)) {
+        return {Done{}};  // the record that opens it will be newer than this one
+    }
+    if (queue != nullptr && (queue->data().move || operation.home > queue->data().home)) {
+        queue->set_place(std::max(operation.home, queue->data().home), {});
+        hash.add(operation.home.value);
+        changed(*queue);
+    }
     if (queue != nullptr && queue->data().version >= version) return {Done{}};
     if (!command.queue) return {Error(ErrorCode::invalid_argument, "queue 0")};
     if (Result<void> good = check_attributes(operation.attributes); !good) return {good.error()};
@@ -141,16 +159,19 @@ Reply GroupState::Impl::ensure(const Command& command, const EnsureQueue& operat
 Reply GroupState::Impl::drop(const Command& command) {
     if (!PLANTED(dropped_queue_comes_back)) floor = std::max(floor, command.record_version);
     hash.add(floor.value);
-    QueueState* queue = find(command.queue);
-    if (queue == nullptr) return {Done{}};
-    ApplyContext ctx = context(nullptr);
-    queue->retire(ctx);
-    count(*queue, {});
-    std::erase(ready, command.queue);
-    dropped.push_back(command.queue);
-    last_found_ = nullptr;
-    queues.erase(command.queue);
+    if (QueueState* queue = find(command.queue)) remove(*queue);
     return {Done{}};
+}
+
+void GroupState::Impl::remove(QueueState& queue) {
+    const QueueId id = queue.id();
+    ApplyContext ctx = context(nullptr);
+    queue.retire(ctx);
+    count(queue, {});
+    std::erase(ready, id);
+    dropped.push_back(id);
+    last_found_ = nullptr;
+    queues.erase(id);
 }
 
 }  // namespace quern::queue

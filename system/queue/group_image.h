@@ -26,6 +26,7 @@ struct GroupImage {
     LogIndex index;
     ClusterTime time;
     CatalogueVersion catalogue_floor;
+    CatalogueVersion copies_dropped;
     uint64_t rolling_hash = 0;
     SessionImage sessions;
     std::vector<QueueImage> queues;     // by id
@@ -46,6 +47,9 @@ enum class ItemKind : uint8_t {
     retired = 6,  // followed by its pages
     end = 7,      // last; counts what went before
     floor = 8,    // under new sessions of a user; after the group
+    // These two are written only once a queue has moved, which the cluster's level must allow.
+    copies_dropped = 9,  // right after the group
+    place = 10,          // right after its queue
 };
 constexpr size_t item_bytes_max = 64 * 1024;
 

@@ -9,6 +9,7 @@ GroupState::Impl::Impl(GroupImage image, const GroupBounds& bounds)
     : index(image.index),
       time(image.time),
       floor(image.catalogue_floor),
+      copies_dropped(image.copies_dropped),
       sessions(std::move(image.sessions), bounds.sessions),
       bounds_(bounds) {
     hash.set(image.rolling_hash);
@@ -27,6 +28,7 @@ GroupImage GroupState::Impl::image() const {
     image.index = index;
     image.time = time;
     image.catalogue_floor = floor;
+    image.copies_dropped = copies_dropped;
     image.rolling_hash = hash.value();
     if (!PLANTED(tokens_not_in_snapshot)) image.sessions = sessions.image();
     image.queues.reserve(queues.size());
@@ -43,6 +45,11 @@ QueueState* GroupState::Impl::find(QueueId id) const {
     if (it == queues.end()) return nullptr;
     last_found_ = const_cast<QueueState*>(&it->second);
     return last_found_;
+}
+
+QueueState* GroupState::Impl::find_open(QueueId id) const {
+    QueueState* queue = find(id);
+    return queue != nullptr && queue->data().move ? nullptr : queue;
 }
 
 template <bool due>

@@ -17,6 +17,8 @@ public:
     Reply apply(const Command& command, const uint8_t* payload);
 
     QueueState* find(QueueId id) const;
+    QueueState* find_open(QueueId id) const;
+    Result<QueueImageParts> image_of(QueueId id) const;
     ClusterTime next_deadline();
     GroupImage image() const;
     void check_invariants();
@@ -24,6 +26,7 @@ public:
     LogIndex index;
     ClusterTime time;
     CatalogueVersion floor;
+    CatalogueVersion copies_dropped;  // the latest decision for which it dropped a copy
     std::map<QueueId, QueueState> queues;
     SessionTable sessions;
     RetiredMessages retired;
@@ -41,6 +44,11 @@ private:
     Reply execute(QueueState& queue, const Command& command, ApplyContext& ctx);
     Reply ensure(const Command& command, const EnsureQueue& operation);
     Reply drop(const Command& command);
+    void remove(QueueState& queue);
+    // relocation.cc
+    Reply seal(const Command& command);
+    Reply adopt(const Command& command, const AdoptQueue& operation, const uint8_t* payload);
+    Reply drop_copy(const Command& command);
     Reply repeat(const Command& command, OperationKind kind, const std::string& stored) const;
     // To be called after every change of a queue: keeps schedules and the list of ready queues.
     void changed(QueueState& queue);
@@ -51,6 +59,7 @@ private:
     // Returns when the queue wants its next turn to be swept.
     template <bool due>
     static ClusterTime deadline(const QueueState& queue) {
+        if (queue.data().move) return ClusterTime::never();
         if constexpr (due) return std::max(queue.due_deadline(), queue.due_turn);
         return std::max(queue.excess_deadline(), queue.excess_turn);
     }

@@ -30,20 +30,32 @@ std::vector<QueueId> GroupState::take_dropped_queues() { return std::exchange(im
 LogIndex GroupState::index() const { return impl_->index; }
 ClusterTime GroupState::time() const { return impl_->time; }
 ClusterTime GroupState::next_deadline() const { return impl_->next_deadline(); }
-bool GroupState::has_queue(QueueId queue) const { return impl_->find(queue) != nullptr; }
+bool GroupState::has_queue(QueueId queue) const { return impl_->find_open(queue) != nullptr; }
 CatalogueVersion GroupState::catalogue_floor() const { return impl_->floor; }
+
+CatalogueVersion GroupState::closed_by(QueueId queue) const {
+    const QueueState* state = impl_->find(queue);
+    return state == nullptr ? CatalogueVersion{} : state->data().move;
+}
+
+ErrorCode GroupState::absence(QueueId queue) const {
+    const bool may_live = impl_->find(queue) != nullptr || impl_->copies_dropped;
+    return may_live ? ErrorCode::queue_moving : ErrorCode::queue_does_not_exist;
+}
+
+Result<QueueImageParts> GroupState::image_of(QueueId queue) const { return impl_->image_of(queue); }
 
 bool GroupState::remembers(UserId principal, const Token& token) const {
     return token.session && impl_->sessions.remembers(principal, token);
 }
 
 ClusterTime GroupState::next_due(QueueId queue) const {
-    const QueueState* state = impl_->find(queue);
+    const QueueState* state = impl_->find_open(queue);
     return state == nullptr ? ClusterTime::never() : state->due_deadline();
 }
 
 bool GroupState::has_ready(QueueId queue) const {
-    const QueueState* state = impl_->find(queue);
+    const QueueState* state = impl_->find_open(queue);
     return state != nullptr && state->has_ready(impl_->time);
 }
 
@@ -63,7 +75,7 @@ Counters GroupState::counters(QueueId queue) const {
 }
 
 std::optional<SendReply> GroupState::refusal(QueueId queue, const Send& command, ClusterTime now) const {
-    const QueueState* state = impl_->find(queue);
+    const QueueState* state = impl_->find_open(queue);
     return state == nullptr ? std::nullopt : state->refusal(command, std::max(now, time()));
 }
 

@@ -16,6 +16,7 @@
 #include "system/base/session_image.h"
 #include "system/base/state_bounds.h"
 #include "system/queue/command.h"
+#include "system/queue/queue_image.h"
 
 namespace quern::queue {
 
@@ -48,9 +49,9 @@ public:
     // max(time(), stamped), and sweeps. `stamped` 0 leaves time as it is.
     void begin_entry(LogIndex index, ClusterTime stamped);
     // Applies the entry's next command. Repetition is looked up before anything else; what is remembered
-    // for a token is every reply but needs_attributes, stale_catalogue and an empty receive, which may
-    // all be asked again with the same token (session_table.h says what is forgotten when). Ensure, drop
-    // and tick are idempotent and take no token. Its spans must lie in [payload, payload + size); the
+    // for a token is every reply but needs_attributes, stale_catalogue, queue_moving and an empty receive,
+    // which may all be asked again with the same token (session_table.h says what is forgotten when). The
+    // commands that no client sends are idempotent and take no token. Its spans must lie in [payload, payload + size); the
     // positions of bodies are taken relative to `payload`.
     Reply apply(const Command& command, const uint8_t* payload);
 
@@ -58,7 +59,7 @@ public:
     // Bodies that died since the last call (deleted, expired, purged, dropped), for the body store.
     std::vector<BodyRef> take_dead_bodies();
     // Queues in which messages became ready since the last call, sorted, without repeats; and queues
-    // that were dropped. The leader's driver wakes its long polls with them.
+    // that were dropped or closed. The leader's driver wakes its long polls with them.
     std::vector<QueueId> take_ready_queues();
     std::vector<QueueId> take_dropped_queues();
 
@@ -70,7 +71,14 @@ public:
     ClusterTime next_deadline() const;
     // Returns when the queue's next lease or delay ends. Messages that are not ready yet may be so from then on.
     ClusterTime next_due(QueueId queue) const;
-    bool has_queue(QueueId queue) const;
+    bool has_queue(QueueId queue) const;  // a closed copy does not count
+    // Returns the move for which this group has a closed copy of the queue; 0 if it has none.
+    CatalogueVersion closed_by(QueueId queue) const;
+    // Returns what to tell a request that has lost its queue here: queue_moving if the queue may live on, in this group
+    // or another; else queue_does_not_exist.
+    ErrorCode absence(QueueId queue) const;
+    // Returns the image of a closed copy. over_limit if it would be too large. O(remembered replies).
+    Result<QueueImageParts> image_of(QueueId queue) const;
     // True if a receive now would hand out something, or be refused because of the limit of leased messages.
     bool has_ready(QueueId queue) const;
     // True if the result of a command with this token is still remembered.
@@ -88,7 +96,7 @@ public:
     // Returns the bytes of all live messages' bodies. O(owners).
     uint64_t live_bytes() const;
     size_t queue_count() const;
-    std::vector<QueueId> queues() const;  // sorted; O(queues)
+    std::vector<QueueId> queues() const;  // sorted, with closed copies; O(queues)
     // Up to `count_max` live messages with seq >= from, oldest first, without leasing; for Peek.
     using MessageState = quern::queue::MessageState;
     struct Peeked {

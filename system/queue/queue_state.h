@@ -44,6 +44,8 @@ struct QueueData {
     Attributes attributes;
     CatalogueVersion version;  // of the record
     UserId owner;
+    CatalogueVersion home;  // the latest that the group was told of; see EnsureQueue
+    CatalogueVersion move;  // for which it is closed; 0: it is open
     Counters counters;
     uint64_t leased_bytes = 0;
     MessageSeq next_seq{1};
@@ -54,6 +56,8 @@ struct QueueData {
         : attributes(o.attributes),
           version(o.version),
           owner(o.owner),
+          home(o.home),
+          move(o.move),
           counters(o.counters),
           leased_bytes(o.leased_bytes),
           next_seq(o.next_seq),
@@ -114,6 +118,10 @@ public:
 
     // The caller must not count this queue for any owner while it changes hands.
     void set_owner(UserId owner) { data_.edit().owner = owner; }
+    void set_place(CatalogueVersion home, CatalogueVersion move) {
+        data_.edit().home = home;
+        data_.edit().move = move;
+    }
 
     Scheduled due_place;
     Scheduled excess_place;

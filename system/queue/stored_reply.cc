@@ -170,6 +170,12 @@ std::string store_reply(OperationKind kind, QueueId queue, const Reply& reply) {
     return bytes;
 }
 
+QueueId queue_of_reply(std::string_view bytes) {
+    ByteReader in(as_bytes(bytes));
+    (void)in.u8();
+    return QueueId{in.varint()};
+}
+
 std::optional<StoredReply> load_reply(std::string_view bytes) {
     ByteReader in(as_bytes(bytes));
     StoredReply stored;

@@ -31,5 +31,7 @@ struct StoredReply {
 std::string store_reply(OperationKind kind, QueueId queue, const Reply& reply);
 // Decodes a reply; nullopt if the bytes were not made by store_reply.
 std::optional<StoredReply> load_reply(std::string_view bytes);
+// Returns the queue of a reply that store_reply made, without decoding the rest.
+QueueId queue_of_reply(std::string_view bytes);
 
 }  // namespace quern::queue

@@ -121,6 +121,9 @@ void add_states(Corpus& corpus) {
         const ClusterTime expires{fixture.now + 1000};
         (void)fixture.receive_reply(2, 1000, {SessionId(1), static_cast<uint64_t>(i), 0, expires});
     }
+    (void)fixture.apply(queue::test::orders, queue::SealQueue{});
+    const std::string contents(fixture.counters().live_bytes, 'x');
+    corpus.add("queue_image", std::string(fixture.group.image_of(queue::test::orders)->head.text()) + contents);
     metadata::Catalogue catalogue;
     catalogue.begin_entry(LogIndex(1), ClusterTime{10});
     catalogue.apply({{}, UserId(1), metadata::make_bootstrap()});

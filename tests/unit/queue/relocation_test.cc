@@ -1,0 +1,209 @@
+// A queue goes from one group to another, with commands that come twice or late (Q26).
+#include "tests/unit/queue/group_fixture.h"
+
+namespace quern::queue::test {
+namespace {
+
+constexpr ErrorCode ok = ErrorCode::ok;
+
+// Applies a command with this version, which the fixture's next commands do not keep.
+ErrorCode at(GroupFixture& f, uint64_t version, decltype(Command::operation) operation) {
+    const CatalogueVersion before = std::exchange(f.version, CatalogueVersion(version));
+    const Reply reply = f.apply(orders, std::move(operation));
+    f.version = before;
+    return error_of(reply);
+}
+
+struct Relocation : testing::Test {
+    Relocation() {
+        b.group = GroupState();
+        for (size_t i = 0; i < 1000; ++i) a.contents[i] = b.contents[i] = static_cast<char>('a' + i % 26);
+    }
+    static std::string image_of(GroupFixture& f) {
+        const QueueImageParts parts = f.group.image_of(orders).value();
+        std::string image(parts.head.text());
+        for (const BodyRef& body : parts.bodies) image += f.contents.substr(body.offset_bytes, body.size_bytes);
+        return image;
+    }
+    static ErrorCode adopt(GroupFixture& f, const std::string& image, uint64_t move, uint64_t as_of = 0) {
+        f.contents.replace(image_offset, image.size(), image);
+        return at(f, move, AdoptQueue{f.content(image.size(), image_offset), CatalogueVersion(std::max(move, as_of))});
+    }
+    static ErrorCode open(GroupFixture& f, uint64_t home) {
+        f.version = CatalogueVersion(home);
+        return at(f, home, EnsureQueue{{}, {}, {}, CatalogueVersion(home)});
+    }
+    // The move begins at this version, and is decided at the next.
+    static void move(GroupFixture& from, GroupFixture& to, uint64_t version) {
+        ASSERT_EQ(at(from, version, SealQueue{}), ok);
+        ASSERT_EQ(adopt(to, image_of(from), version), ok);
+        ASSERT_EQ(open(to, version + 1), ok);
+        ASSERT_EQ(at(from, version + 1, DropCopy{}), ok);
+    }
+    static Reply send(GroupFixture& f, Token token = {}) { return f.apply(orders, Send{{{f.content(5), 5}}}, token); }
+    Token token(uint64_t seq, uint64_t acked_below = 0) {
+        return {SessionId(9), seq, acked_below, ClusterTime{a.now + 500}};
+    }
+
+    static constexpr size_t image_offset = 4096;
+    GroupFixture a;
+    GroupFixture b;
+};
+
+TEST_F(Relocation, messages_leases_delays_and_counts_arrive_as_they_were) {
+    a.send(3);
+    a.send(0);
+    a.send(7, 5000);
+    a.send(4);
+    const Delivery leased = a.receive(1, 1000).at(0);
+    const Counters before = a.counters();
+    move(a, b, 10);
+    EXPECT_EQ(b.counters(), before);
+    EXPECT_EQ(a.group.queue_count(), 0u);
+    EXPECT_EQ(seqs(b.receive(10)), (std::vector<uint64_t>{2, 4}));
+    EXPECT_EQ(b.change(b.receipt(leased), 2000), ok);
+    b.now += 5000;
+    const std::vector<Delivery> later = b.receive(10);
+    ASSERT_EQ(seqs(later), (std::vector<uint64_t>{1, 3}));
+    EXPECT_EQ(later[0].receive_count, 2u);
+    EXPECT_EQ(b.contents.substr(later[1].content.offset_bytes, later[1].content.size_bytes), "abcdefg");
+    EXPECT_EQ(b.send().seq, MessageSeq(5));
+    a.tick();
+    EXPECT_EQ(a.group.take_dead_bodies().size(), 4u);
+}
+
+TEST_F(Relocation, a_closed_queue_answers_nobody_and_time_does_not_pass_in_it) {
+    ASSERT_EQ(error_of(send(a, token(1))), ok);
+    a.receive(1, 100);
+    (void)a.group.take_dropped_queues();
+    ASSERT_EQ(at(a, 10, SealQueue{}), ok);
+    EXPECT_EQ(a.group.take_dropped_queues(), std::vector{orders});
+    EXPECT_EQ(error_of(send(a, token(1))), ErrorCode::queue_moving);
+    EXPECT_EQ(error_of(send(a)), ErrorCode::queue_moving);
+    EXPECT_EQ(a.group.next_deadline(), ClusterTime::never());
+    EXPECT_EQ(a.group.absence(orders), ErrorCode::queue_moving);
+    a.now += 200;
+    EXPECT_EQ(at(a, 11, EnsureQueue{}), ok);  // new attributes
+    EXPECT_FALSE(a.group.has_queue(orders));
+    EXPECT_EQ(a.counters().leased, 1u);
+
+    ASSERT_EQ(open(a, 12), ok);  // it stays
+    EXPECT_EQ(a.receive().size(), 1u);
+    EXPECT_EQ(at(a, 10, SealQueue{}), ErrorCode::stale_catalogue);
+    EXPECT_TRUE(a.group.has_queue(orders));
+}
+
+TEST_F(Relocation, a_token_counts_once_in_both_groups) {
+    ASSERT_EQ(error_of(send(a, token(1))), ok);
+    ASSERT_EQ(error_of(send(a, token(2, 2))), ok);
+    move(a, b, 10);
+    EXPECT_TRUE(send(b, token(2, 2)).repeated);
+    EXPECT_EQ(error_of(send(b, token(1))), ErrorCode::session_expired);
+    const Token third = token(3, 2);
+    EXPECT_FALSE(send(b, third).repeated);
+    EXPECT_EQ(b.counters().sent, 3u);
+    // The old group must not say that it came too late to be done.
+    a.now += 1000;
+    EXPECT_EQ(error_of(send(a, third)), ErrorCode::needs_attributes);
+}
+
+TEST_F(Relocation, a_session_that_the_old_group_has_forgotten_is_not_applied_again) {
+    GroupBounds one_session;
+    one_session.sessions.sessions_max = 1;
+    a.group = GroupState(one_session);
+    a.ensure(orders, {});
+    b.ensure(QueueId(8), {});
+    ASSERT_EQ(error_of(b.apply(QueueId(8), Purge{}, token(1))), ok);
+    Token unknown_here = token(1);
+    unknown_here.session = SessionId(10);
+    ASSERT_EQ(error_of(send(a, token(2))), ok);
+    ASSERT_EQ(error_of(send(a, unknown_here)), ok);
+    ASSERT_EQ(error_of(send(a, {SessionId(11), 1, 0, ClusterTime{a.now + 600}})), ok);
+    move(a, b, 10);
+    EXPECT_EQ(error_of(send(b, token(2))), ErrorCode::session_expired);
+    EXPECT_EQ(error_of(send(b, unknown_here)), ErrorCode::session_expired);
+    EXPECT_TRUE(b.apply(QueueId(8), Purge{}, token(1)).repeated);
+}
+
+TEST_F(Relocation, late_commands_of_an_earlier_move_change_nothing) {
+    a.send();
+    ASSERT_EQ(at(a, 10, SealQueue{}), ok);
+    const std::string image = image_of(a);
+    move(a, b, 10);
+    b.send();
+    EXPECT_EQ(adopt(b, image, 10), ErrorCode::stale_catalogue);
+    EXPECT_EQ(at(a, 5, EnsureQueue{}), ErrorCode::stale_catalogue);
+    EXPECT_EQ(open(a, 11), ErrorCode::stale_catalogue);  // it is never begun anew
+    move(b, a, 20);
+    EXPECT_EQ(adopt(b, image, 10), ErrorCode::stale_catalogue);
+    EXPECT_EQ(b.group.queue_count(), 0u);
+    EXPECT_EQ(at(a, 11, DropCopy{}), ok);
+    EXPECT_EQ(at(a, 10, SealQueue{}), ErrorCode::stale_catalogue);
+    EXPECT_EQ(a.receive(10).size(), 2u);
+}
+
+TEST_F(Relocation, a_group_adopts_only_once_its_time_has_reached_that_of_the_queue) {
+    a.now += 1;
+    ASSERT_EQ(at(a, 10, SealQueue{}), ok);
+    EXPECT_EQ(adopt(b, image_of(a), 10), ErrorCode::overloaded);
+    b.now += 1;
+    EXPECT_EQ(adopt(b, image_of(a), 10), ok);
+    EXPECT_EQ(adopt(b, image_of(a), 10), ok);
+    EXPECT_EQ(b.group.closed_by(orders), CatalogueVersion(10));
+}
+
+TEST_F(Relocation, a_queue_beyond_either_limit_stays_open) {
+    a.send_many(limits::moved_messages_max + 1, 1);
+    EXPECT_EQ(at(a, 10, SealQueue{}), ErrorCode::over_limit);
+    a.remove(a.receipt(a.receive().at(0)));
+    EXPECT_EQ(at(a, 10, SealQueue{}), ok);
+
+    GroupFixture large;
+    large.send(1);
+    large.send_many(limits::moved_bytes_max / 4096, 4096);
+    EXPECT_EQ(at(large, 10, SealQueue{}), ErrorCode::over_limit);
+    large.remove(large.receipt(large.receive().at(0)));
+    EXPECT_EQ(at(large, 10, SealQueue{}), ok);
+    EXPECT_TRUE(large.group.image_of(orders).has_value());
+}
+
+TEST_F(Relocation, too_many_remembered_replies_make_no_image) {
+    const ChangeVisibility invalid{std::vector<VisibilityChange>(limits::batch_entries_max)};
+    for (uint64_t n = 0; n < limits::queue_image_bytes_max / limits::batch_entries_max; ++n) {
+        a.entry();
+        a.group.apply({orders, a.version, alice, {SessionId(1 + n / 1000), 1 + n}, invalid}, a.payload());
+    }
+    ASSERT_EQ(at(a, 10, SealQueue{}), ok);
+    EXPECT_EQ(a.group.image_of(orders).error().code, ErrorCode::over_limit);
+}
+
+TEST_F(Relocation, a_damaged_image_is_refused_or_valid) {
+    ASSERT_EQ(error_of(send(a, token(1))), ok);
+    ASSERT_EQ(at(a, 10, SealQueue{}), ok);
+    const std::string image = image_of(a);
+    for (size_t size = 0; size < image.size(); ++size)
+        ASSERT_EQ(adopt(b, image.substr(0, size), 10), ErrorCode::corrupt);
+    for (size_t i = 0; i < image.size(); ++i) {
+        std::string damaged = image;
+        damaged[i] = static_cast<char>(~damaged[i]);
+        b.group = GroupState();
+        (void)adopt(b, damaged, 10);  // the fixture checks the group's invariants
+    }
+}
+
+TEST_F(Relocation, a_snapshot_keeps_closed_copies_homes_and_that_a_copy_was_dropped) {
+    a.send();
+    move(a, b, 10);
+    ASSERT_EQ(at(b, 20, SealQueue{}), ok);
+    for (GroupFixture* f : {&a, &b}) {
+        GroupState restored = GroupState::restore(snapshot(f->group)).value();
+        EXPECT_EQ(restored.state_hash(), f->group.state_hash());
+        f->group = std::move(restored);
+    }
+    EXPECT_EQ(a.group.absence(orders), ErrorCode::queue_moving);
+    EXPECT_EQ(b.group.closed_by(orders), CatalogueVersion(20));
+    EXPECT_EQ(GroupState().absence(orders), ErrorCode::queue_does_not_exist);
+}
+
+}  // namespace
+}  // namespace quern::queue::test
