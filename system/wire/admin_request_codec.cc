@@ -90,6 +90,11 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const SetClusterRequest&
     return {fb::Operation::SetClusterRequest, fb::CreateSetClusterRequest(builder, setting, set.change.value).Union()};
 }
 
+EncodedOperation make_admin(FlatBufferBuilder& builder, const MoveQueueRequest& move) {
+    const auto account = make_text(builder, move.account);
+    return {fb::Operation::MoveQueueRequest, fb::CreateMoveQueueRequest(builder, move.to.value, account).Union()};
+}
+
 // --- decoding ---------------------------------------------------------------------------------------
 
 namespace {
@@ -146,6 +151,10 @@ Result<Operation> read_admin(Reader& reader, const fb::Request& from) {
             return SetNodeStateRequest{read_node_state(reader, *from.operation_as_SetNodeStateRequest())};
         case fb::Operation::SetClusterRequest:
             return SetClusterRequest{read_setting(reader, *from.operation_as_SetClusterRequest())};
+        case fb::Operation::MoveQueueRequest: {
+            const auto& move = *from.operation_as_MoveQueueRequest();
+            return MoveQueueRequest{GroupId(move.to()), reader.text(move.account())};
+        }
         default: return fail(ErrorCode::unsupported_operation, "the operation is unknown to this version");
     }
 }

@@ -6,12 +6,22 @@ namespace {
 
 Offset<fb::GroupLoad> make_group_load(FlatBufferBuilder& builder, const metadata::GroupLoad& load) {
     const auto fit = make_nodes(builder, load.fit_to_lead);
-    return fb::CreateGroupLoad(builder, load.id.value, load.bytes, load.messages, load.work, fit);
+    std::vector<fb::QueueLoad> queues;
+    for (const metadata::QueueLoad& queue : load.busiest)
+        queues.emplace_back(queue.id.value, queue.work, queue.fits_a_move);
+    const auto busiest = queues.empty() ? 0 : builder.CreateVectorOfStructs(queues);
+    return fb::CreateGroupLoad(builder, load.id.value, load.bytes, load.messages, load.work, fit, busiest);
 }
 
 metadata::GroupLoad read_group_load(Reader& reader, const fb::GroupLoad* from) {
-    return {GroupId(from->id()), from->bytes(), from->messages(), from->work(),
-            read_nodes(reader, from->fit_to_lead())};
+    metadata::GroupLoad load{GroupId(from->id()), from->bytes(), from->messages(), from->work(),
+                             read_nodes(reader, from->fit_to_lead())};
+    const size_t count = reader.count(from->busiest(), metadata::GroupLoad::busiest_max);
+    for (size_t i = 0; i < count; ++i) {
+        const fb::QueueLoad& queue = *from->busiest()->Get(Reader::index(i));
+        load.busiest.push_back({QueueId(queue.id()), queue.work(), queue.fits_a_move()});
+    }
+    return load;
 }
 
 Offset<fb::NodeLoad> make_load(FlatBufferBuilder& builder, const std::optional<metadata::NodeLoad>& load) {

@@ -27,6 +27,9 @@ Offset<fb::QueueRecord> make_queue(FlatBufferBuilder& builder, const QueueRecord
     table.add_modified_ms(record.modified.ms);
     table.add_state(static_cast<uint8_t>(record.state));
     table.add_owner(record.owner.value);
+    table.add_home(record.home.value);
+    table.add_move(record.move.value);
+    table.add_other(record.other.value);
     return table.Finish();
 }
 
@@ -44,6 +47,9 @@ QueueRecord read_queue(Reader& reader, const fb::QueueRecord* table) {
     record.modified = {table->modified_ms()};
     record.state = reader.in_range(table->state(), QueueStateKind::deleting, "a queue's state is out of range");
     record.owner = UserId(table->owner());
+    record.home = CatalogueVersion(table->home());
+    record.move = CatalogueVersion(table->move());
+    record.other = GroupId(table->other());
     return record;
 }
 
@@ -133,7 +139,8 @@ Offset<fb::GroupRecord> make_group(FlatBufferBuilder& builder, const GroupRecord
     const auto first_voters = make_nodes(builder, record.first_voters);
     const auto founders = make_nodes(builder, record.founders);
     return fb::CreateGroupRecord(builder, record.id.value, &incarnation, replicas, record.version.value, target,
-                                 record.settled_at.value, held, leaving, first_voters, founders);
+                                 record.settled_at.value, held, leaving, first_voters, founders,
+                                 static_cast<uint8_t>(record.state));
 }
 
 GroupRecord read_group(Reader& reader, const fb::GroupRecord* table) {
@@ -150,6 +157,7 @@ GroupRecord read_group(Reader& reader, const fb::GroupRecord* table) {
     record.leaving = read_nodes(reader, table->leaving());
     record.first_voters = read_nodes(reader, table->first_voters());
     record.founders = read_nodes(reader, table->founders());
+    record.state = reader.in_range(table->state(), metadata::GroupStateKind::ended, "a group's state is out of range");
     if (table->held() == nullptr) record.found();
     return record;
 }

@@ -32,6 +32,7 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const SetShareRequest& o
 EncodedOperation make_admin(FlatBufferBuilder& builder, const SetOwnerRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const SetNodeStateRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const SetClusterRequest& operation);
+EncodedOperation make_admin(FlatBufferBuilder& builder, const MoveQueueRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const DeleteUserRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const ListUsersRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const GrantRequest& operation);

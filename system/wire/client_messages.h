@@ -106,13 +106,18 @@ struct SetNodeStateRequest {
 struct SetClusterRequest {
     metadata::SetCluster change;
 };
+// Moves the queue of the request's name to another group. The answer comes when the queue takes requests there.
+struct MoveQueueRequest {
+    GroupId to;
+    std::string account{};  // empty: the asker's own
+};
 
 using Operation =
     std::variant<SendRequest, ReceiveRequest, DeleteRequest, ChangeVisibilityRequest, PurgeRequest, PeekRequest,
                  QueueStatusRequest, CreateQueueRequest, DeleteQueueRequest, SetAttributesRequest, ListQueuesRequest,
                  CreateUserRequest, DeleteUserRequest, ListUsersRequest, GrantRequest, ClusterStatusRequest,
                  TransferLeaderRequest, AddKeyRequest, RemoveKeyRequest, SetShareRequest, SetOwnerRequest,
-                 SetNodeStateRequest, SetClusterRequest>;
+                 SetNodeStateRequest, SetClusterRequest, MoveQueueRequest>;
 
 struct Request {
     // The queue by id (as an earlier response gave it; saves the look-up by name) or by name. With both,
@@ -242,10 +247,14 @@ struct ClusterStatusResponse {
     }
 };
 struct OkResponse {};
+// For the balancer that has closed a queue. No client gets it.
+struct QueueImageResponse {
+    Buffer image;  // queue/queue_image.h
+};
 
 using ResponseBody = std::variant<OkResponse, SendResponse, ReceiveResponse, DeleteResponse, ChangeVisibilityResponse,
                                   PurgeResponse, PeekResponse, QueueStatusResponse, QueueResponse, ListQueuesResponse,
-                                  CreateUserResponse, ListUsersResponse, ClusterStatusResponse>;
+                                  CreateUserResponse, ListUsersResponse, ClusterStatusResponse, QueueImageResponse>;
 
 struct Response {
     Error error;  // code ok: the request was applied (or read) and `body` is the answer

@@ -70,6 +70,11 @@ EncodedBody make_body(FlatBufferBuilder& builder, const PurgeResponse& purge) {
     return {fb::ResponseBody::PurgeResponse, fb::CreatePurgeResponse(builder, purge.purged).Union()};
 }
 
+EncodedBody make_body(FlatBufferBuilder& builder, const QueueImageResponse& closed) {
+    const auto bytes = static_cast<uint32_t>(closed.image.size());
+    return {fb::ResponseBody::QueueImageResponse, fb::CreateQueueImageResponse(builder, bytes).Union()};
+}
+
 template <typename Admin>
 EncodedBody make_body(FlatBufferBuilder& builder, const Admin& body) {
     return make_admin(builder, body);
@@ -141,6 +146,11 @@ std::vector<ErrorCode> read_codes(Reader& reader, const flatbuffers::Vector<uint
     return codes;
 }
 
+QueueImageResponse read(Reader& reader, const fb::QueueImageResponse& from, Pieces& contents) {
+    reader.require(contents.can_take(from.image_bytes()), "the image is too short");
+    return {reader.ok() ? contents.take(from.image_bytes()) : Buffer()};
+}
+
 Result<ResponseBody> read_body(Reader& reader, const fb::Response& from, Pieces& contents) {
     switch (from.body_type()) {
         case fb::ResponseBody::OkResponse: return OkResponse{};
@@ -152,6 +162,7 @@ Result<ResponseBody> read_body(Reader& reader, const fb::Response& from, Pieces&
             return ChangeVisibilityResponse{read_codes(reader, from.body_as_ChangeVisibilityResponse()->results())};
         case fb::ResponseBody::PurgeResponse: return PurgeResponse{from.body_as_PurgeResponse()->purged()};
         case fb::ResponseBody::PeekResponse: return read(reader, *from.body_as_PeekResponse(), contents);
+        case fb::ResponseBody::QueueImageResponse: return read(reader, *from.body_as_QueueImageResponse(), contents);
         default: return read_admin(reader, from);
     }
 }
@@ -174,6 +185,8 @@ Encoded encode(const Response& response) {
         for (const PeekResponse::Message& one : peek->messages) {
             encoded.attachments.append(one.message.content);
         }
+    } else if (const auto* closed = std::get_if<QueueImageResponse>(&response.body)) {
+        encoded.attachments.append(closed->image);
     }
     return encoded;
 }

@@ -27,16 +27,18 @@ public:
           receives_left_(reader.count(batch.receives())),
           deletes_left_(reader.count(batch.deletes())),
           changes_left_(reader.count(batch.visibility_changes())),
-          attributes_left_(reader.count(batch.attributes())) {
-        // Two more columns, which read_record() reads beside the attributes: counting them shows that they are aligned.
+          attributes_left_(reader.count(batch.attributes())),
+          adoptions_left_(reader.count(batch.adoptions())) {
+        // Three more columns, which read_record() reads beside the attributes: counting them shows that they are aligned.
         (void)reader.count(batch.ensured_as_of());
         (void)reader.count(batch.owners());
+        (void)reader.count(batch.homes());
     }
 
     void read(const fb::Command& from, Command& to);
     bool all_used() const {
         return sends_left_ == 0 && receives_left_ == 0 && deletes_left_ == 0 && changes_left_ == 0 &&
-               attributes_left_ == 0;
+               attributes_left_ == 0 && adoptions_left_ == 0;
     }
     ByteSpan rest() const { return contents_; }
 
@@ -63,6 +65,7 @@ private:
     void read_delete(size_t count, queue::Delete& deletion);
     void read_changes(size_t count, queue::ChangeVisibility& change);
     void read_record(queue::EnsureQueue& record);
+    void read_adoption(queue::AdoptQueue& adoption);
 
     Reader& reader_;
     const fb::CommandBatch& batch_;
@@ -72,6 +75,7 @@ private:
     size_t deletes_left_;
     size_t changes_left_;
     size_t attributes_left_;
+    size_t adoptions_left_;
 };
 
 void ColumnReader::read_send(size_t count, queue::Send& send) {
@@ -128,10 +132,23 @@ void ColumnReader::read_record(queue::EnsureQueue& record) {
     const auto* owners = batch_.owners();
     reader_.require(as_of != nullptr && as_of->size() == rows, "an ensure_queue lacks its version");
     reader_.require(owners == nullptr || owners->size() == rows, "an ensure_queue lacks its owner");
+    const auto* homes = batch_.homes();
+    reader_.require(homes == nullptr || homes->size() == rows, "an ensure_queue lacks its home");
     if (!reader_.ok()) return;
     record.attributes = read_attributes(reader_, at(batch_.attributes(), before, 0));
     record.as_of = CatalogueVersion(as_of->Get(row));
     record.owner = owners == nullptr ? UserId() : UserId(owners->Get(row));
+    record.home = CatalogueVersion(homes == nullptr ? 0 : homes->Get(row));
+}
+
+void ColumnReader::read_adoption(queue::AdoptQueue& adoption) {
+    const size_t before = adoptions_left_;
+    if (!use(adoptions_left_, 1)) return;
+    const fb::CommandAdoption* from = at(batch_.adoptions(), before, 0);
+    reader_.require(from->image_bytes() <= contents_.size(), "contents are too short");
+    if (!reader_.ok()) return;
+    adoption = {contents_.first(from->image_bytes()), CatalogueVersion(from->as_of())};
+    contents_ = contents_.subspan(from->image_bytes());
 }
 
 void ColumnReader::read(const fb::Command& from, Command& to) {
@@ -150,6 +167,11 @@ void ColumnReader::read(const fb::Command& from, Command& to) {
         case CommandKind::ensure_queue:
             reader_.require(count == 1, "an ensure_queue is counted wrong");
             return read_record(reuse<queue::EnsureQueue>(to));
+        case CommandKind::adopt_queue:
+            reader_.require(count == 1, "an adopt_queue is counted wrong");
+            return read_adoption(reuse<queue::AdoptQueue>(to));
+        case CommandKind::seal_queue: to.operation = queue::SealQueue{}; break;
+        case CommandKind::drop_copy: to.operation = queue::DropCopy{}; break;
         case CommandKind::purge: to.operation = queue::Purge{}; break;
         case CommandKind::drop_queue: to.operation = queue::DropQueue{}; break;
         case CommandKind::tick: to.operation = queue::Tick{}; break;

@@ -17,6 +17,7 @@ struct Columns {
     size_t receives = 0;
     size_t deletes = 0;
     size_t visibility_changes = 0;
+    size_t adoptions = 0;
     size_t content_bytes = 0;
 };
 
@@ -32,6 +33,9 @@ Columns measure(std::span<const Command> commands) {
             columns.deletes += deletion->receipts.size();
         } else if (const auto* change = std::get_if<queue::ChangeVisibility>(&command.operation)) {
             columns.visibility_changes += change->changes.size();
+        } else if (const auto* adoption = std::get_if<queue::AdoptQueue>(&command.operation)) {
+            ++columns.adoptions;
+            columns.content_bytes += adoption->image.size();
         }
     }
     return columns;
@@ -54,6 +58,9 @@ KindAndCount kind_of(const Command& command) {
         KindAndCount operator()(const queue::EnsureQueue&) { return {CommandKind::ensure_queue, 1}; }
         KindAndCount operator()(const queue::DropQueue&) { return {CommandKind::drop_queue, 0}; }
         KindAndCount operator()(const queue::Tick&) { return {CommandKind::tick, 0}; }
+        KindAndCount operator()(const queue::SealQueue&) { return {CommandKind::seal_queue, 0}; }
+        KindAndCount operator()(const queue::AdoptQueue&) { return {CommandKind::adopt_queue, 1}; }
+        KindAndCount operator()(const queue::DropCopy&) { return {CommandKind::drop_copy, 0}; }
     };
     return std::visit(Visitor{}, command.operation);
 }
@@ -135,6 +142,21 @@ Column<fb::CommandVisibility> make_changes(FlatBufferBuilder& builder, const std
     });
 }
 
+Column<fb::CommandAdoption> make_adoptions(FlatBufferBuilder& builder, const std::vector<Command>& commands,
+                                           size_t size) {
+    return make_column<fb::CommandAdoption>(builder, size, [&](fb::CommandAdoption*& next) {
+        for_each<queue::AdoptQueue>(commands, [&](const queue::AdoptQueue& adoption) {
+            *next++ = fb::CommandAdoption(adoption.as_of.value, static_cast<uint32_t>(adoption.image.size()));
+        });
+    });
+}
+
+// A column of zeros is left out.
+Offset<flatbuffers::Vector<uint64_t>> make_numbers(FlatBufferBuilder& builder, const std::vector<uint64_t>& numbers) {
+    const bool any = std::any_of(numbers.begin(), numbers.end(), [](uint64_t number) { return number != 0; });
+    return any ? builder.CreateVector(numbers) : 0;
+}
+
 Buffer encode_batch_head(ClusterTime time, const std::vector<Command>& commands, const Columns& size) {
     FlatBufferBuilder builder(128 + commands.size() * sizeof(fb::Command) + size.sends * sizeof(fb::CommandSendEntry) +
                               size.receives * sizeof(fb::CommandReceive) + size.deletes * sizeof(fb::CommandReceipt) +
@@ -147,22 +169,24 @@ Buffer encode_batch_head(ClusterTime time, const std::vector<Command>& commands,
     std::vector<Offset<fb::QueueAttributes>> attributes;
     std::vector<uint64_t> as_of;
     std::vector<uint64_t> owners;
+    std::vector<uint64_t> homes;
     for_each<queue::EnsureQueue>(commands, [&](const queue::EnsureQueue& ensure) {
         attributes.push_back(make_attributes(builder, ensure.attributes));
         as_of.push_back(ensure.as_of.value);
         owners.push_back(ensure.owner.value);
+        homes.push_back(ensure.home.value);
     });
     Offset<flatbuffers::Vector<Offset<fb::QueueAttributes>>> attributes_column;
     Offset<flatbuffers::Vector<uint64_t>> as_of_column;
-    Offset<flatbuffers::Vector<uint64_t>> owners_column;
     if (!attributes.empty()) {
         attributes_column = builder.CreateVector(attributes);
         as_of_column = builder.CreateVector(as_of);
-        const bool known = std::any_of(owners.begin(), owners.end(), [](uint64_t id) { return id != 0; });
-        if (known) owners_column = builder.CreateVector(owners);
     }
+    const auto owners_column = make_numbers(builder, owners);
+    const auto homes_column = make_numbers(builder, homes);
+    const auto adoptions = make_adoptions(builder, commands, size.adoptions);
     const auto root = fb::CreateCommandBatch(builder, time.ms, heads, sends, receives, deletes, changes,
-                                             attributes_column, as_of_column, owners_column);
+                                             attributes_column, as_of_column, owners_column, homes_column, adoptions);
     return finish(builder, root, command_batch_identifier);
 }
 
@@ -181,14 +205,12 @@ Buffer encode_commands(ClusterTime time, const std::vector<Command>& commands) {
     next += command_batch_prefix_bytes;
     std::memcpy(next, head.data(), head.size());
     next += head.size();
+    const auto append = [&next](ByteSpan content) { next = std::copy(content.begin(), content.end(), next); };
     for (const Command& command : commands) {
+        if (const auto* adoption = std::get_if<queue::AdoptQueue>(&command.operation)) append(adoption->image);
         const auto* send = std::get_if<queue::Send>(&command.operation);
         if (send == nullptr) continue;
-        for (const queue::SendEntry& entry : send->entries) {
-            if (entry.content.empty()) continue;
-            std::memcpy(next, entry.content.data(), entry.content.size());
-            next += entry.content.size();
-        }
+        for (const queue::SendEntry& entry : send->entries) append(entry.content);
     }
     std::memset(next, 0, payload.size() - used);
     return std::move(payload).freeze();
@@ -200,7 +222,8 @@ size_t encoded_bytes_estimate(const Command& command) {
     const bool ensure = std::holds_alternative<queue::EnsureQueue>(command.operation);
     return sizeof(fb::Command) + size.content_bytes + size.sends * sizeof(fb::CommandSendEntry) +
            size.receives * sizeof(fb::CommandReceive) + size.deletes * sizeof(fb::CommandReceipt) +
-           size.visibility_changes * sizeof(fb::CommandVisibility) + (ensure ? attributes_bytes : 0);
+           size.visibility_changes * sizeof(fb::CommandVisibility) + size.adoptions * sizeof(fb::CommandAdoption) +
+           (ensure ? attributes_bytes : 0);
 }
 
 }  // namespace quern::wire

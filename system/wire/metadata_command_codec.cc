@@ -136,6 +136,24 @@ struct CommandMaker {
         return {Kind::SetClusterCommand,
                 fb::CreateSetClusterCommand(builder, static_cast<uint8_t>(o.setting), o.value).Union()};
     }
+    EncodedCommand operator()(const metadata::MoveQueue& o) const {
+        return {Kind::MoveQueueCommand,
+                fb::CreateMoveQueueCommand(builder, o.queue.value, o.to.value, o.version.value).Union()};
+    }
+    EncodedCommand operator()(const metadata::DecideMove& o) const {
+        return {Kind::DecideMoveCommand,
+                fb::CreateDecideMoveCommand(builder, o.queue.value, o.move.value, o.moved).Union()};
+    }
+    EncodedCommand operator()(const metadata::ForgetCopy& o) const {
+        return {Kind::ForgetCopyCommand, fb::CreateForgetCopyCommand(builder, o.queue.value, o.home.value).Union()};
+    }
+    EncodedCommand operator()(const metadata::CreateGroup& o) const {
+        const auto nodes = make_nodes(builder, o.nodes);
+        return {Kind::CreateGroupCommand, fb::CreateCreateGroupCommand(builder, o.group.value, nodes).Union()};
+    }
+    EncodedCommand operator()(const metadata::EndGroup& o) const {
+        return {Kind::EndGroupCommand, fb::CreateEndGroupCommand(builder, o.group.value).Union()};
+    }
     EncodedCommand operator()(const metadata::Tick&) const {
         return {Kind::TickCommand, fb::CreateTickCommand(builder).Union()};
     }
@@ -170,6 +188,19 @@ metadata::SettleGroup read(Reader& reader, const fb::SettleGroupCommand& from) {
 metadata::ForgetReplica read(Reader&, const fb::ForgetReplicaCommand& from) {
     return {GroupId(from.group()), NodeId(from.node()), CatalogueVersion(from.version())};
 }
+metadata::MoveQueue read(Reader&, const fb::MoveQueueCommand& from) {
+    return {QueueId(from.queue()), GroupId(from.to()), CatalogueVersion(from.version())};
+}
+metadata::DecideMove read(Reader&, const fb::DecideMoveCommand& from) {
+    return {QueueId(from.queue()), CatalogueVersion(from.move()), from.moved()};
+}
+metadata::ForgetCopy read(Reader&, const fb::ForgetCopyCommand& from) {
+    return {QueueId(from.queue()), CatalogueVersion(from.home())};
+}
+metadata::CreateGroup read(Reader& reader, const fb::CreateGroupCommand& from) {
+    return {GroupId(from.group()), read_nodes(reader, from.nodes())};
+}
+metadata::EndGroup read(Reader&, const fb::EndGroupCommand& from) { return {GroupId(from.group())}; }
 metadata::CreateQueue read(Reader& reader, const fb::CreateQueueCommand& from) {
     return {read_name(reader, from), read_attributes(reader, from.attributes()), reader.pairs(from.tags())};
 }
@@ -246,6 +277,11 @@ void read_metadata_operation(Reader& reader, const fb::MetadataCommand& from, me
         case Kind::SettleGroupCommand: operation = read(reader, *from.operation_as_SettleGroupCommand()); break;
         case Kind::ForgetReplicaCommand: operation = read(reader, *from.operation_as_ForgetReplicaCommand()); break;
         case Kind::SetClusterCommand: operation = read_setting(reader, *from.operation_as_SetClusterCommand()); break;
+        case Kind::MoveQueueCommand: operation = read(reader, *from.operation_as_MoveQueueCommand()); break;
+        case Kind::DecideMoveCommand: operation = read(reader, *from.operation_as_DecideMoveCommand()); break;
+        case Kind::ForgetCopyCommand: operation = read(reader, *from.operation_as_ForgetCopyCommand()); break;
+        case Kind::CreateGroupCommand: operation = read(reader, *from.operation_as_CreateGroupCommand()); break;
+        case Kind::EndGroupCommand: operation = read(reader, *from.operation_as_EndGroupCommand()); break;
         case Kind::TickCommand: operation = metadata::Tick{}; break;
         default: reader.require(false, "a command is unknown to this version"); break;
     }

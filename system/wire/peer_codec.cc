@@ -86,10 +86,10 @@ Encoded encode(const Forward& message) {
     FlatBufferBuilder builder(256);
     Offset<fb::QueueAttributes> attributes;
     if (ensure) attributes = make_attributes(builder, header.attributes);
-    const auto root = fb::CreateForward(builder, header.group.value, header.queue.value, header.record_version.value,
-                                        header.authorised_at.value, header.principal.value, header.deadline_ms,
-                                        header.request_head_bytes, static_cast<uint8_t>(header.kind), attributes,
-                                        static_cast<uint8_t>(header.answer), header.owner.value, header.first_attempt);
+    const auto root = fb::CreateForward(
+        builder, header.group.value, header.queue.value, header.record_version.value, header.authorised_at.value,
+        header.principal.value, header.deadline_ms, header.request_head_bytes, static_cast<uint8_t>(header.kind),
+        attributes, static_cast<uint8_t>(header.answer), header.owner.value, header.first_attempt, header.home.value);
     return {finish(builder, root, forward_identifier), BufferChain(message.request)};
 }
 
@@ -109,8 +109,9 @@ Result<Forward> decode_forward(const Frame& frame) {
     reader.require(header.deadline_ms >= 0, "the deadline is negative");
     header.request_head_bytes = from.request_head_bytes();
     header.kind =
-        reader.in_range(from.kind(), ForwardHeader::Kind::drop_queue, "what is forwarded is of an unknown kind");
+        reader.in_range(from.kind(), ForwardHeader::Kind::drop_copy, "what is forwarded is of an unknown kind");
     header.first_attempt = from.first_attempt();
+    header.home = CatalogueVersion(from.home());
     header.answer =
         reader.in_range(from.answer(), ForwardHeader::Answer::received_messages, "the answer is of an unknown kind");
     if (header.kind == ForwardHeader::Kind::ensure_queue) {
@@ -119,8 +120,9 @@ Result<Forward> decode_forward(const Frame& frame) {
     }
     forward.request = frame.attachments();
     reader.require(header.request_head_bytes <= forward.request.size(), "the head is cut off");
-    reader.require(forward.request.empty() == (header.kind != ForwardHeader::Kind::client_request),
-                   "a request is missing or not expected");
+    const bool attaches =
+        header.kind == ForwardHeader::Kind::client_request || header.kind == ForwardHeader::Kind::adopt_queue;
+    reader.require(forward.request.empty() != attaches, "a request is missing or not expected");
     if (!reader.ok()) return reader.failure();
     return forward;
 }

@@ -64,8 +64,9 @@ struct ForwardHeader {
     UserId principal;
     int64_t deadline_ms = 0;  // left at sending
     uint32_t request_head_bytes = 0;
-    // Commands that a balancer adds of itself; then there is no client request.
-    enum class Kind : uint8_t { client_request = 0, ensure_queue = 1, drop_queue = 2 };
+    // Commands that a balancer adds of itself; then there is no client request. queue/command.h says what their
+    // `record_version` means; `authorised_at` is their `as_of`. The answer to seal_queue is the queue's image.
+    enum class Kind : uint8_t { client_request = 0, ensure_queue, drop_queue, seal_queue, adopt_queue, drop_copy };
     Kind kind = Kind::client_request;
     QueueAttributes attributes;  // ensure_queue
     UserId owner{};              // likewise
@@ -74,10 +75,11 @@ struct ForwardHeader {
     Answer answer = Answer::short_one;
     // False if the balancer has sent this request before, and it may have been done, or be done later.
     bool first_attempt = false;
+    CatalogueVersion home{};  // of the queue's record
 };
 struct Forward {
     ForwardHeader header;
-    Buffer request;  // the client request's body; empty for ensure_queue and drop_queue
+    Buffer request;  // the client request's body, or the image for adopt_queue; else empty
 };
 Encoded encode(const Forward& message);
 Result<Forward> decode_forward(const Frame& frame);
@@ -109,7 +111,7 @@ struct ListUsers {
     uint32_t count_max = 500;
     UserId user;  // likewise
 };
-struct ListDeleting {  // queues whose DropQueue is not confirmed, by id, without names and tags
+struct ListDeleting {  // queues whose deletion or move is not finished, by id, without names and tags
     QueueId after;
 };
 struct GroupStatus {  // of all groups this node hosts; any node answers for itself

@@ -66,7 +66,8 @@ Operation operation(Prng& prng, size_t alternative, Arena& arena) {
         case 19: return SetShareRequest{text(prng), static_cast<uint8_t>(prng.below(256))};
         case 20: return SetOwnerRequest{text(prng)};
         case 21: return SetNodeStateRequest{set_node_state(prng)};
-        default: return SetClusterRequest{set_cluster(prng)};
+        case 22: return SetClusterRequest{set_cluster(prng)};
+        default: return MoveQueueRequest{GroupId(number32(prng)), text(prng)};
     }
 }
 
@@ -130,7 +131,8 @@ ResponseBody response_body(Prng& prng, size_t alternative) {
                                                                              list(p, grant)};
                                           }),
                                      prng.chance(1, 2)};
-        default: return cluster_status(prng);
+        case 12: return cluster_status(prng);
+        default: return QueueImageResponse{bytes(prng)};
     }
 }
 
@@ -171,7 +173,7 @@ std::vector<queue::Command> commands(Prng& prng, size_t count, Arena& arena) {
         command.record_version = CatalogueVersion(prng.next());
         command.principal = UserId(prng.next());
         command.token = token(prng);
-        switch (prng.below(8)) {
+        switch (prng.below(11)) {
             case 0: command.operation = queue::Send{list(prng, [&](Prng& p) { return send_entry(p, arena); })}; break;
             case 1: command.operation = queue::Receive{number32(prng), signed_number(prng), prng.next()}; break;
             case 2: command.operation = queue::Delete{list(prng, receipt)}; break;
@@ -183,9 +185,15 @@ std::vector<queue::Command> commands(Prng& prng, size_t count, Arena& arena) {
             case 4: command.operation = queue::Purge{}; break;
             case 5:
                 command.operation =
-                    queue::EnsureQueue{attributes(prng), CatalogueVersion(prng.next()), UserId(prng.next())};
+                    queue::EnsureQueue{attributes(prng), CatalogueVersion(prng.next()), UserId(prng.next()),
+                                       CatalogueVersion(prng.below(2) * prng.next())};
                 break;
             case 6: command.operation = queue::DropQueue{}; break;
+            case 7: command.operation = queue::SealQueue{}; break;
+            case 8:
+                command.operation = queue::AdoptQueue{send_entry(prng, arena).content, CatalogueVersion(prng.next())};
+                break;
+            case 9: command.operation = queue::DropCopy{}; break;
             default: command.operation = queue::Tick{}; break;
         }
     }

@@ -86,7 +86,16 @@ metadata::Command metadata_command(Prng& prng, size_t alternative) {
         case 21:
             o = metadata::ForgetReplica{GroupId(number32(prng)), NodeId(number32(prng)), CatalogueVersion(prng.next())};
             break;
-        default: o = set_cluster(prng); break;
+        case 22: o = set_cluster(prng); break;
+        case 23:
+            o = metadata::MoveQueue{QueueId(prng.next()), GroupId(number32(prng)), CatalogueVersion(prng.next())};
+            break;
+        case 24:
+            o = metadata::DecideMove{QueueId(prng.next()), CatalogueVersion(prng.next()), prng.chance(1, 2)};
+            break;
+        case 25: o = metadata::ForgetCopy{QueueId(prng.next()), CatalogueVersion(prng.next())}; break;
+        case 26: o = metadata::CreateGroup{GroupId(number32(prng)), nodes(prng)}; break;
+        default: o = metadata::EndGroup{GroupId(number32(prng))}; break;
     }
     return command;
 }

@@ -34,6 +34,9 @@ metadata::QueueRecord queue_record(Prng& prng) {
     record.modified = {signed_number(prng)};
     record.state = static_cast<metadata::QueueStateKind>(prng.below(2));
     record.owner = UserId(prng.next());
+    record.home = CatalogueVersion(prng.next());
+    record.move = CatalogueVersion(prng.next());
+    record.other = GroupId(number32(prng));
     return record;
 }
 
@@ -74,6 +77,7 @@ metadata::GroupRecord group_record(Prng& prng) {
     }
     record.held.emplace_back(1000);  // only a record of an earlier version has none
     record.settled_at = LogIndex(prng.next());
+    record.state = static_cast<metadata::GroupStateKind>(prng.below(3));
     record.version = CatalogueVersion(prng.next());
     return record;
 }
