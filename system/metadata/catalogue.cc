@@ -48,6 +48,23 @@ std::vector<QueueId> Catalogue::deleting_queues() const {
     return ids;
 }
 
+std::vector<QueueId> Catalogue::moving_queues() const { return {impl_->with_copy.begin(), impl_->with_copy.end()}; }
+
+std::vector<const QueueRecord*> Catalogue::queues_after(QueueId after, size_t count_max) const {
+    std::vector<const QueueRecord*> found;
+    for (auto at = impl_->queues.upper_bound(after); at != impl_->queues.end() && found.size() < count_max; ++at) {
+        found.push_back(&at->second);
+    }
+    return found;
+}
+
+size_t Catalogue::queue_count(GroupId group) const {
+    const auto found = impl_->active_in_group.find(group);
+    return found == impl_->active_in_group.end() ? 0 : found->second;
+}
+
+bool Catalogue::is_named_by_a_queue(GroupId group) const { return impl_->named_in_records.contains(group); }
+
 const UserRecord* Catalogue::find_user(const std::string& name) const {
     const auto found = impl_->users.find(name);
     return found == impl_->users.end() ? nullptr : &found->second;

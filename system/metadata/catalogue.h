@@ -65,6 +65,11 @@ public:
     std::vector<const QueueRecord*> list_queues(const std::string& account, const std::string& prefix,
                                                 const std::string& after, size_t count_max) const;
     std::vector<QueueId> deleting_queues() const;  // sorted
+    std::vector<QueueId> moving_queues() const;    // those with a move under way, or a copy left; sorted
+    // Returns the active queues, and the deleting ones, with an id above `after`, by id.
+    std::vector<const QueueRecord*> queues_after(QueueId after, size_t count_max) const;
+    size_t queue_count(GroupId group) const;  // of active ones
+    bool is_named_by_a_queue(GroupId group) const;
     const UserRecord* find_user(const std::string& name) const;
     const UserRecord* find_user_by_key(const std::string& key_id) const;
     // Returns users of all accounts with name > after, in name order.

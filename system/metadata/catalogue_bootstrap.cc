@@ -15,8 +15,8 @@ Error out_of_range(std::string what, size_t limit, size_t actual) {
 }
 
 quern::Result<void> validate_nodes(const std::vector<NodeRecord>& nodes) {
-    if (nodes.empty() || nodes.size() > limits::nodes_max) {
-        return fail(out_of_range("a cluster has 1 to 64 nodes", limits::nodes_max, nodes.size()));
+    if (nodes.empty() || nodes.size() > limits::founders_max) {
+        return fail(out_of_range("a cluster begins with 1 to 64 nodes", limits::founders_max, nodes.size()));
     }
     std::set<NodeId> ids;
     std::set<NodeUuid> uuids;

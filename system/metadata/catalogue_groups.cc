@@ -1,10 +1,11 @@
-// A group gets a target, settles there, and those who left it erase it. tests/models shows what goes wrong without
-// each of these guards.
+// A group is made, gets a target, settles there, and ends; those who left it erase it. tests/models shows what goes
+// wrong without each of these guards.
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "system/metadata/catalogue_state.h"
+#include "system/metadata/placement.h"
 
 namespace quern::metadata {
 
@@ -22,6 +23,7 @@ Result<void> check_target(const CatalogueState& state, const GroupRecord& group,
     const bool sorted = std::ranges::adjacent_find(target, std::greater_equal<>()) == target.end();
     const bool sized = group.id == metadata_group ? !target.empty() && target.size() <= limits::replication_max
                                                   : target.size() == state.settings.replication;
+    if (group.has_ended()) return fail(ErrorCode::group_does_not_exist);
     if (!sorted || !sized) {
         return fail(ErrorCode::invalid_argument, "a target names as many nodes as the group has voters, in order");
     }
@@ -84,6 +86,45 @@ CatalogueState::Result CatalogueState::run(const ForgetReplica& command) {
     std::erase(group->held, command.node);
     raise_version();
     update_group(std::move(*group));
+    return std::monostate{};
+}
+
+CatalogueState::Result CatalogueState::run(const CreateGroup& command) {
+    if (command.group != groups.rbegin()->first.next()) {
+        return Error(ErrorCode::stale_catalogue, "that is not the id of the next group");
+    }
+    if (groups.size() >= limits::groups_max) {
+        return Error(ErrorCode::over_limit,
+                     fmt::format("a cluster has at most {} groups in its life", limits::groups_max));
+    }
+    GroupRecord group;
+    group.id = command.group;
+    if (auto good = check_target(*this, group, command.nodes); !good) return std::move(good.error());
+    group.incarnation = group_incarnation(cluster, group.id);
+    group.replicas = command.nodes;
+    group.found();
+    active_in_group.emplace(group.id, 0);
+    groups_by_load.emplace(0, group.id);
+    raise_version();
+    update_group(std::move(group));
+    return std::monostate{};
+}
+
+CatalogueState::Result CatalogueState::run(const EndGroup& command) {
+    if (!active_in_group.contains(command.group)) return Error(ErrorCode::group_does_not_exist);
+    GroupRecord group = groups.at(command.group);
+    if (group.state == GroupStateKind::active && groups_by_load.size() == 1) {
+        return Error(ErrorCode::invalid_argument, "the last group that takes queues cannot end");
+    }
+    const GroupStateKind state = named_in_records.contains(group.id) ? GroupStateKind::ending : GroupStateKind::ended;
+    if (std::exchange(group.state, state) == state) return std::monostate{};
+    groups_by_load.erase({active_in_group.at(group.id), group.id});
+    if (group.has_ended()) {
+        group.leaving = group.held;
+        group.replicas = group.target = group.founders = {};
+    }
+    raise_version();
+    update_group(std::move(group));
     return std::monostate{};
 }
 

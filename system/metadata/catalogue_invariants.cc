@@ -8,7 +8,9 @@ namespace {
 
 // Says what does not fit together in a group's lists of nodes; null if everything does.
 const char* find_in_lists(const GroupRecord& group, const std::map<NodeId, NodeRecord>& nodes) {
-    if (group.replicas.empty() || group.first_voters.empty()) return "a group without replicas";
+    if (group.replicas.empty() != group.has_ended() || group.first_voters.empty()) return "a group without replicas";
+    if (group.has_ended() && group.leaving != group.held) return "a replica of a group that has ended";
+    if (group.id == metadata_group && group.state != GroupStateKind::active) return "the catalogue's group ends";
     for (const Nodes* list :
          {&group.replicas, &group.target, &group.held, &group.leaving, &group.first_voters, &group.founders}) {
         if (std::ranges::adjacent_find(*list, std::greater_equal<>()) != list->end()) return "replicas are not sorted";
@@ -19,12 +21,24 @@ const char* find_in_lists(const GroupRecord& group, const std::map<NodeId, NodeR
         if (node->second.state == NodeStateKind::removed) return "a replica on a removed node";
     }
     const Nodes members = group.members();
-    const bool held = !group.held.empty() && std::ranges::includes(group.held, group.leaving) &&
+    const bool held = (!group.held.empty() || group.has_ended()) && std::ranges::includes(group.held, group.leaving) &&
                       std::ranges::includes(members, group.replicas) && std::ranges::includes(members, group.target);
     if (!held) return "a replica that is not held, or leaves while it is needed";
     const bool founded = std::ranges::includes(group.first_voters, group.founders) &&
                          std::ranges::includes(group.replicas, group.founders);
     return founded ? nullptr : "a founder that has left, or never was one";
+}
+
+// Says what does not fit together in where a queue is; null if everything does.
+const char* find_in_place(const QueueRecord& queue, const CatalogueState& state) {
+    for (const GroupId id : {queue.group, queue.other ? queue.other : queue.group}) {
+        if (!state.active_in_group.contains(id) || state.groups.at(id).has_ended()) return "a queue in no data group";
+    }
+    if (queue.other == queue.group || state.with_copy.contains(queue.id) != bool(queue.other)) return "a wrong copy";
+    if (queue.home > queue.version || queue.move > state.version) return "a move from the future";
+    if (!queue.move) return queue.other && !queue.home ? "a copy without a move" : nullptr;
+    const bool moves = queue.other && queue.move > queue.home && queue.state == QueueStateKind::active;
+    return moves ? nullptr : "a move that cannot be under way";
 }
 
 }  // namespace
@@ -99,11 +113,14 @@ std::string CatalogueState::find_queue_contradiction() const {
     uint64_t bytes = 0;
     std::map<UserId, Holding> held;
     std::map<GroupId, uint64_t> active;
+    std::map<GroupId, uint64_t> named;
     for (const auto& [id, queue] : queues) {
         if (!queue.id || queue.id != id) return "a queue is filed under another id";
         if (queue.id.value > queue.version.value) return "a queue is newer than its last change";
         if (queue.version > version) return "a queue is newer than the catalogue";
-        if (!active_in_group.contains(queue.group)) return "a queue in no data group";
+        if (const char* found = find_in_place(queue, *this)) return found;
+        ++named[queue.group];
+        if (queue.other) ++named[queue.other];
         if (!validate_queue_name(queue.name.name)) return "a queue has an invalid name";
         if (!validate_account(queue.name.account)) return "a queue has an invalid account";
         if (!validate_attributes(queue.attributes)) return "a queue has invalid attributes";
@@ -120,11 +137,16 @@ std::string CatalogueState::find_queue_contradiction() const {
         ++active[queue.group];
     }
     if (bytes != queue_records_bytes || held != holdings) return "what users hold is miscounted";
+    if (named != named_in_records) return "the records that name a group are miscounted";
+    size_t taking = 0;
     for (const auto& [group, count] : active_in_group) {
         if (count != active[group]) return "the active queues of a group are miscounted";
+        if (groups.at(group).state != GroupStateKind::active) continue;
+        ++taking;
         if (!groups_by_load.contains({count, group})) return "a group is not ordered by load";
     }
-    return groups_by_load.size() == active_in_group.size() ? "" : "a load without group";
+    if (bootstrapped() && taking == 0) return "no group takes queues";
+    return groups_by_load.size() == taking ? "" : "a load without group";
 }
 
 }  // namespace quern::metadata

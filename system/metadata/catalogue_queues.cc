@@ -62,6 +62,10 @@ void CatalogueState::count_queue(const QueueRecord& record) {
     ++holding.queues;
     holding.bytes += bytes;
     queue_records_bytes += bytes;
+    ++named_in_records[record.group];
+    if (!record.other) return;
+    ++named_in_records[record.other];
+    with_copy.insert(record.id);
 }
 
 void CatalogueState::uncount_queue(const QueueRecord& record) {
@@ -71,14 +75,18 @@ void CatalogueState::uncount_queue(const QueueRecord& record) {
     holding->second.bytes -= bytes;
     queue_records_bytes -= bytes;
     if (--holding->second.queues == 0) holdings.erase(holding);
+    for (const GroupId group : {record.group, record.other}) {
+        if (group && --named_in_records.at(group) == 0) named_in_records.erase(group);
+    }
+    with_copy.erase(record.id);
 }
 
 void CatalogueState::load_changed(GroupId group, int64_t by) {
     auto found = active_in_group.find(group);
     QUERN_ASSERT(found != active_in_group.end());
-    groups_by_load.erase({found->second, group});
+    const bool takes_queues = groups_by_load.erase({found->second, group}) > 0;
     found->second = static_cast<uint64_t>(static_cast<int64_t>(found->second) + by);
-    groups_by_load.emplace(found->second, group);
+    if (takes_queues) groups_by_load.emplace(found->second, group);
 }
 
 void CatalogueState::add_queue(QueueRecord record) {
@@ -132,6 +140,7 @@ CatalogueState::Result CatalogueState::run(const DeleteQueue& command) {
     record.version = raise_version();
     record.modified = time;
     record.state = QueueStateKind::deleting;
+    if (std::exchange(record.move, {})) record.home = record.version;
     name_freed = time;
     names.erase(name);
     deleting.emplace(record.name, record.id);
@@ -147,6 +156,8 @@ CatalogueState::Result CatalogueState::run(const ForgetQueue& command) {
     if (found->second.state != QueueStateKind::deleting) {
         return Error(ErrorCode::invalid_argument, "an active queue cannot be forgotten");
     }
+    if (found->second.other)
+        return Error(ErrorCode::stale_catalogue, "another group may still hold a copy of the queue");
     // The deletion may have been long under way, while the queue was still used.
     name_freed = time;
     if (found->second.version <= changes.floor()) freed_before_log = time;
@@ -206,10 +217,14 @@ CatalogueState::Result CatalogueState::run(const SetQueueOwner& command) {
 QueueRecord CatalogueState::update_queue(QueueRecord record) {
     record.version = raise_version();
     record.modified = time;
+    replace_queue(record);
+    return announce(record);
+}
+
+void CatalogueState::replace_queue(const QueueRecord& record) {
     uncount_queue(queues.at(record.id));
     count_queue(record);
     queues.put(record.id, record);
-    return announce(record);
 }
 
 }  // namespace quern::metadata

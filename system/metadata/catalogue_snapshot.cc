@@ -67,7 +67,10 @@ bool read_elastic_fields(RecordReader& reader, CatalogueState& state) {
     }
     read_elastic(reader, state.settings);
     for (auto& [id, node] : state.nodes) read_elastic(reader, node);
-    for (auto& [id, group] : state.groups) read_elastic(reader, group);
+    for (auto& [id, group] : state.groups) {
+        read_elastic(reader, group);
+        if (group.state != GroupStateKind::active) state.groups_by_load.erase({0, id});
+    }
     return reader.ok();
 }
 

@@ -23,6 +23,11 @@ bool comes_again(const Command& command, const Reply& reply) {
            record->state == QueueStateKind::deleting;
 }
 
+template <typename... Operations>
+bool is_one_of(const Command& command) {
+    return (std::holds_alternative<Operations>(command.operation) || ...);
+}
+
 }  // namespace
 
 uint32_t level_needed(const Command& command) {
@@ -30,10 +35,8 @@ uint32_t level_needed(const Command& command) {
     if (const auto* set = std::get_if<SetCluster>(&operation)) {
         return set->setting == Setting::level ? fixed_level : elastic_level;
     }
-    const bool elastic = std::holds_alternative<Join>(operation) || std::holds_alternative<SetNodeState>(operation) ||
-                         std::holds_alternative<SetTarget>(operation) ||
-                         std::holds_alternative<SettleGroup>(operation) ||
-                         std::holds_alternative<ForgetReplica>(operation);
+    const bool elastic = is_one_of<Join, SetNodeState, SetTarget, SettleGroup, ForgetReplica, MoveQueue, DecideMove,
+                                   ForgetCopy, CreateGroup, EndGroup>(command);
     return elastic ? elastic_level : fixed_level;
 }
 

@@ -1,6 +1,6 @@
 // What the catalogue consists of, and its operations by topic: catalogue_queues.cc,
-// catalogue_users.cc, catalogue_bootstrap.cc, catalogue_nodes.cc, catalogue_groups.cc. Each operation checks everything before it changes
-// anything: an Error means that nothing was changed. A change raises the version by exactly one;
+// catalogue_users.cc, catalogue_bootstrap.cc, catalogue_nodes.cc, catalogue_groups.cc, catalogue_moves.cc.
+// Each operation checks everything before it changes anything: an Error means that nothing was changed. A change raises the version by exactly one;
 // what changes nothing does not.
 #pragma once
 
@@ -61,9 +61,11 @@ public:
     CatalogueVersion placement_version;  // see Catalogue::placement_version()
     std::map<QueueName, QueueId> names;  // of active queues
     std::set<std::pair<QueueName, QueueId>> deleting;
-    std::map<GroupId, uint64_t> active_in_group;  // data groups
-    std::set<std::pair<uint64_t, GroupId>> groups_by_load;
-    std::map<std::string, std::string> key_owners;  // key id to user name
+    std::map<GroupId, uint64_t> active_in_group;            // data groups
+    std::set<std::pair<uint64_t, GroupId>> groups_by_load;  // the active ones
+    std::map<GroupId, uint64_t> named_in_records;           // as `group` or `other`, of any queue
+    std::set<QueueId> with_copy;                            // `other` is set
+    std::map<std::string, std::string> key_owners;          // key id to user name
     struct Holding {
         uint64_t queues = 0;
         uint64_t bytes = 0;  // of their records
@@ -106,6 +108,11 @@ private:
     Result run(const SettleGroup& command);
     Result run(const ForgetReplica& command);
     Result run(const SetCluster& command);
+    Result run(const MoveQueue& command);
+    Result run(const DecideMove& command);
+    Result run(const ForgetCopy& command);
+    Result run(const CreateGroup& command);
+    Result run(const EndGroup& command);
 
     // Returns the reply if the command's token decides it: the command is a repetition, or its token is refused.
     std::optional<Reply> recall(const Command& command, uint64_t asked);
@@ -124,9 +131,10 @@ private:
     }
     // Stores and announces a changed record of an active queue.
     QueueRecord update_queue(QueueRecord record);
+    void replace_queue(const QueueRecord& record);
     // Returns nothing if the user may hold `more`, otherwise an error that says how this would exceed its share.
     std::optional<Error> lacks_room(UserId user, const Holding& more) const;
-    // Adds a record to what its owner holds, or takes it out.
+    // Adds a record to what its owner holds and to the groups that it names, or takes it out.
     void count_queue(const QueueRecord& record);
     void uncount_queue(const QueueRecord& record);
     void load_changed(GroupId group, int64_t by);

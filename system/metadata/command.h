@@ -38,13 +38,13 @@ struct CreateQueue {
 // one by now they are refused with stale_catalogue. Id 0: whichever has the name.
 
 // Deletes a queue: nobody finds it by its name any more. Until ForgetQueue its record stays, in state `deleting`, and
-// nobody can take the name again.
+// nobody can take the name again. A move that is under way is decided: the queue stays.
 struct DeleteQueue {
     QueueName name;
     QueueId queue = {};
 };
-// Forgets the record of a deleted queue, once its data group has confirmed DropQueue. Refused for an active queue; does
-// nothing for an unknown one.
+// Forgets the record of a deleted queue, once its data group has confirmed DropQueue. Refused for an active queue, and
+// while another group may hold a copy; does nothing for an unknown one.
 struct ForgetQueue {
     QueueId queue;
 };
@@ -149,6 +149,35 @@ struct ForgetReplica {
     NodeId node;
     CatalogueVersion version;
 };
+// The next three move a queue to another group; the reply is its record. They are refused with stale_catalogue if the
+// record is not the one on which they were decided.
+
+// Begins a move. None may begin while `other` is set.
+struct MoveQueue {
+    QueueId queue;
+    GroupId to;
+    CatalogueVersion version;  // of the queue's record
+};
+// Decides whether the queue has moved or stayed. Of two opposite decisions the first one wins.
+struct DecideMove {
+    QueueId queue;
+    CatalogueVersion move;
+    bool moved = false;
+};
+// Says that both groups know of the decision at `home`, and that `other` has no copy any more.
+struct ForgetCopy {
+    QueueId queue;
+    CatalogueVersion home;
+};
+// Makes a data group on `replication` active nodes. `group` must be the next id, so a repetition makes no second one.
+struct CreateGroup {
+    GroupId group;
+    Nodes nodes;
+};
+// Lets a data group get no more queues, and ends it if no record names it any more. The last active one is refused.
+struct EndGroup {
+    GroupId group;
+};
 // Changes one setting. The level only rises, and is the only one that can be set below elastic_level.
 struct SetCluster {
     Setting setting = Setting::level;
@@ -162,7 +191,8 @@ struct Command {
     UserId principal;
     std::variant<Bootstrap, CreateQueue, DeleteQueue, ForgetQueue, SetQueueAttributes, TagQueue, CreateUser, DeleteUser,
                  AddAccessKey, RemoveAccessKey, AddGrant, RemoveGrant, UpdateNode, Tick, SetUserShare, ResealAccessKey,
-                 SetQueueOwner, Join, SetNodeState, SetTarget, SettleGroup, ForgetReplica, SetCluster>
+                 SetQueueOwner, Join, SetNodeState, SetTarget, SettleGroup, ForgetReplica, SetCluster, MoveQueue,
+                 DecideMove, ForgetCopy, CreateGroup, EndGroup>
         operation;
     // The version at which the principal's permission was judged. Below policy_version() the command is
     // refused with stale_catalogue, so that a revoked key changes nothing once its revocation is applied.

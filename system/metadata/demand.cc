@@ -45,7 +45,10 @@ Totals totals_of(const PlannerInput& input) {
         if (node.zone != 0) zones.insert(node.zone);
     }
     totals.least = std::max<uint64_t>(input.settings.replication, zones.size());
-    totals.useful = (std::max<uint64_t>(input.groups.size(), 1) - 1) * input.settings.replication;
+    // More nodes get more groups, as far as there are queues for them.
+    const uint64_t groups = std::max<uint64_t>(input.groups.size(), 1) - 1;
+    totals.useful = std::max<uint64_t>(groups, input.settings.balance == Balance::on ? input.queues : 0) *
+                    input.settings.replication;
     return totals;
 }
 

@@ -63,6 +63,14 @@ struct AddAsked {
     void operator()(const SetTarget& c) const { add(c.group, c.version); }
     void operator()(const SettleGroup& c) const { add(c.group, c.version); }
     void operator()(const ForgetReplica& c) const { add(c.group, c.version); }
+    void operator()(const MoveQueue& c) const {
+        hash.add(c.queue.value);
+        add(c.to, c.version);
+    }
+    void operator()(const DecideMove& c) const { hash.add(c.move.value << 1 | uint64_t{c.moved}); }
+    void operator()(const ForgetCopy& c) const { hash.add(c.home.value); }
+    void operator()(const CreateGroup& c) const { hash.add(uint64_t{c.group.value}); }
+    void operator()(const EndGroup& c) const { hash.add(uint64_t{c.group.value}); }
     void operator()(const SetCluster& c) const {
         hash.add(static_cast<uint64_t>(c.setting));
         hash.add(static_cast<uint64_t>(c.value));

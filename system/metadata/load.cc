@@ -18,6 +18,7 @@ void Loads::take(std::map<NodeId, NodeLoad> answers) {
             load.bytes = std::min(load.bytes, of_a_group_max);
             load.messages = std::min(load.messages, of_a_group_max);
             load.work = std::min<uint64_t>(load.work, UINT32_MAX);
+            for (QueueLoad& queue : load.busiest) queue.work = std::min(queue.work, load.work);
             if (const GroupId group = load.id; group.value <= UINT16_MAX) groups[group] = {id, std::move(load)};
         }
     }

@@ -10,13 +10,23 @@
 
 namespace quern::metadata {
 
+struct QueueLoad {
+    QueueId id;
+    uint64_t work = 0;  // its part of the group's
+    bool fits_a_move = false;
+    bool operator==(const QueueLoad&) const = default;
+};
+
 // A group, as its leader sees it.
 struct GroupLoad {
+    static constexpr size_t busiest_max = 4;
+
     GroupId id;
     uint64_t bytes = 0;  // of its messages' bodies
     uint64_t messages = 0;
     uint64_t work = 0;    // in a second: commands, and KiB of them. It is the same on each replica
     Nodes fit_to_lead{};  // the other voters that could lead it as well
+    std::vector<QueueLoad> busiest{};
     bool operator==(const GroupLoad&) const = default;
 };
 

@@ -28,18 +28,19 @@ struct NodeReport {
 struct PlannerInput {
     ClusterRecord settings;
     std::vector<NodeRecord> nodes;         // by id
-    std::vector<GroupRecord> groups;       // by id
+    std::vector<GroupRecord> groups;       // by id; none that has ended
     std::map<NodeId, NodeReport> reports;  // of each storage node that was not removed
     Loads loads;
     std::set<GroupId> moved_lately;  // these do not move for their load
     std::set<GroupId> handed_over_lately;
     size_t groups_received_at_once = 2;     // by one node
     int64_t newcomer_patience_ms = 60'000;  // a node that is silent for so long is taken out of a target
+    size_t queues = 0;                      // active ones
 };
 
 struct Plan {
     struct Step {
-        std::variant<SetNodeState, SetTarget> command;
+        std::variant<SetNodeState, SetTarget, MoveQueue, CreateGroup, EndGroup> command;
         std::string text;  // says what and why, for people
     };
     std::vector<Step> steps;         // they can be proposed together

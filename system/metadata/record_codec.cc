@@ -9,6 +9,8 @@ namespace {
 constexpr size_t record_fixed_bytes = 192;
 constexpr size_t item_fixed_bytes = 8;
 constexpr size_t text_bytes_max = UINT16_MAX;
+// This is added to the state of a queue that has ever begun to move. Its record then has more fields.
+constexpr uint8_t moved_flag = 2;
 
 void write_uuid(ByteWriter& writer, const Uuid& uuid) {
     writer.u64(uuid.high);
@@ -94,8 +96,13 @@ void write_record(ByteWriter& writer, const QueueRecord& record) {
     writer.u64(record.version.value);
     writer.i64(record.created.ms);
     writer.i64(record.modified.ms);
-    writer.u8(static_cast<uint8_t>(record.state));
+    const bool moved = record.home || record.move;
+    writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(record.state) | (moved ? moved_flag : 0)));
     writer.u64(record.owner.value);
+    if (!moved) return;
+    writer.u64(record.home.value);
+    writer.u64(record.move.value);
+    writer.u32(record.other.value);
 }
 
 QueueRecord read_queue(RecordReader& reader) {
@@ -116,8 +123,14 @@ QueueRecord read_queue(RecordReader& reader) {
     record.version = CatalogueVersion(reader.u64());
     record.created = ClusterTime{reader.i64()};
     record.modified = ClusterTime{reader.i64()};
-    record.state = static_cast<QueueStateKind>(reader.below(2));
+    const uint8_t state = reader.below(reader.version() >= 5 ? 2 * moved_flag : moved_flag);
+    record.state = static_cast<QueueStateKind>(state & ~moved_flag);
     if (reader.version() >= 3) record.owner = UserId(reader.u64());
+    if ((state & moved_flag) == 0) return record;
+    record.home = CatalogueVersion(reader.u64());
+    record.move = CatalogueVersion(reader.u64());
+    record.other = GroupId(reader.u32());
+    if (!record.home && !record.move) reader.reject();
     return record;
 }
 
@@ -239,6 +252,7 @@ void write_elastic(ByteWriter& writer, const GroupRecord& record) {
     for (const Nodes* list : {&record.target, &record.held, &record.leaving, &record.first_voters, &record.founders}) {
         write_nodes(writer, *list);
     }
+    writer.u8(static_cast<uint8_t>(record.state));
 }
 
 void read_elastic(RecordReader& reader, GroupRecord& record) {
@@ -246,6 +260,7 @@ void read_elastic(RecordReader& reader, GroupRecord& record) {
     for (Nodes* list : {&record.target, &record.held, &record.leaving, &record.first_voters, &record.founders}) {
         *list = read_nodes(reader);
     }
+    record.state = static_cast<GroupStateKind>(reader.below(3));
 }
 
 void write_reply(ByteWriter& writer, const Reply& reply) {

@@ -36,11 +36,14 @@ struct QueueRecord {
     GroupId group;
     QueueAttributes attributes;
     std::map<std::string, std::string> tags;
-    CatalogueVersion version;  // last change of this record
+    CatalogueVersion version;  // of the last change, except of `move` and `other`: requests do not depend on those
     ClusterTime created;
     ClusterTime modified;
     QueueStateKind state = QueueStateKind::active;
-    UserId owner;  // whose share of the catalogue, of memory and of disks it takes
+    UserId owner;             // whose share of the catalogue, of memory and of disks it takes
+    CatalogueVersion home{};  // at which its last move was decided; 0: there was none
+    CatalogueVersion move{};  // at which the move under way began; 0: there is none
+    GroupId other{};          // may hold a closed copy: where it is going, or what a move has left behind; 0: none
     bool operator==(const QueueRecord&) const = default;
 };
 
@@ -155,6 +158,13 @@ struct NodeRecord {
 using Nodes = std::vector<NodeId>;
 inline bool has(const Nodes& nodes, NodeId node) { return std::binary_search(nodes.begin(), nodes.end(), node); }
 
+enum class GroupStateKind : uint8_t {
+    active = 0,
+    ending = 1,  // it gets no more queues
+    ended =
+        2,  // it has no replicas, and all that hold it are leaving; the record stays, so that its id does not return
+};
+
 // Says where a group should be. Its own log says where it is: the leader compares the two, and takes the next step.
 struct GroupRecord {
     GroupId id;
@@ -167,8 +177,10 @@ struct GroupRecord {
     Nodes leaving{};        // those of `held` that must erase it
     Nodes first_voters{};   // the configuration with which it began
     Nodes founders{};       // those of them that it never settled without; only they may start with that configuration
+    GroupStateKind state = GroupStateKind::active;
     bool operator==(const GroupRecord&) const = default;
 
+    bool has_ended() const { return state == GroupStateKind::ended; }
     // Makes this the record of a group that began on `replicas` and never moved.
     void found() { held = first_voters = founders = replicas; }
     const Nodes& wanted() const { return target.empty() ? replicas : target; }

@@ -92,13 +92,13 @@ TEST_F(CatalogueNodes, bootstrap_is_validated) {
 }
 
 TEST_F(CatalogueNodes, limits_of_nodes_and_groups) {
-    EXPECT_NE(error_of(run(make_bootstrap(limits::nodes_max + 1))), ErrorCode::ok);
-    const Bootstrap largest = make_bootstrap(limits::nodes_max, limits::groups_max - 1);
+    EXPECT_NE(error_of(run(make_bootstrap(limits::founders_max + 1))), ErrorCode::ok);
+    const Bootstrap largest = make_bootstrap(limits::founders_max, limits::groups_max - 1);
     EXPECT_EQ(error_of(run(largest)), ErrorCode::ok);
     EXPECT_EQ(state.groups.size(), limits::groups_max);
     const auto changes = state.changes.since(CatalogueVersion(0), 10);
     ASSERT_TRUE(changes.has_value());
-    EXPECT_EQ(changes->size(), limits::nodes_max + limits::groups_max + 1);
+    EXPECT_EQ(changes->size(), limits::founders_max + limits::groups_max + 1);
 }
 
 TEST_F(CatalogueNodes, endpoints_of_a_node_change_and_its_state_stays) {

@@ -56,12 +56,12 @@ TEST_F(Placement, a_node_that_was_replaced_at_its_address_is_lost_for_good) {
 
 TEST_F(Placement, only_nodes_that_were_not_removed_count_for_the_limit) {
     for (uint32_t id = 5; id <= limits::nodes_max; ++id) ASSERT_EQ(join(id), ok);
-    EXPECT_EQ(join(100), ErrorCode::over_limit);
+    EXPECT_EQ(join(limits::nodes_max + 1), ErrorCode::over_limit);
     EXPECT_EQ(join(5), ok);
     ASSERT_EQ(make(5, lost), ok);
-    EXPECT_EQ(join(100), ErrorCode::over_limit);
+    EXPECT_EQ(join(limits::nodes_max + 1), ErrorCode::over_limit);
     ASSERT_EQ(make(5, removed), ok);
-    EXPECT_EQ(join(100), ok);
+    EXPECT_EQ(join(limits::nodes_max + 1), ok);
 }
 
 TEST_F(Placement, records_of_nodes_and_their_ids_are_bounded) {

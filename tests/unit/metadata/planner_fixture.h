@@ -15,7 +15,9 @@ protected:
         PlannerInput result;
         result.settings = state.settings;
         result.groups_received_at_once = at_once;
-        for (const auto& [id, record] : state.groups) result.groups.push_back(record);
+        for (const auto& [id, record] : state.groups) {
+            if (!record.has_ended()) result.groups.push_back(record);
+        }
         for (const auto& [id, record] : state.nodes) {
             result.nodes.push_back(record);
             if (record.storage && record.state != removed) result.reports[id] = reports[id.value];
@@ -33,6 +35,7 @@ protected:
             loads[id] = {0, size, size};
         }
         for (const auto& [id, record] : state.groups) {
+            if (record.has_ended()) continue;
             GroupLoad load = group_loads[id.value];
             load.id = id;
             NodeId& leader = leaders[id.value];
