@@ -114,7 +114,7 @@ void Contacts::find_secret(const std::string& name, const std::string&, Callback
 
 Result<void> Contacts::admit(const std::string& name) {
     std::erase_if(askers_, [](const auto& connection) { return !connection->open(); });
-    if (!link::parse_node_name(name)->id && askers_.size() < limits::nodes_max) return {};
+    if (!link::parse_node_name(name)->id && askers_.size() < limits::founders_max) return {};
     return fail(ErrorCode::unavailable, "this node has not joined the cluster yet");
 }
 

@@ -10,10 +10,13 @@ void LoadMeter::measure() {
     busy_ = busy_rate_.take_busy(now, env.loop.busy(), env.tuning.load_period);
     std::erase_if(work_, [this](const auto& entry) { return groups_.data(entry.first) == nullptr; });
     for (const auto& [id, replica] : groups_.replicas()) {
-        const QueueService* data = groups_.data(id);
+        QueueService* data = groups_.data(id);
         if (data == nullptr) continue;
         Work& work = work_[id];
         work.per_second = work.rate.take(now, data->work(), env.tuning.load_period);
+        if ((now - work.aged) * 2 < env.tuning.load_period) continue;
+        work.aged = now;
+        data->queue_meter().age();
     }
 }
 
@@ -29,8 +32,21 @@ metadata::NodeLoad LoadMeter::report() const {
         group.messages = data->state().messages();
         if (const auto work = work_.find(id); work != work_.end()) group.work = work->second.per_second;
         group.fit_to_lead = fit_to_lead(*replica);
+        group.busiest = busiest(group);
     }
     return load;
+}
+
+std::vector<metadata::QueueLoad> LoadMeter::busiest(const metadata::GroupLoad& group) const {
+    QueueService& data = *groups_.data(group.id);
+    std::vector<metadata::QueueLoad> queues;
+    for (const QueueMeter::Share& share : data.queue_meter().busiest(metadata::GroupLoad::busiest_max)) {
+        if (!data.state().has_queue(share.queue)) continue;
+        const queue::Counters held = data.state().counters(share.queue);
+        const bool fits = held.live() <= limits::moved_messages_max && held.live_bytes <= limits::moved_bytes_max;
+        queues.push_back({share.queue, group.work * share.per_mille / 1000, fits});
+    }
+    return queues;
 }
 
 // Names nobody who would hand the group on at once (leadership.h), or who has only just come back.

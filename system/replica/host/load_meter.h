@@ -24,7 +24,9 @@ private:
     struct Work {
         RecentRate rate;
         uint64_t per_second = 0;
+        Instant aged;  // the counts of its queues
     };
+    std::vector<metadata::QueueLoad> busiest(const metadata::GroupLoad& group) const;
     metadata::Nodes fit_to_lead(const GroupReplica& group) const;
 
     GroupHost& host_;

@@ -30,7 +30,7 @@ void Membership::start() {
 
 void Membership::every_ping() {
     registration_.bootstrap_if_needed();
-    news_.every_ping();
+    news_.every_ping(running_ && watch_.is_out_of_touch());
     meter_.measure();
     if (running_) seat_.every_ping();
     act();

@@ -1,17 +1,27 @@
 #include "system/replica/host/node_news.h"
 
+#include "system/base/tuning.h"
+#include "system/replica/host/needed_peers.h"
+
 namespace quern::replica {
 
 void NodeNews::follow_view() {
     if (const metadata::GroupRecord* record = view_.group(metadata_group)) {
         links_.clock().set_voters(record->replicas, record->target);
     }
-    for (const auto& [id, node] : view_.nodes()) links_.set_node(node);
+    set_links();
     file_.set(view_.node_list());
     nodes_changed_();
 }
 
-void NodeNews::every_ping() {
+void NodeNews::set_links() {
+    const auto needed = needed_peers(view_, host_.self(), host_.env().tuning.linked_nodes_min);
+    for (const auto& [id, node] : view_.nodes())
+        links_.set_node(node, out_of_touch_ || !needed || needed->contains(id));
+}
+
+void NodeNews::every_ping(bool out_of_touch) {
+    if (std::exchange(out_of_touch_, out_of_touch) != out_of_touch) set_links();
     if (file_.wants_write()) file_.write();
 }
 

@@ -24,7 +24,8 @@ public:
 
     // To be called when the view has changed.
     void follow_view();
-    void every_ping();
+    // A node that has not read the catalogue for long links to all nodes: group 0 may have moved to any of them.
+    void every_ping(bool out_of_touch);
     // Tells a peer of all nodes. It may not know this one yet, and its answers need a link of its own.
     void tell(NodeId peer);
     // Does the same for a node without an id, which has refused this link.
@@ -33,6 +34,8 @@ public:
     bool believes(const std::vector<metadata::NodeRecord>& nodes);
 
 private:
+    void set_links();
+
     GroupHost& host_;
     PeerLinks& links_;
     const ClusterView& view_;
@@ -40,6 +43,7 @@ private:
     KnownNodes file_;
     Introductions introductions_;
     SeldomLog contradictions_;
+    bool out_of_touch_ = false;
 };
 
 }  // namespace quern::replica

@@ -14,6 +14,10 @@ void PlacementWatch::hurry() {
     if (!reading_ && !confirmed(wanted_)) read();
 }
 
+bool PlacementWatch::is_out_of_touch() const {
+    return host_.env().clock.now() - last_read_ > host_.env().tuning.placement_check_interval * 2;
+}
+
 void PlacementWatch::read() {
     timer_.cancel();
     reading_ = true;

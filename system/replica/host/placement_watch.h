@@ -21,6 +21,7 @@ public:
           calls_(calls),
           view_(view),
           taken_(std::move(taken)),
+          last_read_(host.env().clock.now()),
           timer_(host.env().timers) {}
 
     // Has the catalogue read as soon as possible, and again until that succeeds. Returns a number for confirmed().
@@ -29,6 +30,8 @@ public:
     bool confirmed(uint64_t mark) const { return confirmed_ >= mark; }
     // Reads now if a mark is waiting, since a leader may just have been found.
     void hurry();
+    // True if no read has succeeded for much longer than reads are apart.
+    bool is_out_of_touch() const;
 
 private:
     void read();

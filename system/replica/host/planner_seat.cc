@@ -28,10 +28,11 @@ bool PlannerSeat::is_seated() {
     if (const Term term = groups_.replica(metadata_group)->status().term; std::exchange(term_, term) != term) {
         seated_ = host_.env().clock.now();
         heard_.clear();
-        waits_.clear();
-        planned_at_ = {};
+        last_.waits.clear();
+        last_.version = {};
         loads_.clear();
         demand_ = {};
+        queues_ = {};
         capacity_.reset();
     }
     return true;
@@ -70,6 +71,8 @@ metadata::PlannerInput PlannerSeat::input() {
         std::max(input.settings.replace_after_ms, (links_.ping_patience() * 2).to_milliseconds());
     input.nodes = catalogue.nodes();
     input.groups = catalogue.groups();
+    std::erase_if(input.groups, [](const metadata::GroupRecord& group) { return group.has_ended(); });
+    input.queues = catalogue.queue_count();
     input.reports = reports(input.nodes);
     input.loads = loads_.loads();
     for (auto& [id, report] : input.reports) {
@@ -98,11 +101,11 @@ void PlannerSeat::act() {
     std::map<NodeId, metadata::NodeReport> known = reports(catalogue.nodes());
     // How long a node has been silent changes all the time. That is worth one plan in a second.
     for (auto& [id, report] : known) report.silent_ms = (report.silent_ms + 999) / 1000;
-    if (planned_at_ == catalogue.placement_version() && planned_with_ == known) return;
-    planned_at_ = catalogue.placement_version();
-    planned_with_ = std::move(known);
+    if (last_.version == catalogue.placement_version() && last_.reports == known) return;
+    last_.version = catalogue.placement_version();
+    last_.reports = std::move(known);
     metadata::Plan plan = metadata::make_plan(input());
-    waits_ = std::move(plan.waits);
+    last_.waits = std::move(plan.waits);
     for (metadata::Plan::Step& step : plan.steps) {
         if (is_return(step)) continue;
         if (const auto* move = std::get_if<metadata::SetTarget>(&step.command)) rests_.moves(move->group, now);
@@ -114,7 +117,7 @@ void PlannerSeat::on_loads() {
     if (!is_seated()) return;
     const Instant now = host_.env().clock.now();
     const metadata::PlannerInput known = input();
-    planned_at_ = {};
+    last_.version = {};
     for (const metadata::GroupRecord& group : known.groups) {
         if (!group.target.empty()) rests_.moves(group.id, now);  // its rest begins when it has arrived
     }
@@ -128,6 +131,9 @@ void PlannerSeat::on_loads() {
     }
     for (const metadata::HandOver& step : metadata::plan_leaders(known)) hand_over(step);
     act();
+    for (metadata::Plan::Step& step : queues_.plan(groups_.catalogue(), known, now, host_.env().tuning).steps) {
+        std::visit([&](auto& command) { propose(std::move(command), std::move(step.text)); }, step.command);
+    }
 }
 
 // Nobody waits for the outcome. The next reports show it.
@@ -151,7 +157,7 @@ void PlannerSeat::propose(decltype(metadata::Command::operation) operation, std:
     groups_.metadata().submit(std::move(command),
                               guard_.wrap([this, text = std::move(text)](Result<metadata::Reply> reply) {
                                   --proposals_;
-                                  planned_at_ = {};
+                                  last_.version = {};
                                   if (reply && !std::holds_alternative<Error>(reply->result))
                                       host_.env().log.write(LogLevel::info, "planner", text);
                               }));
@@ -218,8 +224,16 @@ std::optional<Error> PlannerSeat::objection(const metadata::Command& command) co
 void PlannerSeat::describe(wire::GroupStatusAnswer& status) const {
     if (!leads()) return;
     status.settings = groups_.catalogue().settings();
-    status.moves.waits = waits_;
+    status.moves.waits = last_.waits;
+    std::ranges::copy(queues_.waits(), std::back_inserter(status.moves.waits));
     status.moves.capacity = capacity_;
+    constexpr size_t told_max = 100;
+    for (const QueueId id : groups_.catalogue().moving_queues()) {
+        const metadata::QueueRecord& queue = *groups_.catalogue().find_queue(id);
+        if (!queue.move || status.moves.under_way.size() >= told_max) continue;
+        status.moves.under_way.push_back(fmt::format("queue {} moves from group {} to group {}", queue.name.name,
+                                                     queue.group.value, queue.other.value));
+    }
 }
 
 }  // namespace quern::replica

@@ -9,6 +9,7 @@
 #include "system/metadata/demand.h"
 #include "system/replica/host/group_rests.h"
 #include "system/replica/host/load_reports.h"
+#include "system/replica/host/queue_planning.h"
 
 namespace quern::replica {
 
@@ -49,12 +50,15 @@ private:
     Instant seated_;
     std::map<NodeId, Instant> heard_;
     // The last plan, and what it was made from.
-    std::vector<std::string> waits_;
-    CatalogueVersion planned_at_;
-    std::map<NodeId, metadata::NodeReport> planned_with_;
+    struct {
+        std::vector<std::string> waits;
+        CatalogueVersion version;
+        std::map<NodeId, metadata::NodeReport> reports;
+    } last_;
     size_t proposals_ = 0;  // under way
     LoadReports loads_;
     GroupRests rests_;
+    QueuePlanning queues_;
     metadata::Demand demand_;
     std::optional<metadata::Capacity> capacity_;
     LifeGuard guard_;

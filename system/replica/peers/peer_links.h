@@ -61,8 +61,9 @@ public:
 
     // Dials the configured peers. `uuid` is that of this node's disk; the peers remember it.
     void connect(const NodeUuid& uuid);
-    // Makes, moves or ends the link to this node, as its record says. Not before connect().
-    void set_node(const metadata::NodeRecord& record);
+    // Makes, moves or ends the link to this node, as its record says; ends it, too, unless it is `needed`. Not before
+    // connect().
+    void set_node(const metadata::NodeRecord& record, bool needed = true);
     // Notes that the cluster's keys have changed. With `anew` all links are closed and made again.
     void keys_changed(bool anew);
 

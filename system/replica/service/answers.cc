@@ -39,14 +39,16 @@ wire::Response Answers::error_at_now(QueueId queue, Error error) const {
 void Answers::refuse(uint64_t id, QueueId queue, Error error) {
     if (!askers_.has(id)) return;
     wire::Response response = error_at_now(queue, std::move(error));
-    if (!PLANTED(refusal_with_position)) response.index = LogIndex{};
+    const bool moving = PLANTED(moving_is_final) && response.error.code == ErrorCode::queue_moving;
+    if (!PLANTED(refusal_with_position) && !moving) response.index = LogIndex{};
     give(id, std::move(response));
 }
 
 // An index tells the asker that this answer stands for all attempts with its token. Refusals because of the record's
-// version are not remembered, so an earlier attempt may still be applied after them.
+// version, or of a move, are not remembered, so an earlier attempt may still be applied after them.
 void Answers::refuse_as_applied(uint64_t id, QueueId queue, Error error) {
-    const bool remembered = error.code != ErrorCode::needs_attributes && error.code != ErrorCode::stale_catalogue;
+    const bool remembered = error.code != ErrorCode::needs_attributes && error.code != ErrorCode::stale_catalogue &&
+                            error.code != ErrorCode::queue_moving;
     if (!remembered) return refuse(id, queue, std::move(error));
     if (askers_.has(id)) give(id, error_at_now(queue, std::move(error)));
 }
@@ -63,7 +65,7 @@ void Answers::when_leading(uint64_t id, QueueId queue, size_t bytes, Callback<vo
 
 void Answers::read(uint64_t id, QueueId queue, size_t bytes, Callback<wire::Response()> answer) {
     when_leading(id, queue, bytes, [this, id, queue, answer = std::move(answer)]() mutable {
-        if (!state_.has_queue(queue)) return refuse(id, queue, Error(ErrorCode::queue_does_not_exist));
+        if (!state_.has_queue(queue)) return refuse(id, queue, Error(state_.absence(queue)));
         give(id, answer());
     });
 }

@@ -258,6 +258,24 @@ void answer_watch(const metadata::Catalogue& catalogue, const Tuning& tuning, co
     reply.answer = std::move(answer);
 }
 
+wire::QueueListAnswer unfinished_queues(const metadata::Catalogue& catalogue, QueueId after, size_t count_max) {
+    std::vector<QueueId> ids;
+    std::ranges::set_union(catalogue.deleting_queues(), catalogue.moving_queues(), std::back_inserter(ids));
+    wire::QueueListAnswer answer;
+    for (auto id = std::upper_bound(ids.begin(), ids.end(), after); id != ids.end(); ++id) {
+        answer.more = answer.records.size() == count_max;
+        if (answer.more) break;
+        const metadata::QueueRecord& record = *catalogue.find_queue(*id);
+        metadata::QueueRecord& told = answer.records.emplace_back();
+        told.id = record.id;
+        told.group = record.group;
+        told.version = record.version;
+        told.state = record.state;
+        told.other = record.other;
+    }
+    return answer;
+}
+
 }  // namespace
 
 void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply) const {
@@ -299,19 +317,7 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
         if (answer.more) answer.records.pop_back();
         reply.answer = std::move(answer);
     } else if (auto* deletions = std::get_if<wire::ListDeleting>(&query)) {
-        wire::QueueListAnswer answer;
-        const std::vector<QueueId> ids = catalogue_.deleting_queues();
-        for (auto id = std::upper_bound(ids.begin(), ids.end(), deletions->after); id != ids.end(); ++id) {
-            answer.more = answer.records.size() == tuning.queues_per_answer_max;
-            if (answer.more) break;
-            const metadata::QueueRecord& record = *catalogue_.find_queue(*id);
-            metadata::QueueRecord& told = answer.records.emplace_back();
-            told.id = record.id;
-            told.group = record.group;
-            told.version = record.version;
-            told.state = record.state;
-        }
-        reply.answer = std::move(answer);
+        reply.answer = unfinished_queues(catalogue_, deletions->after, tuning.queues_per_answer_max);
     } else {
         reply.error = Error(ErrorCode::unsupported_operation);
     }

@@ -95,7 +95,8 @@ bool LongPolls::unasked(QueueId queue) const {
 }
 
 Error LongPolls::gone(const Poll& poll) const {
-    return Error(ErrorCode::queue_does_not_exist).with_outcome(repeats(poll) ? Outcome::unknown : Outcome::not_applied);
+    return Error(state().absence(poll.command.queue))
+        .with_outcome(repeats(poll) ? Outcome::unknown : Outcome::not_applied);
 }
 
 PollPtr LongPolls::take(uint64_t request) {

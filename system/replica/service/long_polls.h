@@ -62,6 +62,7 @@ public:
     void cancel(uint64_t request);
     // Notes that messages of this queue became ready, or that leases of it ended.
     void wake(QueueId queue);
+    // Has the polls of a queue answered that was dropped or closed.
     void queue_dropped(QueueId queue);
     // Has all polls answered with not_leader, since this node does not lead any more.
     void leadership_lost();

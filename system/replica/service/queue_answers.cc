@@ -39,7 +39,7 @@ void QueueService::deliver(PollPtr poll, std::vector<queue::Delivery> deliveries
 void QueueService::receive_anew(PollPtr poll) {
     const QueueId queue = poll->command.queue;
     if (!state_.has_queue(queue)) {
-        Error gone = Error(ErrorCode::queue_does_not_exist).with_outcome(Outcome::unknown);
+        Error gone = Error(state_.absence(queue)).with_outcome(Outcome::unknown);
         return respond_refusal(poll->request, queue, std::move(gone));
     }
     poll->command.token = {};
@@ -66,7 +66,7 @@ void QueueService::handle_peek(IncomingRequest call, const wire::PeekRequest& re
 }
 
 void QueueService::peek(uint64_t id, QueueId queue, UserId user, const wire::PeekRequest& request) {
-    if (!state_.has_queue(queue)) return respond_error(id, queue, Error(ErrorCode::queue_does_not_exist));
+    if (!state_.has_queue(queue)) return respond_error(id, queue, Error(state_.absence(queue)));
     const size_t count = std::min<size_t>(request.messages_max, limits::receive_entries_max);
     std::vector<queue::GroupState::Peeked> peeked = state_.peek(queue, request.from, count);
     std::vector<BodyRef> bodies;
@@ -77,13 +77,18 @@ void QueueService::peek(uint64_t id, QueueId queue, UserId user, const wire::Pee
         bodies.push_back(item.message.content);
     }
     peeked.resize(bodies.size());
-    replica_->bodies().gather(bodies, reader(id, user), true,
-                              guard_.wrap([this, id, peeked = std::move(peeked), response = answers_.at_now(queue)](
-                                              std::vector<Result<Buffer>> found) mutable {
-                                  if (!awaited(id)) return;
-                                  response.body = peeked_messages(peeked, found);
-                                  answers_.give_now(id, response);
-                              }));
+    replica_->bodies().gather(
+        bodies, reader(id, user), true,
+        guard_.wrap([this, id, peeked = std::move(peeked),
+                     response = answers_.at_now(queue)](std::vector<Result<Buffer>> found) mutable {
+            if (!awaited(id)) return;
+            // The bodies may have gone with a queue that has moved.
+            if (!state_.has_queue(response.queue) && state_.absence(response.queue) == ErrorCode::queue_moving) {
+                return respond_error(id, response.queue, Error(ErrorCode::queue_moving));
+            }
+            response.body = peeked_messages(peeked, found);
+            answers_.give_now(id, response);
+        }));
 }
 
 void QueueService::respond_error(uint64_t id, QueueId queue, Error error) {

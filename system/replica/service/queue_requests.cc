@@ -44,7 +44,7 @@ void QueueService::take(IncomingRequest call, const wire::Forward& request, Cata
         return respond_error(call.id, call.base.queue, std::move(*error));
     }
     if (request.header.kind != wire::ForwardHeader::Kind::client_request) {
-        return handle_catalogue(std::move(call), request.header);
+        return handle_catalogue(std::move(call), request);
     }
     Result<wire::Request> decoded = wire::decode_request(request.request, request.header.request_head_bytes);
     if (!decoded) return respond_error(call.id, call.base.queue, std::move(decoded.error()));
@@ -76,10 +76,12 @@ std::optional<Error> QueueService::check(const wire::ForwardHeader& header, Cata
         return Error(ErrorCode::stale_catalogue, "permissions changed since the request was authorised",
                      static_cast<int64_t>(policy_version.value), static_cast<int64_t>(header.authorised_at.value));
     }
+    const CatalogueVersion closed_by = state_.closed_by(header.queue);
+    if (closed_by > header.home && !PLANTED(seal_ignored)) return Error(ErrorCode::queue_moving);
     // A queue that is not here is never called stale, however old its record. The version at which the balancer saw the
     // record decides that, and comes with ensure_queue. A queue may be older than another's deletion, and new to its
     // group.
-    if (!state_.has_queue(header.queue)) return Error(ErrorCode::needs_attributes);
+    if (!state_.has_queue(header.queue) && closed_by <= header.home) return Error(ErrorCode::needs_attributes);
     if (PLANTED(stale_record_honoured)) return std::nullopt;
     const CatalogueVersion held = state_.record_version(header.queue);
     if (header.record_version < held) return Error(ErrorCode::stale_catalogue);
@@ -171,15 +173,6 @@ void QueueService::submit_call(IncomingRequest call, Callback<void(queue::Reply&
                           fill(*reply, response);
                           answers_.give(id, std::move(response));
                       });
-}
-
-void QueueService::handle_catalogue(IncomingRequest call, const wire::ForwardHeader& header) {
-    if (header.kind == wire::ForwardHeader::Kind::ensure_queue) {
-        call.base.operation = queue::EnsureQueue{header.attributes, header.authorised_at, header.owner};
-    } else {
-        call.base.operation = queue::DropQueue{};
-    }
-    submit_call(std::move(call), [](queue::Reply&, wire::Response&) {});
 }
 
 namespace {

@@ -52,6 +52,7 @@ public:
     queue::GroupState& state() { return state_; }
     // Returns a measure of what has been applied so far: the commands, and their KiB.
     uint64_t work() const { return decoder_.work(); }
+    QueueMeter& queue_meter() { return decoder_.queues(); }
     const LongPolls& polls() const { return polls_; }
     const Ticks& ticks() const { return ticks_; }
 
@@ -93,7 +94,6 @@ private:
     std::optional<Error> check_time(const Token& token);
     void take(IncomingRequest call, const wire::Forward& request, CatalogueVersion policy_version);
     void handle(IncomingRequest call, wire::Operation& operation);
-    void handle_catalogue(IncomingRequest call, const wire::ForwardHeader& header);
     void handle_receive(IncomingRequest call, const wire::ReceiveRequest& request);
     void handle_send(IncomingRequest call, wire::SendRequest& send);
     void handle_delete(IncomingRequest call, const wire::DeleteRequest& request);
@@ -101,6 +101,9 @@ private:
     void handle_status(IncomingRequest call);
     // Proposes the call's command. `fill` then makes the answer from its reply.
     void submit_call(IncomingRequest call, Callback<void(queue::Reply&, wire::Response&)> fill);
+
+    // --- queue_records.cc -----------------------------------------------------------------------
+    void handle_catalogue(IncomingRequest call, const wire::Forward& request);
 
     // --- queue_answers.cc -----------------------------------------------------------------------
     void handle_peek(IncomingRequest call, const wire::PeekRequest& request);
