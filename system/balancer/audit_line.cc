@@ -77,6 +77,7 @@ struct Change {
         fields.text("state", metadata::state_name(r.change.state)).flag("gone", r.change.gone);
     }
     void operator()(const wire::SetClusterRequest& r) const { fields.number("value", r.change.value); }
+    void operator()(const wire::MoveQueueRequest& r) const { fields.number("group", r.to.value); }
     void operator()(const auto&) const {}
 };
 

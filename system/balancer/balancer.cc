@@ -8,7 +8,7 @@
 #include "system/balancer/catalogue_client.h"
 #include "system/balancer/janitor.h"
 #include "system/balancer/leader_table.h"
-#include "system/balancer/leader_wait.h"
+#include "system/balancer/mover.h"
 #include "system/balancer/resealer.h"
 #include "system/balancer/session.h"
 #include "system/base/planted_bug.h"
@@ -36,9 +36,10 @@ public:
           turns_(env, options_.users ? *options_.users : own_users_, env.tuning.frames_after_wait),
           context_{env,        options_, upstreams_, leaders_, leader_wait_,
                    catalogue_, load_,    budget_,    turns_,   env.metrics.counter("balancer_requests_ok"),
-                   audit_},
+                   audit_,     mover_},
           catalogue_(context_),
           audit_(env, options_, catalogue_),
+          mover_(context_),
           janitor_(context_),
           resealer_(context_),
           acceptor_(env, acceptor_options(), *this),
@@ -80,9 +81,10 @@ private:
     RateShares<std::string> lookups_{env_.tuning.key_lookups_per_second_max};  // by address
     RecentUsers own_users_;
     UserTurns turns_;
-    Context context_;  // refers to the next two members, which are made after it
+    Context context_;  // refers to the next three members, which are made after it
     CatalogueClient catalogue_;
     Audit audit_;
+    Mover mover_;
     Janitor janitor_;
     Resealer resealer_;
     std::map<uint64_t, std::unique_ptr<Session>> sessions_;  // by number
@@ -244,7 +246,7 @@ void Balancer::Impl::lead_began(NodeId node, const wire::Leading& news) {
     std::set<NodeId> doubtful;
     for (const auto& [group, term] : news.groups) {
         if (const NodeId before = leaders_.began(group, node, term)) doubtful.insert(before);
-        leader_wait_.leader_found(group);
+        leader_wait_.wake(group);
     }
     for (const NodeId before : doubtful) upstreams_.probe(before);
     upstreams_.probe_silent();
@@ -298,6 +300,7 @@ void Balancer::Impl::list_work(OpenWork& work) const {
     leader_wait_.list_work(work);
     budget_.list_work(work);
     catalogue_.list_work(work);
+    mover_.list_work(work);
     janitor_.list_work(work);
 }
 

@@ -76,7 +76,9 @@ wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRe
     }
     status.healthy = !groups.empty();
     for (const auto& [id, record] : groups) {
+        if (record.has_ended() && record.held.empty()) continue;
         status.groups.push_back(merge_group(record, reports));
+        if (record.has_ended()) continue;  // it is shown until all have erased it
         status.healthy = status.healthy && healthy(record, status.groups.back().leader, reports);
     }
     return status;

@@ -8,7 +8,9 @@ namespace quern::balancer {
 
 class Upstreams;
 class LeaderTable;
-class LeaderWait;
+template <typename Key>
+class WaitLines;
+class Mover;
 class CatalogueClient;
 class Audit;
 class Budget;
@@ -25,13 +27,14 @@ struct Context {
     const Options& options;
     Upstreams& upstreams;
     LeaderTable& leaders;
-    LeaderWait& leader_wait;
+    WaitLines<GroupId>& leader_wait;
     CatalogueClient& catalogue;
     Load& load;
     Budget& budget;
     UserTurns& turns;  // in which users have their frames handled
     Counter& requests_ok;
     Audit& audit;
+    Mover& mover;
 };
 
 }  // namespace quern::balancer

@@ -148,6 +148,7 @@ wire::ForwardHeader DataRequest::header() const {
     header.group = granted_.queue.group;
     header.queue = granted_.queue.id;
     header.record_version = granted_.queue.version;
+    header.home = granted_.queue.home;
     header.authorised_at = granted_.authorised_at;
     header.principal = granted_.user;
     header.request_head_bytes = arrived_.head_bytes;
@@ -211,6 +212,7 @@ void DataRequest::replied(Result<GroupReply> result) {
         if (poll_ && error.limit > 0) return await_renewal(CatalogueVersion(static_cast<uint64_t>(error.limit)));
         return refresh_catalogue(error);
     }
+    if (code == ErrorCode::queue_moving && !PLANTED(moving_is_final)) return await_move(error);
     // The name may belong to a new queue by now; an id never does.
     if (code == ErrorCode::queue_does_not_exist && !arrived_.request.queue && !looked_again_) {
         looked_again_ = true;
@@ -240,6 +242,19 @@ void DataRequest::refresh_catalogue(const Error& cause) {
     forget_record();
     if (corrections_ == 1) return ask_permit();
     pause_then(&DataRequest::ask_permit);
+}
+
+// A move is no disagreement, so it counts as a correction only if the last wait has brought no newer record.
+void DataRequest::await_move(const Error& cause) {
+    const bool again = std::exchange(closed_at_, granted_.queue.version) == granted_.queue.version;
+    if (again && !count_correction(cause)) return;
+    state_ = State::pausing;
+    const Instant deadline = patience();
+    move_wait_ =
+        std::make_unique<Mover::Wait>(context_.mover, granted_.queue.id, granted_.user, deadline, [this, deadline] {
+            if (context_.env.clock.now() < deadline) return ask_permit();
+            refuse(Error(ErrorCode::unavailable, "the queue is moving to another group, and did not open in time"));
+        });
 }
 
 // Drops the cached record of the request's queue. A name that comes beside an id was never checked: it may be any

@@ -3,6 +3,7 @@
 // States: permitting → asking (a GroupCall at the queue's group) → answered. On the way back from asking:
 //   stale_catalogue, or a queue asked for by name is gone  → permitting anew, on a fresh catalogue
 //   needs_attributes                                       → recording (ensure_queue) → asking
+//   queue_moving                                           → pausing until the queue is open again → permitting anew
 // Such turns are bounded (see Tuning), and there is a pause before each from the second on. The leader's answer is
 // passed on as it came; only the answer to `status` gets the queue's record added.
 // A first attempt by name whose queue may be newer than the request is not passed on: the client is referred to the id.
@@ -13,6 +14,7 @@
 #pragma once
 
 #include "system/balancer/active_request.h"
+#include "system/balancer/mover.h"
 #include "system/balancer/permit.h"
 #include "system/balancer/permit_renewals.h"
 
@@ -42,6 +44,7 @@ private:
     void replied(Result<GroupReply> result);
     void refresh_catalogue(const Error& cause);
     void forget_record();
+    void await_move(const Error& cause);
     void await_renewal(CatalogueVersion policy_version);
     void renew_permit() override;
     void judged_while_parked(Result<Granted> granted);
@@ -67,6 +70,8 @@ private:
     Granted granted_;
     GroupCall call_;
     std::unique_ptr<GroupCall> record_call_;
+    std::unique_ptr<Mover::Wait> move_wait_;
+    CatalogueVersion closed_at_;  // the version of the record with which the queue was last found closed
     OwnedTimer pause_timer_;
     bool asked_ = false;         // the call to the group was started
     bool looked_again_ = false;  // the queue was gone, and its name was looked up once more

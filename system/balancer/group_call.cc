@@ -90,6 +90,7 @@ void GroupCall::new_round() {
 }
 
 void GroupCall::ask_next(Instant now) {
+    if (context_.leaders.has_ended(options_.group)) return answer_for_ended_group(now);
     NodeId node = std::exchange(hint_, NodeId{});
     if (!node || !context_.upstreams.connected(node)) {
         node = context_.leaders.pick(options_.group, tried_);
@@ -122,6 +123,21 @@ void GroupCall::ask(const Route& route, Instant now) {
     }
     // The relay may wait long for a node that has vanished.
     if (asked_.relay && options_.repeatable) watch_leader();
+}
+
+// Nobody answers for a group that has ended. It has no queue any more: what is to be dropped there is gone, and whoever
+// asks for anything else has an old record.
+void GroupCall::answer_for_ended_group(Instant now) {
+    using Kind = wire::ForwardHeader::Kind;
+    state_ = State::waiting;
+    timer_.start(now, [this] {
+        const auto* forward = std::get_if<wire::Forward>(&request_);
+        if (forward == nullptr) return end(fail(ErrorCode::invalid_argument, "the group has ended"));
+        GroupReply reply;
+        const bool drops = forward->header.kind == Kind::drop_queue || forward->header.kind == Kind::drop_copy;
+        if (!drops) reply.answer.summary.error = Error(ErrorCode::stale_catalogue, "the group has ended");
+        end(std::move(reply));
+    });
 }
 
 void GroupCall::watch_leader() {

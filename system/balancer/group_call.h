@@ -15,8 +15,8 @@
 
 #include "system/balancer/attempt_policy.h"
 #include "system/balancer/context.h"
-#include "system/balancer/leader_wait.h"
 #include "system/balancer/upstreams.h"
+#include "system/balancer/wait_lines.h"
 #include "system/base/backoff.h"
 
 namespace quern::balancer {
@@ -82,6 +82,7 @@ private:
     void new_round();
     void ask_next(Instant now);
     void ask(const Route& route, Instant now);
+    void answer_for_ended_group(Instant now);
     void watch_leader();
     void leader_changed();
     void wait_then_ask();

@@ -20,6 +20,7 @@ struct QueueTarget {
     CatalogueVersion seen_at;  // the record was the newest, and active, at this catalogue version
     QueueAttributes attributes;
     UserId owner;
+    CatalogueVersion home;
 };
 
 class Identity {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "system/balancer/catalogue_client.h"
+#include "system/balancer/mover.h"
 #include "system/base/prng.h"
 #include "system/base/tuning.h"
 
@@ -39,15 +40,14 @@ void Janitor::listed(Result<GroupReply> result) {
 }
 
 void Janitor::take_some(wire::QueueListAnswer& page) {
-    std::erase_if(page.records, [](const metadata::QueueRecord& record) {
-        return record.state != metadata::QueueStateKind::deleting;
-    });
     const size_t listed = page.records.size();
     if (listed == 0) return;
     if (page.more) listed_last_ = page.records.back().id;
     const size_t first = bounded(context_.env.entropy.next(), listed);
     for (size_t i = 0; i < std::min(listed, context_.env.tuning.janitor_queues_per_round); ++i) {
-        deleting_.push_back(std::move(page.records[(first + i) % listed]));
+        metadata::QueueRecord& record = page.records[(first + i) % listed];
+        if (record.other && context_.mover.size() < context_.env.tuning.moves_at_once) context_.mover.drive(record.id);
+        if (record.state == metadata::QueueStateKind::deleting) deleting_.push_back(std::move(record));
     }
     left_some_ = page.more || listed > context_.env.tuning.janitor_queues_per_round;
 }
@@ -76,8 +76,9 @@ void Janitor::drop_next() {
 void Janitor::dropped(Result<GroupReply> result) {
     QUERN_ASSERT(!deleting_.empty());
     const QueueId queue = deleting_.front().id;
+    const bool has_copy = static_cast<bool>(deleting_.front().other);
     deleting_.pop_front();
-    if (!result || result->answer.summary.error.code != ErrorCode::ok) return drop_next();
+    if (has_copy || !result || result->answer.summary.error.code != ErrorCode::ok) return drop_next();
     metadata::Command command;
     command.operation = metadata::ForgetQueue{queue};
     GroupCall::Options options;

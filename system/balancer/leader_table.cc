@@ -20,6 +20,8 @@ void LeaderTable::set_groups(const std::map<GroupId, metadata::GroupRecord>& gro
     // Any node may lead group 0: an old record of that group cannot be renewed without finding its leader.
     for (const auto& [id, record] : groups) {
         if (id != metadata_group) placement_[id] = record.members();
+        if (id == metadata_group) catalogue_nodes_ = record.members();
+        if (record.has_ended()) ended_.insert(id);
     }
     std::erase_if(leaders_,
                   [this](const auto& entry) { return entry.second.node && !may_lead(entry.first, entry.second.node); });
@@ -28,7 +30,12 @@ void LeaderTable::set_groups(const std::map<GroupId, metadata::GroupRecord>& gro
 std::vector<NodeId> LeaderTable::replicas(GroupId group) const {
     auto found = placement_.find(group);
     if (found != placement_.end() && !found->second.empty()) return found->second;
-    return upstreams_.nodes();
+    std::vector<NodeId> all = upstreams_.nodes();
+    if (!upstreams_.links_by_need() || catalogue_nodes_.empty()) return all;
+    // Group 0 may have left all these nodes. Any other one can name its leader.
+    std::vector<NodeId> some = catalogue_nodes_;
+    if (const NodeId other = all[failed_rounds_ % all.size()]; !contains(some, other)) some.push_back(other);
+    return some;
 }
 
 bool LeaderTable::may_lead(GroupId group, NodeId node) const {
@@ -60,6 +67,11 @@ void LeaderTable::not_leader(GroupId group, NodeId node) {
 }
 
 NodeId LeaderTable::pick(GroupId group, const std::vector<NodeId>& tried) {
+    // The next leader tells of itself only on links that are there.
+    if (const auto placed = upstreams_.links_by_need() ? placement_.find(group) : placement_.end();
+        placed != placement_.end()) {
+        for (const NodeId node : placed->second) upstreams_.need(node);
+    }
     const NodeId guess = leader(group);
     if (guess && !contains(tried, guess) && upstreams_.connected(guess) && !upstreams_.suspect(guess)) {
         return guess;
@@ -74,6 +86,7 @@ NodeId LeaderTable::pick(GroupId group, const std::vector<NodeId>& tried) {
         if (!upstreams_.suspect(node)) return node;
         if (!suspected) suspected = node;
     }
+    if (group == metadata_group) ++failed_rounds_;
     return tried.empty() ? suspected : NodeId{};
 }
 

@@ -1,8 +1,9 @@
 // Knows where groups are and who leads them: placement from the catalogue, leaders from answers. A leader is only a
-// guess: a wrong one costs a hop. Pure, but for asking Upstreams who is connected.
+// guess: a wrong one costs a hop. Pure, but for asking Upstreams who is connected, and telling it who is needed.
 #pragma once
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "system/metadata/types.h"
@@ -13,13 +14,15 @@ class Upstreams;
 
 class LeaderTable {
 public:
-    explicit LeaderTable(const Upstreams& upstreams) : upstreams_(upstreams) {}
+    explicit LeaderTable(Upstreams& upstreams) : upstreams_(upstreams) {}
 
     void set_groups(const std::map<GroupId, metadata::GroupRecord>& groups);
     // Returns the nodes that may lead `group`: its replicas, or all storage nodes while its placement is not known
-    // (before the catalogue was read, or right after the group was made).
+    // (before the catalogue was read, or right after the group was made). Where links are made by need, the nodes
+    // of group 0 and one more stand for all.
     std::vector<NodeId> replicas(GroupId group) const;
     bool may_lead(GroupId group, NodeId node) const;
+    bool has_ended(GroupId group) const { return ended_.contains(group); }
 
     NodeId leader(GroupId group) const;  // 0: no guess
     void learned(GroupId group, NodeId leader);
@@ -35,14 +38,17 @@ public:
     NodeId pick(GroupId group, const std::vector<NodeId>& tried);
 
 private:
-    const Upstreams& upstreams_;
+    Upstreams& upstreams_;
     std::map<GroupId, std::vector<NodeId>> placement_;
+    std::set<GroupId> ended_;
     struct Leader {
         NodeId node;  // 0: no guess
         Term term;    // the highest that a leader itself reported
     };
     std::map<GroupId, Leader> leaders_;
     size_t turn_ = 0;
+    std::vector<NodeId> catalogue_nodes_;
+    size_t failed_rounds_ = 0;
 };
 
 }  // namespace quern::balancer

@@ -7,7 +7,7 @@ namespace quern::balancer {
 
 namespace {
 
-enum class Handler : uint8_t { data, queue, user, cluster };
+enum class Handler : uint8_t { data, queue, user, cluster, move };
 
 struct HandlerOf {
     Handler operator()(const wire::CreateQueueRequest&) const { return Handler::queue; }
@@ -26,6 +26,7 @@ struct HandlerOf {
     Handler operator()(const wire::TransferLeaderRequest&) const { return Handler::cluster; }
     Handler operator()(const wire::SetNodeStateRequest&) const { return Handler::cluster; }
     Handler operator()(const wire::SetClusterRequest&) const { return Handler::cluster; }
+    Handler operator()(const wire::MoveQueueRequest&) const { return Handler::move; }
     template <typename OnMessages>
     Handler operator()(const OnMessages&) const {
         return Handler::data;
@@ -40,6 +41,7 @@ std::unique_ptr<ActiveRequest> make_request(const Context& context, AnswerSink& 
         case Handler::queue: return make_queue_request(context, sink, identity, std::move(arrived));
         case Handler::user: return make_user_request(context, sink, identity, std::move(arrived));
         case Handler::cluster: return make_cluster_request(context, sink, identity, std::move(arrived));
+        case Handler::move: return make_move_request(context, sink, identity, std::move(arrived));
         case Handler::data: break;
     }
     return std::make_unique<DataRequest>(context, sink, identity, std::move(arrived));

@@ -98,7 +98,8 @@ Permit::Decision Permit::judge_queue() {
         return denied();
     }
     const CatalogueVersion seen_at = fetched_ ? fetched_->version : context_.catalogue.cache().version();
-    const QueueTarget target{record->id, record->group, record->version, seen_at, record->attributes, record->owner};
+    const QueueTarget target{record->id,         record->group, record->version, seen_at,
+                             record->attributes, record->owner, record->home};
     if (cached_user && !fetched_) identity_.remember(target, ask_.action);
     Granted granted = grant_on(target);
     if (ask_.want_record) granted.record = *record;

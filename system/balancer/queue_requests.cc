@@ -1,5 +1,6 @@
 #include "system/balancer/queue_requests.h"
 
+#include "system/balancer/mover.h"
 #include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/metadata/authorise.h"
@@ -67,6 +68,7 @@ protected:
         forward.header.principal = granted().user;
         forward.header.kind = kind;
         forward.header.attributes = record.attributes;
+        forward.header.home = record.home;
         if (!PLANTED(group_knows_no_owner)) forward.header.owner = record.owner;
         GroupCall::Options options;
         options.group = record.group;
@@ -80,7 +82,17 @@ protected:
     virtual void on_group_result(const Error& error) = 0;
     // Removes the record of a dropped queue. `then` runs whether this succeeds or not: if not, the janitor does it
     // later.
-    void forget_queue(QueueId queue, Callback<void()> then) {
+    void forget_queue(const metadata::QueueRecord& record, Callback<void()> then) {
+        if (!record.other) return forget_record(record.id, std::move(then));
+        // A move has left a copy in another group, which has to go first.
+        context_.mover.drive(record.id);
+        const Instant deadline =
+            std::min(arrived_.deadline, context_.env.clock.now() + context_.env.tuning.adoption_patience);
+        copy_wait_ = std::make_unique<Mover::Wait>(
+            context_.mover, record.id, granted().user, deadline,
+            [this, queue = record.id, then = std::move(then)]() mutable { forget_record(queue, std::move(then)); });
+    }
+    void forget_record(QueueId queue, Callback<void()> then) {
         metadata::Command command;
         command.principal = granted().user;
         command.operation = metadata::ForgetQueue{queue};
@@ -99,6 +111,9 @@ protected:
         response.body = wire::QueueResponse{record};
         finish(response);
     }
+
+private:
+    std::unique_ptr<Mover::Wait> copy_wait_;
 };
 
 class CreateQueue final : public QueueChange {
@@ -135,7 +150,7 @@ private:
     void on_group_result(const Error& error) override {
         if (record_.state == metadata::QueueStateKind::active) return finish_with(record_);
         if (error.code == ErrorCode::ok && ++drops_ <= context_.env.tuning.change_corrections_max) {
-            return forget_queue(record_.id, [this] { create(); });
+            return forget_queue(record_, [this] { create(); });
         }
         change_failed(Error(ErrorCode::unavailable,
                             "the deleted queue of this name has not been removed from its group yet: " + error.detail));
@@ -225,7 +240,7 @@ private:
                       "the queue was deleted, but its group has not confirmed that it deleted the messages: " +
                           error.detail));
         }
-        forget_queue(record_.id, [this] { finish_with(record_); });
+        forget_queue(record_, [this] { finish_with(record_); });
     }
 
     metadata::QueueRecord record_;

@@ -13,4 +13,8 @@ namespace quern::balancer {
 std::unique_ptr<ActiveRequest> make_queue_request(const Context& context, AnswerSink& sink, Identity& identity,
                                                   Arrived arrived);
 
+// Makes the handler of a request that moves a queue to another group.
+std::unique_ptr<ActiveRequest> make_move_request(const Context& context, AnswerSink& sink, Identity& identity,
+                                                 Arrived arrived);
+
 }  // namespace quern::balancer

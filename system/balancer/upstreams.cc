@@ -63,23 +63,50 @@ void Upstreams::set_nodes(const std::map<NodeId, metadata::NodeRecord>& nodes) {
             ++it;
             continue;
         }
+        end_dialling(it->second);
         end_link(std::move(it->second.link));
         it = nodes_.erase(it);
     }
     for (const auto& [id, record] : nodes) {
-        if (!wanted(id)) continue;
-        Node& node = nodes_.try_emplace(id, env_.tuning).first->second;
+        if (wanted(id)) nodes_.try_emplace(id, env_.tuning);
+    }
+    for (auto& [id, node] : nodes_) {
+        const metadata::NodeRecord& record = nodes.at(id);
         const bool moved = node.link != nullptr && !node.record.has_address_of(record);
         node.record = record;
-        if (is_local(id) || (node.link != nullptr && !moved)) continue;
-        dial_anew(node);
+        if (moved || (node.link == nullptr && !is_local(id) && !links_by_need())) dial_anew(node);
     }
 }
 
-// All nodes but the storage of this process have a link.
+void Upstreams::need(NodeId id) {
+    const auto found = nodes_.find(id);
+    if (found == nodes_.end() || is_local(id)) return;
+    Node& node = found->second;
+    node.needed = env_.clock.now();
+    if (node.link != nullptr) return;
+    dial_anew(node);
+    node.dialling = std::make_unique<OwnedTimer>(env_.timers);
+    node.dialling->start(node.needed + env_.tuning.node_answer_patience, [this, &node] { end_dialling(node); });
+}
+
+// Sends what has waited. On a link that is not up, each request is refused at once.
+void Upstreams::end_dialling(Node& node) {
+    node.dialling.reset();
+    for (Callback<void()>& send : std::exchange(node.waiting, {})) send();
+}
+
+void Upstreams::close_if_idle(Node& node) {
+    const bool idle = env_.clock.now() - node.needed > env_.tuning.idle_link_time;
+    if (!idle || node.link == nullptr || node.dialling != nullptr || node.link->outstanding() > 0) return;
+    end_link(std::move(node.link));
+    node.link_number = 0;
+    node.health.connected();
+}
+
 void Upstreams::check_invariants() const {
     for (const auto& [id, node] : nodes_) {
-        QUERN_ASSERT((node.link == nullptr) == is_local(id));
+        QUERN_ASSERT(is_local(id) ? node.link == nullptr : node.link != nullptr || links_by_need());
+        QUERN_ASSERT(node.waiting.empty() || node.dialling != nullptr);
         if (node.link != nullptr) node.link->check_invariants();
     }
 }
@@ -121,7 +148,8 @@ std::vector<NodeId> Upstreams::nodes() const {
 bool Upstreams::connected(NodeId node) const {
     if (is_local(node)) return true;
     auto found = nodes_.find(node);
-    return found != nodes_.end() && found->second.link->up();
+    if (found == nodes_.end()) return false;
+    return found->second.link == nullptr || found->second.dialling != nullptr || found->second.link->up();
 }
 
 bool Upstreams::suspect(NodeId node) const {
@@ -140,6 +168,7 @@ bool Upstreams::answers_within(NodeId node, Duration time) const {
 void Upstreams::ping_nodes() {
     const Instant now = env_.clock.now();
     for (auto& [id, node] : nodes_) {
+        if (links_by_need()) close_if_idle(node);
         if (node.link == nullptr || !node.link->up()) continue;
         node.link->request(wire::FrameKind::ping, wire::encode(wire::Ping{now}), now + env_.tuning.pong_patience,
                            guard_.wrap([this, id = id, now](Result<wire::Frame> frame) { pinged(id, now, frame); }));
@@ -165,11 +194,16 @@ void Upstreams::pinged(NodeId id, Instant asked, const Result<wire::Frame>& fram
 
 void Upstreams::on_link_up(link::Link& link, const wire::HelloReply&) {
     for (auto& [id, node] : nodes_) {
-        if (node.link.get() == &link) node.health.connected();
+        if (node.link.get() != &link) continue;
+        node.health.connected();
+        end_dialling(node);
     }
 }
 
 void Upstreams::on_link_down(link::Link& link, const Error& reason) {
+    for (auto& [id, node] : nodes_) {
+        if (node.link.get() == &link) end_dialling(node);
+    }
     env_.log.write(LogLevel::debug, "balancer",
                    link.options().endpoint.to_string() + " is not reachable: " + reason.detail);
 }
@@ -279,11 +313,24 @@ void Upstreams::send(RequestId call, wire::Relay request, wire::Encoded message,
         return refuse_later(
             call, Error(ErrorCode::connection_refused, fmt::format("node {} is not known", pending.node.value)));
     }
-    QUERN_ASSERT(found->second.link != nullptr);
-    pending.link_number = found->second.link_number;
-    pending.at_node = found->second.link->request(
+    Node& node = found->second;
+    if (links_by_need()) need(pending.node);
+    if (node.dialling == nullptr) return send_on_link(call, kind, std::move(message), deadline, request.user);
+    node.dialling->start_by(deadline, [this, &node] { end_dialling(node); });
+    node.waiting.push_back([this, call, kind, message = std::move(message), deadline, user = request.user]() mutable {
+        if (pending_.contains(call)) send_on_link(call, kind, std::move(message), deadline, user);
+    });
+}
+
+void Upstreams::send_on_link(RequestId call, wire::FrameKind kind, wire::Encoded message, Instant deadline,
+                             UserId user) {
+    Pending& pending = pending_.at(call);
+    const Node& node = nodes_.at(pending.node);
+    QUERN_ASSERT(node.link != nullptr);
+    pending.link_number = node.link_number;
+    pending.at_node = node.link->request(
         kind, std::move(message), deadline,
-        guard_.wrap([this, call](Result<wire::Frame> frame) { on_answer(call, std::move(frame)); }), request.user);
+        guard_.wrap([this, call](Result<wire::Frame> frame) { on_answer(call, std::move(frame)); }), user);
 }
 
 uint64_t Upstreams::relay_locally(RequestId call, wire::Relay relay, wire::Encoded message) {

@@ -1,6 +1,9 @@
 // The links to the storage nodes, one each, and the storage of this process, which needs no socket. Knows which nodes
 // are connected, and which should be tried last (outlier ejection, faults.md S119; node_health.h has the rules). Only
 // silence ends a link: all clients share it, and how long a request waits may be a client's choice.
+//
+// In a large cluster a link is dialled when it is first needed, and closed when it has not been needed for long. A node
+// without a link counts as connected, and requests to it wait for the first attempt to dial.
 #pragma once
 
 #include <map>
@@ -12,6 +15,7 @@
 #include "system/balancer/balancer.h"
 #include "system/balancer/node_health.h"
 #include "system/base/open_work.h"
+#include "system/base/tuning.h"
 #include "system/io/deadlines.h"
 #include "system/link/link.h"
 #include "system/wire/peer_messages.h"
@@ -57,6 +61,9 @@ public:
     void keys_changed(bool fewer);
     // Returns all nodes by id, without those that were removed.
     std::vector<NodeId> nodes() const;
+    bool links_by_need() const { return nodes_.size() > env_.tuning.linked_nodes_min; }
+    // Has the node's link made or kept, since a request may soon go there.
+    void need(NodeId node);
     bool connected(NodeId node) const;
     bool suspect(NodeId node) const;
     // True if the way to the node and back takes less than `time`, as far as is known.
@@ -83,8 +90,12 @@ private:
     struct Node {
         explicit Node(const Tuning& tuning) : health(tuning) {}
         metadata::NodeRecord record;
-        std::unique_ptr<link::Link> link;  // null for the local storage
-        uint64_t link_number = 0;          // of all links ever made
+        std::unique_ptr<link::Link> link;  // null for the local storage, and while it is not needed
+        Instant needed;                    // last
+        // While a link that was dialled for a request is neither up nor down: what is to be sent, and until when.
+        std::vector<Callback<void()>> waiting;
+        std::unique_ptr<OwnedTimer> dialling;
+        uint64_t link_number = 0;  // of all links ever made
         NodeHealth health;
     };
     struct Pending {
@@ -118,6 +129,9 @@ private:
     void ping_nodes();
     void pinged(NodeId id, Instant asked, const Result<wire::Frame>& frame);
     void dial_anew(Node& node);
+    void end_dialling(Node& node);
+    void close_if_idle(Node& node);
+    void send_on_link(RequestId call, wire::FrameKind kind, wire::Encoded message, Instant deadline, UserId user);
     void expire_locally(RequestId call, Instant deadline);
     void arm_local_timer();
     void on_local_deadlines_due();

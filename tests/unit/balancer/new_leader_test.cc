@@ -1,7 +1,7 @@
 // When a node announces that it leads a group, requests that look for the leader go there at once.
 #include <gtest/gtest.h>
 
-#include "system/balancer/leader_wait.h"
+#include "system/balancer/wait_lines.h"
 #include "system/base/tuning.h"
 #include "tests/turn_meter.h"
 #include "tests/unit/balancer/fake_cluster.h"
@@ -220,7 +220,7 @@ TEST_F(Waiting, ends_for_some_in_each_turn) {
     const LeaderWait::Place gone = wait.wait(group, UserId(1), [] { FAIL() << "it has left"; });
     wait.wait(GroupId(2), UserId(1), [] { FAIL() << "it waits for another group's"; });
     wait.leave(group, gone);
-    wait.leader_found(group);
+    wait.wake(group);
     EXPECT_EQ(woken, 0u);
     world.run_for(Duration::seconds(1));
     EXPECT_EQ(woken, 1'000u);
@@ -232,7 +232,7 @@ TEST_F(Waiting, ends_for_each_user_in_turn) {
     for (size_t i = 0; i < 1'000; ++i) wait.wait(group, UserId(1), [&] { ++others; });
     size_t before = SIZE_MAX;
     wait.wait(group, UserId(2), [&] { before = others; });
-    wait.leader_found(group);
+    wait.wake(group);
     world.run_for(Duration::seconds(1));
     EXPECT_LE(before, 1u);
     EXPECT_EQ(others, 1'000u);

@@ -1,4 +1,4 @@
-#include "system/balancer/leader_wait.h"
+#include "system/balancer/wait_lines.h"
 
 #include <utility>
 
@@ -6,15 +6,17 @@
 
 namespace quern::balancer {
 
-LeaderWait::Place LeaderWait::wait(GroupId group, UserId user, Callback<void()> go_on) {
-    Line& line = lines_[group];
+template <typename Key>
+typename WaitLines<Key>::Place WaitLines<Key>::wait(Key key, UserId user, Callback<void()> go_on) {
+    Line& line = lines_[key];
     const Place place{++line.held[user], ++last_number_};
     line.calls.emplace(place, Waiting{user, std::move(go_on)});
     return place;
 }
 
-void LeaderWait::leave(GroupId group, const Place& place) {
-    const auto line = lines_.find(group);
+template <typename Key>
+void WaitLines<Key>::leave(Key key, const Place& place) {
+    const auto line = lines_.find(key);
     QUERN_ASSERT(line != lines_.end());
     const auto call = line->second.calls.find(place);
     QUERN_ASSERT(call != line->second.calls.end());
@@ -24,15 +26,17 @@ void LeaderWait::leave(GroupId group, const Place& place) {
     if (line->second.calls.empty()) lines_.erase(line);
 }
 
-void LeaderWait::leader_found(GroupId group) {
-    if (!lines_.contains(group)) return;
+template <typename Key>
+void WaitLines<Key>::wake(Key key) {
+    if (!lines_.contains(key)) return;
     if (news_.empty()) env_.loop.post(guard_.wrap([this] { tell(); }));
-    news_.push_back({group, last_number_, {}});
+    news_.push_back({key, last_number_, {}});
 }
 
-void LeaderWait::tell() {
+template <typename Key>
+void WaitLines<Key>::tell() {
     for (size_t n = 0; n < env_.tuning.calls_resumed_per_turn && !news_.empty(); ++n) {
-        // The groups take turns.
+        // The lines take turns.
         if (tell_one()) news_.push_back(news_.front());
         news_.pop_front();
     }
@@ -40,18 +44,22 @@ void LeaderWait::tell() {
 }
 
 // Looks at the next call for the first news, and lets it go on if it waited for them. Returns false if there is none.
-bool LeaderWait::tell_one() {
+template <typename Key>
+bool WaitLines<Key>::tell_one() {
     News& news = news_.front();
-    const auto line = lines_.find(news.group);
+    const auto line = lines_.find(news.key);
     if (line == lines_.end()) return false;
     const auto call = line->second.calls.upper_bound(news.told);
     if (call == line->second.calls.end()) return false;
     news.told = call->first;
     if (news.told.number > news.last) return true;
     Callback<void()> go_on = std::move(call->second.go_on);
-    leave(news.group, Place(news.told));
+    leave(news.key, Place(news.told));
     go_on();
     return true;
 }
+
+template class WaitLines<GroupId>;
+template class WaitLines<QueueId>;
 
 }  // namespace quern::balancer
