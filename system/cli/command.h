@@ -38,6 +38,7 @@ void add_receive_commands(CLI::App& app, Commands& commands);
 void add_user_commands(CLI::App& app, Commands& commands);
 void add_cluster_commands(CLI::App& app, Commands& commands);
 void add_member_commands(CLI::App& cluster, Commands& commands);
+void add_move_command(CLI::App& group, Commands& commands);
 void add_certificate_commands(CLI::App& app, Commands& commands);
 void add_bench_command(CLI::App& app, Commands& commands);
 void add_dev_command(CLI::App& app, Commands& commands);

@@ -155,6 +155,7 @@ void add_member_commands(CLI::App& group, Commands& commands) {
     command->add_flag("--lost", on_node(command, commands, remove, HostChange::remove)->lost,
                       "the node is gone for good");
     add_set(group, commands);
+    add_move_command(group, commands);
     command =
         commands.add(group, "plan", "Show the settings, which groups move, and what waits", "  quern cluster plan\n");
     commands.run(command, [](const GlobalOptions& global) -> Result<int> {

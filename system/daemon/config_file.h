@@ -11,7 +11,7 @@
 namespace quern::daemon {
 
 // One host cannot have more nodes than a cluster.
-constexpr uint32_t cores_max = limits::nodes_max;
+constexpr uint32_t cores_max = limits::founders_max;
 
 struct DaemonConfig {
     std::string file;  // the path it was read from

@@ -24,7 +24,7 @@ TEST(Config, has_as_many_data_groups_as_the_catalogue_takes) {
     c.data_groups = limits::groups_max;
     const Result<void> refused = validate(c);
     ASSERT_FALSE(refused.has_value());
-    EXPECT_NE(refused.error().detail.find("4095"), std::string::npos) << refused.error().detail;
+    EXPECT_NE(refused.error().detail.find("16383"), std::string::npos) << refused.error().detail;
 }
 
 // Such a configuration was accepted, and the node then stopped at an assertion.

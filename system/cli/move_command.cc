@@ -1,0 +1,45 @@
+// quern cluster move-queue
+#include <fmt/format.h>
+
+#include "system/cli/command.h"
+#include "system/cli/session.h"
+
+namespace quern::cli {
+
+namespace {
+
+struct MoveOptions {
+    std::string queue;
+    uint32_t group = 0;
+    std::string account;
+};
+
+Result<int> move_queue(const GlobalOptions& global, const MoveOptions& options) {
+    Result<std::unique_ptr<Session>> session = Session::open(global);
+    if (!session) return fail(std::move(session.error()));
+    Result<wire::QueueResponse> moved = (*session)->ask_for<wire::QueueResponse>(
+        on_queue(options.queue, wire::MoveQueueRequest{GroupId(options.group), options.account}));
+    if (!moved && moved.error().code == ErrorCode::over_limit) {
+        moved.error().detail += "; let consumers empty it first, or move its neighbours";
+        return fail(std::move(moved.error()).with_advice());
+    }
+    if (!moved) return fail(std::move(moved.error()));
+    const metadata::QueueRecord& record = moved->record;
+    if (global.json) fmt::print("{{\"queue\":\"{}\",\"group\":{}}}\n", record.name.name, record.group.value);
+    if (!global.json) fmt::print("queue {} is in group {}\n", record.name.name, record.group.value);
+    return 0;
+}
+
+}  // namespace
+
+void add_move_command(CLI::App& group, Commands& commands) {
+    auto options = std::make_shared<MoveOptions>();
+    CLI::App* command = commands.add(group, "move-queue", "Move a short queue to another group; its clients only pause",
+                                     "  quern cluster move-queue orders 3\n");
+    command->add_option("queue", options->queue, "the queue's name")->required();
+    command->add_option("group", options->group, "as `quern cluster status` shows them")->required();
+    command->add_option("--account", options->account, "the queue's account, if it is not yours");
+    commands.run(command, [options](const GlobalOptions& global) { return move_queue(global, *options); });
+}
+
+}  // namespace quern::cli
