@@ -211,9 +211,34 @@ replica::ReplicaHost* Cluster::leader_of(GroupId group) {
     return nullptr;
 }
 
+void Cluster::note_groups() {
+    for (const Machine* machine : storage_) {
+        const replica::ReplicaHost* host = host_on(*machine);
+        if (host == nullptr || host->catalogue().placement_version() <= groups_seen_at_) continue;
+        groups_seen_at_ = host->catalogue().placement_version();
+        for (const metadata::GroupRecord& group : host->catalogue().groups()) {
+            last_group_ = std::max(last_group_, group.id);
+            if (group.has_ended()) ended_groups_.insert(group.id);
+        }
+    }
+}
+
+GroupId Cluster::last_group() {
+    note_groups();
+    return std::max(last_group_, GroupId(shape_.data_groups));
+}
+
+std::vector<GroupId> Cluster::groups() {
+    std::vector<GroupId> groups;
+    for (GroupId group, last = last_group(); group <= last; group = group.next()) {
+        if (!ended_groups_.contains(group)) groups.push_back(group);
+    }
+    return groups;
+}
+
 bool Cluster::healthy() {
-    for (uint32_t group = 0; group <= shape_.data_groups; ++group) {
-        if (leader_of(GroupId(group)) == nullptr) return false;
+    for (const GroupId group : groups()) {
+        if (leader_of(group) == nullptr) return false;
     }
     for (std::unique_ptr<Place>& place : places_) {
         if (!place->in_service) continue;

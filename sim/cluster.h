@@ -8,6 +8,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -89,6 +90,9 @@ public:
     replica::ReplicaHost* host_on(const Machine& machine);
     // Returns the host whose replica leads the group and is ready to serve; nullptr if there is none.
     replica::ReplicaHost* leader_of(GroupId group);
+    // Returns the groups that have not ended, with group 0, as far as any catalogue has shown them.
+    std::vector<GroupId> groups();
+    GroupId last_group();  // that was ever made
 
     // Runs the world until every group has a ready leader and every balancer is fresh. Returns false if that takes
     // longer than `within`.
@@ -124,6 +128,7 @@ private:
         return *places_.at(machine.index() - places_.front()->machine->index());
     }
     void note_homes();
+    void note_groups();
     void stopped(Place& place, const Error& error);
     void add_place(const std::string& name, node::Role role, NodeId id);
     void boot(Place& place);
@@ -132,6 +137,9 @@ private:
     ClusterShape shape_;
     std::vector<metadata::NodeRecord> records_;
     std::map<NodeId, Home> homes_;
+    CatalogueVersion groups_seen_at_;
+    GroupId last_group_;
+    std::set<GroupId> ended_groups_;
     uint64_t nodes_ended_ = 0;
     std::vector<std::unique_ptr<Place>> places_;  // by machine index minus the first one's
     std::vector<Machine*> storage_;

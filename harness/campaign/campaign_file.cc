@@ -29,7 +29,9 @@ CampaignHead head_from(const json& line) {
     head.shard = line.at("shard");
     head.shards = line.at("shards");
     const std::string shape = line.at("shape");
-    head.kind = shape == "small" ? PlanKind::small : shape == "members" ? PlanKind::members : PlanKind::swarm;
+    const auto named = std::ranges::find(plan_kind_names, shape);
+    head.kind =
+        named == plan_kind_names.end() ? PlanKind::swarm : static_cast<PlanKind>(named - plan_kind_names.begin());
     head.faults = line.at("faults");
     head.hostile = line.at("hostile");
     head.program = line.at("program");

@@ -53,7 +53,8 @@ const OpPart* lease_of_epoch(const MessageStory& story, LeaseEpoch epoch) {
 bool certainly_current(const HistoryIndex& index, const MessageStory& story, const OpPart& use) {
     const LeaseEpoch epoch = use.use().receipt.epoch;
     if (const OpPart* next = lease_of_epoch(story, epoch.next())) {
-        return next->op->invoked_ns > use.op->returned_ns || index.after(*next->op) >= use.op->at.index;
+        const bool same_log = next->op->at.group == use.op->at.group;
+        return next->op->invoked_ns > use.op->returned_ns || (same_log && index.after(*next->op) >= use.op->at.index);
     }
     // A later lease whose number leaves a gap shows that somebody took the message unseen, perhaps before.
     for (const OpPart& lease : story.leases) {

@@ -36,7 +36,7 @@ bool justly_gone(const HistoryIndex& index, const MessageStory& story, const Ope
     // The answer may be to a repetition, long after the request first took effect.
     const int64_t took_ms = (send.returned_ns - send.invoked_ns) / 1'000'000 + 1;
     const ClusterTime sent = story.leases.empty() ? send.at.time.plus_ms(-took_ms) : story.leases[0].seen().sent;
-    return index.latest(send.at.group).ms - sent.ms >= queue.retention_ms_min;
+    return index.latest(send.at.queue).ms - sent.ms >= queue.retention_ms_min;
 }
 
 }  // namespace

@@ -37,7 +37,16 @@ void HistoryIndex::add(const Operation& op) {
     if (op.ok() && op.at.index) {
         ClusterTime& latest = latest_[op.at.group];
         latest = std::max(latest, op.at.time);
+        homes_.emplace(op.at.queue, op.at.group);
     }
+}
+
+ClusterTime HistoryIndex::latest(QueueId queue) const {
+    ClusterTime latest{0};
+    for (auto home = homes_.lower_bound({queue, {}}); home != homes_.end() && home->first == queue; ++home) {
+        latest = std::max(latest, latest_.at(home->second));
+    }
+    return latest;
 }
 
 void HistoryIndex::add_to_queue(const Operation& op) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -68,11 +69,8 @@ public:
     // Returns an index that is smaller than the one at which the operation took effect: that of the last answer from
     // its group that came before it was invoked.
     LogIndex after(const Operation& op) const { return after_[static_cast<size_t>(&op - history_->operations.data())]; }
-    // Returns the latest cluster time that any client saw in the group.
-    ClusterTime latest(GroupId group) const {
-        const auto found = latest_.find(group);
-        return found == latest_.end() ? ClusterTime{0} : found->second;
-    }
+    // Returns the latest cluster time that any client saw in a group that has answered for the queue.
+    ClusterTime latest(QueueId queue) const;
 
 private:
     void add(const Operation& op);
@@ -85,6 +83,7 @@ private:
     std::map<std::string, QueueStory> queues_;
     std::map<DeadLetterKey, std::vector<OpPart>> dead_letters_;
     std::map<GroupId, ClusterTime> latest_;
+    std::set<std::pair<QueueId, GroupId>> homes_;
     std::vector<LogIndex> after_;
 };
 

@@ -42,12 +42,14 @@ bool write_between_marks(const std::string& path, const std::string& name, const
 }
 
 void add_shape_option(CLI::App& command, PlanKind& kind) {
-    const std::map<std::string, PlanKind> kinds{
-        {"swarm", PlanKind::swarm}, {"small", PlanKind::small}, {"members", PlanKind::members}};
+    const std::map<std::string, PlanKind> kinds{{"swarm", PlanKind::swarm},
+                                                {"small", PlanKind::small},
+                                                {"members", PlanKind::members},
+                                                {"moves", PlanKind::moves}};
     command
         .add_option("--shape", kind,
                     "what seeds draw: everything (swarm), faults for a cluster of three (small), or nodes that come "
-                    "and go (members)")
+                    "and go (members), or queues that move (moves)")
         ->transform(CLI::CheckedTransformer(kinds))
         ->default_str("swarm");
 }

@@ -1,9 +1,12 @@
-// Remembers on which queue a request with a token took effect. The judges of all groups share this, since no group
-// knows the tokens of another.
+// What the judges of all groups share, since no group knows it alone: on which queue a request with a token took effect,
+// and where each queue is.
 #pragma once
 
 #include <functional>
+#include <map>
+#include <vector>
 
+#include "harness/model/reference_queue.h"
 #include "harness/model/token_map.h"
 #include "system/base/ids.h"
 #include "system/base/state_bounds.h"
@@ -11,12 +14,25 @@
 
 namespace quern::harness {
 
+class GroupJudge;
+
 struct Effects {
     struct Effect {
         QueueId queue;
         ClusterTime time;  // of the entry
     };
     TokenMap<Effect> by_token;
+    struct Seal {
+        const GroupJudge* judge = nullptr;
+        ClusterTime time;
+        ReferenceQueue queue;
+    };
+    std::map<std::pair<QueueId, CatalogueVersion>, Seal> seals;  // by the queue and its move
+    struct Place {
+        GroupId open_in;               // 0: nowhere
+        CatalogueVersion closed_by{};  // the last move that closed it
+    };
+    std::map<QueueId, Place> places;
     GroupBounds bounds;
     // Returns when the catalogue created a queue; 0 if nobody knows.
     std::function<ClusterTime(QueueId)> created = [](QueueId) { return ClusterTime{}; };

@@ -13,7 +13,8 @@ namespace {
 // True if the answer is about the request itself, so that it is not remembered as the result of its token.
 bool may_be_asked_again(ErrorCode code) {
     return code == ErrorCode::needs_attributes || code == ErrorCode::stale_catalogue ||
-           code == ErrorCode::session_expired || code == ErrorCode::deadline_exceeded;
+           code == ErrorCode::queue_moving || code == ErrorCode::session_expired ||
+           code == ErrorCode::deadline_exceeded;
 }
 
 // True if a table with these bounds need not forget anything of so many honest sessions.
@@ -97,7 +98,7 @@ bool GroupJudge::check_token(const queue::Command& command, const queue::Reply& 
     if (hostile::of_hostile(command.token.session)) return check_reuse(command, reply);
     const TokenKey key{command.principal, command.token.session, command.token.seq};
     check_same_queue(command, key);
-    const Remembered* known = tokens_.find(key);
+    const Remembered* known = find_token(key, command.queue);
     const auto* sent = std::get_if<queue::SendReply>(&reply.result);
     std::vector<MessageSeq> seqs;
     if (sent != nullptr) {
@@ -173,7 +174,7 @@ void GroupJudge::command(const queue::Command& command, const queue::Reply& repl
     }
     if (std::holds_alternative<queue::DropQueue>(command.operation)) return drop(command);
     if (std::holds_alternative<queue::Tick>(command.operation)) return;
-    if (!check_token(command, reply)) return;
+    if (judge_move(command, reply) || !check_token(command, reply)) return;
     if (const Error* error = std::get_if<Error>(&reply.result)) return refused(command, *error);
     const auto at = queues_.find(command.queue);
     if (at == queues_.end()) {
@@ -229,7 +230,9 @@ void GroupJudge::ensure(const queue::Command& command, const queue::EnsureQueue&
     if (dropped_.contains(command.queue)) {
         return found("Q18", fmt::format("queue {} came back after it was dropped", command.queue.value));
     }
+    if (!open(command.queue, operation.home)) return;
     const auto [at, fresh] = queues_.try_emplace(command.queue);
+    at->second.home = std::max(at->second.home, operation.home);
     if (!fresh && at->second.version >= command.record_version) return;
     at->second.version = command.record_version;
     at->second.attributes = operation.attributes;
@@ -238,6 +241,8 @@ void GroupJudge::ensure(const queue::Command& command, const queue::EnsureQueue&
 
 void GroupJudge::drop(const queue::Command& command) {
     dropped_.insert(command.queue);
+    closed_.erase(command.queue);
+    floor_ = std::max(floor_, command.record_version);
     const auto at = queues_.find(command.queue);
     if (at == queues_.end()) return;
     at->second.purge();

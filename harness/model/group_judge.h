@@ -34,6 +34,9 @@ public:
     // True if a message of this content was ever accepted.
     bool was_sent(uint64_t hash) const { return sent_.contains(hash); }
 
+    // True if this is an adoption, and the judge of the queue's old group has not come to its seal yet.
+    bool is_early(const queue::Command& command) const;
+
     LogIndex index() const { return index_; }
     const std::map<QueueId, ReferenceQueue>& queues() const { return queues_; }
     uint64_t commands() const { return commands_; }
@@ -74,6 +77,14 @@ private:
     void pass_time(int64_t (ReferenceQueue::*next)() const, void (ReferenceQueue::*pass)(int64_t, size_t&),
                    std::map<QueueId, int64_t>& turns);
     void note_removed(QueueId id, ReferenceQueue& queue);
+    // judge_moves.cc
+    bool judge_move(const queue::Command& command, const queue::Reply& reply);
+    void seal(QueueId id, CatalogueVersion move);
+    void adopt(QueueId id, CatalogueVersion move, CatalogueVersion as_of);
+    void take_past(QueueId id, const GroupJudge& from);
+    void drop_copy(QueueId id, CatalogueVersion home);
+    bool open(QueueId id, CatalogueVersion home);
+    const Remembered* find_token(const TokenKey& key, QueueId queue) const;
 
     GroupId group_;
     Effects& effects_;
@@ -83,8 +94,15 @@ private:
     int64_t now_ns_ = 0;
     size_t removals_left_ = 0;  // how many the entry may still make
     uint64_t commands_ = 0;
-    std::map<QueueId, ReferenceQueue> queues_;
-    std::map<QueueId, int64_t> old_turns_;  // when each queue had its last turn
+    std::map<QueueId, ReferenceQueue> queues_;  // the open ones
+    struct Copy {
+        CatalogueVersion move;
+        ReferenceQueue queue;
+    };
+    std::map<QueueId, Copy> closed_;
+    CatalogueVersion floor_;
+    std::map<GroupId, const GroupJudge*> sources_;  // of the queues that came here, also by way of other groups
+    std::map<QueueId, int64_t> old_turns_;          // when each queue had its last turn
     std::map<QueueId, int64_t> due_turns_;
     std::set<QueueId> dropped_;
     std::set<QueueId> touched_;

@@ -44,7 +44,8 @@ uint64_t hash_of(const queue::Command& command) {
 // True if the error is about the token, and not the result of the request.
 bool about_token(const Error& error) {
     return error.code == ErrorCode::needs_attributes || error.code == ErrorCode::stale_catalogue ||
-           error.code == ErrorCode::session_expired || error.code == ErrorCode::deadline_exceeded ||
+           error.code == ErrorCode::queue_moving || error.code == ErrorCode::session_expired ||
+           error.code == ErrorCode::deadline_exceeded ||
            (error.code == ErrorCode::invalid_argument && error.outcome == Outcome::unknown);
 }
 

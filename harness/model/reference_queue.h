@@ -24,6 +24,7 @@ public:
 
     QueueAttributes attributes;
     CatalogueVersion version;
+    CatalogueVersion home;
 
     const std::map<MessageSeq, Message>& live() const { return live_; }
     const std::set<MessageSeq>& ready() const { return ready_; }

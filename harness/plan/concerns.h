@@ -28,6 +28,7 @@ enum class Concern : uint64_t {
     lost_syncs = 1019,  // identity: the machine, ordinal: its life
     tours = 1020,
     members = 1021,  // identity: the number of the change
+    moves = 1022,    // identity: the number of the move
 };
 
 inline uint64_t draw(uint64_t seed, Concern concern, uint64_t identity, uint64_t ordinal) {

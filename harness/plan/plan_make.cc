@@ -283,6 +283,7 @@ RunPlan make_plan(uint64_t seed, bool faults, PlanKind kind, const SwarmWeights&
     if (faults) draw_faults(plan, kind, weights);
     if (faults && kind != PlanKind::small) draw_drill(plan);
     if (kind == PlanKind::members) add_member_changes(plan);
+    if (kind == PlanKind::moves) add_queue_moves(plan);
     if (!faults) plan.faults.faults.clear();
     if (!faults) plan.fault_points = 0;
     return plan;
@@ -304,16 +305,26 @@ void add_member_changes(RunPlan& plan) {
     draw_faults(plan, PlanKind::swarm, {});
 }
 
+void add_queue_moves(RunPlan& plan) {
+    const Swarm w(plan.seed, Concern::moves);
+    plan.drill = 0;
+    // Where the planner is at work, it ends some of so many groups.
+    plan.data_groups = plan.member_changes > 0 ? w.one_of(1001, {2, 3, 9}) : w.one_of(1002, {2, 2, 3});
+    plan.queue_moves = w.one_of(1003, {4, 20, 60});
+    plan.chaos_ms = std::min<int64_t>(plan.chaos_ms, 40'000);
+}
+
 void add_extras(RunPlan& plan, uint32_t hostile) {
-    if (plan.founders == 0) add_attacks(plan, hostile);
+    if (plan.founders == 0 && plan.queue_moves == 0) add_attacks(plan, hostile);
     const Swarm w(plan.seed, Concern::extras);
     plan.probes = 1;
     // The longest runs wait for retention, which they would not reach as calm ones.
     const bool usual = plan.founders == 0 && !plan.faults.faults.empty() && plan.attacks.empty() && plan.drill == 0 &&
                        plan.chaos_ms < 90'000;
-    const bool calm = usual && w.between(10, 1, 4) == 1;
+    const bool calm = usual && plan.queue_moves == 0 && w.between(10, 1, 4) == 1;
     if (calm) make_calm(plan, w);
     if (usual && !calm && w.between(12, 1, 3) == 1) add_member_changes(plan);
+    if (usual && !calm && (plan.queue_moves > 0 || w.between(13, 1, 3) == 1)) add_queue_moves(plan);
     std::vector<sim::Fault>& faults = plan.faults.faults;
     if (!faults.empty()) plan.late_answers = w.one_of(1, {0, 0, 0, 0, 3, 30});
     if (!faults.empty() && plan.founders == 0) plan.lost_syncs = w.one_of(8, {0, 0, 50, 100});

@@ -26,6 +26,7 @@ struct RunPlan {
     int64_t founders = 0;  // so many storage nodes begin the cluster, and the others may join; 0: all, and it stays so
     int64_t zones = 0;
     int64_t member_changes = 0;          // that an operator asks for while faults strike
+    int64_t queue_moves = 0;             // likewise
     int64_t replace_after_ms = 600'000;  // with founders: a node that is silent for so long is lost
     int64_t balancers = 2;
     int64_t data_groups = 2;
@@ -112,6 +113,8 @@ void add_extras(RunPlan& plan, uint32_t hostile);
 // Makes this a plan whose members change: more machines, other faults for them, and an operator. add_extras() does it
 // for one plan in ten.
 void add_member_changes(RunPlan& plan);
+// Makes this a plan whose queues move between groups. add_extras() does it for one plan in ten.
+void add_queue_moves(RunPlan& plan);
 
 // Says what a seed may draw.
 enum class PlanKind : uint8_t {
@@ -119,8 +122,9 @@ enum class PlanKind : uint8_t {
     small,    // faults alone, at most 15 short ones, for three nodes, two balancers, eight clients and the
               // usual workload: the run by which the simulator's speed is measured
     members,  // as swarm, but in every run nodes come and go
+    moves,    // as swarm, but in every run queues move
 };
-constexpr std::array<std::string_view, 3> plan_kind_names = {"swarm", "small", "members"};
+constexpr std::array<std::string_view, 4> plan_kind_names = {"swarm", "small", "members", "moves"};
 constexpr std::string_view name_of(PlanKind kind) { return plan_kind_names[static_cast<size_t>(kind)]; }
 
 // Makes the plan of a seed. `faults` allows the faults of sim/faults/plan_generate.h. Weights change how often the

@@ -116,7 +116,7 @@ std::string ClusterOperator::misplaced(const metadata::GroupRecord& group) {
     for (const NodeId node : group.leaving) {
         if (runs(*now.find_node(node))) return fmt::format("is not erased on node {}", node.value);
     }
-    if (fit < voters) return {};
+    if (fit < voters || group.has_ended()) return {};
     if (!group.target.empty()) return "has not reached its target";
     if (std::ssize(group.replicas) != voters)
         return fmt::format("has {} voters, not {}", group.replicas.size(), voters);

@@ -84,7 +84,7 @@ Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, i
 
 bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
     return !throttles(plan.limits) && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 &&
-           plan.sessions_max == 0 && plan.member_changes == 0 && plan.attacks.empty();
+           plan.sessions_max == 0 && plan.member_changes == 0 && plan.queue_moves == 0 && plan.attacks.empty();
 }
 
 bool has_narrow_watch(const RunPlan& plan) {
@@ -118,8 +118,9 @@ void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults, int64_t 
     history.ended_ns = bed.now().ns;
     check_history(history, check_options(bed.plan(), faults), bed.verdict());
     check_reasons(history, reasons_of(bed.plan(), faults, drill_ns), bed.verdict());
+    const GroupId last_group = bed.cluster().last_group();
     for (const Operation& op : history.operations) {
-        for (uint32_t g = 1; g <= bed.plan().data_groups; ++g) {
+        for (uint32_t g = 1; g <= last_group.value; ++g) {
             if (const GroupJudge* judge = bed.auditor().judge(GroupId(g))) judge->check_refused(op);
         }
         if (!op.ok() || !op.at.index) continue;

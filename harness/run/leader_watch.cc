@@ -38,10 +38,7 @@ bool LeaderWatch::led(GroupId group) const {
 }
 
 bool LeaderWatch::led() const {
-    for (uint32_t group = 0; group <= bed_.cluster().shape().data_groups; ++group) {
-        if (!led(GroupId(group))) return false;
-    }
-    return true;
+    return std::ranges::all_of(bed_.cluster().groups(), [this](GroupId group) { return led(group); });
 }
 
 // Adds up an attempt to connect and the pause before the next one.

@@ -99,10 +99,16 @@ void MembershipAudit::changes_members(NodeId self, GroupId group) {
     }
 }
 
+void MembershipAudit::catalogue_applied(const metadata::Catalogue& catalogue) {
+    if (catalogue.placement_version() <= placed_at_) return;
+    placed_at_ = catalogue.placement_version();
+    for (const metadata::GroupRecord& group : catalogue.groups()) groups_[group.id].ended |= group.has_ended();
+}
+
 void MembershipAudit::erases(NodeId self, GroupId group, Term term) {
     ++erasures_;
     const Group& known = groups_[group];
-    if (raft::contains(raft::members(known.committed), self)) {
+    if (!known.ended && raft::contains(raft::members(known.committed), self)) {
         cluster_.found("R24", fmt::format("{} is erased, but the configuration at {} names it",
                                           replica_name(self, group), known.committed_at.value));
     }

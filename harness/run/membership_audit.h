@@ -20,6 +20,8 @@ public:
     void restored(NodeId self, GroupId group, LogIndex index);
     void message_leaves(NodeId self, const raft::Message& message);
     void changes_members(NodeId self, GroupId group);
+    // Notes which groups have ended.
+    void catalogue_applied(const metadata::Catalogue& catalogue);
     void erases(NodeId self, GroupId group, Term term);
 
     // These count what has happened so far.
@@ -31,6 +33,7 @@ private:
         raft::Configuration first;
         raft::Configuration committed;  // the latest
         LogIndex committed_at;
+        bool ended = false;
     };
     struct Stay {
         bool newcomer = false;
@@ -44,6 +47,7 @@ private:
     AuditedCluster& cluster_;
     std::map<GroupId, Group> groups_;
     std::map<std::pair<NodeId, GroupId>, Stay> stays_;  // of those that were newcomers, or erased
+    CatalogueVersion placed_at_;
     uint64_t erasures_ = 0;
     uint64_t swaps_ = 0;
 };

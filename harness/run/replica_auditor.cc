@@ -85,7 +85,9 @@ void ReplicaAuditor::applied(NodeId self, GroupId group, const raft::Entry& entr
     cluster_.rules().applied({self, group}, {entry.index, entry.term, hash64(entry.payload.span()), rolling_hash});
     members_.applied(group, entry);
     if (group == metadata_group) {
-        if (on_catalogue_ && cluster_.host(self) != nullptr) on_catalogue_(cluster_.host(self)->catalogue());
+        const replica::ReplicaHost* host = cluster_.host(self);
+        if (host != nullptr) members_.catalogue_applied(host->catalogue());
+        if (host != nullptr && on_catalogue_) on_catalogue_(host->catalogue());
         return;
     }
     bodies_.applied(self, group, entry.index);

@@ -58,6 +58,7 @@ bool Run::prepare() {
     if (plan_.listings != 0 && plan_.attacks.empty() && !tours_) listing_ = std::make_unique<ListingRun>(bed_);
     good = good && (!library_ || library_->prepare(administrator)) && (!listing_ || listing_->prepare(administrator));
     if (plan_.founders > 0) members_ = std::make_unique<ClusterOperator>(bed_, faults_, supervisor_, crew_);
+    if (plan_.queue_moves > 0) moves_ = std::make_unique<QueueOperator>(bed_, supervisor_, crew_);
     good = good && (!members_ || members_->prepare());
     if (!good && bed_.clock().time_left()) {
         bed_.found("L2", "queues and users could not be created, without any fault");
@@ -82,6 +83,7 @@ bool Run::work_under_faults() {
     if (hostile_) hostile_->begin();
     const sim::SimTime end = bed_.now() + Duration::milliseconds(plan_.stop_ms > 0 ? plan_.stop_ms : plan_.chaos_ms);
     if (members_) members_->start(end - bed_.now());
+    if (moves_) moves_->start(end - bed_.now());
     if (tours_) tours_->go_until(end);
     supervisor_.wait(end - bed_.now());
     if (undisturbed_before_drill(plan_, faults_.faults()) && has_usual_limits(plan_)) calm.judge();
@@ -122,6 +124,7 @@ bool Run::settle() {
     settling_.await_answers();
     if (plan_.probes != 0) settling_.probe();
     if (members_) members_->settle();
+    if (moves_) moves_->settle();
     settling_.await_repairs();
     settling_.drain(plan_.queues);
     if (!bed_.clock().time_left()) return false;
@@ -191,7 +194,7 @@ void Run::count_checks(RunResult& result) {
     const ReplicaAuditor& auditor = bed_.auditor();
     RollingHash hash;
     hash.add(bed_.world().hash());
-    for (uint32_t g = 0; g <= plan_.data_groups; ++g) {
+    for (uint32_t g = 0; g <= bed_.cluster().last_group().value; ++g) {
         result.elections += auditor.term_count(GroupId(g));
         hash.add(auditor.rolling_hash(GroupId(g)));
         if (const GroupJudge* judge = auditor.judge(GroupId(g))) result.commands_judged += judge->commands();

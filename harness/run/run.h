@@ -9,6 +9,7 @@
 //   listing     a client that lists queues and users                                 listing_run.h
 //   tours       a client that tries all operations and knows the answers             tours.h
 //   members     an operator who adds, drains and removes nodes                       cluster_operator.h
+//   moves       an operator who moves queues between groups                          queue_operator.h
 //   calm        what must not happen without a fault                                 calm_watch.h
 //   hostile     hostile clients                                                      hostile_run.h
 //   settling    answers, the drain, equal replicas                                   settling.h
@@ -23,6 +24,7 @@
 #include "harness/run/hostile_run.h"
 #include "harness/run/library_run.h"
 #include "harness/run/listing_run.h"
+#include "harness/run/queue_operator.h"
 #include "harness/run/settling.h"
 #include "harness/run/supervisor.h"
 #include "harness/run/tours.h"
@@ -63,6 +65,7 @@ private:
     std::unique_ptr<ListingRun> listing_;       // likewise
     std::unique_ptr<Tours> tours_;              // likewise
     std::unique_ptr<ClusterOperator> members_;  // likewise
+    std::unique_ptr<QueueOperator> moves_;      // likewise
     Settling settling_;
     int64_t begun_ns_ = 0;
     struct {

@@ -46,7 +46,12 @@ LogFindings judge_logs(const StoppedLogs& logs, const LogJudgeOptions& options, 
     }
     Effects effects;
     Judges judges;
-    for (uint32_t number = 0; number <= options.data_groups; ++number) {
+    std::vector<FollowedLog> followed;
+    uint32_t last_group = options.data_groups;  // the planner may have made more
+    for (const auto& [node, log] : logs) {
+        if (!log.groups().empty()) last_group = std::max(last_group, log.groups().rbegin()->first.value);
+    }
+    for (uint32_t number = 0; number <= last_group; ++number) {
         const GroupId group{number};
         const StoppedLog::Group longest = longest_log(logs, group);
         findings.entries += compare_logs(logs, group, longest, now_ns, verdict);
@@ -59,11 +64,19 @@ LogFindings judge_logs(const StoppedLogs& logs, const LogJudgeOptions& options, 
                 return found == made.end() ? ClusterTime{} : found->second;
             };
         } else {
-            auto judge = std::make_unique<GroupJudge>(group, effects, verdict);
-            if (!follow_log(longest, group, now_ns, *judge, verdict)) continue;
-            findings.commands += judge->commands();
-            judges.emplace(group, std::move(judge));
+            judges[group] = std::make_unique<GroupJudge>(group, effects, verdict);
+            followed.push_back({group, longest, judges[group].get()});
         }
+    }
+    const std::set<GroupId> whole = follow_logs(followed, now_ns, verdict);
+    for (const FollowedLog& log : followed) {
+        if (whole.contains(log.group)) {
+            findings.commands += log.judge->commands();
+            continue;
+        }
+        findings.not_followed.push_back(
+            fmt::format("group {}: it can be followed only up to {}", log.group.value, log.judge->index().value));
+        judges.erase(log.group);
     }
     check_kept_answers(logs, options.replication, history, verdict);
     check_answers(judges, history);

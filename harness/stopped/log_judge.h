@@ -3,6 +3,7 @@
 // Raft as well: R3, R4, R9, R10, and through the model all that GroupJudge knows.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -49,9 +50,15 @@ uint64_t compare_logs(const StoppedLogs& logs, GroupId group, const StoppedLog::
 void check_kept_answers(const StoppedLogs& logs, uint32_t replication, const History& history, Verdict& verdict);
 
 class GroupJudge;
-// Applies a data group's log from index 1 to a state machine, and compares that with the model entry by entry. If an
-// entry does not decode, reports R15 and returns false.
-bool follow_log(const StoppedLog::Group& log, GroupId group, int64_t now_ns, GroupJudge& judge, Verdict& verdict);
+struct FollowedLog {
+    GroupId group;
+    StoppedLog::Group log;  // from index 1
+    GroupJudge* judge = nullptr;
+};
+// Applies the logs of data groups to state machines, and compares these with the model entry by entry. A log waits at
+// an adoption until that of the queue's old group has come to the seal. Returns the groups that were followed to their
+// end. An entry that does not decode is reported as R15.
+std::set<GroupId> follow_logs(const std::vector<FollowedLog>& logs, int64_t now_ns, Verdict& verdict);
 // Returns when the catalogue created each queue, from the log of group 0 if that goes back to index 1. An entry that
 // does not decode is reported as R15 and ends the search.
 std::map<QueueId, ClusterTime> queues_made(const StoppedLog::Group& log, int64_t now_ns, Verdict& verdict);
