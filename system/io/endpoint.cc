@@ -18,4 +18,13 @@ Result<Endpoint> Endpoint::parse(const std::string& text) {
     return fail(ErrorCode::invalid_argument, "an endpoint is written host:port, but got '" + text + "'");
 }
 
+bool is_loopback(const std::string& host) {
+    return host == "localhost" || host == "::1" || host == "[::1]" || host.starts_with("127.") ||
+           host.starts_with("::ffff:127.");
+}
+
+bool is_wildcard(const std::string& host) {
+    return host.empty() || host == "0.0.0.0" || host == "::" || host == "[::]";
+}
+
 }  // namespace quern

@@ -23,6 +23,11 @@ struct Endpoint {
     static Result<Endpoint> parse(const std::string& text);
 };
 
+// True if the name or address means, on every machine, that machine itself.
+bool is_loopback(const std::string& host);
+// True if it stands for all addresses of a machine. One can listen there, but others cannot dial it.
+bool is_wildcard(const std::string& host);
+
 // What TLS has proved about a stream. All is empty if the stream is plain.
 struct Channel {
     // The DNS names in the peer's certificate, which was valid, in lower case.

@@ -120,6 +120,7 @@ private:
         }
         if (!admitted) return refuse(admitted.error());
         if (!PLANTED(welcome_without_time)) welcome.time = acceptor_.handler_.greeting().time;
+        welcome.balancers = acceptor_.handler_.balancers_for(connection_->peer());
         connection_->send(wire::encode(welcome));
         timer_.cancel();
         connection_->set_out_bytes_max(acceptor_.env_.tuning.connection_out_bytes_max);

@@ -41,6 +41,8 @@ public:
     // Decides whether `name`, which has proved itself, may come in. If not, the error is sent to it. data_foreign makes a
     // node stop, so it goes with this end's proof.
     virtual Result<void> admit(const std::string& /*name*/) { return {}; }
+    // Returns the addresses of balancers for somebody at `from` who has logged in.
+    virtual std::vector<std::string> balancers_for(const Endpoint& /*from*/) { return {}; }
     // Takes the connection of `name`, which has logged in. The receiver calls set_handler() and set_body_bytes_max() on
     // it. How much it may queue to send is Tuning::connection_out_bytes_max already.
     virtual void on_session(std::unique_ptr<FrameConnection> connection, const std::string& name) = 0;

@@ -31,6 +31,18 @@ void Link::dial_now() {
     if (state_ == State::waiting) dial();
 }
 
+void Link::rest() {
+    QUERN_ASSERT(state_ == State::waiting);
+    state_ = State::idle;
+    timer_.cancel();
+}
+
+void Link::aim_at(Endpoint endpoint, ClusterId cluster) {
+    QUERN_ASSERT(state_ == State::idle);
+    options_.endpoint = std::move(endpoint);
+    options_.cluster = cluster;
+}
+
 void Link::stop() {
     if (state_ == State::stopped) return;
     state_ = State::stopped;
@@ -103,6 +115,10 @@ void Link::hello_reply(const wire::Frame& frame) {
                                                              options_.endpoint.to_string(), options_.node.value)),
             true);
     }
+    if (options_.cluster && server_.cluster != options_.cluster) {
+        return drop(Error(ErrorCode::unauthenticated, options_.endpoint.to_string() + " belongs to another cluster"),
+                    true);
+    }
     if (!options_.certificate.empty()) {
         Result<void> named = check_certificate(connection_->channel(), options_.certificate);
         if (!named) {
@@ -137,6 +153,7 @@ void Link::authenticate_reply(const wire::Frame& frame) {
     }
     if (reply->error.code != ErrorCode::ok) return drop(std::move(reply->error), true);
     server_.time = std::max(server_.time, reply->time);
+    balancers_ = std::move(reply->balancers);
     state_ = State::up;
     up_since_ = env_.clock.now();
     timer_.cancel();

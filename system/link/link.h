@@ -9,8 +9,8 @@
 // callbacks run in slices, one in each turn of the loop. After a lost connection the users take turns there, too.
 //
 // States: idle → dialing → greeting (hello sent) → proving (authenticate sent) → up → waiting (backoff) → dialing … ;
-// stopped after stop(). A refused proof or version is reported. The next attempt then follows after a longer pause,
-// since an operator may be fixing the cause.
+// stopped after stop(), idle again after rest(). A refused proof or version is reported. The next attempt then follows
+// after a longer pause, since an operator may be fixing the cause.
 #pragma once
 
 #include <deque>
@@ -52,7 +52,8 @@ public:
         // The name that the server's certificate must have if TLS is on (node_name.h). Empty for servers of clients:
         // there the host's name was checked before.
         std::string certificate;
-        NodeId node{};  // who must answer, since another node may have got its address; 0: anybody
+        NodeId node{};        // who must answer, since another node may have got its address; 0: anybody
+        ClusterId cluster{};  // likewise; nobody of another cluster gets a proof
         std::string software = "quern";
         size_t frame_bytes_max = 0;
         Duration backoff_min = Duration::milliseconds(20);
@@ -75,6 +76,10 @@ public:
     void start();
     // Ends the pause before the next attempt, since the other end is known to be there. Does nothing in other states.
     void dial_now();
+    // Makes no further attempt until start() is called again. The link must have just been reported down.
+    void rest();
+    // Gives an idle link another server.
+    void aim_at(Endpoint endpoint, ClusterId cluster);
     // Ends the link for good. Outstanding requests are answered with connection_closed. If they are many, that takes
     // several turns of the loop; once outstanding() is 0, the last answers are posted.
     void stop();
@@ -103,6 +108,8 @@ public:
     size_t outstanding() const;
     // The address of the peer. The link must be up.
     const std::string& address() const { return connection_->peer().host; }
+    // The other balancers that the server named when it had last proved itself.
+    const std::vector<std::string>& balancers() const { return balancers_; }
     // Returns how many bytes the connection has not yet taken.
     size_t queued_bytes() const { return connection_ == nullptr ? 0 : connection_->queued_bytes(); }
     // Returns when the last bytes came on the present connection.
@@ -159,6 +166,7 @@ private:
     State state_ = State::idle;
     std::unique_ptr<FrameConnection> connection_;
     wire::HelloReply server_;
+    std::vector<std::string> balancers_;
     wire::Nonce nonce_;
     Error last_error_;
     Backoff backoff_;

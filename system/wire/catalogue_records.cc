@@ -188,7 +188,8 @@ Offset<fb::Capacity> make_capacity(FlatBufferBuilder& builder, const std::option
     const auto reason = make_text(builder, capacity->reason);
     const auto nodes = make_nodes(builder, ids);
     const auto busy = builder.CreateVector(shares);
-    return fb::CreateCapacity(builder, capacity->nodes_wanted, reason, nodes, busy);
+    return fb::CreateCapacity(builder, capacity->nodes_wanted, reason, nodes, busy, capacity->balancers_wanted,
+                              capacity->balancers);
 }
 
 std::optional<metadata::Capacity> read_capacity(Reader& reader, const fb::Capacity* table) {
@@ -198,6 +199,8 @@ std::optional<metadata::Capacity> read_capacity(Reader& reader, const fb::Capaci
     const std::vector<uint32_t> busy = reader.numbers(table->busy());
     reader.require(nodes.size() == busy.size(), "there are not as many loads as nodes");
     for (size_t i = 0; i < std::min(nodes.size(), busy.size()); ++i) capacity.busy[NodeId(nodes[i])] = busy[i];
+    capacity.balancers_wanted = table->balancers_wanted();
+    capacity.balancers = table->balancers();
     return capacity;
 }
 

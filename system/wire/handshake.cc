@@ -74,6 +74,20 @@ Digest proof(ByteSpan secret, std::string_view role, const Login& login) {
 
 }  // namespace
 
+Offset<Texts> make_addresses(FlatBufferBuilder& builder, const std::vector<std::string>& addresses) {
+    return addresses.empty() ? Offset<Texts>() : make_texts(builder, addresses);
+}
+
+std::vector<std::string> read_addresses(Reader& reader, const Texts* addresses) {
+    std::vector<std::string> kept;
+    const size_t count = std::min(reader.count(addresses), balancers_named_max);
+    for (size_t i = 0; i < count; ++i) {
+        std::string address = reader.text(addresses->Get(Reader::index(i)));
+        if (address.size() <= address_bytes_max) kept.push_back(std::move(address));
+    }
+    return kept;
+}
+
 BufferChain encode(const Hello& message) {
     FlatBufferBuilder builder(256);
     const auto software = make_text(builder, message.software.substr(0, software_bytes_max));
@@ -104,7 +118,8 @@ BufferChain encode(const AuthenticateReply& message) {
     FlatBufferBuilder builder(256);
     const auto error = make_error(builder, message.error);
     const fb::Proof proof_bytes = make_proof(message.proof);
-    const auto root = fb::CreateAuthenticateReply(builder, error, &proof_bytes, message.time.ms);
+    const auto balancers = make_addresses(builder, message.balancers);
+    const auto root = fb::CreateAuthenticateReply(builder, error, &proof_bytes, message.time.ms, balancers);
     return encode_frame(FrameKind::authenticate_reply, 0, finish(builder, root, authenticate_reply_identifier));
 }
 
@@ -170,6 +185,7 @@ Result<AuthenticateReply> decode_authenticate_reply(const Frame& frame) {
     reply.error = read_error(reader, (*root)->error());
     reply.proof = read_proof(reader, (*root)->proof());
     reply.time = {(*root)->time_ms()};
+    reply.balancers = read_addresses(reader, (*root)->balancers());
     reader.require(reply.time.ms >= 0, "the cluster time is negative");
     return checked(reader, std::move(reply));
 }

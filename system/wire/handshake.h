@@ -16,8 +16,10 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "system/base/ids.h"
+#include "system/base/limits.h"
 #include "system/base/mac.h"
 #include "system/base/time.h"
 #include "system/wire/frame.h"
@@ -26,6 +28,10 @@ namespace quern::wire {
 
 constexpr uint16_t protocol_version_min = 1;
 constexpr uint16_t protocol_version_max = 1;
+
+// Of a list of balancers. With the longest addresses it still fits into a frame of the handshake.
+constexpr size_t balancers_named_max = 16;
+constexpr size_t address_bytes_max = limits::host_bytes_max + 6;  // "host:port"
 
 enum class Port : uint8_t { client = 1, peer = 2 };
 
@@ -58,6 +64,9 @@ struct AuthenticateReply {
     Digest proof{};
     // A balancer that has just started knows no time when it greets. By now it does, since it has read the user's key.
     ClusterTime time;
+    // The client ports of other balancers, as "host:port". The proof does not cover them, since earlier versions must
+    // be able to check it. So they are only hints: whoever answers there has to prove itself, too.
+    std::vector<std::string> balancers{};
 };
 
 BufferChain encode(const Hello& message);

@@ -95,9 +95,19 @@ struct FindQueueById {
 struct FindUser {
     std::string key_id;
 };
+// What a balancer says of itself with each watch.
+struct Announcement {
+    NodeId node;
+    std::string address{};  // "host:port" of its client port; empty: it knows none that others could dial
+    uint32_t busy = 0;      // the share of time in which its loop works, in thousandths
+    bool stores = false;    // its process is a storage node, too
+    bool leaving = false;   // it is about to stop
+    bool operator==(const Announcement&) const = default;
+};
 // The changes after `since`, at most 1,000 and what belongs to the last one's version; answered at once.
 struct Watch {
     CatalogueVersion since;
+    std::optional<Announcement> balancer{};
 };
 struct ListQueues {
     std::string account;
@@ -147,6 +157,9 @@ struct WatchAnswer {
     // With `reset`: since this time only the names in `changes` have lost their queues. never(): that is not known.
     ClusterTime names_kept_since = ClusterTime::never();
     ClusterTime names_freed_until = ClusterTime::never();  // the names in `changes` had lost theirs by then
+    // For a balancer that has announced itself: the addresses of some others.
+    std::vector<std::string> balancers{};
+    bool balancers_complete = false;  // false: the leader is new, and may not have heard of all
 };
 struct QueueListAnswer {
     std::vector<metadata::QueueRecord> records;

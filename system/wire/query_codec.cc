@@ -28,7 +28,12 @@ struct QueryMaker {
         return {fb::Query::FindUser, fb::CreateFindUser(builder, key_id).Union()};
     }
     EncodedQuery operator()(const Watch& q) const {
-        return {fb::Query::Watch, fb::CreateWatch(builder, q.since.value).Union()};
+        Offset<fb::Announcement> balancer;
+        if (const std::optional<Announcement>& own = q.balancer) {
+            const auto address = make_text(builder, own->address);
+            balancer = fb::CreateAnnouncement(builder, own->node.value, address, own->busy, own->stores, own->leaving);
+        }
+        return {fb::Query::Watch, fb::CreateWatch(builder, q.since.value, balancer).Union()};
     }
     EncodedQuery operator()(const ListQueues& q) const {
         const auto account = make_text(builder, q.account);
@@ -65,6 +70,15 @@ ListQueues read(Reader& reader, const fb::ListQueues& from) {
             UserId(from.user())};
 }
 
+Watch read(Reader& reader, const fb::Watch& from) {
+    Watch watch{CatalogueVersion(from.since())};
+    if (const fb::Announcement* own = from.balancer()) {
+        watch.balancer =
+            Announcement{NodeId(own->node()), reader.text(own->address()), own->busy(), own->stores(), own->leaving()};
+    }
+    return watch;
+}
+
 Query read_query(Reader& reader, const fb::QueryFrame& from) {
     switch (from.query_type()) {
         case fb::Query::FindQueue: {
@@ -73,7 +87,7 @@ Query read_query(Reader& reader, const fb::QueryFrame& from) {
         }
         case fb::Query::FindQueueById: return FindQueueById{QueueId(from.query_as_FindQueueById()->id())};
         case fb::Query::FindUser: return FindUser{reader.text(from.query_as_FindUser()->key_id())};
-        case fb::Query::Watch: return Watch{CatalogueVersion(from.query_as_Watch()->since())};
+        case fb::Query::Watch: return read(reader, *from.query_as_Watch());
         case fb::Query::ListQueues: return read(reader, *from.query_as_ListQueues());
         case fb::Query::ListUsers: {
             const auto& list = *from.query_as_ListUsers();

@@ -79,4 +79,9 @@ metadata::SetCluster read_setting(Reader& reader, const Table& from) {
 Offset<flatbuffers::Vector<uint32_t>> make_nodes(FlatBufferBuilder& builder, const std::vector<NodeId>& nodes);
 std::vector<NodeId> read_nodes(Reader& reader, const flatbuffers::Vector<uint32_t>* nodes);
 
+// A list of balancers, which is absent if it is empty. What is beyond the bounds of handshake.h is left out when it is
+// read, and is no error: a hint must not make a login fail.
+Offset<Texts> make_addresses(FlatBufferBuilder& builder, const std::vector<std::string>& addresses);
+std::vector<std::string> read_addresses(Reader& reader, const Texts* addresses);
+
 }  // namespace quern::wire

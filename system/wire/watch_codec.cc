@@ -75,8 +75,9 @@ Offset<fb::WatchAnswer> make_watch(FlatBufferBuilder& builder, const WatchAnswer
     const auto changes = make_tables<fb::CatalogueChange>(builder, answer.changes, make_change);
     const auto nodes = make_tables<fb::NodeRecord>(builder, answer.nodes, make_node);
     const auto groups = make_tables<fb::GroupRecord>(builder, answer.groups, make_group);
+    const auto balancers = make_addresses(builder, answer.balancers);
     return fb::CreateWatchAnswer(builder, answer.reset, changes, nodes, groups, answer.more, answer.names_kept_since.ms,
-                                 answer.names_freed_until.ms);
+                                 answer.names_freed_until.ms, balancers, answer.balancers_complete);
 }
 
 WatchAnswer read_watch(Reader& reader, const fb::WatchAnswer& from) {
@@ -88,6 +89,8 @@ WatchAnswer read_watch(Reader& reader, const fb::WatchAnswer& from) {
     answer.names_freed_until = ClusterTime{from.names_freed_until_ms()};
     answer.nodes = reader.tables<metadata::NodeRecord>(from.nodes(), read_node);
     answer.groups = reader.tables<metadata::GroupRecord>(from.groups(), read_group);
+    answer.balancers = read_addresses(reader, from.balancers());
+    answer.balancers_complete = from.balancers_complete();
     return answer;
 }
 

@@ -50,6 +50,21 @@ TEST(Handshake, messages_round_trip) {
     EXPECT_FALSE(decode_authenticate_reply(decode(encode(welcome))).has_value());
 }
 
+TEST(Handshake, balancers_beyond_the_bounds_are_left_out) {
+    const auto arrived = [](const AuthenticateReply& reply) {
+        return decode_authenticate_reply(decode(encode(reply))).value().balancers;
+    };
+    AuthenticateReply welcome;
+    EXPECT_TRUE(arrived(welcome).empty());
+    welcome.balancers.assign(balancers_named_max, std::string(address_bytes_max, 'a'));
+    EXPECT_LE(encode(welcome).size(), limits::frame_bytes_max_before_auth);
+    EXPECT_EQ(arrived(welcome), welcome.balancers);
+    welcome.balancers.push_back("b:1");
+    EXPECT_EQ(arrived(welcome).size(), balancers_named_max);
+    welcome.balancers = {std::string(address_bytes_max + 1, 'a'), "b:1"};
+    EXPECT_EQ(arrived(welcome), std::vector<std::string>{"b:1"});
+}
+
 TEST(Handshake, goodbye_carries_the_reason) {
     const Error error = decode_goodbye(decode(encode_goodbye(Error(ErrorCode::overloaded, "too many", 3, 4)))).value();
     EXPECT_EQ(error.code, ErrorCode::overloaded);

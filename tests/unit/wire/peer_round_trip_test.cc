@@ -89,6 +89,24 @@ TEST(PeerRoundTrip, nodes_that_meet_and_the_settings_arrive) {
     EXPECT_TRUE(std::get<GroupStatus>(decode_query(asked).value()).load_alone);
 }
 
+TEST(PeerRoundTrip, announcements_and_their_answers_arrive) {
+    for (const std::optional<Announcement>& said :
+         {std::optional<Announcement>(), std::optional(Announcement{NodeId(7), "b1:7400", 310, true, false}),
+          std::optional(Announcement{NodeId(8), "", 0, false, true})}) {
+        const Frame frame = samples::frame_of(FrameKind::query, encode(Query(Watch{CatalogueVersion(3), said})));
+        EXPECT_EQ(std::get<Watch>(decode_query(frame).value()).balancer, said);
+    }
+    WatchAnswer answer;
+    answer.balancers = {"b1:7400", "b2:7400"};
+    answer.balancers_complete = true;
+    QueryReply reply;
+    reply.answer = answer;
+    const Frame frame = samples::frame_of(FrameKind::query_reply, encode(reply));
+    const WatchAnswer arrived = std::get<WatchAnswer>(decode_query_reply(frame).value().answer);
+    EXPECT_EQ(arrived.balancers, answer.balancers);
+    EXPECT_TRUE(arrived.balancers_complete);
+}
+
 TEST(PeerRoundTrip, records_are_equal) {
     for (uint64_t round = 0; round < 200; ++round) {
         Prng prng(round);

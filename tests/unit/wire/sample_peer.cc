@@ -105,7 +105,11 @@ Query query(Prng& prng, size_t alternative) {
         case 0: return FindQueue{{text(prng), text(prng)}};
         case 1: return FindQueueById{QueueId(prng.next())};
         case 2: return FindUser{text(prng)};
-        case 3: return Watch{CatalogueVersion(prng.next())};
+        case 3: {
+            Watch watch{CatalogueVersion(prng.next())};
+            if (watch.since.value % 2 == 1) watch.balancer = Announcement{NodeId(7), "b1:7400", 310, true, true};
+            return watch;
+        }
         case 4: return ListQueues{text(prng), text(prng), text(prng), number32(prng), UserId(prng.next())};
         case 5: return ListUsers{text(prng), number32(prng), UserId(prng.next())};
         case 6: return ListDeleting{QueueId(prng.next())};
@@ -178,7 +182,9 @@ QueryReply query_reply(Prng& prng, size_t alternative) {
                                  list(prng, group_record),
                                  prng.below(2) == 1,
                                  {signed_number(prng)},
-                                 {signed_number(prng)}};
+                                 {signed_number(prng)},
+                                 std::vector<std::string>(found ? 2 : 0, "b1:7400"),
+                                 found};
             break;
         case 4: answer = QueueListAnswer{list(prng, queue_record), found}; break;
         case 5: answer = UserListAnswer{list(prng, user_record), prng.chance(1, 2)}; break;

@@ -91,7 +91,8 @@ std::optional<metadata::ClusterRecord> settings(Prng& prng) {
 Moves moves(Prng& prng) {
     const auto sentence = [](Prng& p) { return text(p); };
     Moves moves{list(prng, sentence), list(prng, sentence)};
-    if (moves.waits.size() % 2 == 1) moves.capacity = {5, moves.waits.front(), {{NodeId(1), 310}, {NodeId(7), 0}}};
+    if (moves.waits.size() % 2 == 1)
+        moves.capacity = {5, moves.waits.front(), {{NodeId(1), 310}, {NodeId(7), 0}}, 3, 2};
     return moves;
 }
 
