@@ -35,6 +35,8 @@ void add_global_options(CLI::App& app, GlobalOptions& options) {
             const Result<Endpoint> endpoint = Endpoint::parse(text);
             return endpoint ? std::string() : endpoint.error().detail;
         });
+    app.add_flag("--only-endpoints", options.only_endpoints,
+                 "never go on with other balancers that the cluster names; or QUERN_ONLY_ENDPOINTS=1");
     app.add_option("--key", options.key_id, "access key id");
     app.add_option("--secret-file", options.secret_file, "file with the key's secret")->type_name("FILE");
     app.add_option("--authority", options.authority,

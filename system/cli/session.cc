@@ -10,6 +10,7 @@ Session::Session(std::unique_ptr<os::OsEnv> os) : os_(std::move(os)), env_(os_->
 client::Options client_options(const Target& target, Duration timeout) {
     client::Options options;
     options.endpoints = target.endpoints;
+    options.learn_endpoints = !target.only_endpoints;
     options.key_id = target.key_id;
     options.secret = target.secret;
     options.software = "quern-cli";

@@ -4,6 +4,7 @@
 
 #include "system/base/planted_bug.h"
 #include "system/base/prng.h"
+#include "system/wire/peer_messages.h"
 
 namespace quern::client {
 
@@ -21,6 +22,14 @@ constexpr unsigned doublings_max = 4;
 
 constexpr Duration pinged_every = Duration::seconds(1);
 
+// For so long after a request has failed at an endpoint that is still connected, a learned one is preferred to it.
+constexpr Duration failure_counts_for = Duration::seconds(10);
+// A learned endpoint is not dialled again so soon after it has failed.
+constexpr Duration learned_rest = Duration::seconds(1);
+// With so many learned endpoints connected no more are dialled. When a whole cluster fails or is overloaded, its
+// clients must not all connect to every balancer.
+constexpr size_t learned_up_max = 2;
+
 bool for_good(ErrorCode code) {
     return code == ErrorCode::unauthenticated || code == ErrorCode::protocol_version ||
            code == ErrorCode::certificate_refused || code == ErrorCode::tls_mismatch;
@@ -29,7 +38,12 @@ bool for_good(ErrorCode code) {
 }  // namespace
 
 Links::Links(Env& env, const Options& options, LinksHandler& handler)
-    : env_(env), handler_(handler), unanswered_(env.timers) {
+    : env_(env),
+      handler_(handler),
+      configured_(options.endpoints.size()),
+      learns_(options.learn_endpoints),
+      unanswered_(env.timers),
+      learned_unanswered_(env.timers) {
     QUERN_ASSERT(!options.endpoints.empty());
     for (const Endpoint& endpoint : options.endpoints) {
         link::Link::Options link;
@@ -55,24 +69,31 @@ void Links::want(size_t endpoint) {
 
 Links::Choice Links::choose(std::optional<size_t> endpoint) {
     const size_t first = endpoint.value_or(preferred_);
-    QUERN_ASSERT(first < slots_.size());
+    QUERN_ASSERT(first < configured_);
     want(first);
-    if (slots_[first].link->up()) return {slots_[first].link.get(), first};
-    if (endpoint) return {};
-    for (size_t step = 1; step < slots_.size(); ++step) {
-        const size_t other = (first + step) % slots_.size();
-        if (slots_[other].link->up()) return {slots_[other].link.get(), other};
+    if (endpoint) return slots_[first].link->up() ? Choice{slots_[first].link.get(), first} : Choice{};
+    std::optional<size_t> best = configured_up();
+    if (!best && !unanswered_.pending()) unanswered_.start(env_.clock.now() + silence_min, [this] { look_further(); });
+    const std::optional<size_t> learned = choose_learned();
+    if (learned && (!best || slots_[*learned].failed_at < slots_[*best].failed_at)) best = learned;
+    return best ? Choice{slots_[*best].link.get(), *best} : Choice{};
+}
+
+// Returns the first configured endpoint that is up, from the preferred one on.
+std::optional<size_t> Links::configured_up() const {
+    for (size_t step = 0; step < configured_; ++step) {
+        const size_t endpoint = (preferred_ + step) % configured_;
+        if (slots_[endpoint].link->up()) return endpoint;
     }
-    if (!unanswered_.pending()) unanswered_.start(env_.clock.now() + silence_min, [this] { look_further(); });
-    return {};
+    return std::nullopt;
 }
 
 // Dials the next endpoint if no link is up yet. A machine that stands still accepts connections, but does not answer on
 // them.
 void Links::look_further() {
-    if (up_count() > 0) return;
-    for (size_t step = 1; step < slots_.size(); ++step) {
-        const size_t other = (preferred_ + step) % slots_.size();
+    if (configured_up()) return;
+    for (size_t step = 1; step < configured_; ++step) {
+        const size_t other = (preferred_ + step) % configured_;
         if (slots_[other].started) continue;
         want(other);
         if (PLANTED(only_two_endpoints_tried)) return;
@@ -104,7 +125,7 @@ void Links::judge_silence(Slot& slot) {
         slot.silence.start(env_.clock.now() + slot.patience, [this, &slot] { judge_silence(slot); });
     } else {
         slot.silences = std::min(slot.silences + 1, doublings_max);
-        slot.link->probe(env_.clock.now() + slot.patience);
+        ping(slot, env_.clock.now() + slot.patience);
     }
 }
 
@@ -117,31 +138,53 @@ void Links::expect_later(size_t endpoint) {
 void Links::see_if_alive(Slot& slot) {
     if (!slot.link->up() || slot.link->outstanding() == 0) return;
     const Instant now = env_.clock.now();
-    if (slot.link->heard() <= now - pinged_every) slot.link->probe(now + pinged_every);
+    if (slot.link->heard() <= now - pinged_every) ping(slot, now + pinged_every);
     expect_later(index_of(*slot.link));
 }
 
+// Pings, and gives the connection up if nothing comes. The only configured endpoint is not given up before a learned
+// one has answered, since this client may be unable to reach any of them.
+void Links::ping(Slot& slot, Instant deadline) {
+    if (configured_ > 1 || learned_up_count() > 0) return slot.link->probe(deadline);
+    const Instant sent = env_.clock.now();
+    slot.link->request(wire::FrameKind::ping, wire::encode(wire::Ping{sent}), deadline,
+                       [this, &slot, sent](const Result<wire::Frame>&) {
+                           if (!slot.link->up() || slot.link->heard() >= sent) return;
+                           ping_unanswered_ = sent;
+                           failed(index_of(*slot.link));
+                           leave_if_silent();
+                           dial_learned();
+                       });
+}
+
+void Links::leave_if_silent() {
+    link::Link& only = *slots_.front().link;
+    if (!ping_unanswered_ || only.heard() >= *ping_unanswered_ || learned_up_count() == 0) return;
+    only.probe(env_.clock.now() + silence_min);
+}
+
 void Links::failed(size_t endpoint) {
+    slots_[endpoint].failed_at = env_.clock.now();
     if (endpoint == preferred_) prefer_next(endpoint);
 }
 
 bool Links::stands_in(size_t endpoint) {
-    if (!unanswered_.pending() || endpoint == preferred_) return false;
+    if (!unanswered_.pending() || endpoint == preferred_ || endpoint >= configured_) return false;
     const Choice choice = choose(std::nullopt);
     return choice.link != nullptr && choice.endpoint == endpoint;
 }
 
 void Links::prefer_next(size_t after) {
-    preferred_ = (after + 1) % slots_.size();
-    if (!slots_[preferred_].started && up_count() > 0) {
+    preferred_ = (after + 1) % configured_;
+    if (!slots_[preferred_].started && configured_up()) {
         unanswered_.start(env_.clock.now() + silence_min, [this] { look_further(); });
     }
     want(preferred_);
 }
 
 const Error& Links::last_error() const {
-    for (const Slot& slot : slots_) {
-        const Error& error = slot.link->last_error();
+    for (size_t endpoint = 0; endpoint < configured_; ++endpoint) {
+        const Error& error = slots_[endpoint].link->last_error();
         if (error.code == ErrorCode::unavailable || error.code == ErrorCode::overloaded) return error;
     }
     return last_error_;
@@ -160,25 +203,143 @@ size_t Links::index_of(const link::Link& link) const {
 }
 
 void Links::on_link_up(link::Link& link, const wire::HelloReply& server) {
-    Slot& slot = slots_[index_of(link)];
+    const size_t index = index_of(link);
+    Slot& slot = slots_[index];
     slot.refused = false;
     slot.misunderstandings = 0;
+    slot.failed_at.reset();
+    if (index < configured_) cluster_ = server.cluster;
+    if (learns_ && server.cluster == cluster_) learn(link);
+    if (index >= configured_) leave_if_silent();
     handler_.on_link_usable(server);
 }
 
 void Links::on_link_down(link::Link& link, const Error& reason) {
     const size_t index = index_of(link);
-    last_error_ = reason;
     unsigned& misunderstandings = slots_[index].misunderstandings;
     misunderstandings = reason.code == ErrorCode::protocol_error ? misunderstandings + 1 : 0;
     slots_[index].refused = for_good(reason.code) || misunderstandings >= misunderstandings_max;
     failed(index);
-    for (const Slot& slot : slots_) {
-        if (slot.started && !slot.refused) return;
+    if (index >= configured_) {
+        link.rest();
+        slots_[index].started = false;
+        return dial_learned();
     }
-    handler_.on_refused(reason);
+    last_error_ = reason;
+    if (all_configured_refuse()) handler_.on_refused(reason);
+}
+
+bool Links::all_configured_refuse() const {
+    for (size_t endpoint = 0; endpoint < configured_; ++endpoint) {
+        if (slots_[endpoint].started && !slots_[endpoint].refused) return false;
+    }
+    return true;
 }
 
 void Links::on_link_frame(link::Link&, wire::Frame) {}  // an answer that nobody waits for any more
+
+// --- learned endpoints --------------------------------------------------------------------------------
+
+// Takes the balancers that a server has named. Earlier ones stay while there is room, since a list may be incomplete.
+void Links::learn(const link::Link& from) {
+    std::vector<Endpoint> unknown;
+    for (Slot& slot : slots_) slot.named = slot.link.get() == &from;
+    for (const std::string& address : from.balancers()) {
+        const Result<Endpoint> at = Endpoint::parse(address);
+        if (!at || at->port == 0 || is_wildcard(at->host)) continue;
+        // Behind a proxy on its own machine a balancer takes every client for a local one.
+        if (is_loopback(at->host) && !is_loopback(from.address())) continue;
+        const auto known = std::find_if(slots_.begin(), slots_.end(), [&](const Slot& slot) {
+            const link::Link::Options& options = slot.link->options();
+            return options.endpoint == *at && (!options.cluster || options.cluster == cluster_);
+        });
+        if (known != slots_.end()) {
+            known->named = true;
+            if (index_of(*known->link) >= configured_) known->refused = false;
+        } else if (std::count(unknown.begin(), unknown.end(), *at) == 0) {
+            unknown.push_back(*at);
+        }
+    }
+    for (const Endpoint& endpoint : unknown) add_learned(endpoint);
+}
+
+// Gives the endpoint a new slot, or that of one which is neither named any more nor in use. If there is none, it is
+// left out.
+void Links::add_learned(const Endpoint& endpoint) {
+    if (slots_.size() == configured_) next_learned_ = bounded(env_.entropy.next(), UINT32_MAX);
+    size_t index = slots_.size();
+    if (index < configured_ + wire::balancers_named_max) {
+        slots_.emplace_back(env_, slots_.front().link->options(), *this);
+    } else {
+        index = configured_;
+        while (index < slots_.size() && (slots_[index].named || slots_[index].started)) ++index;
+        if (index == slots_.size()) return;
+    }
+    Slot& slot = slots_[index];
+    slot.link->aim_at(endpoint, cluster_);
+    slot.named = true;
+    slot.refused = false;
+    slot.misunderstandings = 0;
+    slot.silences = 0;
+    slot.failed_at.reset();
+}
+
+bool Links::works(const Slot& slot) const {
+    return slot.link->up() && (!slot.failed_at || env_.clock.now() - *slot.failed_at >= failure_counts_for);
+}
+
+// Who is refused at the configured endpoints does not try the same key elsewhere.
+bool Links::needs_learned() const {
+    if (slots_.size() == configured_) return false;
+    for (size_t endpoint = 0; endpoint < configured_; ++endpoint) {
+        if (works(slots_[endpoint])) return false;
+    }
+    return !all_configured_refuse();
+}
+
+size_t Links::learned_up_count() const {
+    size_t count = 0;
+    for (size_t index = configured_; index < slots_.size(); ++index) count += slots_[index].link->up() ? 1 : 0;
+    return count;
+}
+
+// If a learned endpoint is needed, returns the one that is up and has not failed for the longest time. Dials if needed.
+std::optional<size_t> Links::choose_learned() {
+    if (!needs_learned()) return std::nullopt;
+    if (!learned_unanswered_.pending()) {
+        // A configured endpoint that has not failed yet gets a head start.
+        bool all_failed = true;
+        for (size_t index = 0; index < configured_; ++index) all_failed = all_failed && slots_[index].failed_at;
+        learned_unanswered_.start(env_.clock.now() + (all_failed ? Duration::zero() : silence_min),
+                                  [this] { dial_learned(); });
+    }
+    std::optional<size_t> best;
+    for (size_t index = configured_; index < slots_.size(); ++index) {
+        const Slot& slot = slots_[index];
+        if (!slot.link->up() || slot.link->options().cluster != cluster_) continue;
+        if (!best || slot.failed_at < slots_[*best].failed_at) best = index;
+    }
+    return best;
+}
+
+// Dials one more learned endpoint, and goes on with others until one works. Those that were named last come first.
+void Links::dial_learned() {
+    if (!needs_learned() || learned_up_count() >= learned_up_max) return;
+    const Instant now = env_.clock.now();
+    const size_t learned = slots_.size() - configured_;
+    std::optional<size_t> next;
+    for (size_t step = 0; step < learned; ++step) {
+        const size_t index = configured_ + (next_learned_ + step) % learned;
+        const Slot& slot = slots_[index];
+        if (slot.link->options().cluster != cluster_) continue;
+        if (works(slot)) return;
+        if (slot.started || slot.refused || (slot.failed_at && now - *slot.failed_at < learned_rest)) continue;
+        if (!next || (slot.named && !slots_[*next].named)) next = index;
+    }
+    learned_unanswered_.start(now + silence_min, [this] { dial_learned(); });
+    if (!next) return;
+    next_learned_ = *next - configured_ + 1;
+    want(*next);
+}
 
 }  // namespace quern::client

@@ -1,6 +1,10 @@
 // A client's connections: one to each endpoint, dialled when first needed. All calls go to the preferred endpoint. When
 // that fails, the next one in a ring is preferred. The first is drawn at random, so that clients spread over the
 // balancers.
+//
+// With Options::learn_endpoints, the balancers that are named at a login get slots behind the configured ones. They are
+// not part of the ring. They are dialled and asked only while each configured endpoint is down or has failed lately,
+// and they must be of the same cluster. What they answer to a login neither ends a call nor shows in its error.
 #pragma once
 
 #include <deque>
@@ -62,11 +66,16 @@ private:
         unsigned misunderstandings = 0;  // attempts in a row that ended as protocol_error
         size_t expected = 0;             // answers that should come soon
         OwnedTimer silence;
-        Instant asked;          // since when `silence` waits
-        Duration patience;      // how long `silence` waits
-        unsigned silences = 0;  // how often nothing came in time, less how often something did
-        OwnedTimer pings;       // runs while long polls are under way
+        Instant asked;                     // since when `silence` waits
+        Duration patience;                 // how long `silence` waits
+        unsigned silences = 0;             // how often nothing came in time, less how often something did
+        OwnedTimer pings;                  // runs while long polls are under way
+        std::optional<Instant> failed_at;  // when a request or an attempt to connect last did, unless it came up since
+        bool named = false;                // it was learned, and the last login has named it again
     };
+    std::optional<size_t> configured_up() const;
+    void ping(Slot& slot, Instant deadline);
+    void leave_if_silent();
     void judge_silence(Slot& slot);
     void see_if_alive(Slot& slot);
     void look_further();
@@ -74,15 +83,30 @@ private:
     void prefer_next(size_t after);
     size_t index_of(const link::Link& link) const;
 
+    void learn(const link::Link& from);
+    void add_learned(const Endpoint& endpoint);
+    bool works(const Slot& slot) const;
+    bool all_configured_refuse() const;
+    bool needs_learned() const;
+    size_t learned_up_count() const;
+    std::optional<size_t> choose_learned();
+    void dial_learned();
+
     void on_link_up(link::Link& link, const wire::HelloReply& server) override;
     void on_link_down(link::Link& link, const Error& reason) override;
     void on_link_frame(link::Link& link, wire::Frame frame) override;
 
     Env& env_;
     LinksHandler& handler_;
-    std::deque<Slot> slots_;
+    std::deque<Slot> slots_;  // the configured ones, then at most wire::balancers_named_max learned ones
+    const size_t configured_;
+    const bool learns_;
     size_t preferred_;
-    OwnedTimer unanswered_;  // runs while calls wait for a link that is dialed for the first time
+    OwnedTimer unanswered_;                   // runs while calls wait for a link that is dialed for the first time
+    ClusterId cluster_;                       // of the configured endpoint that came up last
+    uint64_t next_learned_ = 0;               // where the search for one to dial begins; drawn, so that clients spread
+    OwnedTimer learned_unanswered_;           // runs while learned endpoints are being dialled
+    std::optional<Instant> ping_unanswered_;  // when the last such ping to the only configured endpoint was sent
     Error last_error_{ErrorCode::connection_refused, "no connection was tried yet"};
 };
 

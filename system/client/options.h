@@ -30,6 +30,8 @@ struct Options {
     size_t content_bytes_max = 64 * 1024 * 1024;
     // How many queue ids are remembered by name. Beyond it the least recently used one is forgotten.
     size_t queue_ids_max = 10'000;
+    // If set, the balancers that are named at each login are used while all of `endpoints` fail (links.h).
+    bool learn_endpoints = false;
 };
 
 struct CallOptions {

@@ -31,7 +31,7 @@ Error to_api(const quern::Error& error) {
 quern::Result<std::shared_ptr<Background>> start_background(const Options& options) {
     quern::Result<sdk::Target> target =
         sdk::resolve_target({options.endpoints, options.key, options.secret_file, options.secret, options.authority,
-                             options.certificate, options.certificate_key},
+                             options.certificate, options.certificate_key, options.only_endpoints},
                             options.client_file);
     if (!target) return fail(std::move(target.error()));
     os::OsOptions os_options;
@@ -42,6 +42,7 @@ quern::Result<std::shared_ptr<Background>> start_background(const Options& optio
 
     Engine::Options engine;
     engine.client.endpoints = std::move(target->endpoints);
+    engine.client.learn_endpoints = !target->only_endpoints;
     engine.client.key_id = std::move(target->key_id);
     engine.client.secret = std::move(target->secret);
     engine.client.request_timeout = Duration::milliseconds(options.timeout.count());

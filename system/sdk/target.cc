@@ -74,6 +74,7 @@ Result<Target> resolve_target(const TargetOptions& options, const std::string& c
         if (!endpoint) return fail(std::move(endpoint.error()));
         target.endpoints.push_back(std::move(*endpoint));
     }
+    target.only_endpoints = options.only_endpoints || from_environment("QUERN_ONLY_ENDPOINTS") == "1";
     target.key_id = choose(options.key_id, "QUERN_KEY", written.key_id);
     if (target.key_id.empty()) target.key_id = "admin";
     const std::string certificate = choose(options.certificate, "QUERN_CERTIFICATE", "");

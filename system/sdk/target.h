@@ -20,6 +20,7 @@ struct TargetOptions {
     std::string authority;
     std::string certificate;
     std::string certificate_key;
+    bool only_endpoints = false;  // also if QUERN_ONLY_ENDPOINTS is 1
 };
 
 struct Target {
@@ -27,6 +28,7 @@ struct Target {
     std::string key_id;
     std::string secret;
     std::optional<os::TlsFiles> tls;  // nothing: connections are plain
+    bool only_endpoints = false;      // balancers that the cluster names are not used
 };
 
 // Returns the cluster and key to use. Options that were not given come from QUERN_ENDPOINTS (separated by commas),

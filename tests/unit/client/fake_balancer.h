@@ -80,6 +80,8 @@ public:
     size_t sessions_begun = 0;
     uint64_t sent = 0;
     ClusterTime time{1'000'000};
+    ClusterId own_cluster{1, 2};
+    std::vector<std::string> named_at_login;  // addresses of other balancers
     Behaviour behaviour_;
 
 private:
@@ -87,7 +89,7 @@ private:
 
     wire::HelloReply greeting() override {
         wire::HelloReply reply;
-        reply.cluster = {1, 2};
+        reply.cluster = own_cluster;
         reply.time = time;
         return reply;
     }
@@ -96,6 +98,7 @@ private:
         if (name != "key") return done(link::Secrets{});
         done(link::Secrets{{secret_.begin(), secret_.end()}});
     }
+    std::vector<std::string> balancers_for(const Endpoint&) override { return named_at_login; }
     void on_session(std::unique_ptr<link::FrameConnection> connection, const std::string&) override {
         ++sessions_begun;
         connection->set_handler(*this);
