@@ -26,6 +26,8 @@ struct ClusterShape {
     metadata::Balance balance = metadata::Balance::repair;
     Duration founding_pause{};  // see node::Config
     uint32_t balancers = 2;     // 0: the storage nodes run both roles
+    // See node::Config. It makes watches and logins longer, and the timing of kept plans rests on their lengths.
+    bool announce = false;
     uint32_t data_groups = 2;
     uint32_t replication = 3;
     Duration election_timeout = Duration::milliseconds(500);

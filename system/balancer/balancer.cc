@@ -29,6 +29,7 @@ public:
     Impl(Env& env, Options options, LocalStorage* local)
         : env_(env),
           options_(std::move(options)),
+          stores_(local != nullptr),
           upstreams_(env, options_, local),
           leaders_(upstreams_),
           leader_wait_(env),
@@ -63,6 +64,9 @@ private:
     void find_secret(const std::string& name, const std::string& address, SecretDone done) override;
     void on_session(std::unique_ptr<link::FrameConnection> connection, const std::string& name) override;
     void on_refused(const std::string& name, const Endpoint& from) override { audit_.login_refused(name, from); }
+    std::vector<std::string> balancers_for(const Endpoint& from) override {
+        return catalogue_.announcer().others_for(from);
+    }
     void session_ended(Session& session) override;
     link::Secrets secret_of(const std::string& key_id, const metadata::UserRecord* user) const;
     void lead_began(NodeId node, const wire::Leading& news);
@@ -73,6 +77,7 @@ private:
 
     Env& env_;
     const Options options_;
+    const bool stores_;  // the process is a storage node, too
     Load load_;
     Upstreams upstreams_;
     LeaderTable leaders_;
@@ -115,6 +120,7 @@ Result<void> Balancer::Impl::start() {
     Result<void> listening = acceptor_.start();
     if (!listening) return listening;
     endpoint_ = acceptor_.local();
+    catalogue_.announcer().start(options_, endpoint_, stores_);
     catalogue_.start();
     janitor_.start();
     resealer_.start();
@@ -230,6 +236,7 @@ void Balancer::Impl::drain(Duration limit, Callback<void()> done) {
     drained_ = std::move(done);
     draining_ = true;
     acceptor_.stop();
+    if (catalogue_.announcer().leave()) catalogue_.hurry();
     drain_timer_.start(env_.clock.now() + limit, [this] {
         while (!sessions_.empty()) {
             sessions_.begin()->second->end(Error(ErrorCode::shutting_down, "this balancer is stopping"));
@@ -279,6 +286,7 @@ Stats Balancer::Impl::stats() const {
     stats.parked = budget_.polls();
     stats.memory_bytes = budget_.memory_bytes();
     stats.retries = load_.retries;
+    stats.busy = catalogue_.announcer().busy();
     stats.catalogue_fresh = catalogue_.fresh();
     for (const NodeId node : upstreams_.nodes()) stats.nodes_unconnected += upstreams_.connected(node) ? 0 : 1;
     return stats;

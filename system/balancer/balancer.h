@@ -24,7 +24,10 @@ namespace quern::balancer {
 
 struct Options {
     Endpoint client_at;
-    NodeId self;  // this node's id, also for a node without storage
+    // If set, the balancer announces itself with its watch, and names other balancers to its clients (announcer.h).
+    bool announce = false;
+    std::string advertised_host;  // is announced if the host of `client_at` is a wildcard
+    NodeId self;                  // this node's id, also for a node without storage
     NodeUuid self_uuid;
     NodeId certificate;  // the number in the name of this node's certificate; 0: its id
     ClusterId cluster;
@@ -50,6 +53,7 @@ struct Stats {
     uint64_t retries = 0;
     bool catalogue_fresh = false;
     uint64_t nodes_unconnected = 0;
+    uint32_t busy = 0;  // the share of time in which the loop has worked lately, in thousandths
 };
 
 class Balancer {

@@ -18,6 +18,7 @@
 #include <variant>
 #include <vector>
 
+#include "system/balancer/announcer.h"
 #include "system/balancer/budget.h"
 #include "system/balancer/context.h"
 #include "system/balancer/freed_names.h"
@@ -74,6 +75,8 @@ public:
     bool dead(QueueId queue) const { return deleted_queues_.contains(queue); }
 
     const FreedNames& freed_names() const { return freed_names_; }
+    Announcer& announcer() { return announcer_; }
+    const Announcer& announcer() const { return announcer_; }
 
     // Callbacks run from the loop, once, at `deadline` at the latest, and never inside the call. They get `unavailable`
     // at the deadline, or if the metadata group cannot be reached, and `overloaded` if the asker takes too much.
@@ -160,6 +163,7 @@ private:
     metadata::MetadataCache cache_;
     FreedNames freed_names_;  // up to the cache's version
     ClusterTimeEstimate time_;
+    Announcer announcer_;
     GroupCall watch_;
     PermitRenewals renewals_;
     bool followed_ = false;  // a watch was answered at least once

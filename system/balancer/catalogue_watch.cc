@@ -28,7 +28,8 @@ void CatalogueClient::poll() {
     options.deadline = context_.env.clock.now() + context_.env.tuning.watch_timeout;
     options.attempt_timeout = context_.env.tuning.watch_attempt_timeout;
     const CatalogueVersion since = followed_ ? cache_.version() : CatalogueVersion{};
-    watch_.query(options, wire::Watch{since}, [this](Result<GroupReply> result) { on_watch_reply(std::move(result)); });
+    watch_.query(options, wire::Watch{since, announcer_.next(context_.env)},
+                 [this](Result<GroupReply> result) { on_watch_reply(std::move(result)); });
 }
 
 void CatalogueClient::on_watch_reply(Result<GroupReply> result) {
@@ -62,6 +63,7 @@ bool CatalogueClient::take_watch(const wire::QueryReply& reply) {
         return false;
     }
     note(reply);
+    announcer_.take(*answer);
     const Instant asked_at = watch_.attempt_started();
     if (answer->reset || !followed_) freed_names_.begin(std::min(answer->names_kept_since, time()));
     note_freed_names(answer->changes, std::min(answer->names_freed_until, time()));

@@ -160,6 +160,7 @@ void print_cluster_plan(const Status& status, bool json) {
     if (json) {
         Json plan = {{"settings", nullptr}, {"moves", status.moves.under_way}, {"waits", status.moves.waits}};
         plan["nodes_wanted"] = capacity ? Json(capacity->nodes_wanted) : Json();
+        plan["balancers_wanted"] = capacity ? Json(capacity->balancers_wanted) : Json();
         if (const auto& settings = status.settings) {
             plan["settings"] = {{"level", settings->level},
                                 {"replication", settings->replication},
@@ -177,8 +178,12 @@ void print_cluster_plan(const Status& status, bool json) {
         fmt::print("waits: group 0 has no leader that answers, so nothing is planned\n");
     }
     if (capacity) {
-        fmt::print("wanted: {} storage node{} ({})\n", capacity->nodes_wanted, capacity->nodes_wanted == 1 ? "" : "s",
+        fmt::print("wanted: {} storage node{} ({})", capacity->nodes_wanted, capacity->nodes_wanted == 1 ? "" : "s",
                    printable(capacity->reason, capacity->reason.size()));
+        if (capacity->balancers_wanted > 0) {
+            fmt::print(", {} balancers ({} now)", capacity->balancers_wanted, capacity->balancers);
+        }
+        fmt::print("\n");
     }
     print_moves(status.moves);
     const bool settled =

@@ -109,6 +109,7 @@ void read_place(ConfigReader& reader, bool joins, node::Config& config) {
     config.self = NodeId(static_cast<uint32_t>(reader.number("node", 1, 1'000'000, no_id)));
     config.join = reader.endpoints("join");
     config.advertised_host = reader.text("advertise", "");
+    config.announce = reader.flag("announce", true);
     config.zone = reader.text("zone", "");
 }
 

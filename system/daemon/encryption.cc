@@ -8,10 +8,6 @@ namespace quern::daemon {
 
 namespace {
 
-bool is_loopback(const std::string& host) {
-    return host == "localhost" || host == "::1" || host == "[::1]" || host.starts_with("127.");
-}
-
 // Returns the first address, of this node or of others, that is not a loopback address; empty if there is none.
 std::string open_address(const node::Config& config) {
     std::vector<Endpoint> all;

@@ -52,6 +52,18 @@ Totals totals_of(const PlannerInput& input) {
     return totals;
 }
 
+struct EnoughNumbers {
+    uint64_t from = 0;
+    uint64_t below = 0;
+};
+
+// Keeps the times of the numbers that are still enough, and begins those of the others that are enough now.
+void note_enough(std::map<uint64_t, int64_t>& since_ms, EnoughNumbers numbers, int64_t now_ms) {
+    since_ms.erase(since_ms.begin(), since_ms.lower_bound(numbers.from));
+    since_ms.erase(since_ms.lower_bound(numbers.below), since_ms.end());
+    for (uint64_t number = numbers.from; number < numbers.below; ++number) since_ms.try_emplace(number, now_ms);
+}
+
 }  // namespace
 
 Capacity Demand::take(const PlannerInput& input, int64_t now_ms, int64_t patience_ms) {
@@ -63,9 +75,7 @@ Capacity Demand::take(const PlannerInput& input, int64_t now_ms, int64_t patienc
                                   totals.full / reporting / 10);
     // The load of a silent node is not known.
     const uint64_t enough = totals.silent > 0 ? totals.active : totals.nodes_for(499, 499);
-    enough_since_ms_.erase(enough_since_ms_.begin(), enough_since_ms_.lower_bound(enough));
-    enough_since_ms_.erase(enough_since_ms_.lower_bound(totals.active), enough_since_ms_.end());
-    for (uint64_t nodes = enough; nodes < totals.active; ++nodes) enough_since_ms_.try_emplace(nodes, now_ms);
+    note_enough(enough_since_ms_, {.from = enough, .below = totals.active}, now_ms);
     const auto proven =
         std::ranges::find_if(enough_since_ms_, [&](const auto& since) { return now_ms - since.second >= patience_ms; });
     if (proven == enough_since_ms_.end()) {
@@ -75,6 +85,21 @@ Capacity Demand::take(const PlannerInput& input, int64_t now_ms, int64_t patienc
         capacity.reason += fmt::format("; fewer would have been enough for {} min", (now_ms - proven->second) / 60'000);
     }
     return capacity;
+}
+
+uint32_t Demand::take_balancers(const std::vector<uint32_t>& busy, int64_t now_ms, int64_t patience_ms) {
+    uint64_t total = 0;
+    for (const uint32_t share : busy) total += std::min(share, 1000u);
+    const auto needed = [&](uint64_t share) -> uint64_t {
+        return busy.empty() ? 0 : std::max<uint64_t>(2, (total + share - 1) / share);
+    };
+    if (balancers_wanted_ == 0) balancers_wanted_ = busy.size();
+    balancers_wanted_ = std::max(balancers_wanted_, needed(600));
+    note_enough(balancers_enough_since_ms_, {.from = needed(499), .below = balancers_wanted_}, now_ms);
+    for (const auto& [number, since_ms] : balancers_enough_since_ms_) {
+        if (now_ms - since_ms >= patience_ms) balancers_wanted_ = std::min(balancers_wanted_, number);
+    }
+    return static_cast<uint32_t>(balancers_wanted_);
 }
 
 }  // namespace quern::metadata

@@ -57,6 +57,9 @@ struct Capacity {
     uint32_t nodes_wanted = 0;  // active storage nodes
     std::string reason{};       // for people
     std::map<NodeId, uint32_t> busy{};
+    // Pure balancers: how many there should be, and how many there are. Both are 0 while that is not known.
+    uint32_t balancers_wanted = 0;
+    uint32_t balancers = 0;
     bool operator==(const Capacity&) const = default;
 };
 

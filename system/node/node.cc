@@ -298,6 +298,8 @@ Result<void> Node::start_admin() {
 void Node::start_balancer(const replica::HostOptions& own, Callback<void(Result<void>)> ready) {
     balancer::Options options;
     options.client_at = config_.client_at;
+    options.announce = config_.announce;
+    options.advertised_host = own.own.host;
     options.self = own.self;
     options.certificate = own.own.certificate;
     options.cluster = config_.cluster;
@@ -326,8 +328,9 @@ void Node::start_balancer(const replica::HostOptions& own, Callback<void(Result<
 void Node::drain(Duration limit, Callback<void()> done) {
     draining_ = true;
     auto finish = [this, limit, done = std::move(done)]() mutable {
-        if (host_ == nullptr) return done();
-        host_->drain();
+        // A balancer needs a moment, too, to say that it leaves.
+        if (host_ == nullptr && !config_.announce) return done();
+        if (host_ != nullptr) host_->drain();
         const Duration grace = std::min(limit, env_.tuning.drain_grace);
         drain_timer_.start(env_.clock.now() + grace, [done = std::move(done)]() mutable { done(); });
     };

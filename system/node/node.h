@@ -31,6 +31,7 @@ struct Config {
     std::vector<metadata::NodeRecord> nodes;  // the first storage nodes, equal on all of them
     std::vector<Endpoint> join;               // peer ports of nodes to ask for the others; needed without `nodes`
     std::string advertised_host;              // where others reach a node that joins; empty: the host of `peer_at`
+    bool announce = true;                     // see balancer::Options
     std::string zone;
     NodeId certificate;  // the number in the name of the node's certificate, if `self` is 0
     // Of a new cluster.

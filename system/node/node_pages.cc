@@ -45,9 +45,7 @@ void NodePages::take_gauges() {
         metrics.gauge("balancer_catalogue_fresh").set(stats.catalogue_fresh ? 1 : 0);
         metrics.gauge("balancer_nodes_unconnected").set(static_cast<int64_t>(stats.nodes_unconnected));
         metrics.gauge("balancer_load")
-            .set_thousandths(node_.storing()
-                                 ? node_.host()->membership().meter().busy()
-                                 : busy_.take_busy(env_.clock.now(), env_.loop.busy(), env_.tuning.load_period));
+            .set_thousandths(node_.storing() ? node_.host()->membership().meter().busy() : stats.busy);
         metrics.counter("balancer_requests_total").value = stats.requests;
         metrics.counter("balancer_retries_total").value = stats.retries;
     }
@@ -82,7 +80,9 @@ void NodePages::take_storage_gauges() {
     metrics.gauge("messages").set(static_cast<int64_t>(host.messages()));
     metrics.gauge("catalogue_version").set(static_cast<int64_t>(host.view().version().value));
     metrics.gauge("node_load").set_thousandths(host.membership().meter().busy());
-    metrics.gauge("nodes_wanted").set(host.membership().seat().capacity().value_or(metadata::Capacity{}).nodes_wanted);
+    const metadata::Capacity capacity = host.membership().seat().capacity().value_or(metadata::Capacity{});
+    metrics.gauge("nodes_wanted").set(capacity.nodes_wanted);
+    metrics.gauge("balancers_wanted").set(capacity.balancers_wanted);
     int64_t moving = 0;
     int64_t here = 0;
     int64_t short_of_replicas = 0;

@@ -3,7 +3,6 @@
 // departure.h). The node owns them.
 #pragma once
 
-#include "system/base/recent_rate.h"
 #include "system/node/admin_endpoint.h"
 
 namespace quern::replica {
@@ -28,7 +27,6 @@ private:
 
     Env& env_;
     Node& node_;
-    RecentRate busy_;  // of a pure balancer, from one look at the gauges to another
 };
 
 }  // namespace quern::node

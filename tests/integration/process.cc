@@ -41,7 +41,7 @@ pid_t spawn(const std::string& name, const std::vector<std::string>& arguments, 
     ::dup2(errors, STDERR_FILENO);
     // Commands must find their cluster only by the options of the tests.
     for (const char* variable : {"QUERN_ENDPOINTS", "QUERN_KEY", "QUERN_SECRET_FILE", "QUERN_AUTHORITY",
-                                 "QUERN_CERTIFICATE", "QUERN_CERTIFICATE_KEY"}) {
+                                 "QUERN_CERTIFICATE", "QUERN_CERTIFICATE_KEY", "QUERN_ONLY_ENDPOINTS"}) {
         ::unsetenv(variable);
     }
     ::execv(argv[0], argv.data());

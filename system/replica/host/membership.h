@@ -40,6 +40,7 @@ public:
 
     const ClusterView& view() const { return view_; }
     const PlannerSeat& seat() const { return seat_; }
+    PlannerSeat& seat() { return seat_; }
     const LoadMeter& meter() const { return meter_; }
     NodeId catalogue_leader() const { return calls_.leader(); }
     // Adds what the planner and the groups that this node leads are doing.

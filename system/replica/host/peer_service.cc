@@ -64,6 +64,13 @@ void PeerService::repair(const wire::RepairRequest& request, RepairServer::Answe
 }
 
 void PeerService::query(wire::Query query, QueryDone done) {
+    if (const auto* watch = std::get_if<wire::Watch>(&query); watch != nullptr && watch->balancer) {
+        done = guard_.wrap([this, balancer = *watch->balancer, run = std::move(done)](wire::QueryReply read) mutable {
+            auto* answer = std::get_if<wire::WatchAnswer>(&read.answer);
+            if (answer != nullptr) membership_.seat().take_announcement(balancer, *answer);
+            run(std::move(read));
+        });
+    }
     std::optional<wire::QueryReply> reply = answer_here(query);
     if (!reply) return groups_.metadata().query(std::move(query), std::move(done));
     host_.env().loop.post(

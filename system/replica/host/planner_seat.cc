@@ -31,6 +31,7 @@ bool PlannerSeat::is_seated() {
         last_.waits.clear();
         last_.version = {};
         loads_.clear();
+        balancers_ = {};
         demand_ = {};
         queues_ = {};
         capacity_.reset();
@@ -121,8 +122,13 @@ void PlannerSeat::on_loads() {
     for (const metadata::GroupRecord& group : known.groups) {
         if (!group.target.empty()) rests_.moves(group.id, now);  // its rest begins when it has arrived
     }
-    capacity_ = demand_.take(known, (now - seated_).to_milliseconds(),
-                             host_.env().tuning.spare_nodes_patience.to_milliseconds());
+    const int64_t seated_ms = (now - seated_).to_milliseconds();
+    const int64_t patience_ms = host_.env().tuning.spare_nodes_patience.to_milliseconds();
+    capacity_ = demand_.take(known, seated_ms, patience_ms);
+    if (const std::optional<std::vector<uint32_t>> busy = balancers_.pure_loads(now)) {
+        capacity_->balancers_wanted = demand_.take_balancers(*busy, seated_ms, patience_ms);
+        capacity_->balancers = static_cast<uint32_t>(busy->size());
+    }
     if (now < seated_ + links_.ping_patience()) return;
     if (std::ranges::count(known.nodes, metadata::NodeStateKind::lost, &metadata::NodeRecord::state) > 0) {
         for (metadata::Plan::Step& step : metadata::make_plan(known).steps) {
@@ -219,6 +225,10 @@ std::optional<Error> PlannerSeat::objection(const metadata::Command& command) co
                                  node.id.value, Endpoint{node.host, node.peer_port}.to_string()));
     }
     return std::nullopt;
+}
+
+void PlannerSeat::take_announcement(const wire::Announcement& balancer, wire::WatchAnswer& answer) {
+    if (is_seated()) balancers_.take(balancer, host_.env().clock.now(), answer);
 }
 
 void PlannerSeat::describe(wire::GroupStatusAnswer& status) const {

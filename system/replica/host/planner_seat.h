@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "system/metadata/demand.h"
+#include "system/replica/host/balancer_roster.h"
 #include "system/replica/host/group_rests.h"
 #include "system/replica/host/load_reports.h"
 #include "system/replica/host/queue_planning.h"
@@ -25,6 +26,8 @@ public:
     // Checks a command against what only this node knows: who answers, and with which version. Returns why it must not
     // be proposed, if so.
     std::optional<Error> objection(const metadata::Command& command) const;
+    // Takes what a balancer said of itself with a watch, and adds other balancers to the answer.
+    void take_announcement(const wire::Announcement& balancer, wire::WatchAnswer& answer);
     // Adds the settings, and what the planner waits for.
     void describe(wire::GroupStatusAnswer& status) const;
     // Returns nothing unless this node plans, and has asked for the loads.
@@ -59,6 +62,7 @@ private:
     LoadReports loads_;
     GroupRests rests_;
     QueuePlanning queues_;
+    BalancerRoster balancers_;
     metadata::Demand demand_;
     std::optional<metadata::Capacity> capacity_;
     LifeGuard guard_;
