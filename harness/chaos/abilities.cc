@@ -16,6 +16,7 @@ class Finder {
 public:
     Finder(os::OsEnv& os, const std::set<FaultClass>& wanted) : os_(os), wanted_(wanted) {
         for (const FaultClass always : {FaultClass::kill, FaultClass::pause, FaultClass::clock}) allow(always);
+        for (const FaultClass always : {FaultClass::join, FaultClass::drain, FaultClass::wipe}) allow(always);
         std::error_code error;
         const auto self = std::filesystem::read_symlink("/proc/self/exe", error);
         found_.network.self = self.string();

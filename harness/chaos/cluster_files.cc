@@ -13,9 +13,20 @@ namespace quern::harness::chaos {
 
 namespace {
 
+// A node that joins has no id of its own, and may ask any other.
+std::string joining_text(const Hosts& hosts, const RunPlan& plan, uint32_t node) {
+    std::string others;
+    for (uint32_t other = 1; other <= plan.storage_nodes; ++other) {
+        if (other == node) continue;
+        others += fmt::format("{}\"{}\"", others.empty() ? "" : ", ", hosts.peer_endpoint_for_all(other).to_string());
+    }
+    return fmt::format("join = [{}]\nadvertise = \"{}\"\n", others, hosts.peer_endpoint_for_all(node).host);
+}
+
 std::string config_text(const ClusterFiles& files, const Hosts& hosts, const RunPlan& plan, uint32_t node) {
-    std::string text = fmt::format(
-        "node = {}\n"
+    const bool joins = node > founders_of(plan);
+    std::string text = joins ? joining_text(hosts, plan, node) : fmt::format("node = {}\n", node);
+    text += fmt::format(
         "role = \"all\"\n"
         "cluster = \"{:016x}{:016x}\"\n"
         "client = \"{}\"\n"
@@ -31,15 +42,15 @@ std::string config_text(const ClusterFiles& files, const Hosts& hosts, const Run
         "election_timeout_ms = {}\n"
         "heartbeat_interval_ms = {}\n"
         "core_files = true\n",  // without core files a node hides its sockets from socket_owner.h
-        node, uint64_t{0xc4a05}, plan.seed, hosts.client_endpoint(node).to_string(),
-        hosts.peer_endpoint(node).to_string(), hosts.admin_endpoint(node).to_string(), files.data_folder(node),
-        files.folder, files.folder, admin_key_id, plan.data_groups, plan.replication, plan.election_ms,
-        plan.heartbeat_ms);
+        uint64_t{0xc4a05}, plan.seed, hosts.client_endpoint(node).to_string(), hosts.peer_endpoint(node).to_string(),
+        hosts.admin_endpoint(node).to_string(), files.data_folder(node), files.folder, files.folder, admin_key_id,
+        plan.data_groups, plan.replication, plan.election_ms, plan.heartbeat_ms);
     if (small_storage(plan)) {
         text +=
             fmt::format("test_snapshot_entries = {}\ntest_segment_kib = {}\n", plan.snapshot_entries, plan.segment_kib);
     }
-    for (uint32_t other = 1; other <= plan.storage_nodes; ++other) {
+    if (joins) return text;
+    for (uint32_t other = 1; other <= founders_of(plan); ++other) {
         const Endpoint peer = hosts.peer_endpoint_for_all(other);
         text += fmt::format("[[nodes]]\nid = {}\nhost = \"{}\"\npeer_port = {}\nclient_port = {}\n", other, peer.host,
                             peer.port, hosts.client_endpoint_for_all(other).port);
@@ -48,6 +59,10 @@ std::string config_text(const ClusterFiles& files, const Hosts& hosts, const Run
 }
 
 }  // namespace
+
+uint32_t founders_of(const RunPlan& plan) {
+    return static_cast<uint32_t>(plan.founders > 0 ? plan.founders : plan.storage_nodes);
+}
 
 bool small_storage(const RunPlan& plan) { return plan.seed % 2 == 0; }
 

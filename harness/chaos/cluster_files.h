@@ -29,6 +29,9 @@ private:
     }
 };
 
+// Returns how many of the plan's nodes begin the cluster. The others may join.
+uint32_t founders_of(const RunPlan& plan);
+
 // True if the round's nodes get segments and snapshots as small as the plan's, so that both come and go within
 // seconds. That is every other seed. The others keep the whole log, so that it can be judged afterwards.
 bool small_storage(const RunPlan& plan);

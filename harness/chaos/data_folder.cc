@@ -25,6 +25,7 @@ public:
     DataFile& operator=(const DataFile&) = delete;
 
     bool open() const { return file_ >= 0; }
+    bool sync() const { return ::fsync(file_) == 0; }
     Buffer read(uint64_t offset_bytes, size_t size_bytes) const {
         MutableBuffer bytes(size_bytes);
         size_t got = 0;
@@ -64,6 +65,15 @@ Result<StoppedLog> read_stopped_log(const std::string& data_folder) {
     std::sort(segments.begin(), segments.end(),
               [](const StoppedSegment& a, const StoppedSegment& b) { return a.number < b.number; });
     return StoppedLog::read(segments);
+}
+
+Result<void> remove_data_folder(const std::string& data_folder) {
+    std::error_code error;
+    fs::remove_all(data_folder, error);
+    if (error) return fail(ErrorCode::io_failed, data_folder + ": " + error.message());
+    const std::string parent = fs::path(data_folder).parent_path().string();
+    if (!DataFile(parent).sync()) return fail(ErrorCode::io_failed, parent + " cannot be synced");
+    return {};
 }
 
 std::vector<StoppedSnapshot> read_stopped_snapshots(const std::string& data_folder) {

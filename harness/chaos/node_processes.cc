@@ -32,12 +32,19 @@ std::vector<std::string> NodeProcesses::command(uint32_t node) const {
     return words;
 }
 
-void NodeProcesses::start_all() {
-    for (uint32_t node = 1; node <= count(); ++node) start(node);
+void NodeProcesses::start_founders(uint32_t founders) {
+    for (uint32_t node = 1; node <= founders; ++node) put_into_service(node);
+}
+
+// A fault that is active on its host holds for the new node, too.
+void NodeProcesses::put_into_service(uint32_t node) {
+    at(node).in_service = true;
+    ++at(node).down;
+    bring_up(node);
 }
 
 void NodeProcesses::start(uint32_t node) {
-    if (stopping_ || running(node)) return;
+    if (stopping_ || !at(node).in_service || running(node)) return;
     if (before_start_) before_start_(node);
     const std::vector<std::string> words = command(node);
     os::ChildOptions options;
@@ -56,7 +63,7 @@ void NodeProcesses::start(uint32_t node) {
 
 void NodeProcesses::ended(uint32_t node, const std::string& how) {
     if (workload_host_.telling()) workload_host_.tell(host_name(node), "process", "ended by itself: " + how);
-    ended_(node, how);
+    if (!at(node).may_end) ended_(node, how);
     restarts_[node] = workload_host_.at(workload_host_.now_ns() + restart_pause_ns, 0, node, [this, node] {
         restarts_.erase(node);
         if (at(node).down == 0) start(node);

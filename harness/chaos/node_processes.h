@@ -28,7 +28,13 @@ public:
                   Options options, Ended ended);
     ~NodeProcesses();  // kills what still runs
 
-    void start_all();
+    // Starts nodes 1 to `founders`. The others are out of service: nothing starts them.
+    void start_founders(uint32_t founders);
+    void put_into_service(uint32_t node);
+    // Notes that the node may be removed from now on. It then ends by itself, which is not reported.
+    void expect_end(uint32_t node) { at(node).may_end = true; }
+    // Takes the node out of service. If it runs, it is left to end by itself.
+    void retire(uint32_t node) { at(node).in_service = false; }
     // Several faults may take a node down or make it stand still. It goes on when all of them have ended.
     void take_down(uint32_t node);  // SIGKILL
     void bring_up(uint32_t node);
@@ -50,6 +56,8 @@ private:
         int down = 0;
         int halted = 0;
         bool expected = false;  // its end was caused here
+        bool in_service = false;
+        bool may_end = false;
     };
     Node& at(uint32_t node) { return nodes_[node - 1]; }
     void start(uint32_t node);

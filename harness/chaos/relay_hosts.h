@@ -17,16 +17,19 @@ public:
     static Result<std::unique_ptr<Hosts>> make(os::OsEnv& os, uint32_t nodes);
 
     Endpoint client_endpoint(uint32_t node) const override { return at(node, 0); }
-    Endpoint peer_endpoint(uint32_t node) const override { return at(node, 1); }
+    // A node that joins tells others the port on which it listens. So its relay has the same, at another address.
+    Endpoint peer_endpoint(uint32_t node) const override {
+        return {"127.0.1." + std::to_string(10 + node), at(node, 1).port};
+    }
     Endpoint admin_endpoint(uint32_t node) const override { return at(node, 2); }
     Endpoint client_endpoint_for_all(uint32_t node) const override { return at(node, 3); }
-    Endpoint peer_endpoint_for_all(uint32_t node) const override { return at(node, 4); }
+    Endpoint peer_endpoint_for_all(uint32_t node) const override { return at(node, 1); }
     std::vector<std::string> enter(uint32_t) const override { return {}; }
     void started(uint32_t node, int process) override { processes_[process] = host_name(node); }
     Result<void> set_links(const Links& links) override;
 
 private:
-    static constexpr uint32_t ports_each = 5;
+    static constexpr uint32_t ports_each = 4;
     RelayHosts(os::OsEnv& os, std::vector<uint16_t> ports) : env_(os.env()), ports_(std::move(ports)) {}
     Endpoint at(uint32_t node, uint32_t port) const {
         return {"127.0.0." + std::to_string(10 + node), ports_[ports_each * (node - 1) + port]};

@@ -116,6 +116,8 @@ std::string failure_text(const RoundResult& round, const RoundOptions& options) 
     for (const std::string& problem : round.problems) text += "PROBLEM of the test: " + problem + "\n";
     text += "  faults, by the time since the clients began:\n";
     for (const sim::Fault& fault : options.plan.faults.faults) text += "    " + fault.to_string() + "\n";
+    if (!options.changes.empty()) text += "  changes of members, which the plans below do not have:\n";
+    for (const MemberChange& change : options.changes) text += "    " + change.to_string() + "\n";
     const std::string& folder = options.folder;
     text += fmt::format(
         "  judge it again: quern-sim check {0}/history.jsonl\n"

@@ -18,6 +18,7 @@ namespace {
 constexpr Duration come_up_within = Duration::seconds(60);
 constexpr Duration answer_grace = Duration::seconds(10);
 constexpr Duration queue_wait_max = Duration::seconds(20);
+constexpr Duration changed_within = Duration::seconds(60);  // after the last fault
 constexpr Duration stop_within = Duration::seconds(15);
 constexpr Duration pause_between = Duration::milliseconds(200);
 
@@ -54,6 +55,7 @@ Round::Round(os::OsEnv& os, const RoundOptions& options)
 
 Round::~Round() {
     drain_.reset();
+    members_.reset();
     crew_.reset();
     faults_.reset();
     nodes_.reset();
@@ -105,7 +107,7 @@ bool Round::set_up() {
         std::make_unique<NodeProcesses>(workload_host_, *hosts_, files_, nodes, options_.nodes,
                                         [this](uint32_t node, const std::string& how) { on_node_ended(node, how); });
     faults_ = std::make_unique<FaultPlayer>(workload_host_, *hosts_, *nodes_, disks_, files_, plan_.faults);
-    nodes_->start_all();
+    nodes_->start_founders(founders_of(plan_));
     return true;
 }
 
@@ -143,7 +145,13 @@ bool Round::prepare() {
     const bool good = crew_->create_worker();
     if (!good) found("L2", "a user could not be created, without any fault");
     crew_->add_others();
-    return good;
+    if (!good || options_.changes.empty()) return good;
+    members_ = std::make_unique<MemberChanger>(workload_host_, *hosts_, *nodes_, files_, crew_->first().library(),
+                                               founders_of(plan_));
+    // A founder that loses its disk before the others have heard it would keep its id.
+    const Result<void> rests = members_->await_rest(workload_host_.now_ns() + come_up_within.ns);
+    if (!rests) found("L1", "without any fault " + rests.error().detail);
+    return rests.has_value();
 }
 
 void Round::chaos() {
@@ -151,8 +159,32 @@ void Round::chaos() {
     written_ = [this](const PlannedOperation& operation) { plan_.operations.push_back(operation); };
     faults_->start();
     crew_->start(written_);
-    workload_host_.run_for(Duration::milliseconds(plan_.chaos_ms));
+    if (members_ != nullptr) {
+        change_members(workload_host_.now_ns());
+    } else {
+        workload_host_.run_for(Duration::milliseconds(plan_.chaos_ms));
+    }
     crew_->stop();
+}
+
+// A change that has to wait holds up those behind it. Clients work until the groups have followed the last one.
+void Round::change_members(int64_t began_ns) {
+    const int64_t end_ns = began_ns + Duration::milliseconds(plan_.chaos_ms).ns;
+    const auto limit_ns = [&] { return std::max(end_ns, workload_host_.now_ns()) + changed_within.ns; };
+    Result<void> done;
+    for (const MemberChange& change : options_.changes) {
+        members_->pass_time(began_ns + Duration::milliseconds(change.at_ms).ns);
+        if (workload_host_.interrupted()) return;
+        done = members_->begin(change, limit_ns());
+        if (!done) break;
+        workload_host_.tell("fault", "begins", change.to_string());
+        ++changes_begun_;
+    }
+    members_->pass_time(end_ns);
+    if (done) done = members_->await_rest(limit_ns());
+    if (done) return;
+    if (done.error().code == ErrorCode::io_failed) return problem(done.error().detail);
+    found("L29", "long after the last fault " + done.error().detail);
 }
 
 void Round::settle() {
@@ -252,6 +284,7 @@ void Round::check_freed_disk() {
 bool Round::stop_nodes() {
     if (nodes_ == nullptr) return false;
     drain_.reset();
+    members_.reset();
     crew_.reset();
     nodes_->stop_all();
     const bool ended = workload_host_.run_until([this] { return nodes_->all_ended(); }, stop_within);
@@ -293,6 +326,7 @@ RoundResult Round::result() const {
         ++result.operations[static_cast<size_t>(op.kind)][static_cast<size_t>(outcome)];
     }
     if (faults_ != nullptr) result.faults = faults_->struck();
+    for (size_t i = 0; i < changes_begun_; ++i) ++result.faults[static_cast<size_t>(options_.changes[i].kind)];
     result.logs = log_findings_;
     result.problems = problems_;
     result.took_ms = workload_host_.now_ns() / 1'000'000;

@@ -1,7 +1,8 @@
 // One round against real nodes, with the same phases as a simulated run (harness/run/run.h): nodes start, clients
 // work while faults strike, everything heals, open calls must be answered, the queues are drained, the history is
 // judged. Then the nodes are stopped, and their logs are judged against each other, the model and the answers
-// (harness/stopped/log_judge.h: R3, R4, R9). No node may end by itself (R10). Other rules need a look inside of
+// (harness/stopped/log_judge.h: R3, R4, R9). No node may end by itself (R10), and changes of
+// members must end (L29). Other rules need a look inside of
 // running nodes and are not judged here.
 #pragma once
 
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "harness/chaos/fault_player.h"
+#include "harness/chaos/member_changer.h"
 #include "harness/chaos/namespace_hosts.h"
 #include "harness/chaos/small_disk.h"
 #include "harness/checkers/checkers.h"
@@ -22,7 +24,8 @@
 namespace quern::harness::chaos {
 
 struct RoundOptions {
-    RunPlan plan;             // faults included
+    RunPlan plan;  // faults included
+    std::vector<MemberChange> changes;
     bool namespaces = false;  // each node has a network namespace
     NetworkTools network;
     SmallDiskKind small_disk = SmallDiskKind::loop;
@@ -62,6 +65,7 @@ private:
     bool come_up();
     bool prepare();
     void chaos();
+    void change_members(int64_t began_ns);
     void settle();
     void drain();
     void judge();
@@ -90,6 +94,8 @@ private:
     std::unique_ptr<NodeProcesses> nodes_;
     std::unique_ptr<FaultPlayer> faults_;
     std::unique_ptr<ClientCrew> crew_;
+    std::unique_ptr<MemberChanger> members_;  // null: they do not change
+    size_t changes_begun_ = 0;
     std::unique_ptr<Drain> drain_;
     WorkClient::Written written_;
 };

@@ -4,9 +4,16 @@
 
 namespace quern::harness::chaos {
 
+std::vector<MemberChange> make_member_changes(const RoundPlanOptions& options) {
+    return make_member_schedule(
+        {.seed = options.seed, .nodes = options.nodes, .length_ms = options.length_ms, .classes = options.classes});
+}
+
 RunPlan make_round_plan(const RoundPlanOptions& options) {
     RunPlan plan = make_plan(options.seed, false);
-    plan.storage_nodes = options.nodes;
+    const std::vector<MemberChange> changes = make_member_changes(options);
+    plan.storage_nodes = options.nodes + std::ranges::count(changes, FaultClass::join, &MemberChange::kind);
+    if (!changes.empty()) plan.founders = options.nodes;
     plan.balancers = 0;  // every node is a balancer, too
     plan.replication = std::min<int64_t>(options.nodes, 3);
     plan.chaos_ms = options.length_ms;
@@ -21,7 +28,7 @@ RunPlan make_round_plan(const RoundPlanOptions& options) {
     plan.clients = std::max<int64_t>(plan.clients, 4);
     ScheduleOptions schedule;
     schedule.seed = options.seed;
-    schedule.nodes = options.nodes;
+    schedule.nodes = static_cast<uint32_t>(plan.storage_nodes);
     schedule.clients = static_cast<uint32_t>(plan.clients);
     schedule.length_ms = options.length_ms;
     schedule.classes = options.classes;

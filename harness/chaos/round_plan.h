@@ -2,7 +2,7 @@
 // in real time, and a schedule of faults that this machine allows.
 #pragma once
 
-#include "harness/chaos/schedule.h"
+#include "harness/chaos/member_schedule.h"
 #include "harness/plan/run_plan.h"
 
 namespace quern::harness::chaos {
@@ -14,6 +14,8 @@ struct RoundPlanOptions {
     std::set<FaultClass> classes;
 };
 
+// Each node that joins adds a storage machine to the plan, which the other faults may strike as well.
 RunPlan make_round_plan(const RoundPlanOptions& options);
+std::vector<MemberChange> make_member_changes(const RoundPlanOptions& options);
 
 }  // namespace quern::harness::chaos

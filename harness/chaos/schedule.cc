@@ -11,8 +11,8 @@ namespace quern::harness::chaos {
 namespace {
 
 constexpr uint64_t concern = 2001;  // after those of harness/plan/concerns.h
-constexpr std::string_view names[] = {"kill", "pause", "cut",   "cut_one_way", "loss",
-                                      "rate", "delay", "clock", "full_disk",   "power_loss"};
+constexpr std::string_view names[] = {"kill",  "pause",     "cut",        "cut_one_way", "loss",  "rate", "delay",
+                                      "clock", "full_disk", "power_loss", "join",        "drain", "wipe"};
 static_assert(std::size(names) == fault_class_count);
 constexpr int64_t lasts_ms_min = 300;
 constexpr int64_t lasts_ms_max = 6'000;
@@ -118,6 +118,9 @@ void draw_effect(Dice& dice, const ScheduleOptions& options, FaultClass fault_cl
             if (!options.classes.contains(FaultClass::full_disk)) return;
             std::erase(fault.a, node_name(small_disk_node(options)));
             return;
+        case FaultClass::join:
+        case FaultClass::drain:
+        case FaultClass::wipe:
         case FaultClass::count: break;
     }
     QUERN_UNREACHABLE();
@@ -143,6 +146,13 @@ void add_faults(const ScheduleOptions& options, FaultClass fault_class, uint64_t
 }
 
 }  // namespace
+
+std::set<FaultClass> usual_fault_classes() {
+    std::set<FaultClass> classes;
+    for (size_t i = 0; i < fault_class_count; ++i) classes.insert(static_cast<FaultClass>(i));
+    std::erase_if(classes, changes_members);
+    return classes;
+}
 
 std::string_view fault_class_name(FaultClass fault_class) { return names[static_cast<size_t>(fault_class)]; }
 
@@ -188,11 +198,13 @@ bool clocks_have_a_majority(const sim::FaultPlan& plan) {
 sim::FaultPlan make_schedule(const ScheduleOptions& options) {
     sim::FaultPlan plan;
     const auto most = static_cast<uint64_t>(std::clamp<int64_t>(options.length_ms / 8'000, 1, 20));
+    std::set<FaultClass> allowed = options.classes;
+    std::erase_if(allowed, changes_members);
     std::vector<FaultClass> chosen;
-    for (const FaultClass fault_class : options.classes) {
+    for (const FaultClass fault_class : allowed) {
         if (exists(options, fault_class)) chosen.push_back(fault_class);
     }
-    if (chosen.empty()) chosen.assign(options.classes.begin(), options.classes.end());
+    if (chosen.empty()) chosen.assign(allowed.begin(), allowed.end());
     for (const FaultClass fault_class : chosen) {
         const uint64_t count = 1 + Dice(options.seed, fault_class, UINT64_MAX - 1).below(most);
         add_faults(options, fault_class, count, plan);

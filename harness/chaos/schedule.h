@@ -24,9 +24,16 @@ enum class FaultClass : uint8_t {
     clock,        // clock_jump: the wall clock is `ms` off
     full_disk,    // disk_full: of a small file system
     power_loss,   // power_loss: un-synced data is forgotten
+    // These change the members (member_schedule.h), and strike only if they are named.
+    join,   // a further node starts
+    drain,  // a node is drained, and then removed
+    wipe,   // a node starts again without its data, and so joins as a new one
     count
 };
 constexpr size_t fault_class_count = static_cast<size_t>(FaultClass::count);
+constexpr bool changes_members(FaultClass fault_class) { return fault_class >= FaultClass::join; }
+// Returns all classes but those that change the members.
+std::set<FaultClass> usual_fault_classes();
 std::string_view fault_class_name(FaultClass fault_class);
 std::optional<FaultClass> fault_class_from(std::string_view name);
 // Returns the class of a fault that make_schedule() made.
@@ -44,7 +51,7 @@ struct ScheduleOptions {
 uint32_t small_disk_node(const ScheduleOptions& options);
 // True if never more than one node's clock was off, so that cluster time had to stay right.
 bool clocks_have_a_majority(const sim::FaultPlan& plan);
-// Makes the schedule, with at least one fault if any class is allowed. Times count from when the clients begin.
+// Makes the schedule, with at least one fault if any usual class is allowed. Times count from when the clients begin.
 sim::FaultPlan make_schedule(const ScheduleOptions& options);
 
 }  // namespace quern::harness::chaos

@@ -1,6 +1,7 @@
 // quern-chaos runs rounds of the simulator's workload and checkers against real quernd processes.
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <sstream>
@@ -45,16 +46,16 @@ std::string beside_this(const char* name) {
     return error ? name : (self.parent_path() / name).string();
 }
 
-// Reads "kill,pause", "all" or "none". Returns false, after a line on stderr, if a name is unknown.
+// Reads "kill,pause", "all", "all,join" or "none". Returns false, after a line on stderr, if a name is unknown.
 bool parse_fault_classes(const std::string& text, std::set<FaultClass>& classes) {
     if (text == "none") return true;
-    if (text == "all") {
-        for (size_t i = 0; i < fault_class_count; ++i) classes.insert(static_cast<FaultClass>(i));
-        return true;
-    }
     std::istringstream names(text);
     std::string name;
     while (std::getline(names, name, ',')) {
+        if (name == "all") {
+            classes.merge(usual_fault_classes());
+            continue;
+        }
         const auto fault_class = fault_class_from(name);
         if (!fault_class) {
             std::string known;
@@ -69,13 +70,22 @@ bool parse_fault_classes(const std::string& text, std::set<FaultClass>& classes)
     return true;
 }
 
+// Returns false, after a line on stderr, if so few nodes cannot go through the changes of members that are wanted.
+bool has_nodes_for(const std::set<FaultClass>& wanted, uint32_t nodes) {
+    if (std::ranges::none_of(wanted, changes_members)) return true;
+    const bool only_shrinks = wanted.contains(FaultClass::drain) && !wanted.contains(FaultClass::join);
+    const uint32_t least = changing_nodes_min + (only_shrinks ? 1 : 0);
+    if (nodes < least) fmt::print(stderr, "quern-chaos: --faults: these need --nodes {} or more\n", least);
+    return nodes >= least;
+}
+
 class Runner {
 public:
     explicit Runner(const RunCommand& command) : command_(command) {}
 
     int run() {
         std::set<FaultClass> wanted;
-        if (!parse_fault_classes(command_.faults, wanted)) return exit_usage;
+        if (!parse_fault_classes(command_.faults, wanted) || !has_nodes_for(wanted, command_.nodes)) return exit_usage;
         Result<std::unique_ptr<os::OsEnv>> opened = os::OsEnv::open({});
         if (!opened) return complain(opened.error());
         if (!make_folder(base() + "/try")) return exit_failed;
@@ -138,6 +148,7 @@ private:
         plan.classes = abilities.classes;
         RoundOptions options;
         options.plan = make_round_plan(plan);
+        options.changes = make_member_changes(plan);
         options.namespaces = abilities.namespaces;
         options.network = abilities.network;
         options.nodes.program = command_.program;
@@ -172,7 +183,9 @@ void add_run(CLI::App& app, RunCommand& command) {
         ->capture_default_str();
     run->add_option("--seed", command.seed, "of the first round")->capture_default_str();
     run->add_option("--nodes", command.nodes, "of the cluster")->check(CLI::Range(1, 7))->capture_default_str();
-    run->add_option("--faults", command.faults, "all, none, or names with commas between")->capture_default_str();
+    run->add_option("--faults", command.faults,
+                    "none, or names with commas between; all is all but join, drain and wipe")
+        ->capture_default_str();
     run->add_option("--keep", command.keep, "a folder for all that rounds leave behind");
     run->add_option("--program", command.program, "the node to run; usual: quernd-chaos beside this");
     run->add_option("--bug", command.bug, "plant a bug (quernd-planted only)");

@@ -27,6 +27,8 @@ endif()
 
 add_test(NAME chaos.short_rounds_are_good
          COMMAND quern-chaos run --rounds 2 --seconds 8 --faults kill,pause,cut,cut_one_way,power_loss)
+add_test(NAME chaos.nodes_join_drain_and_lose_their_disks
+         COMMAND quern-chaos run --rounds 1 --seconds 6 --faults join,drain,wipe --all-must-strike)
 add_test(NAME chaos.a_planted_bug_is_found
          COMMAND quern-chaos run --rounds 1 --seconds 30 --faults none
                  --keep ${CMAKE_BINARY_DIR}/chaos_planted --program $<TARGET_FILE:quernd-planted> --bug receipt_without_epoch)
@@ -68,6 +70,7 @@ set_tests_properties(chaos.a_log_with_a_hole_is_found PROPERTIES PASS_REGULAR_EX
 set_tests_properties(chaos.short_rounds_are_good chaos.a_planted_bug_is_found
                      chaos.an_answer_before_its_sync_is_found chaos.an_answer_against_the_log_is_found
                      chaos.a_snapshot_against_the_log_is_found chaos.a_log_with_a_hole_is_found
+                     chaos.nodes_join_drain_and_lose_their_disks
                      PROPERTIES TIMEOUT 300 LABELS chaos RUN_SERIAL ON)
 # The first one to start, as nothing lasts longer.
 add_test(NAME chaos.twenty_rounds

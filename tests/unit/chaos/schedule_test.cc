@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "harness/chaos/round_plan.h"
 #include "harness/chaos/schedule.h"
@@ -8,11 +9,7 @@
 namespace quern::harness::chaos {
 namespace {
 
-std::set<FaultClass> all_troubles() {
-    std::set<FaultClass> all;
-    for (size_t i = 0; i < fault_class_count; ++i) all.insert(static_cast<FaultClass>(i));
-    return all;
-}
+std::set<FaultClass> all_troubles() { return usual_fault_classes(); }
 
 ScheduleOptions options_of(uint64_t seed) {
     ScheduleOptions options;
@@ -89,6 +86,30 @@ TEST(Schedule, knows_when_two_clocks_are_off_at_once) {
     EXPECT_TRUE(right("1 clock_jump at=1 for=2 a=s1 ms=5\n2 clock_jump at=4 for=2 a=s2 ms=5\n"));
     EXPECT_FALSE(right("1 clock_jump at=1 for=2 a=s1 ms=5\n2 clock_jump at=2 for=2 a=s2 ms=5\n"));
     EXPECT_TRUE(right("1 clock_jump at=1 for=2 a=s1 ms=5\n2 kill at=2 for=2 a=s2\n"));
+}
+
+TEST(MemberSchedule, is_empty_unless_asked_for_and_leaves_the_other_faults_alone) {
+    ScheduleOptions options = options_of(5);
+    EXPECT_TRUE(make_member_schedule(options).empty());
+    options.classes.insert({FaultClass::join, FaultClass::drain, FaultClass::wipe});
+    EXPECT_EQ(make_member_schedule(options).size(), 6u);
+    EXPECT_EQ(make_schedule(options), make_schedule(options_of(5)));
+}
+
+TEST(MemberSchedule, strikes_only_members_and_keeps_three_of_them) {
+    for (uint64_t seed = 1; seed <= 200; ++seed) {
+        ScheduleOptions options{.seed = seed, .nodes = 4, .classes = {FaultClass::drain, FaultClass::wipe}};
+        if (seed % 2 == 0) options.classes.insert(FaultClass::join);
+        std::set<uint32_t> members = {1, 2, 3, 4};
+        int64_t last_ms = 0;
+        for (const MemberChange& change : make_member_schedule(options)) {
+            EXPECT_LE(std::exchange(last_ms, change.at_ms), change.at_ms);
+            EXPECT_EQ(members.insert(change.node).second, change.kind == FaultClass::join);
+            if (change.kind == FaultClass::drain) members.erase(change.node);
+            EXPECT_GE(members.size(), 3u);
+        }
+        EXPECT_LT(last_ms, options.length_ms);
+    }
 }
 
 TEST(Troubles, have_names) {
