@@ -3,6 +3,7 @@
 
 #include <cstdio>
 
+#include "system/cli/bench_queues.h"
 #include "system/cli/bench_run.h"
 #include "system/cli/command.h"
 #include "system/cli/session.h"
@@ -14,9 +15,11 @@ void add_bench_command(CLI::App& app, Commands& commands) {
     CLI::App* command = commands.add(app, "bench", "Measure a cluster under load, on a queue of its own",
                                      "  quern bench\n"
                                      "  quern bench --operation send --in-flight 1 --size 1KiB\n"
-                                     "  quern bench --operation cycle --in-flight 64 --seconds 30 --verify --json\n");
-    command->add_option("--operation", options->operation, "what is measured: send, receive, cycle")
-        ->check(CLI::IsMember({"send", "receive", "cycle"}))
+                                     "  quern bench --operation cycle --in-flight 64 --seconds 30 --verify --json\n"
+                                     "  quern bench --operation create --queues 10000\n");
+    command
+        ->add_option("--operation", options->operation, "what is measured: send, receive, cycle; or create, of queues")
+        ->check(CLI::IsMember({"send", "receive", "cycle", "create"}))
         ->capture_default_str();
     command->add_option("--in-flight", options->in_flight, "requests under way at a time, 1 to 4096")
         ->check(CLI::Range(1, 4096))
@@ -40,12 +43,16 @@ void add_bench_command(CLI::App& app, Commands& commands) {
     command->add_option("--receive-batch", options->receive_batch, "at most in a receive, 1 to 1000")
         ->check(CLI::Range(1, 1000))
         ->capture_default_str();
+    command->add_option("--queues", options->queues, "how many `create` makes; they are not deleted")
+        ->check(CLI::Range(size_t{1}, limits::queues_max))
+        ->capture_default_str();
     command->add_flag("--verify", options->verify,
                       "then receive all that was acked; fail if a message is missing or came twice");
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
         (*session)->catch_interrupts();
+        if (options->operation == "create") return run_queue_bench(**session, *options, global);
         return run_bench(**session, *options, global);
     });
 }

@@ -18,6 +18,7 @@ struct BenchOptions {
     uint32_t batch = 1;
     uint32_t receive_batch = 100;
     bool verify = false;
+    uint64_t queues = 1000;  // that the operation "create" makes (bench_queues.h)
 };
 
 // Returns the exit status: 1 if there were errors, or messages were lost or duplicated.
