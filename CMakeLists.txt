@@ -359,6 +359,11 @@ add_test(NAME planted_bugs.steps_of_turns_are_counted
 set_tests_properties(planted_bugs.steps_of_turns_are_counted PROPERTIES PASS_REGULAR_EXPRESSION "\"longest_turn\": *[1-9]")
 add_test(NAME sim.hostile_clients
          COMMAND quern-sim run --seeds 1..40 --hostile 100 --no-canary)
+# Beyond 16 nodes links are made by need, so most nodes must have fewer than 19.
+add_test(NAME sim.twenty_nodes_join_and_come_to_rest
+         COMMAND quern-sim scale --nodes 20 --groups 20 --queues 500)
+set_tests_properties(sim.twenty_nodes_join_and_come_to_rest PROPERTIES
+                     FAIL_REGULAR_EXPRESSION "links of a node: fewest [0-9]+, median 19")
 add_test(NAME planted_bugs.a_campaign_without_canary_is_void
          COMMAND sh -c "cp $<TARGET_FILE:quern-sim> lone-sim && ./lone-sim run --seeds 1..3")
 set_tests_properties(planted_bugs.a_campaign_without_canary_is_void PROPERTIES PASS_REGULAR_EXPRESSION "VOID")

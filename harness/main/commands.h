@@ -50,5 +50,6 @@ void add_check_command(CLI::App& app, Command& chosen);
 void add_merge_command(CLI::App& app, Command& chosen);
 void add_causality_command(CLI::App& app, Command& chosen);
 void add_view_command(CLI::App& app, Command& chosen);
+void add_scale_command(CLI::App& app, Command& chosen);
 
 }  // namespace quern::harness

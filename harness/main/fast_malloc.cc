@@ -8,6 +8,8 @@
 // QUERN_SIM_FRESH_MEMORY=BYTE (0 to 255) fills blocks that were never used before with that byte, as MALLOC_PERTURB_
 // does for glibc, to reveal reads of uninitialised memory. This allocator is not built under sanitizers; for valgrind
 // use --soname-synonyms=somalloc=NONE.
+#include "harness/main/fast_malloc.h"
+
 #include <cstddef>  // says which C library
 
 #if defined(__has_feature)
@@ -178,6 +180,19 @@ std::span<uint64_t> poisoned_part(Free* block, size_t index) {
 
 }  // namespace
 
+uint64_t quern::harness::small_block_bytes() {
+    uint64_t bytes = 0;
+    for (size_t span = 0; span < spans_used; ++span) bytes += span_bytes - span_bytes % class_bytes(span_class[span]);
+    for (size_t index = 0; index < class_count; ++index) {
+        size_t unused = static_cast<size_t>(cache.fresh_end[index] - cache.fresh[index]) / class_bytes(index);
+        for (const Free* block = cache.free[index]; block != nullptr; ++unused) {
+            block = reinterpret_cast<const Free*>(block->link & ~poisoned);
+        }
+        bytes -= unused * class_bytes(index);
+    }
+    return bytes;
+}
+
 extern "C" {
 
 void* malloc(size_t size) { return allocate(size); }
@@ -240,5 +255,9 @@ void* operator new(size_t size) {
 }
 void operator delete(void* block) noexcept { free(block); }
 void operator delete(void* block, size_t) noexcept { free(block); }
+
+#else
+
+uint64_t quern::harness::small_block_bytes() { return 0; }
 
 #endif

@@ -148,6 +148,7 @@ int main(int argc, char** argv) {
     add_view_command(app, chosen);
     add_causality_command(app, chosen);
     add_merge_command(app, chosen);
+    add_scale_command(app, chosen);
     std::string bug;
     for (const char* command : {"run", "replay", "shrink", "view", "causality"}) {
         app.get_subcommand(command)->add_option("--bug", bug,
