@@ -13,6 +13,7 @@ namespace quern::queue {
 struct QueueImageParts {
     Buffer head;                  // all that stands before the contents
     std::vector<BodyRef> bodies;  // where the old group has the contents
+    bool unused = false;          // the queue is empty, and no token that was applied to it can come again
 };
 
 }  // namespace quern::queue

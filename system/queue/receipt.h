@@ -20,6 +20,9 @@ Result<Receipt> open_receipt(const Key& key, ByteSpan bytes);
 // The same, for a receipt that was made with any of the cluster's keys.
 Result<Receipt> open_receipt(const ClusterKeys& keys, ByteSpan bytes);
 
+// Returns the queue that a receipt names, without verifying it.
+QueueId queue_of_receipt(const std::array<uint8_t, receipt_bytes>& bytes);
+
 std::string receipt_to_text(ByteSpan bytes);
 Result<std::array<uint8_t, receipt_bytes>> receipt_from_text(std::string_view text);
 

@@ -12,8 +12,17 @@ constexpr size_t state_size_bytes = 4;
 CatalogueVersion last_decision(const QueueData& data) { return std::max(data.home, data.move); }
 
 Error too_long(const char* what, uint64_t limit, uint64_t actual) {
-    return Error(ErrorCode::over_limit, std::string("the queue is too long to move; ") + what,
+    return Error(ErrorCode::over_limit, std::string("the queue cannot move, since it has too many ") + what,
                  static_cast<int64_t>(limit), static_cast<int64_t>(actual));
+}
+
+// Forgets the sessions whose tokens have all expired. They would take the places of live ones in the other group.
+void forget_expired(SessionImage& sessions, ClusterTime now) {
+    std::erase_if(sessions.sessions, [&](const Shared<SessionData>& session) {
+        const bool expired = session->expires_max.ms != 0 && session->expires_max < now;
+        if (expired) sessions.floor = std::max(sessions.floor, session->expires_max);
+        return expired;
+    });
 }
 
 // Leaves all sessions in, also those without a reply of the queue: a token that they have acknowledged may come again.
@@ -92,7 +101,13 @@ Result<QueueImageParts> GroupState::Impl::image_of(QueueId id) const {
     QUERN_ASSERT(queue != nullptr && queue->data().move);
     GroupImage state;
     state.time = time;
-    state.sessions = sessions_for(id, sessions.image());
+    SessionImage remembered = sessions.image();
+    forget_expired(remembered, time);
+    state.sessions = sessions_for(id, std::move(remembered));
+    const auto may_repeat = [this](const Shared<SessionData>& session) {
+        return !session->results.empty() && session->expires_max >= time;
+    };
+    const bool unused = queue->usage().messages == 0 && std::ranges::none_of(state.sessions.sessions, may_repeat);
     state.queues.push_back({id, queue->share()});
     const std::unique_ptr<FrozenGroup> frozen = make_frozen(std::move(state));
     const Buffer encoded = frozen->next_chunk(limits::queue_image_bytes_max);
@@ -103,7 +118,7 @@ Result<QueueImageParts> GroupState::Impl::image_of(QueueId id) const {
     std::string head;
     ByteWriter(head).u32(static_cast<uint32_t>(encoded.size()));
     head += encoded.text();
-    return QueueImageParts{Buffer::copy_of(head), frozen->next_bodies(SIZE_MAX)};
+    return QueueImageParts{Buffer::copy_of(head), frozen->next_bodies(SIZE_MAX), unused};
 }
 
 Reply GroupState::Impl::adopt(const Command& command, const AdoptQueue& operation, const uint8_t* payload) {

@@ -125,6 +125,51 @@ TEST_F(Relocation, a_session_that_the_old_group_has_forgotten_is_not_applied_aga
     EXPECT_TRUE(b.apply(QueueId(8), Purge{}, token(1)).repeated);
 }
 
+TEST_F(Relocation, a_session_that_was_forgotten_and_came_back_keeps_its_floor) {
+    GroupBounds one_session;
+    one_session.sessions.sessions_max = 1;
+    a.group = GroupState(one_session);
+    a.ensure(orders, {});
+    const Token first = token(1);
+    ASSERT_EQ(error_of(send(a, first)), ok);
+    ASSERT_EQ(error_of(send(a, {SessionId(11), 1, 0, ClusterTime{a.now + 600}})), ok);
+    ASSERT_EQ(error_of(send(a, {SessionId(9), 2, 0, ClusterTime{a.now + 700}})), ok);
+    move(a, b, 10);
+    EXPECT_EQ(error_of(send(b, first)), ErrorCode::session_expired);
+}
+
+TEST_F(Relocation, expired_sessions_take_no_places_in_the_new_group) {
+    GroupBounds one_session;
+    one_session.sessions.sessions_max = 1;
+    b.group = GroupState(one_session);
+    b.ensure(QueueId(8), {});
+    const Token expired = token(1);
+    ASSERT_EQ(error_of(send(a, expired)), ok);
+    a.now += 1000;
+    b.now += 1000;
+    const Token live{SessionId(10), 1, 0, ClusterTime{b.now + 500}};
+    ASSERT_EQ(error_of(b.apply(QueueId(8), Purge{}, live)), ok);
+    move(a, b, 10);
+    EXPECT_TRUE(b.apply(QueueId(8), Purge{}, live).repeated);
+    EXPECT_EQ(error_of(send(b, expired)), ErrorCode::session_expired);
+}
+
+TEST_F(Relocation, a_queue_is_unused_once_it_is_empty_and_its_tokens_have_expired) {
+    const auto unused = [this](uint64_t version) {
+        EXPECT_EQ(at(a, version, SealQueue{}), ok);
+        const bool is = a.group.image_of(orders).value().unused;
+        EXPECT_EQ(open(a, version + 1), ok);
+        return is;
+    };
+    a.send();
+    EXPECT_FALSE(unused(10));
+    ASSERT_EQ(error_of(a.apply(orders, Purge{}, token(1))), ok);
+    a.now += 500;
+    EXPECT_FALSE(unused(20));
+    a.now += 1;
+    EXPECT_TRUE(unused(30));
+}
+
 TEST_F(Relocation, late_commands_of_an_earlier_move_change_nothing) {
     a.send();
     ASSERT_EQ(at(a, 10, SealQueue{}), ok);
