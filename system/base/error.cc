@@ -72,6 +72,7 @@ constexpr Row error_table[] = {
     {ErrorCode::shutting_down, {"shutting_down", no, true, "use another endpoint"}},
     {ErrorCode::group_does_not_exist, {"group_does_not_exist", no, true, "refresh the catalogue"}},
     {ErrorCode::queue_moving, {"queue_moving", no, true, "ask again with the same token"}},
+    {ErrorCode::parts_changed, {"parts_changed", no, true, "use a client that knows queues with parts"}},
     {ErrorCode::protocol_error, {"protocol_error", no, false, ""}},
     {ErrorCode::protocol_version, {"protocol_version", no, false, "use a client of a matching version"}},
     {ErrorCode::frame_too_large, {"frame_too_large", no, false, "send less in one request"}},

@@ -64,7 +64,8 @@ enum class ErrorCode : uint16_t {
     outcome_unknown = 306,
     shutting_down = 307,
     group_does_not_exist = 308,
-    queue_moving = 309,  // the group has closed the queue, or may have given it away; this attempt did nothing
+    queue_moving = 309,   // the group has closed the queue, or may have given it away; this attempt did nothing
+    parts_changed = 310,  // the client does not know the queue's parts; the answer lists them
     // Protocol.
     protocol_error = 400,
     protocol_version = 401,

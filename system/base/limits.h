@@ -88,6 +88,8 @@ constexpr size_t waiters_max = 64 * 1024;
 // Work done on expired leases, delays, retention and purges by one entry; the rest waits for the next.
 constexpr size_t sweep_messages_per_entry_max = 1000;
 
+constexpr size_t parts_max = 64;  // of one queue
+
 // A queue moves to another group in one log entry. A longer one stays where it is.
 constexpr size_t moved_messages_max = 16 * 1024;
 constexpr size_t moved_bytes_max = 4 * 1024 * 1024;

@@ -458,5 +458,17 @@
     X(owner_not_told, "balancer", \
       "a move is forgotten before the queue's group knows its outcome") \
     X(moving_is_final, "replica", \
-      "the answer of a closed queue stands for all attempts with its token")
+      "the answer of a closed queue stands for all attempts with its token") \
+    X(part_ends_with_messages, "balancer", \
+      "a part that closes is ended though it holds messages") \
+    X(old_parts_pass, "balancer", \
+      "a client that knows of some parts is not told of new ones") \
+    X(closing_part_takes_sends, "client", \
+      "senders go on using a part that closes") \
+    X(purge_of_one_part, "client", \
+      "a purge reaches only the first part") \
+    X(doubt_tries_another_part, "client", \
+      "a send of unknown outcome is sent again to another part") \
+    X(parts_outlive_their_queue, "metadata", \
+      "the deletion of a queue leaves its other parts")
 // clang-format on

@@ -21,7 +21,8 @@ struct QueueAttributes {
     int64_t retention_ms = 4LL * 24 * 3600 * 1000;
     int64_t receive_wait_ms = 0;
     uint64_t leased_messages_max = limits::leased_messages_default_max;
-    // FIFO, deduplication, redrive policy, priorities and partitions join here with their features.
+    uint64_t partitions = 1;  // how many parts it may have; a data group always gets 1
+    // FIFO, deduplication, redrive policy and priorities join here with their features.
     bool operator==(const QueueAttributes&) const = default;
 };
 

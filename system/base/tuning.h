@@ -129,6 +129,15 @@ struct Tuning {
     Duration closed_copy_time = Duration::seconds(1);
     size_t moves_at_once = 4;  // that one balancer's janitor begins; each may hold an image of some MiB
 
+    // Queues with parts.
+    uint64_t part_load_max = 400;  // of a core in each replica, in thousandths; beyond it a queue gets another part
+    uint64_t part_work_max =
+        200'000;  // likewise, in commands and KiB a second: a disk may be full of work before a core
+    Duration part_closing_time = Duration::seconds(120);  // before the planner first tries to end a part that closes
+    Duration follow_up_time =
+        Duration::milliseconds(20);                 // messages that a question was told of are kept for it so long
+    Duration question_wait = Duration::seconds(2);  // then a client asks again, and so hears of new parts
+
     // Links.
     size_t linked_nodes_min = 16;                      // up to so many nodes, each is linked to all
     Duration idle_link_time = Duration::seconds(600);  // beyond them, a balancer closes a link that it does not use

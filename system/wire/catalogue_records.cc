@@ -10,11 +10,42 @@ using metadata::QueueRecord;
 using metadata::QueueStateKind;
 using metadata::UserRecord;
 
+// A version that knows no parts would overlook them, and take the first for the whole queue. This makes it refuse the
+// record.
+static uint8_t state_offset(bool has_parts) { return has_parts ? 2 : 0; }
+
+Offset<fb::Parts> make_parts(FlatBufferBuilder& builder, const metadata::Parts& parts) {
+    if (parts.all.empty()) return {};
+    std::vector<uint64_t> ids;
+    std::vector<uint8_t> closing;
+    for (const metadata::Parts::Part& part : parts.all) {
+        ids.push_back(part.id.value);
+        closing.push_back(part.closing ? 1 : 0);
+    }
+    return fb::CreatePartsDirect(builder, parts.version.value, &ids, &closing);
+}
+
+metadata::Parts read_parts(Reader& reader, const fb::Parts* table) {
+    metadata::Parts parts;
+    if (table == nullptr) return parts;
+    const size_t count = reader.count(table->ids());
+    reader.require(count >= 1 && count <= limits::parts_max && count == reader.count(table->closing()),
+                   "a list of parts is wrong");
+    parts.version = CatalogueVersion(table->version());
+    for (size_t i = 0; i < count && reader.ok(); ++i) {
+        const QueueId id(table->ids()->Get(Reader::index(i)));
+        reader.require(id > (i == 0 ? QueueId{} : parts.all.back().id), "the ids of parts do not ascend");
+        parts.all.push_back({id, table->closing()->Get(Reader::index(i)) != 0});
+    }
+    return parts;
+}
+
 Offset<fb::QueueRecord> make_queue(FlatBufferBuilder& builder, const QueueRecord& record) {
     const auto account = make_text(builder, record.name.account);
     const auto name = make_text(builder, record.name.name);
     const auto attributes = make_attributes(builder, record.attributes);
     const auto tags = make_pairs(builder, record.tags);
+    const auto parts = make_parts(builder, record.parts);
     fb::QueueRecordBuilder table(builder);
     table.add_id(record.id.value);
     table.add_account(account);
@@ -25,11 +56,12 @@ Offset<fb::QueueRecord> make_queue(FlatBufferBuilder& builder, const QueueRecord
     table.add_version(record.version.value);
     table.add_created_ms(record.created.ms);
     table.add_modified_ms(record.modified.ms);
-    table.add_state(static_cast<uint8_t>(record.state));
+    table.add_state(static_cast<uint8_t>(static_cast<uint8_t>(record.state) + state_offset(!record.parts.all.empty())));
     table.add_owner(record.owner.value);
     table.add_home(record.home.value);
     table.add_move(record.move.value);
     table.add_other(record.other.value);
+    table.add_parts(parts);
     return table.Finish();
 }
 
@@ -45,11 +77,13 @@ QueueRecord read_queue(Reader& reader, const fb::QueueRecord* table) {
     record.version = CatalogueVersion(table->version());
     record.created = {table->created_ms()};
     record.modified = {table->modified_ms()};
-    record.state = reader.in_range(table->state(), QueueStateKind::deleting, "a queue's state is out of range");
+    record.state = reader.in_range(static_cast<uint8_t>(table->state() - state_offset(table->parts() != nullptr)),
+                                   QueueStateKind::deleting, "a queue's state is out of range");
     record.owner = UserId(table->owner());
     record.home = CatalogueVersion(table->home());
     record.move = CatalogueVersion(table->move());
     record.other = GroupId(table->other());
+    record.parts = read_parts(reader, table->parts());
     return record;
 }
 

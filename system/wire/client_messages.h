@@ -29,6 +29,8 @@ struct ReceiveRequest {
     uint32_t messages_max = 1;
     int64_t wait_ms = -1;        // -1: the queue's receive wait; 0: answer at once
     int64_t visibility_ms = -1;  // -1: the queue's
+    // It takes nothing, and is answered with the number of ready messages. A receive should follow at once.
+    bool question = false;
 };
 struct DeleteRequest {
     std::vector<ReceiptBytes> receipts;
@@ -133,6 +135,8 @@ struct Request {
     // True if no earlier attempt of this request can have been done, or be done later. Then a full queue can refuse it
     // without a note in the log.
     bool first_attempt = false;
+    // The version of the queue's parts that the client knows. With another one a request on messages is not passed on.
+    CatalogueVersion parts_known{};
 };
 
 // --- responses --------------------------------------------------------------------------------------
@@ -152,6 +156,7 @@ struct ReceivedMessage {
 };
 struct ReceiveResponse {
     std::vector<ReceivedMessage> messages;
+    uint64_t ready = 0;  // the answer to a question
 };
 struct DeleteResponse {
     std::vector<ErrorCode> results;
@@ -175,6 +180,15 @@ struct QueueStatusResponse {
     ClusterTime oldest_sent = ClusterTime::never();
     NodeId leader;
     ClusterTime now;  // when the leader answered; the time of its last log entry may be much earlier
+    // The client library adds up the answers of all parts, and lists them here. This does not go over the wire.
+    struct Part {
+        QueueId id;
+        GroupId group;
+        LogIndex index;
+        bool closing = false;
+        queue::Counters counters;
+    };
+    std::vector<Part> parts{};
 };
 struct QueueResponse {  // create, set attributes, delete
     metadata::QueueRecord record;
@@ -249,12 +263,20 @@ struct ClusterStatusResponse {
 struct OkResponse {};
 // For the balancer that has closed a queue. No client gets it.
 struct QueueImageResponse {
-    Buffer image;  // queue/queue_image.h
+    Buffer image;         // queue/queue_image.h
+    bool unused = false;  // see QueueImageParts
+};
+// Comes with the error parts_changed.
+struct PartsResponse {
+    metadata::Parts parts;            // if their version is 0, it lists the queue alone
+    CatalogueVersion record_version;  // of two answers, the one with the higher version is the newer one
+    int64_t receive_wait_ms = 0;      // the queue's attribute
 };
 
-using ResponseBody = std::variant<OkResponse, SendResponse, ReceiveResponse, DeleteResponse, ChangeVisibilityResponse,
-                                  PurgeResponse, PeekResponse, QueueStatusResponse, QueueResponse, ListQueuesResponse,
-                                  CreateUserResponse, ListUsersResponse, ClusterStatusResponse, QueueImageResponse>;
+using ResponseBody =
+    std::variant<OkResponse, SendResponse, ReceiveResponse, DeleteResponse, ChangeVisibilityResponse, PurgeResponse,
+                 PeekResponse, QueueStatusResponse, QueueResponse, ListQueuesResponse, CreateUserResponse,
+                 ListUsersResponse, ClusterStatusResponse, QueueImageResponse, PartsResponse>;
 
 struct Response {
     Error error;  // code ok: the request was applied (or read) and `body` is the answer

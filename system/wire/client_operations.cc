@@ -53,6 +53,9 @@ metadata::Action required_action(const Operation& operation) {
     if (PLANTED(anybody_may_grant) && std::holds_alternative<GrantRequest>(operation)) return Action::list_queues;
     return table[operation.index()].action;
 }
-bool mutates(const Operation& operation) { return table[operation.index()].mutates; }
+bool mutates(const Operation& operation) {
+    const auto* receive = std::get_if<ReceiveRequest>(&operation);
+    return table[operation.index()].mutates && (receive == nullptr || !receive->question);
+}
 
 }  // namespace quern::wire

@@ -18,8 +18,9 @@ EncodedOperation make_operation(FlatBufferBuilder& builder, const SendRequest& s
 }
 
 EncodedOperation make_operation(FlatBufferBuilder& builder, const ReceiveRequest& receive) {
-    return {fb::Operation::ReceiveRequest,
-            fb::CreateReceiveRequest(builder, receive.messages_max, receive.wait_ms, receive.visibility_ms).Union()};
+    return {fb::Operation::ReceiveRequest, fb::CreateReceiveRequest(builder, receive.messages_max, receive.wait_ms,
+                                                                    receive.visibility_ms, receive.question)
+                                               .Union()};
 }
 
 EncodedOperation make_operation(FlatBufferBuilder& builder, const DeleteRequest& deletion) {
@@ -75,7 +76,7 @@ Buffer encode_request_head(const Request& request) {
     const fb::Token token = make_token(request.token);
     const auto root = fb::CreateRequest(builder, request.queue.value, name, request.token.session ? &token : nullptr,
                                         request.deadline_ms, operation.kind, operation.table, request.begun.ms,
-                                        request.first_attempt);
+                                        request.first_attempt, request.parts_known.value);
     return finish(builder, root, client_request_identifier);
 }
 
@@ -113,7 +114,7 @@ SendRequest read(Reader& reader, const fb::SendRequest& from, Pieces& contents) 
 ReceiveRequest read(Reader& reader, const fb::ReceiveRequest& from) {
     reader.require(from.wait_ms() >= -1, "a wait is negative");
     reader.require(from.visibility_ms() >= -1, "a visibility is negative");
-    return {from.messages_max(), from.wait_ms(), from.visibility_ms()};
+    return {from.messages_max(), from.wait_ms(), from.visibility_ms(), from.question()};
 }
 
 DeleteRequest read(Reader& reader, const fb::DeleteRequest& from) {
@@ -182,6 +183,7 @@ Result<Request> decode_request(const Buffer& body, uint32_t head_bytes) {
     reader.require(request.deadline_ms >= 0, "the deadline is negative");
     request.begun = ClusterTime{from.begun_ms()};
     request.first_attempt = from.first_attempt();
+    request.parts_known = CatalogueVersion(from.parts_known());
     reader.require(request.begun.ms >= 0, "the time of the first attempt is negative");
     // A union's type without its table passes the Verifier.
     if (from.operation_type() != fb::Operation::NONE && from.operation() == nullptr) {

@@ -38,7 +38,7 @@ EncodedBody make_body(FlatBufferBuilder& builder, const ReceiveResponse& receive
     const auto messages = builder.CreateVectorOfStructs<fb::ReceivedMessage>(
         receive.messages.size(),
         [&](size_t i, fb::ReceivedMessage* to) { *to = make_received_message(receive.messages[i], 0); });
-    return {fb::ResponseBody::ReceiveResponse, fb::CreateReceiveResponse(builder, messages).Union()};
+    return {fb::ResponseBody::ReceiveResponse, fb::CreateReceiveResponse(builder, messages, receive.ready).Union()};
 }
 
 EncodedBody make_body(FlatBufferBuilder& builder, const PeekResponse& peek) {
@@ -72,7 +72,13 @@ EncodedBody make_body(FlatBufferBuilder& builder, const PurgeResponse& purge) {
 
 EncodedBody make_body(FlatBufferBuilder& builder, const QueueImageResponse& closed) {
     const auto bytes = static_cast<uint32_t>(closed.image.size());
-    return {fb::ResponseBody::QueueImageResponse, fb::CreateQueueImageResponse(builder, bytes).Union()};
+    return {fb::ResponseBody::QueueImageResponse, fb::CreateQueueImageResponse(builder, bytes, closed.unused).Union()};
+}
+
+EncodedBody make_body(FlatBufferBuilder& builder, const PartsResponse& told) {
+    const auto parts = make_parts(builder, told.parts);
+    return {fb::ResponseBody::PartsResponse,
+            fb::CreatePartsResponse(builder, parts, told.record_version.value, told.receive_wait_ms).Union()};
 }
 
 template <typename Admin>
@@ -120,6 +126,7 @@ SendResponse read(Reader& reader, const fb::SendResponse& from) {
 
 ReceiveResponse read(Reader& reader, const fb::ReceiveResponse& from, Pieces& contents) {
     ReceiveResponse receive;
+    receive.ready = from.ready();
     const size_t size = reader.count(from.messages());
     receive.messages.reserve(size);
     for (size_t i = 0; i < size && reader.ok(); ++i) {
@@ -148,7 +155,12 @@ std::vector<ErrorCode> read_codes(Reader& reader, const flatbuffers::Vector<uint
 
 QueueImageResponse read(Reader& reader, const fb::QueueImageResponse& from, Pieces& contents) {
     reader.require(contents.can_take(from.image_bytes()), "the image is too short");
-    return {reader.ok() ? contents.take(from.image_bytes()) : Buffer()};
+    return {reader.ok() ? contents.take(from.image_bytes()) : Buffer(), from.unused()};
+}
+
+PartsResponse read(Reader& reader, const fb::PartsResponse& from) {
+    reader.require(from.parts() != nullptr, "the parts are missing");
+    return {read_parts(reader, from.parts()), CatalogueVersion(from.record_version()), from.receive_wait_ms()};
 }
 
 Result<ResponseBody> read_body(Reader& reader, const fb::Response& from, Pieces& contents) {
@@ -163,6 +175,7 @@ Result<ResponseBody> read_body(Reader& reader, const fb::Response& from, Pieces&
         case fb::ResponseBody::PurgeResponse: return PurgeResponse{from.body_as_PurgeResponse()->purged()};
         case fb::ResponseBody::PeekResponse: return read(reader, *from.body_as_PeekResponse(), contents);
         case fb::ResponseBody::QueueImageResponse: return read(reader, *from.body_as_QueueImageResponse(), contents);
+        case fb::ResponseBody::PartsResponse: return read(reader, *from.body_as_PartsResponse());
         default: return read_admin(reader, from);
     }
 }

@@ -154,6 +154,17 @@ struct CommandMaker {
     EncodedCommand operator()(const metadata::EndGroup& o) const {
         return {Kind::EndGroupCommand, fb::CreateEndGroupCommand(builder, o.group.value).Union()};
     }
+    EncodedCommand operator()(const metadata::AddPart& o) const {
+        return {Kind::AddPartCommand,
+                fb::CreateAddPartCommand(builder, o.queue.value, o.group.value, o.version.value).Union()};
+    }
+    EncodedCommand operator()(const metadata::ClosePart& o) const {
+        return {Kind::ClosePartCommand,
+                fb::CreateClosePartCommand(builder, o.part.value, o.closing, o.version.value).Union()};
+    }
+    EncodedCommand operator()(const metadata::EndPart& o) const {
+        return {Kind::EndPartCommand, fb::CreateEndPartCommand(builder, o.part.value, o.version.value).Union()};
+    }
     EncodedCommand operator()(const metadata::Tick&) const {
         return {Kind::TickCommand, fb::CreateTickCommand(builder).Union()};
     }
@@ -201,6 +212,15 @@ metadata::CreateGroup read(Reader& reader, const fb::CreateGroupCommand& from) {
     return {GroupId(from.group()), read_nodes(reader, from.nodes())};
 }
 metadata::EndGroup read(Reader&, const fb::EndGroupCommand& from) { return {GroupId(from.group())}; }
+metadata::AddPart read(Reader&, const fb::AddPartCommand& from) {
+    return {QueueId(from.queue()), GroupId(from.group()), CatalogueVersion(from.version())};
+}
+metadata::ClosePart read(Reader&, const fb::ClosePartCommand& from) {
+    return {QueueId(from.part()), from.closing(), CatalogueVersion(from.version())};
+}
+metadata::EndPart read(Reader&, const fb::EndPartCommand& from) {
+    return {QueueId(from.part()), CatalogueVersion(from.version())};
+}
 metadata::CreateQueue read(Reader& reader, const fb::CreateQueueCommand& from) {
     return {read_name(reader, from), read_attributes(reader, from.attributes()), reader.pairs(from.tags())};
 }
@@ -282,6 +302,9 @@ void read_metadata_operation(Reader& reader, const fb::MetadataCommand& from, me
         case Kind::ForgetCopyCommand: operation = read(reader, *from.operation_as_ForgetCopyCommand()); break;
         case Kind::CreateGroupCommand: operation = read(reader, *from.operation_as_CreateGroupCommand()); break;
         case Kind::EndGroupCommand: operation = read(reader, *from.operation_as_EndGroupCommand()); break;
+        case Kind::AddPartCommand: operation = read(reader, *from.operation_as_AddPartCommand()); break;
+        case Kind::ClosePartCommand: operation = read(reader, *from.operation_as_ClosePartCommand()); break;
+        case Kind::EndPartCommand: operation = read(reader, *from.operation_as_EndPartCommand()); break;
         case Kind::TickCommand: operation = metadata::Tick{}; break;
         default: reader.require(false, "a command is unknown to this version"); break;
     }

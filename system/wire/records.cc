@@ -21,7 +21,7 @@ Offset<fb::QueueAttributes> make_attributes(FlatBufferBuilder& builder, const Qu
     return fb::CreateQueueAttributes(builder, attributes.message_bytes_max, attributes.queue_messages_max,
                                      attributes.queue_bytes_max, static_cast<uint8_t>(attributes.overflow),
                                      attributes.visibility_ms, attributes.delay_ms, attributes.retention_ms,
-                                     attributes.receive_wait_ms, attributes.leased_messages_max);
+                                     attributes.receive_wait_ms, attributes.leased_messages_max, attributes.partitions);
 }
 
 QueueAttributes read_attributes(Reader& reader, const fb::QueueAttributes* table) {
@@ -37,6 +37,7 @@ QueueAttributes read_attributes(Reader& reader, const fb::QueueAttributes* table
     attributes.retention_ms = table->retention_ms();
     attributes.receive_wait_ms = table->receive_wait_ms();
     attributes.leased_messages_max = table->leased_messages_max();
+    attributes.partitions = table->partitions();
     return attributes;
 }
 

@@ -10,10 +10,13 @@ namespace {
 Frame decode(const BufferChain& chain) {
     FrameDecoder decoder(64 * 1024);
     const std::string bytes = samples::flat(chain);
-    const auto space = decoder.space();
-    std::memcpy(space.data(), bytes.data(), bytes.size());
     std::vector<Frame> frames;
-    EXPECT_TRUE(decoder.consumed(bytes.size(), frames));
+    for (size_t at = 0, size = 0; at < bytes.size(); at += size) {
+        const auto space = decoder.space();
+        size = std::min(space.size(), bytes.size() - at);
+        std::memcpy(space.data(), bytes.data() + at, size);
+        EXPECT_TRUE(decoder.consumed(size, frames));
+    }
     return frames.at(0);
 }
 

@@ -132,7 +132,11 @@ ResponseBody response_body(Prng& prng, size_t alternative) {
                                           }),
                                      prng.chance(1, 2)};
         case 12: return cluster_status(prng);
-        default: return QueueImageResponse{bytes(prng)};
+        case 13: return QueueImageResponse{bytes(prng), prng.chance(1, 2)};
+        default:
+            return PartsResponse{{CatalogueVersion(prng.next()), {{QueueId(3)}, {QueueId(9), true}}},
+                                 CatalogueVersion(prng.next()),
+                                 signed_number(prng)};
     }
 }
 

@@ -32,6 +32,20 @@ std::vector<RaftMessage> raft_messages(Prng& prng, size_t count) {
     return result;
 }
 
+static decltype(metadata::Command::operation) command_of_level_3(Prng& prng, size_t alternative) {
+    switch (alternative) {
+        case 23:
+            return metadata::MoveQueue{QueueId(prng.next()), GroupId(number32(prng)), CatalogueVersion(prng.next())};
+        case 24: return metadata::DecideMove{QueueId(prng.next()), CatalogueVersion(prng.next()), prng.chance(1, 2)};
+        case 25: return metadata::ForgetCopy{QueueId(prng.next()), CatalogueVersion(prng.next())};
+        case 26: return metadata::CreateGroup{GroupId(number32(prng)), nodes(prng)};
+        case 27: return metadata::EndGroup{GroupId(number32(prng))};
+        case 28: return metadata::AddPart{QueueId(prng.next()), GroupId(number32(prng)), CatalogueVersion(prng.next())};
+        case 29: return metadata::ClosePart{QueueId(prng.next()), prng.chance(1, 2), CatalogueVersion(prng.next())};
+        default: return metadata::EndPart{QueueId(prng.next()), CatalogueVersion(prng.next())};
+    }
+}
+
 metadata::Command metadata_command(Prng& prng, size_t alternative) {
     metadata::Command command;
     command.token = token(prng);
@@ -87,15 +101,7 @@ metadata::Command metadata_command(Prng& prng, size_t alternative) {
             o = metadata::ForgetReplica{GroupId(number32(prng)), NodeId(number32(prng)), CatalogueVersion(prng.next())};
             break;
         case 22: o = set_cluster(prng); break;
-        case 23:
-            o = metadata::MoveQueue{QueueId(prng.next()), GroupId(number32(prng)), CatalogueVersion(prng.next())};
-            break;
-        case 24:
-            o = metadata::DecideMove{QueueId(prng.next()), CatalogueVersion(prng.next()), prng.chance(1, 2)};
-            break;
-        case 25: o = metadata::ForgetCopy{QueueId(prng.next()), CatalogueVersion(prng.next())}; break;
-        case 26: o = metadata::CreateGroup{GroupId(number32(prng)), nodes(prng)}; break;
-        default: o = metadata::EndGroup{GroupId(number32(prng))}; break;
+        default: o = command_of_level_3(prng, alternative); break;
     }
     return command;
 }

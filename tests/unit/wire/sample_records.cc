@@ -37,6 +37,7 @@ metadata::QueueRecord queue_record(Prng& prng) {
     record.home = CatalogueVersion(prng.next());
     record.move = CatalogueVersion(prng.next());
     record.other = GroupId(number32(prng));
+    if (record.home.value % 2 == 1) record.parts = {record.home, {{QueueId(3)}, {QueueId(9), true}}};
     return record;
 }
 
