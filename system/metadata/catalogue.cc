@@ -50,6 +50,10 @@ std::vector<QueueId> Catalogue::deleting_queues() const {
 
 std::vector<QueueId> Catalogue::moving_queues() const { return {impl_->with_copy.begin(), impl_->with_copy.end()}; }
 
+std::vector<QueueId> Catalogue::queues_with_parts() const {
+    return {impl_->with_parts.begin(), impl_->with_parts.end()};
+}
+
 std::vector<const QueueRecord*> Catalogue::queues_after(QueueId after, size_t count_max) const {
     std::vector<const QueueRecord*> found;
     for (auto at = impl_->queues.upper_bound(after); at != impl_->queues.end() && found.size() < count_max; ++at) {

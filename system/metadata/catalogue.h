@@ -64,8 +64,9 @@ public:
     // Returns active queues of the account with the prefix and name > after, in name order.
     std::vector<const QueueRecord*> list_queues(const std::string& account, const std::string& prefix,
                                                 const std::string& after, size_t count_max) const;
-    std::vector<QueueId> deleting_queues() const;  // sorted
-    std::vector<QueueId> moving_queues() const;    // those with a move under way, or a copy left; sorted
+    std::vector<QueueId> deleting_queues() const;    // sorted
+    std::vector<QueueId> moving_queues() const;      // those with a move under way, or a copy left; sorted
+    std::vector<QueueId> queues_with_parts() const;  // the active ones that have more than one; sorted
     // Returns the active queues, and the deleting ones, with an id above `after`, by id.
     std::vector<const QueueRecord*> queues_after(QueueId after, size_t count_max) const;
     size_t queue_count(GroupId group) const;  // of active ones

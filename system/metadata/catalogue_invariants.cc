@@ -1,3 +1,4 @@
+#include "system/base/planted_bug.h"
 #include "system/metadata/catalogue_state.h"
 #include "system/metadata/record_codec.h"
 #include "system/metadata/validate.h"
@@ -34,11 +35,36 @@ const char* find_in_place(const QueueRecord& queue, const CatalogueState& state)
     for (const GroupId id : {queue.group, queue.other ? queue.other : queue.group}) {
         if (!state.active_in_group.contains(id) || state.groups.at(id).has_ended()) return "a queue in no data group";
     }
-    if (queue.other == queue.group || state.with_copy.contains(queue.id) != bool(queue.other)) return "a wrong copy";
+    const bool may_end = queue.parts.is_closing(queue.id);
+    if ((queue.is_ending() && !may_end) || state.with_copy.contains(queue.id) != bool(queue.other))
+        return "a wrong copy";
     if (queue.home > queue.version || queue.move > state.version) return "a move from the future";
     if (!queue.move) return queue.other && !queue.home ? "a copy without a move" : nullptr;
     const bool moves = queue.other && queue.move > queue.home && queue.state == QueueStateKind::active;
     return moves ? nullptr : "a move that cannot be under way";
+}
+
+// Says what does not fit together in a queue's parts; null if everything does.
+const char* find_in_parts(const QueueRecord& queue, const CatalogueState& state) {
+    const Parts& parts = queue.parts;
+    const std::string suffix = queue.is_further_part() ? "/" + std::to_string(queue.id.value) : "";
+    if (queue.name.name != std::string(queue.whole_name()) + suffix) return "a part has a wrong name";
+    if (!parts.version)
+        return parts.all.empty() && queue.attributes.partitions == 1 ? nullptr : "parts without version";
+    const bool sorted =
+        std::ranges::adjacent_find(parts.all, std::greater_equal<>(), &Parts::Part::id) == parts.all.end();
+    if (parts.version > queue.version || !sorted || parts.find(queue.id) == nullptr || parts.all.front().closing) {
+        return "a wrong list of parts";
+    }
+    if (queue.state != QueueStateKind::active) return nullptr;
+    for (const Parts::Part& one : parts.all) {
+        const QueueRecord* part = state.find_queue(one.id);
+        const bool alike = part != nullptr && part->state == queue.state && part->parts == parts &&
+                           part->attributes == queue.attributes && part->owner == queue.owner &&
+                           part->name.account == queue.name.account && part->whole_name() == queue.whole_name();
+        if (!alike && !PLANTED(parts_outlive_their_queue)) return "the parts of a queue differ";
+    }
+    return nullptr;
 }
 
 }  // namespace
@@ -109,7 +135,7 @@ std::string CatalogueState::find_user_contradiction() const {
 
 std::string CatalogueState::find_queue_contradiction() const {
     if (queues.size() > bounds.queues_max) return "too many queues";
-    if (names.size() + deleting.size() != queues.size()) return "names do not cover the queues";
+    size_t further_parts = 0;
     uint64_t bytes = 0;
     std::map<UserId, Holding> held;
     std::map<GroupId, uint64_t> active;
@@ -119,9 +145,10 @@ std::string CatalogueState::find_queue_contradiction() const {
         if (queue.id.value > queue.version.value) return "a queue is newer than its last change";
         if (queue.version > version) return "a queue is newer than the catalogue";
         if (const char* found = find_in_place(queue, *this)) return found;
+        if (const char* found = find_in_parts(queue, *this)) return found;
         ++named[queue.group];
         if (queue.other) ++named[queue.other];
-        if (!validate_queue_name(queue.name.name)) return "a queue has an invalid name";
+        if (!validate_queue_name(std::string(queue.whole_name()))) return "a queue has an invalid name";
         if (!validate_account(queue.name.account)) return "a queue has an invalid account";
         if (!validate_attributes(queue.attributes)) return "a queue has invalid attributes";
         if (!validate_tags(queue.tags)) return "a queue has invalid tags";
@@ -132,10 +159,15 @@ std::string CatalogueState::find_queue_contradiction() const {
             if (!deleting.contains({queue.name, id})) return "a deleting queue is not listed";
             continue;
         }
+        ++active[queue.group];
+        if (queue.is_further_part()) {
+            ++further_parts;
+            continue;
+        }
         const auto name = names.find(queue.name);
         if (name == names.end() || name->second != id) return "an active queue lost its name";
-        ++active[queue.group];
     }
+    if (names.size() + further_parts + deleting.size() != queues.size()) return "names do not cover the queues";
     if (bytes != queue_records_bytes || held != holdings) return "what users hold is miscounted";
     if (named != named_in_records) return "the records that name a group are miscounted";
     size_t taking = 0;

@@ -37,6 +37,10 @@ CatalogueState::Result CatalogueState::run(const DecideMove& command) {
     if (found == nullptr) return record_has_changed();
     const bool again = PLANTED(both_decisions_win) && found->other && found->state == QueueStateKind::active;
     if ((!found->move || found->move != command.move) && !again) return record_has_changed();
+    if (command.moved && found->is_ending()) {
+        remove_part(*found);
+        return queues.at(command.queue);
+    }
     QueueRecord record = *found;
     record.home = record.version = raise_version();
     record.move = {};

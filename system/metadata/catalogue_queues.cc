@@ -63,6 +63,9 @@ void CatalogueState::count_queue(const QueueRecord& record) {
     holding.bytes += bytes;
     queue_records_bytes += bytes;
     ++named_in_records[record.group];
+    if (record.parts.all.size() > 1 && !record.is_further_part() && record.state == QueueStateKind::active) {
+        with_parts.insert(record.id);
+    }
     if (!record.other) return;
     ++named_in_records[record.other];
     with_copy.insert(record.id);
@@ -79,6 +82,7 @@ void CatalogueState::uncount_queue(const QueueRecord& record) {
         if (group && --named_in_records.at(group) == 0) named_in_records.erase(group);
     }
     with_copy.erase(record.id);
+    with_parts.erase(record.id);
 }
 
 void CatalogueState::load_changed(GroupId group, int64_t by) {
@@ -93,7 +97,7 @@ void CatalogueState::add_queue(QueueRecord record) {
     const QueueId id = record.id;
     count_queue(record);
     if (record.state == QueueStateKind::active) {
-        names.emplace(record.name, id);
+        if (!record.is_further_part()) names.emplace(record.name, id);
         load_changed(record.group, 1);
     } else {
         deleting.emplace(record.name, id);
@@ -128,6 +132,7 @@ CatalogueState::Result CatalogueState::run(const CreateQueue& command, UserId pr
                        .owner = principal};
     if (auto error = lacks_room(principal, {1, record_bytes(record)})) return *error;
     raise_version();
+    if (record.attributes.partitions > 1) record.parts = {version, {{record.id}}};
     add_queue(record);
     return announce(record);
 }
@@ -136,17 +141,25 @@ CatalogueState::Result CatalogueState::run(const DeleteQueue& command) {
     const auto name = names.find(command.name);
     if (name == names.end()) return no_such_queue(command.name);
     if (command.queue && command.queue != name->second) return another_incarnation(command.name);
-    QueueRecord record = queues.at(name->second);
-    record.version = raise_version();
+    raise_version();
+    const QueueRecord record = begin_deletion(queues.at(name->second));
+    for (const Parts::Part& part : record.parts.all) {
+        if (part.id != record.id && !PLANTED(parts_outlive_their_queue)) begin_deletion(queues.at(part.id));
+    }
+    return record;
+}
+
+QueueRecord CatalogueState::begin_deletion(QueueRecord record) {
+    record.version = version;
     record.modified = time;
     record.state = QueueStateKind::deleting;
     if (std::exchange(record.move, {})) record.home = record.version;
     name_freed = time;
-    names.erase(name);
+    names.erase(record.name);
     deleting.emplace(record.name, record.id);
     load_changed(record.group, -1);
     announce(QueueRemoved{record.id, record.name});
-    queues.put(record.id, record);
+    replace_queue(record);
     return record;
 }
 
@@ -158,6 +171,11 @@ CatalogueState::Result CatalogueState::run(const ForgetQueue& command) {
     }
     if (found->second.other)
         return Error(ErrorCode::stale_catalogue, "another group may still hold a copy of the queue");
+    // The name is free for a new queue only when no part of the old one takes requests any more.
+    const auto is_left = [&](const Parts::Part& part) { return part.id != command.queue && queues.contains(part.id); };
+    if (!found->second.is_further_part() && std::ranges::any_of(found->second.parts.all, is_left)) {
+        return Error(ErrorCode::stale_catalogue, "a part of the queue has not been dropped yet");
+    }
     // The deletion may have been long under way, while the queue was still used.
     name_freed = time;
     if (found->second.version <= changes.floor()) freed_before_log = time;
@@ -172,12 +190,19 @@ CatalogueState::Result CatalogueState::run(const SetQueueAttributes& command) {
     const QueueRecord* existing = find_queue(command.name);
     if (existing == nullptr) return no_such_queue(command.name);
     if (command.queue && command.queue != existing->id) return another_incarnation(command.name);
-    if ((command.mask & ~attribute_mask_all()) != 0) {
+    // Nodes that speak only a lower level do not know `partitions`, and all must answer alike.
+    const uint32_t unknown = ~attribute_mask_all() | (settings.level < mobile_level ? partitions_mask() : 0);
+    if ((command.mask & unknown) != 0) {
         return Error(ErrorCode::invalid_attribute, "the request names an unknown attribute");
     }
     QueueRecord record = *existing;
     record.attributes = merge_attributes(record.attributes, command.attributes, command.mask);
     if (auto valid = validate_attributes(record.attributes); !valid) return valid.error();
+    if (record.parts.all.size() > 1 && has_size_limit(record.attributes)) {
+        return Error(
+            ErrorCode::invalid_attribute,
+            "a queue with a size limit has one part; set partitions to 1, and wait until its other parts have ended");
+    }
     if (record.attributes == existing->attributes) return *existing;
     return update_queue(std::move(record));
 }
@@ -210,13 +235,15 @@ CatalogueState::Result CatalogueState::run(const SetQueueOwner& command) {
     QueueRecord record = *existing;
     record.owner = user->second.id;
     if (record.owner == existing->owner) return *existing;
-    if (auto error = lacks_room(record.owner, {1, record_bytes(record)})) return *error;
+    const size_t count = std::max<size_t>(1, record.parts.all.size());
+    if (auto error = lacks_room(record.owner, {count, count * record_bytes(record)})) return *error;
     return update_queue(std::move(record));
 }
 
 QueueRecord CatalogueState::update_queue(QueueRecord record) {
     record.version = raise_version();
     record.modified = time;
+    share_with_parts(record);
     replace_queue(record);
     return announce(record);
 }

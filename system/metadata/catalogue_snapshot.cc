@@ -10,6 +10,11 @@ constexpr uint32_t magic = 0x54414351;  // "QCAT" as bytes
 constexpr int64_t time_ms_max = INT64_MAX / 2;
 constexpr size_t checksum_bytes = 4;
 
+uint16_t format_version_at(uint32_t level) {
+    if (level >= mobile_level) return catalogue_format_version;
+    return level == elastic_level ? elastic_catalogue_format_version : fixed_catalogue_format_version;
+}
+
 template <typename Map>
 void write_records(ByteWriter& writer, const Map& records) {
     writer.u64(records.size());
@@ -67,8 +72,11 @@ bool read_elastic_fields(RecordReader& reader, CatalogueState& state) {
     }
     read_elastic(reader, state.settings);
     for (auto& [id, node] : state.nodes) read_elastic(reader, node);
+    for (auto& [id, group] : state.groups) read_elastic(reader, group);
+    if (reader.version() != format_version_at(state.settings.level)) return false;
+    if (state.settings.level < mobile_level) return reader.ok();
     for (auto& [id, group] : state.groups) {
-        read_elastic(reader, group);
+        group.state = static_cast<GroupStateKind>(reader.below(3));
         if (group.state != GroupStateKind::active) state.groups_by_load.erase({0, id});
     }
     return reader.ok();
@@ -126,8 +134,7 @@ bool read_header(RecordReader& reader, CatalogueState& state) {
 FrozenCatalogue CatalogueState::freeze(size_t chunk_bytes) const {
     ByteWriter writer(chunk_bytes);
     writer.u32(magic);
-    const bool elastic = settings.level >= elastic_level;
-    writer.u16(elastic ? catalogue_format_version : fixed_catalogue_format_version);
+    writer.u16(format_version_at(settings.level));
     writer.u16(0);
     writer.u64(index.value);
     writer.i64(time.ms);
@@ -139,10 +146,13 @@ FrozenCatalogue CatalogueState::freeze(size_t chunk_bytes) const {
     writer.i64(name_freed.ms);
     write_records(writer, nodes);
     write_records(writer, groups);
-    if (elastic) {
+    if (settings.level >= elastic_level) {
         write_elastic(writer, settings);
         for (const auto& [id, node] : nodes) write_elastic(writer, node);
         for (const auto& [id, group] : groups) write_elastic(writer, group);
+        for (const auto& [id, group] : groups) {
+            if (settings.level >= mobile_level) writer.u8(static_cast<uint8_t>(group.state));
+        }
         writer.cut();
     }
     return {std::move(writer), users.freeze(), queues.freeze(), sessions.image()};

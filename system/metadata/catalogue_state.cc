@@ -35,8 +35,16 @@ uint32_t level_needed(const Command& command) {
     if (const auto* set = std::get_if<SetCluster>(&operation)) {
         return set->setting == Setting::level ? fixed_level : elastic_level;
     }
-    const bool elastic = is_one_of<Join, SetNodeState, SetTarget, SettleGroup, ForgetReplica, MoveQueue, DecideMove,
-                                   ForgetCopy, CreateGroup, EndGroup>(command);
+    if (const auto* create = std::get_if<CreateQueue>(&operation)) {
+        return create->attributes.partitions == 1 ? fixed_level : mobile_level;
+    }
+    if (const auto* set = std::get_if<SetQueueAttributes>(&operation)) {
+        return merge_attributes({}, set->attributes, set->mask).partitions == 1 ? fixed_level : mobile_level;
+    }
+    if (is_one_of<MoveQueue, DecideMove, ForgetCopy, CreateGroup, EndGroup, AddPart, ClosePart, EndPart>(command)) {
+        return mobile_level;
+    }
+    const bool elastic = is_one_of<Join, SetNodeState, SetTarget, SettleGroup, ForgetReplica>(command);
     return elastic ? elastic_level : fixed_level;
 }
 
@@ -77,7 +85,7 @@ Reply CatalogueState::apply(const Command& command) {
     if (needs_cluster && !bootstrapped()) {
         reply.result = Error(ErrorCode::unavailable, "the cluster is not bootstrapped yet");
     } else if (settings.level < level_needed(command)) {
-        reply.result = level_too_low();
+        reply.result = level_too_low(level_needed(command));
     } else if (command.authorised_at && command.authorised_at < policy_version) {
         reply.result = Error(ErrorCode::stale_catalogue, "permissions changed since the request was authorised");
     } else {

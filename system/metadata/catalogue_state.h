@@ -1,5 +1,6 @@
 // What the catalogue consists of, and its operations by topic: catalogue_queues.cc,
-// catalogue_users.cc, catalogue_bootstrap.cc, catalogue_nodes.cc, catalogue_groups.cc, catalogue_moves.cc.
+// catalogue_users.cc, catalogue_bootstrap.cc, catalogue_nodes.cc, catalogue_groups.cc, catalogue_moves.cc,
+// catalogue_parts.cc.
 // Each operation checks everything before it changes anything: an Error means that nothing was changed. A change raises the version by exactly one;
 // what changes nothing does not.
 #pragma once
@@ -65,6 +66,7 @@ public:
     std::set<std::pair<uint64_t, GroupId>> groups_by_load;  // the active ones
     std::map<GroupId, uint64_t> named_in_records;           // as `group` or `other`, of any queue
     std::set<QueueId> with_copy;                            // `other` is set
+    std::set<QueueId> with_parts;                           // active queues that have more than one
     std::map<std::string, std::string> key_owners;          // key id to user name
     struct Holding {
         uint64_t queues = 0;
@@ -113,6 +115,9 @@ private:
     Result run(const ForgetCopy& command);
     Result run(const CreateGroup& command);
     Result run(const EndGroup& command);
+    Result run(const AddPart& command);
+    Result run(const ClosePart& command);
+    Result run(const EndPart& command);
 
     // Returns the reply if the command's token decides it: the command is a repetition, or its token is refused.
     std::optional<Reply> recall(const Command& command, uint64_t asked);
@@ -129,8 +134,12 @@ private:
         changes.add(Change{version, std::move(told)});
         return record;
     }
-    // Stores and announces a changed record of an active queue.
+    // Stores and announces a changed record of an active queue, and those of its other parts.
     QueueRecord update_queue(QueueRecord record);
+    void share_with_parts(QueueRecord& whole);
+    void remove_part(QueueRecord part);
+    // Puts an active queue, or a part, into the state `deleting`, under the present version.
+    QueueRecord begin_deletion(QueueRecord record);
     void replace_queue(const QueueRecord& record);
     // Returns nothing if the user may hold `more`, otherwise an error that says how this would exceed its share.
     std::optional<Error> lacks_room(UserId user, const Holding& more) const;

@@ -44,7 +44,7 @@ struct DeleteQueue {
     QueueId queue = {};
 };
 // Forgets the record of a deleted queue, once its data group has confirmed DropQueue. Refused for an active queue, and
-// while another group may hold a copy; does nothing for an unknown one.
+// while another group may hold a copy or one of its parts is left; does nothing for an unknown one.
 struct ForgetQueue {
     QueueId queue;
 };
@@ -112,7 +112,7 @@ struct UpdateNode {
     NodeRecord node;
 };
 
-// The commands from here to SetCluster need elastic_level.
+// The commands from here to SetCluster need elastic_level; those on queues and on whole groups mobile_level.
 
 // Adds a node under the next id; the reply is its record. The same uuid gets the same id again. A node that had the
 // address is lost from now on.
@@ -178,6 +178,27 @@ struct CreateGroup {
 struct EndGroup {
     GroupId group;
 };
+// The next three change the parts of a queue; the reply is a record. They are refused with stale_catalogue unless the
+// parts are still at `version`.
+
+// Makes another part in this group, if the attribute `partitions` allows it. It counts as a queue of the owner.
+struct AddPart {
+    QueueId queue;
+    GroupId group;
+    CatalogueVersion version;
+};
+// Lets a part take no new sends, or take them again. The first part never closes.
+struct ClosePart {
+    QueueId part;
+    bool closing = true;
+    CatalogueVersion version;
+};
+// Begins to end a part that closes. This is a move to its own group: "moved" deletes it, and is decided only if the
+// sealed part is empty.
+struct EndPart {
+    QueueId part;
+    CatalogueVersion version;
+};
 // Changes one setting. The level only rises, and is the only one that can be set below elastic_level.
 struct SetCluster {
     Setting setting = Setting::level;
@@ -192,7 +213,7 @@ struct Command {
     std::variant<Bootstrap, CreateQueue, DeleteQueue, ForgetQueue, SetQueueAttributes, TagQueue, CreateUser, DeleteUser,
                  AddAccessKey, RemoveAccessKey, AddGrant, RemoveGrant, UpdateNode, Tick, SetUserShare, ResealAccessKey,
                  SetQueueOwner, Join, SetNodeState, SetTarget, SettleGroup, ForgetReplica, SetCluster, MoveQueue,
-                 DecideMove, ForgetCopy, CreateGroup, EndGroup>
+                 DecideMove, ForgetCopy, CreateGroup, EndGroup, AddPart, ClosePart, EndPart>
         operation;
     // The version at which the principal's permission was judged. Below policy_version() the command is
     // refused with stale_catalogue, so that a revoked key changes nothing once its revocation is applied.

@@ -71,6 +71,9 @@ struct AddAsked {
     void operator()(const ForgetCopy& c) const { hash.add(c.home.value); }
     void operator()(const CreateGroup& c) const { hash.add(uint64_t{c.group.value}); }
     void operator()(const EndGroup& c) const { hash.add(uint64_t{c.group.value}); }
+    void operator()(const AddPart& c) const { add(c.group, c.version); }
+    void operator()(const ClosePart& c) const { hash.add(c.part.value << 1 | uint64_t{c.closing}); }
+    void operator()(const EndPart& c) const { hash.add(c.part.value); }
     void operator()(const SetCluster& c) const {
         hash.add(static_cast<uint64_t>(c.setting));
         hash.add(static_cast<uint64_t>(c.value));
@@ -96,6 +99,7 @@ struct AddAsked {
         ByteWriter writer(1024);
         write_attributes(writer, attributes);
         hash.add(writer.pending());
+        if (attributes.partitions != 1) hash.add(attributes.partitions);
     }
     void add(const std::string& user, const Grant& grant) const {
         add(user);

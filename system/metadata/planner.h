@@ -40,7 +40,7 @@ struct PlannerInput {
 
 struct Plan {
     struct Step {
-        std::variant<SetNodeState, SetTarget, MoveQueue, CreateGroup, EndGroup> command;
+        std::variant<SetNodeState, SetTarget, MoveQueue, CreateGroup, EndGroup, AddPart, ClosePart, EndPart> command;
         std::string text;  // says what and why, for people
     };
     std::vector<Step> steps;         // they can be proposed together

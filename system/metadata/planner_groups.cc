@@ -58,15 +58,17 @@ void make_groups(const PlannerInput& input, GroupId next, int64_t count, Plan& p
     }
 }
 
-// Takes a group that is idle, and whose queues can all move. One ends at a time.
+// Takes a group that is idle, and whose queues can all move. One ends at a time, unless a queue of that one has grown
+// too long meanwhile.
 void end_a_group(const PlannerInput& input, const QueuePicture& picture, Plan& plan) {
     const Layout layout(input);
     const GroupRecord* emptiest = nullptr;
     for (const GroupRecord& group : input.groups) {
-        if (group.state == GroupStateKind::ending) return;
         const GroupLoad* load = input.loads.of(group.id);
+        if (load != nullptr && (load->messages > limits::moved_messages_max || load->bytes > limits::moved_bytes_max))
+            continue;
+        if (group.state == GroupStateKind::ending) return;
         if (!takes_queues(group) || load == nullptr || layout.load_of(group.id) > 0) continue;
-        if (load->messages > limits::moved_messages_max || load->bytes > limits::moved_bytes_max) continue;
         if (emptiest == nullptr || picture.groups.at(group.id).queues <= picture.groups.at(emptiest->id).queues) {
             emptiest = &group;
         }
@@ -80,7 +82,7 @@ void end_a_group(const PlannerInput& input, const QueuePicture& picture, Plan& p
 }  // namespace
 
 int64_t groups_missing(const PlannerInput& input) {
-    if (input.settings.level < elastic_level || input.settings.balance != Balance::on) return 0;
+    if (input.settings.level < mobile_level || input.settings.balance != Balance::on) return 0;
     const int64_t groups = std::ranges::count_if(input.groups, takes_queues);
     const int64_t nodes = std::max<int64_t>(1, std::ranges::count_if(input.nodes, [](const NodeRecord& node) {
                                                 return node.storage && node.state == NodeStateKind::active;

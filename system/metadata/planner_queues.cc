@@ -25,6 +25,7 @@ private:
     bool may_take(const GroupRecord& group) const;
     template <typename Cost>
     const GroupRecord* best_taker(Cost cost) const;
+    const GroupRecord* idlest_but(GroupId giver);
     void move(QueueId queue, GroupId to, const std::string& why);
 
     const PlannerInput& input_;
@@ -32,6 +33,7 @@ private:
     Plan& plan_;
     const Layout layout_;
     std::map<GroupId, size_t> given_;  // queues, in this plan
+    std::optional<std::multimap<std::pair<uint64_t, int64_t>, const GroupRecord*>> by_load_;
 };
 
 // Returns null unless the group's leader has reported it in the last round.
@@ -56,6 +58,25 @@ const GroupRecord* QueueMoves::best_taker(Cost cost) const {
     return best;
 }
 
+// The groups are sorted once for each plan, since a large cluster may have hundreds of hot ones.
+const GroupRecord* QueueMoves::idlest_but(GroupId giver) {
+    if (!by_load_) {
+        by_load_.emplace();
+        for (const GroupRecord& group : input_.groups) {
+            if (!may_take(group) || picture_.groups.at(group.id).rests) continue;
+            int64_t of_nodes = 0;
+            for (const NodeId node : group.wanted()) of_nodes += layout_.node(node).burden.load;
+            // Groups that do next to nothing count as equal, and then their nodes decide.
+            const uint64_t work = layout_.load_of(group.id) == 0 ? 0 : report_of(group.id)->load.work;
+            by_load_->emplace(std::pair(work, of_nodes), &group);
+        }
+    }
+    for (const auto& [load, group] : *by_load_) {
+        if (group->id != giver && !given_.contains(group->id)) return group;
+    }
+    return nullptr;
+}
+
 void QueueMoves::move(QueueId id, GroupId to, const std::string& why) {
     const QueuePicture::Queue& queue = picture_.queues.at(id);
     ++given_[to];
@@ -70,12 +91,13 @@ void QueueMoves::empty(const GroupRecord& group) {
     }
     const Loads::Group* report = report_of(group.id);
     if (report == nullptr) return;
-    const auto fewest_queues = [this](const GroupRecord& taker) {
-        const auto given = given_.find(taker.id);
-        return std::optional(picture_.groups.at(taker.id).queues + (given == given_.end() ? 0 : given->second));
-    };
     size_t moved = 0;
     for (const auto& [id, queue] : picture_.queues) {
+        const auto fewest_queues = [this, &avoided = queue.of_its_parts](const GroupRecord& taker) {
+            const auto given = given_.find(taker.id);
+            const size_t queues = picture_.groups.at(taker.id).queues + (given == given_.end() ? 0 : given->second);
+            return std::optional(std::pair(std::ranges::count(avoided, taker.id), queues));
+        };
         const GroupRecord* taker =
             queue.group == group.id && moved < emptied_at_once ? best_taker(fewest_queues) : nullptr;
         if (taker == nullptr) continue;
@@ -94,14 +116,7 @@ void QueueMoves::relieve(const GroupRecord& group) {
     if (report == nullptr || load < hot_load_min || !has(group.wanted(), report->leader)) return;
     const int64_t of_leader = layout_.node(report->leader).burden.load;
     if (2 * load < of_leader || picture_.groups.at(group.id).rests || given_.contains(group.id)) return;
-    const GroupRecord* taker = best_taker([&](const GroupRecord& other) -> std::optional<std::pair<uint64_t, int64_t>> {
-        if (other.id == group.id || picture_.groups.at(other.id).rests || given_.contains(other.id))
-            return std::nullopt;
-        int64_t of_nodes = 0;
-        for (const NodeId node : other.wanted()) of_nodes += layout_.node(node).burden.load;
-        // Groups that do next to nothing count as equal, and then their nodes decide.
-        return std::pair(layout_.load_of(other.id) == 0 ? 0 : report_of(other.id)->load.work, of_nodes);
-    });
+    const GroupRecord* taker = idlest_but(group.id);
     if (taker == nullptr) return;
     // The giver must stay clearly above what the taker had, so that noise moves nothing to and fro.
     const auto margin = static_cast<int64_t>(report->load.work / 8);
@@ -111,6 +126,7 @@ void QueueMoves::relieve(const GroupRecord& group) {
         const auto work = static_cast<int64_t>(queue.work);
         const auto known = picture_.queues.find(queue.id);
         if (known == picture_.queues.end() || known->second.group != group.id || gap - work < margin) continue;
+        if (std::ranges::count(known->second.of_its_parts, taker->id) > 0) continue;
         if (queue.fits_a_move) {
             best = std::max(best, {work / 16 * ((gap - work) / 16), queue.id});
         } else {
@@ -127,7 +143,7 @@ void QueueMoves::relieve(const GroupRecord& group) {
 }  // namespace
 
 void plan_queue_moves(const PlannerInput& input, const QueuePicture& picture, Plan& plan) {
-    if (input.settings.level < elastic_level || input.settings.balance != Balance::on) return;
+    if (input.settings.level < mobile_level || input.settings.balance != Balance::on) return;
     QueueMoves moves(input, picture, plan);
     for (const GroupRecord& group : input.groups) {
         if (group.id == metadata_group) continue;

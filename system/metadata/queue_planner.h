@@ -21,6 +21,7 @@ struct QueuePicture {
         std::string name;
         GroupId group;
         CatalogueVersion version;
+        std::vector<GroupId> of_its_parts{};  // it does not go there while another group may take it
     };
     std::map<GroupId, Group> groups;  // the data groups of the input
     // Those that may move, of the busiest queues and of the queues of groups that end.

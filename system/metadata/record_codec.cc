@@ -11,6 +11,9 @@ constexpr size_t item_fixed_bytes = 8;
 constexpr size_t text_bytes_max = UINT16_MAX;
 // This is added to the state of a queue that has ever begun to move. Its record then has more fields.
 constexpr uint8_t moved_flag = 2;
+// Likewise for a queue that has parts, or may get some.
+constexpr uint8_t parts_flag = 4;
+constexpr size_t part_suffix_bytes_max = 21;  // "/ID"
 
 void write_uuid(ByteWriter& writer, const Uuid& uuid) {
     writer.u64(uuid.high);
@@ -47,6 +50,27 @@ QueueAttributes read_attributes(RecordReader& reader) {
     attributes.receive_wait_ms = reader.i64();
     attributes.leased_messages_max = reader.u64();
     return attributes;
+}
+
+void write_parts(ByteWriter& writer, const QueueRecord& record) {
+    writer.u64(record.attributes.partitions);
+    writer.u64(record.parts.version.value);
+    writer.u64(record.parts.all.size());
+    for (const Parts::Part& part : record.parts.all) {
+        writer.u64(part.id.value);
+        writer.u8(part.closing ? 1 : 0);
+    }
+}
+
+void read_parts(RecordReader& reader, QueueRecord& record) {
+    record.attributes.partitions = reader.u64();
+    record.parts.version = CatalogueVersion(reader.u64());
+    record.parts.all.resize(reader.count(limits::parts_max));
+    for (Parts::Part& part : record.parts.all) {
+        part.id = QueueId(reader.u64());
+        part.closing = reader.below(2) == 1;
+    }
+    if (!record.parts.version) reader.reject();
 }
 
 void write_error(ByteWriter& writer, const Error& error) {
@@ -97,8 +121,10 @@ void write_record(ByteWriter& writer, const QueueRecord& record) {
     writer.i64(record.created.ms);
     writer.i64(record.modified.ms);
     const bool moved = record.home || record.move;
-    writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(record.state) | (moved ? moved_flag : 0)));
+    writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(record.state) | (moved ? moved_flag : 0) |
+                                   (record.parts.version ? parts_flag : 0)));
     writer.u64(record.owner.value);
+    if (record.parts.version) write_parts(writer, record);
     if (!moved) return;
     writer.u64(record.home.value);
     writer.u64(record.move.value);
@@ -109,7 +135,7 @@ QueueRecord read_queue(RecordReader& reader) {
     QueueRecord record;
     record.id = QueueId(reader.u64());
     record.name.account = reader.short_text(12);
-    record.name.name = reader.short_text(limits::queue_name_bytes_max);
+    record.name.name = reader.short_text(limits::queue_name_bytes_max + part_suffix_bytes_max);
     record.group = GroupId(reader.u32());
     record.attributes = read_attributes(reader);
     const uint64_t tags = reader.count(limits::tags_max);
@@ -123,9 +149,10 @@ QueueRecord read_queue(RecordReader& reader) {
     record.version = CatalogueVersion(reader.u64());
     record.created = ClusterTime{reader.i64()};
     record.modified = ClusterTime{reader.i64()};
-    const uint8_t state = reader.below(reader.version() >= 5 ? 2 * moved_flag : moved_flag);
-    record.state = static_cast<QueueStateKind>(state & ~moved_flag);
+    const uint8_t state = reader.below(reader.version() >= 6 ? 2 * parts_flag : moved_flag);
+    record.state = static_cast<QueueStateKind>(state & ~(moved_flag | parts_flag));
     if (reader.version() >= 3) record.owner = UserId(reader.u64());
+    if ((state & parts_flag) != 0) read_parts(reader, record);
     if ((state & moved_flag) == 0) return record;
     record.home = CatalogueVersion(reader.u64());
     record.move = CatalogueVersion(reader.u64());
@@ -252,7 +279,6 @@ void write_elastic(ByteWriter& writer, const GroupRecord& record) {
     for (const Nodes* list : {&record.target, &record.held, &record.leaving, &record.first_voters, &record.founders}) {
         write_nodes(writer, *list);
     }
-    writer.u8(static_cast<uint8_t>(record.state));
 }
 
 void read_elastic(RecordReader& reader, GroupRecord& record) {
@@ -260,7 +286,6 @@ void read_elastic(RecordReader& reader, GroupRecord& record) {
     for (Nodes* list : {&record.target, &record.held, &record.leaving, &record.first_voters, &record.founders}) {
         *list = read_nodes(reader);
     }
-    record.state = static_cast<GroupStateKind>(reader.below(3));
 }
 
 void write_reply(ByteWriter& writer, const Reply& reply) {
@@ -287,6 +312,7 @@ Reply read_reply(RecordReader& reader) {
 
 size_t record_bytes(const QueueRecord& record) {
     size_t bytes = record_fixed_bytes + record.name.account.size() + record.name.name.size();
+    bytes += record.parts.all.size() * 2 * item_fixed_bytes;
     for (const auto& [key, value] : record.tags) {
         bytes += item_fixed_bytes + key.size() + value.size();
     }

@@ -30,6 +30,25 @@ enum class QueueStateKind : uint8_t {
     deleting = 1,  // nobody finds it by its name; the group has yet to confirm DropQueue
 };
 
+// A queue that one group cannot carry has several parts. Each is a queue of its own in its group, with a record of its
+// own, and each of these records lists them all.
+struct Parts {
+    struct Part {
+        QueueId id;
+        bool closing = false;  // it takes no new sends, and ends when it is empty
+        bool operator==(const Part&) const = default;
+    };
+    CatalogueVersion version;  // of the last change of the queue; 0: it has no parts, and may get none
+    std::vector<Part> all;     // by id, so the first is the queue itself; empty if `version` is 0
+    bool operator==(const Parts&) const = default;
+
+    const Part* find(QueueId id) const {
+        const auto found = std::ranges::find(all, id, &Part::id);
+        return found == all.end() ? nullptr : &*found;
+    }
+    bool is_closing(QueueId id) const { return find(id) != nullptr && find(id)->closing; }
+};
+
 struct QueueRecord {
     QueueId id;  // the version at which it was created
     QueueName name;
@@ -44,7 +63,23 @@ struct QueueRecord {
     CatalogueVersion home{};  // at which its last move was decided; 0: there was none
     CatalogueVersion move{};  // at which the move under way began; 0: there is none
     GroupId other{};          // may hold a closed copy: where it is going, or what a move has left behind; 0: none
+    Parts parts{};
     bool operator==(const QueueRecord&) const = default;
+
+    // True for all parts but the first. Their names are "QUEUE/ID", which nobody can ask for.
+    bool is_further_part() const { return !parts.all.empty() && parts.all.front().id != id; }
+    // True for a part that is to end. That is a move to its own group, and the decision "moved" deletes it.
+    bool is_ending() const { return other == group; }
+    // Returns the name on which permissions are judged.
+    std::string_view whole_name() const { return std::string_view(name.name).substr(0, name.name.find('/')); }
+    // Returns the attributes that its group obeys. The parts share the limit of leases.
+    QueueAttributes attributes_in_group() const {
+        QueueAttributes own = attributes;
+        own.partitions = 1;
+        if (parts.all.size() > 1)
+            own.leased_messages_max = std::max<uint64_t>(1, own.leased_messages_max / parts.all.size());
+        return own;
+    }
 };
 
 // What a user may do, as a bit set.
@@ -103,7 +138,8 @@ struct UserRecord {
 // The level of a cluster says what may be written into its logs. It rises only when all nodes can read that.
 constexpr uint32_t fixed_level = 1;    // nodes and replicas stay as they were at the first start
 constexpr uint32_t elastic_level = 2;  // nodes come and go, and groups move
-constexpr uint32_t newest_level = elastic_level;
+constexpr uint32_t mobile_level = 3;   // queues move and get parts, and groups are made and ended
+constexpr uint32_t newest_level = mobile_level;
 
 // What the planner does of itself. It always moves replicas off nodes that are draining or lost.
 enum class Balance : uint8_t {

@@ -152,10 +152,11 @@ Result<void> validate_zone(std::string_view zone) {
     return fail(ErrorCode::invalid_argument, "a zone's name has only letters, digits, '.', '-' and '_'");
 }
 
-Error level_too_low() {
+Error level_too_low(uint32_t needed) {
+    const std::string lack = needed >= mobile_level ? "its queues neither move nor get parts" : "its nodes are fixed";
     return Error(ErrorCode::unsupported_operation,
-                 "this cluster was made by an earlier version, and its nodes are fixed: upgrade all of them, then "
-                 "`quern cluster set level=2`");
+                 "this cluster was made by an earlier version, and " + lack +
+                     ": upgrade all nodes, then `quern cluster set level=" + std::to_string(needed) + "`");
 }
 
 }  // namespace quern::metadata

@@ -23,8 +23,8 @@ Result<void> validate_access_key(const AccessKey& key);
 Result<void> validate_host(std::string_view host);
 Result<void> validate_zone(std::string_view zone);  // may be empty
 
-// Returns the error for what a cluster cannot do below elastic_level.
-Error level_too_low();
+// Returns the error for what a cluster cannot do below this level.
+Error level_too_low(uint32_t needed);
 
 // Names and bits of the attributes, for SetQueueAttributes::mask, CLI and error texts.
 struct AttributeInfo {
@@ -35,6 +35,10 @@ struct AttributeInfo {
 };
 const std::vector<AttributeInfo>& attribute_table();
 uint32_t attribute_mask_all();
+uint32_t partitions_mask();
+inline bool has_size_limit(const QueueAttributes& attributes) {
+    return attributes.queue_messages_max != 0 || attributes.queue_bytes_max != 0;
+}
 // Returns `base` with the attributes of `mask` taken from `changes`.
 QueueAttributes merge_attributes(const QueueAttributes& base, const QueueAttributes& changes, uint32_t mask);
 // Reads or writes one attribute as an integer by its table row.

@@ -21,6 +21,7 @@ enum Bit : uint32_t {
     retention_ms_bit = 1u << 6,
     receive_wait_ms_bit = 1u << 7,
     leased_messages_max_bit = 1u << 8,
+    partitions_bit = 1u << 9,
 };
 
 // Converts a number. An unknown one stays recognisably invalid instead of being cut to eight bits.
@@ -48,6 +49,7 @@ const std::vector<AttributeInfo>& attribute_table() {
         {"retention_ms", retention_ms_bit, 60'000, 14 * day_ms},
         {"receive_wait_ms", receive_wait_ms_bit, 0, limits::receive_wait_attribute_ms_max},
         {"leased_messages_max", leased_messages_max_bit, 1, 1'000'000'000},
+        {"partitions", partitions_bit, 1, static_cast<int64_t>(limits::parts_max)},
     };
     return table;
 }
@@ -57,6 +59,8 @@ uint32_t attribute_mask_all() {
     for (const AttributeInfo& info : attribute_table()) mask |= info.bit;
     return mask;
 }
+
+uint32_t partitions_mask() { return partitions_bit; }
 
 int64_t attribute_value(const QueueAttributes& attributes, const AttributeInfo& info) {
     switch (info.bit) {
@@ -69,6 +73,7 @@ int64_t attribute_value(const QueueAttributes& attributes, const AttributeInfo& 
         case retention_ms_bit: return attributes.retention_ms;
         case receive_wait_ms_bit: return attributes.receive_wait_ms;
         case leased_messages_max_bit: return static_cast<int64_t>(attributes.leased_messages_max);
+        case partitions_bit: return static_cast<int64_t>(attributes.partitions);
         default: QUERN_UNREACHABLE();
     }
 }
@@ -85,6 +90,7 @@ void set_attribute_value(QueueAttributes& attributes, const AttributeInfo& info,
         case retention_ms_bit: attributes.retention_ms = value; return;
         case receive_wait_ms_bit: attributes.receive_wait_ms = value; return;
         case leased_messages_max_bit: attributes.leased_messages_max = count; return;
+        case partitions_bit: attributes.partitions = count; return;
         default: QUERN_UNREACHABLE();
     }
 }
@@ -96,6 +102,14 @@ Result<void> validate_attributes(const QueueAttributes& attributes) {
         const bool low = actual < info.minimum;
         return fail(Error(ErrorCode::invalid_attribute, std::string(info.name) + (low ? " is too low" : " is too high"),
                           low ? info.minimum : info.maximum, actual));
+    }
+    if (attributes.partitions > 1 && has_size_limit(attributes)) {
+        return fail(ErrorCode::invalid_attribute,
+                    "a queue with a size limit has one part, so set partitions to 1, or both size limits to 0");
+    }
+    if (attributes.partitions > attributes.leased_messages_max) {
+        return fail(ErrorCode::invalid_attribute,
+                    "the parts share the limit of leased messages, so it must be at least partitions");
     }
     return {};
 }

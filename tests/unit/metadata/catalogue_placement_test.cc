@@ -214,7 +214,7 @@ TEST_F(Placement, each_setting_has_its_range) {
                                                             {Setting::metadata_replicas, 1, 7},
                                                             {Setting::replace_after_ms, 1000, 31'536'000'000},
                                                             {Setting::balance, 0, 2},
-                                                            {Setting::level, elastic_level, UINT16_MAX}};
+                                                            {Setting::level, newest_level, UINT16_MAX}};
     for (const auto& [setting, low, high] : ranges) {
         SCOPED_TRACE(static_cast<int>(setting));
         EXPECT_EQ(set(setting, low - 1), invalid);

@@ -299,6 +299,12 @@ TEST(CatalogueSnapshot, golden_bytes_of_version_5) {
     expect_golden(catalogue, "catalogue_v5.hex");
 }
 
+TEST(CatalogueSnapshot, golden_bytes_of_version_6) {
+    Catalogue catalogue = with_one_queue(mobile_level);
+    move_a_group(catalogue);
+    expect_golden(catalogue, "catalogue_v6.hex");
+}
+
 // Version 4 does not say how many replicas were asked for.
 TEST(CatalogueSnapshot, of_version_4_takes_the_replication_from_its_groups) {
     Bootstrap bootstrap = make_bootstrap(5, 2, 2);

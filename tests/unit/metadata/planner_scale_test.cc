@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "system/base/prng.h"
-#include "system/metadata/planner.h"
+#include "system/metadata/queue_planner.h"
 
 namespace quern::metadata {
 namespace {
@@ -17,7 +17,7 @@ struct LargeCluster {
     // The groups begin on the first `used` nodes, without regard to the five zones. One in ten is busy.
     explicit LargeCluster(uint32_t used) {
         Prng random(used);
-        input.settings.level = elastic_level;
+        input.settings.level = newest_level;
         input.settings.metadata_replicas = 3;
         input.groups_received_at_once = 8;  // fewer rounds
         for (uint32_t id = 1; id <= node_count; ++id) {
@@ -81,6 +81,34 @@ TEST(PlannerScale, a_cluster_that_has_doubled_comes_to_rest_evenly) {
     LargeCluster cluster(node_count / 2);
     EXPECT_LT(cluster.run_to_rest(), 20'000u);  // 15,000 are needed
     cluster.expect_even(node_count);
+}
+
+// The planner sees how many queues each group has, and only the busiest ones by name.
+TEST(PlannerScale, of_a_million_queues_one_leaves_each_hot_group) {
+    constexpr uint32_t hot_groups = 300;
+    PlannerInput input = LargeCluster(node_count).input;
+    input.queues = 1'000'000;
+    QueuePicture picture;
+    for (GroupRecord& group : input.groups) {
+        const uint32_t id = group.id.value;
+        const bool hot = id >= 1 && id <= hot_groups;
+        if (hot) group.replicas = {NodeId(3 * id - 2), NodeId(3 * id - 1), NodeId(3 * id)};
+        Loads::Group& report = input.loads.groups[group.id];
+        report.leader = group.replicas.front();
+        report.load.work = hot ? 1000 : 0;
+        picture.groups[group.id] = {input.queues / group_count, true, false};
+        for (uint64_t queue = 2 * id; hot && queue < 2 * id + 2; ++queue) {
+            report.load.busiest.push_back({QueueId(queue), 500, true});
+            picture.queues[QueueId(queue)] = {"q", group.id, CatalogueVersion(1)};
+        }
+    }
+    Plan plan;
+    plan_queue_moves(input, picture, plan);
+    std::set<GroupId> takers;
+    for (const Plan::Step& step : plan.steps) takers.insert(std::get<MoveQueue>(step.command).to);
+    ASSERT_EQ(takers.size(), hot_groups);
+    EXPECT_GT(takers.begin()->value, hot_groups);
+    EXPECT_EQ(groups_missing(input), 0);
 }
 
 TEST(PlannerScale, a_quarter_of_the_nodes_drains_at_once) {

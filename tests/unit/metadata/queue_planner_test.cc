@@ -102,6 +102,26 @@ TEST_F(QueuePlanner, groups_end_down_to_sixteen_a_node_or_to_two_if_queues_are_f
     EXPECT_EQ(group(20).state, GroupStateKind::active);
 }
 
+TEST_F(QueuePlanner, a_long_queue_in_a_group_that_ends_holds_up_no_other_group) {
+    begin(1, 5, 1);
+    add_queue(5, 0, false);
+    ASSERT_EQ(code(EndGroup{GroupId(5)}), ok);
+    steps_to_rest();
+    EXPECT_EQ(groups(), 2u);
+}
+
+TEST_F(QueuePlanner, a_part_avoids_the_groups_of_the_other_parts) {
+    begin(1, 3, 1);
+    const QueueId part = add_queue(3);
+    add_queue(2);
+    ASSERT_EQ(code(EndGroup{GroupId(3)}), ok);
+    QueuePicture known = picture();
+    known.queues.at(part).of_its_parts = {GroupId(1), GroupId(3)};
+    Plan plan;
+    plan_queue_moves(with_queues(), known, plan);
+    EXPECT_EQ(std::get<MoveQueue>(plan.steps.at(0).command).to, GroupId(2));
+}
+
 TEST_F(QueuePlanner, nothing_happens_unless_balancing_is_on) {
     begin(3, 1);
     for (int i = 0; i < 4; ++i) add_queue(1, 200);
