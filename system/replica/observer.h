@@ -52,6 +52,8 @@ public:
     virtual void answers_applied(NodeId self, GroupId group, LogIndex index) = 0;
     // Reports that a link to a peer is up, and which process answers there.
     virtual void peer_met(NodeId /*self*/, NodeId /*peer*/, uint64_t /*process*/) {}
+    // Reports that the node has given its link to the peer up, and so will not notice if that dies.
+    virtual void peer_forgotten(NodeId /*self*/, NodeId /*peer*/) {}
     // Reports that the node takes the peer's process for dead.
     virtual void peer_died(NodeId /*self*/, NodeId /*peer*/) {}
     // Reports that an activity begins or ends. When a process dies, its activities end without a call.

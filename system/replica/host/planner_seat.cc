@@ -43,7 +43,7 @@ bool PlannerSeat::is_seated() {
 bool PlannerSeat::needs_loads() const {
     const metadata::ClusterRecord& settings = groups_.catalogue().settings();
     if (settings.level < metadata::elastic_level) return false;
-    return settings.balance == metadata::Balance::on ||
+    return settings.balance == metadata::Balance::on || !groups_.catalogue().queues_with_parts().empty() ||
            std::ranges::any_of(groups_.catalogue().nodes(), [](const metadata::NodeRecord& node) {
                return node.state == metadata::NodeStateKind::draining || node.state == metadata::NodeStateKind::lost;
            });
@@ -61,6 +61,20 @@ void PlannerSeat::every_ping() {
     loads_.every_ping(std::ranges::any_of(links_.nodes(), is_new));
 }
 
+// Each further part needs a group of its own. One more is kept ready for a busy queue that may get another part.
+static size_t groups_for_parts(const metadata::Catalogue& catalogue, const metadata::Loads& loads) {
+    size_t count = 0;
+    for (const QueueId id : catalogue.queues_with_parts()) count += catalogue.find_queue(id)->parts.all.size() - 1;
+    for (const auto& [id, report] : loads.groups) {
+        for (const metadata::QueueLoad& queue : report.load.busiest) {
+            const metadata::QueueRecord* record = catalogue.find_queue(queue.id);
+            if (record == nullptr || !record->parts.version || record->is_further_part()) continue;
+            count += record->parts.all.size() < record->attributes.partitions ? 1 : 0;
+        }
+    }
+    return count;
+}
+
 metadata::PlannerInput PlannerSeat::input() {
     const Instant now = host_.env().clock.now();
     const Tuning& tuning = host_.env().tuning;
@@ -73,9 +87,9 @@ metadata::PlannerInput PlannerSeat::input() {
     input.nodes = catalogue.nodes();
     input.groups = catalogue.groups();
     std::erase_if(input.groups, [](const metadata::GroupRecord& group) { return group.has_ended(); });
-    input.queues = catalogue.queue_count();
     input.reports = reports(input.nodes);
     input.loads = loads_.loads();
+    input.queues = catalogue.queue_count() + groups_for_parts(catalogue, input.loads);
     for (auto& [id, report] : input.reports) {
         const bool lost = catalogue.find_node(id)->state == metadata::NodeStateKind::lost;
         if (lost && !input.loads.nodes.contains(id)) report.silent_ms = std::max<int64_t>(report.silent_ms, 1);
@@ -193,7 +207,6 @@ std::map<NodeId, metadata::NodeReport> PlannerSeat::reports(const std::vector<me
 }
 
 NodeId PlannerSeat::lacks_level(uint32_t level, Instant since) const {
-    if (level > metadata::newest_level) return host_.self();
     for (const NodeId peer : links_.nodes()) {
         const auto [highest, up_since] = links_.level(peer);
         if (highest < level || up_since > since) return peer;
@@ -206,16 +219,20 @@ std::optional<Error> PlannerSeat::objection(const metadata::Command& command) co
     const metadata::Catalogue& catalogue = groups_.catalogue();
     const auto* set = std::get_if<metadata::SetCluster>(&command.operation);
     if (set != nullptr && set->setting == metadata::Setting::level && set->value > catalogue.settings().level) {
-        const NodeId node =
-            lacks_level(static_cast<uint32_t>(std::min<int64_t>(set->value, UINT32_MAX)), Instant::never());
+        if (set->value > metadata::newest_level) {
+            return Error(
+                ErrorCode::invalid_argument,
+                fmt::format("this version knows levels up to {}; upgrade all nodes first", metadata::newest_level));
+        }
+        const NodeId node = lacks_level(static_cast<uint32_t>(set->value), Instant::never());
         if (!node) return std::nullopt;
         return Error(ErrorCode::invalid_argument,
                      fmt::format("node {} does not answer, or its version cannot work at level {}: start or upgrade it",
                                  node.value, set->value));
     }
     // A node of an earlier version would stop at such an entry.
-    const bool is_new = set != nullptr || metadata::level_needed(command) > metadata::fixed_level;
-    if (is_new && catalogue.settings().level < metadata::elastic_level) return metadata::level_too_low();
+    const uint32_t needed = set != nullptr ? metadata::elastic_level : metadata::level_needed(command);
+    if (catalogue.settings().level < needed) return metadata::level_too_low(needed);
     const auto* join = std::get_if<metadata::Join>(&command.operation);
     if (join == nullptr) return std::nullopt;
     for (const metadata::NodeRecord& node : catalogue.nodes()) {
@@ -240,7 +257,7 @@ void PlannerSeat::describe(wire::GroupStatusAnswer& status) const {
     constexpr size_t told_max = 100;
     for (const QueueId id : groups_.catalogue().moving_queues()) {
         const metadata::QueueRecord& queue = *groups_.catalogue().find_queue(id);
-        if (!queue.move || status.moves.under_way.size() >= told_max) continue;
+        if (!queue.move || queue.is_ending() || status.moves.under_way.size() >= told_max) continue;
         status.moves.under_way.push_back(fmt::format("queue {} moves from group {} to group {}", queue.name.name,
                                                      queue.group.value, queue.other.value));
     }

@@ -9,10 +9,14 @@ constexpr size_t moves_under_way_max = 64;
 
 }  // namespace
 
-void QueuePlanning::show(const metadata::QueueRecord* record, metadata::QueuePicture& picture) const {
+void QueuePlanning::show(const metadata::Catalogue& catalogue, const metadata::QueueRecord* record,
+                         metadata::QueuePicture& picture) const {
     if (record == nullptr || record->state != metadata::QueueStateKind::active) return;
     if (record->other || tried_.contains(record->id)) return;
-    picture.queues[record->id] = {record->name.name, record->group, record->version};
+    metadata::QueuePicture::Queue& queue = picture.queues[record->id];
+    queue = {record->name.name, record->group, record->version};
+    for (const metadata::Parts::Part& part : record->parts.all)
+        queue.of_its_parts.push_back(catalogue.find_queue(part.id)->group);
 }
 
 metadata::QueuePicture QueuePlanning::picture(const metadata::Catalogue& catalogue, const metadata::PlannerInput& input,
@@ -28,13 +32,14 @@ metadata::QueuePicture QueuePlanning::picture(const metadata::Catalogue& catalog
     }
     if (catalogue.moving_queues().size() >= moves_under_way_max) return picture;
     for (const auto& [id, report] : input.loads.groups) {
-        for (const metadata::QueueLoad& queue : report.load.busiest) show(catalogue.find_queue(queue.id), picture);
+        for (const metadata::QueueLoad& queue : report.load.busiest)
+            show(catalogue, catalogue.find_queue(queue.id), picture);
     }
     if (ending.empty()) return picture;
     const size_t shown = picture.queues.size();
     const auto page = catalogue.queues_after(searched_, tuning.queues_searched_per_plan);
     for (const metadata::QueueRecord* record : page) {
-        if (ending.contains(record->group)) show(record, picture);
+        if (ending.contains(record->group)) show(catalogue, record, picture);
     }
     // The search stays on a page until nothing on it can move.
     if (picture.queues.size() == shown)
@@ -63,6 +68,7 @@ metadata::Plan QueuePlanning::plan(const metadata::Catalogue& catalogue, const m
         tried_[move->queue] = disturbed_[move->to] = disturbed_[known.queues.at(move->queue).group] = now;
     }
     if (now - wished_since_ >= tuning.group_count_patience) metadata::plan_group_count(input, known, plan);
+    parts_.plan(catalogue, input, now, tuning, plan);
     waits_ = plan.waits;
     return plan;
 }

@@ -7,6 +7,7 @@
 #include "system/base/tuning.h"
 #include "system/metadata/catalogue.h"
 #include "system/metadata/queue_planner.h"
+#include "system/replica/host/part_planning.h"
 
 namespace quern::replica {
 
@@ -21,13 +22,15 @@ public:
 private:
     metadata::QueuePicture picture(const metadata::Catalogue& catalogue, const metadata::PlannerInput& input,
                                    const Tuning& tuning);
-    void show(const metadata::QueueRecord* record, metadata::QueuePicture& picture) const;
+    void show(const metadata::Catalogue& catalogue, const metadata::QueueRecord* record,
+              metadata::QueuePicture& picture) const;
 
     std::map<QueueId, Instant> tried_;      // these queues rest, whether they have moved or not
     std::map<GroupId, Instant> disturbed_;  // a queue was coming or going
     QueueId searched_;                      // up to here, for the queues of groups that end
     int wish_ = 0;                          // for more groups (1) or fewer (-1)
     Instant wished_since_;
+    PartPlanning parts_;
     std::vector<std::string> waits_;
 };
 

@@ -54,6 +54,7 @@ void PeerLinks::set_node(const metadata::NodeRecord& record, bool needed) {
         outbox_.set_link(node.id, nullptr);
         reachability_.forget(node.id);
         clock_.forget(node.id);
+        if (options_.observer != nullptr) options_.observer->peer_forgotten(options_.self, node.id);
         handler_.on_link_changed(node.id, raft::LinkChange::lost);
     }
     if (wanted) add_peer(node);

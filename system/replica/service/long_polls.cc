@@ -35,8 +35,14 @@ void LongPolls::receive(PollPtr poll) {
     outdated_.came(poll->request);
     const bool others_wait = polls_.first_of(queue) != 0;
     if (repeats(*poll)) return propose(std::move(poll), false);
+    // Whoever follows up on a question has waited in the line already.
+    if (!poll->question && asked_.followed_up(queue, poll->receive().messages_max)) {
+        wake(queue);
+        if (state().has_ready(queue)) return propose(std::move(poll), false);
+    }
     if (PLANTED(parked_too_late) && state().oldest_sent(queue) == state().time()) return park(std::move(poll));
-    if (state().has_ready(queue) && !others_wait) return propose(std::move(poll), false);
+    const bool has_messages = poll->question ? unasked(queue) : state().has_ready(queue);
+    if (has_messages && !others_wait) return propose(std::move(poll), false);
     if (poll->deadline <= now()) return confirm_empty(std::move(poll));
     park(std::move(poll));
     if (others_wait) wake(queue);
@@ -90,8 +96,7 @@ bool LongPolls::repeats(const Poll& poll) const {
 // True if more messages are ready than commands under way ask for.
 bool LongPolls::unasked(QueueId queue) const {
     if (!state().has_ready(queue)) return false;
-    const auto asked = asked_.find(queue);
-    return (asked == asked_.end() ? 0 : asked->second) < state().counters(queue).ready;
+    return asked_.of(queue) < state().counters(queue).ready;
 }
 
 Error LongPolls::gone(const Poll& poll) const {
@@ -133,8 +138,9 @@ void LongPolls::propose(PollPtr poll, bool reserved) {
     if (std::optional<Error> error = outdated_.why(*poll)) {
         return host_.respond_error(poll->request, poll->command.queue, std::move(*error));
     }
+    if (poll->question) return answer_question(std::move(poll));
     if (PLANTED(receive_before_commit)) host_.deliver(std::make_unique<Poll>(*poll), foreseen(state(), *poll));
-    asked_[poll->command.queue] += poll->receive().messages_max;
+    asked_.proposed(poll->command.queue, poll->receive().messages_max);
     poll->reserved = reserved;
     if (reserved) ++woken_;
     QUERN_ASSERT(woken_ <= env_.tuning.woken_polls_max);
@@ -145,12 +151,19 @@ void LongPolls::propose(PollPtr poll, bool reserved) {
                           });
 }
 
+// The answer is only a hint, so it needs no read barrier.
+void LongPolls::answer_question(PollPtr poll) {
+    const QueueId queue = poll->command.queue;
+    const uint64_t ready = state().counters(queue).ready;
+    poll->ready = std::max<uint64_t>(1, ready - std::min(ready, asked_.of(queue)));
+    asked_.expect(queue, poll->receive().messages_max, now() + env_.tuning.follow_up_time);
+    arm_timer();
+    host_.deliver(std::move(poll), {});
+}
+
 void LongPolls::applied(PollPtr poll, Result<queue::Reply> reply) {
     const QueueId queue = poll->command.queue;
-    const auto asked = asked_.find(queue);
-    QUERN_ASSERT(asked != asked_.end() && asked->second >= poll->receive().messages_max);
-    asked->second -= poll->receive().messages_max;
-    if (asked->second == 0) asked_.erase(asked);
+    asked_.applied(queue, poll->receive().messages_max);
     QUERN_ASSERT(!poll->reserved || woken_ > 0);
     if (poll->reserved && woken_-- == env_.tuning.woken_polls_max) schedule();
     if (!reply) {
@@ -258,6 +271,10 @@ bool LongPolls::end_dropped() {
 
 bool LongPolls::expire() {
     for (size_t n = 0; n < env_.tuning.polls_per_turn; ++n) {
+        if (const QueueId queue = asked_.take_overdue(now(), env_.tuning.question_wait)) {
+            wake(queue);
+            continue;
+        }
         const uint64_t request = polls_.first_due(now());
         if (request == 0) return false;
         confirm_empty(take(request));
@@ -322,7 +339,7 @@ bool LongPolls::wake_some() {
 }
 
 void LongPolls::arm_timer() {
-    deadline_timer_.start_by(polls_.earliest_deadline(), [this] { schedule(); });
+    deadline_timer_.start_by(std::min(polls_.earliest_deadline(), asked_.earliest_end()), [this] { schedule(); });
 }
 
 }  // namespace quern::replica

@@ -7,6 +7,8 @@
 // applied before goes to the log again, whatever is ready and whoever waits: its first answer may hold leases, and it
 // takes nothing new.
 //
+// A question (wire::ReceiveRequest) waits in the same line, but takes nothing and costs no log entry.
+//
 // Work that concerns many polls at once (a lost leader, a dropped queue, a change of permissions, deadlines, many new
 // messages) is done in work(), a slice in each turn of the loop. So no call from outside wakes or answers other polls
 // before it returns, and no turn is long, however many polls are parked.
@@ -24,6 +26,7 @@
 #include "system/replica/service/outdated_polls.h"
 #include "system/replica/service/parked_polls.h"
 #include "system/replica/service/queue_turns.h"
+#include "system/replica/service/spoken_for.h"
 
 namespace quern::replica {
 
@@ -96,6 +99,7 @@ private:
     void park(PollPtr poll);
     void confirm_empty(PollPtr poll);
     void propose(PollPtr poll, bool reserved);
+    void answer_question(PollPtr poll);
     void applied(PollPtr poll, Result<queue::Reply> reply);
     void note_repetitions(const Poll& poll);
     void refused(PollPtr poll, Error error);
@@ -116,8 +120,8 @@ private:
     Env& env_;
     LongPollsHost& host_;
     ParkedPolls polls_;
-    std::map<QueueId, uint64_t> asked_;  // how many messages the commands under way ask for
-    size_t woken_ = 0;                   // how many commands under way have a reserved place
+    SpokenFor asked_;
+    size_t woken_ = 0;  // how many commands under way have a reserved place
     OutdatedPolls outdated_;
     std::set<QueueId> dropped_;
     QueueTurns to_wake_;

@@ -26,6 +26,8 @@ struct Poll {
     CatalogueVersion authorised_at;  // the version at which the permission was judged
     Instant deadline;                // of the wait
     bool reserved = false;           // its command has a place of its own among those that wait for an entry
+    bool question = false;           // it takes nothing, and only wants to hear when messages are ready
+    uint64_t ready = 0;              // the answer to a question
 
     const queue::Receive& receive() const { return std::get<queue::Receive>(command.operation); }
 };

@@ -30,6 +30,7 @@ void QueueService::deliver(PollPtr poll, std::vector<queue::Delivery> deliveries
             if (body.messages.empty() && all_gone(state_, response.queue, deliveries)) {
                 return receive_anew(std::move(poll));
             }
+            body.ready = poll->ready;
             response.body = std::move(body);
             answers_.give_now(poll->request, response);
         }));

@@ -9,10 +9,12 @@ namespace quern::replica {
 namespace {
 
 // The replica ends before its service does, and takes the reads under way with it.
-void give_image(const queue::GroupState& state, GroupReplica& replica, Answers& answers, uint64_t id, QueueId queue) {
+void give_image(const queue::GroupState& state, GroupReplica& replica, Answers& answers, uint64_t id, QueueId queue,
+                Callback<bool()> gone) {
     Result<queue::QueueImageParts> parts = state.image_of(queue);
     if (!parts) return answers.refuse(id, queue, std::move(parts.error()));
-    auto gathered = [&answers, id, queue, head = std::move(parts->head)](std::vector<Result<Buffer>> found) {
+    auto gathered = [&answers, id, queue, head = std::move(parts->head),
+                     unused = parts->unused](std::vector<Result<Buffer>> found) {
         BufferChain image(head);
         for (Result<Buffer>& content : found) {
             if (!content) {
@@ -22,10 +24,10 @@ void give_image(const queue::GroupState& state, GroupReplica& replica, Answers& 
             image.append(std::move(*content));
         }
         wire::Response response = answers.at_now(queue);
-        response.body = wire::QueueImageResponse{image.flatten()};
+        response.body = wire::QueueImageResponse{image.flatten(), unused};
         answers.give(id, std::move(response));
     };
-    replica.bodies().gather(parts->bodies, UserId{}, false, std::move(gathered));
+    replica.bodies().gather(parts->bodies, {UserId{}, nullptr, std::move(gone)}, false, std::move(gathered));
 }
 
 }  // namespace
@@ -47,12 +49,13 @@ void QueueService::handle_catalogue(IncomingRequest call, const wire::Forward& r
                 if (error != nullptr) return respond_error(id, queue, *error);
                 // A later command of the same entry may have opened the queue again.
                 if (state_.closed_by(queue) != move) return respond_error(id, queue, Error(ErrorCode::stale_catalogue));
-                if (awaited(id)) give_image(state_, *replica_, answers_, id, queue);
+                if (awaited(id))
+                    give_image(state_, *replica_, answers_, id, queue, [this, id] { return !awaited(id); });
             };
             return proposals_.submit(std::move(call.base), {}, call.deadline, std::move(sealed));
         }
         case Kind::adopt_queue: {
-            std::optional<Error> refusal = space_.refusal(header.queue);
+            std::optional<Error> refusal = space_.refusal_of_image(header.owner, request.request.size());
             if (request.request.size() > limits::queue_image_bytes_max) {
                 refusal = Error(ErrorCode::over_limit, "the image of the queue is too large");
             }

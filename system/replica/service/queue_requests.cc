@@ -144,6 +144,8 @@ void QueueService::handle_receive(IncomingRequest call, const wire::ReceiveReque
         now() + Duration::milliseconds(PLANTED(endless_wait_overflows) ? wait_ms : std::min(wait_ms, poll_wait_ms_max));
     poll->command = std::move(call.base);
     poll->command.operation = receive;
+    poll->question = request.question;
+    if (poll->question) poll->command.token = {};
     catch_up_.receive(std::move(poll));
 }
 

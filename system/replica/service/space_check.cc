@@ -25,7 +25,15 @@ void SpaceCheck::count_messages() {
 
 std::optional<Error> SpaceCheck::refusal(QueueId queue) const {
     std::optional<Error> full = check_disks();
-    return full ? full : check_shares(queue);
+    const Room room = least_room();
+    if (full || room == Room{}) return full;
+    const queue::Counters held = state_.counters(queue);
+    return check_shares(room, state_.owner(queue), {held.live(), held.live_bytes});
+}
+
+std::optional<Error> SpaceCheck::refusal_of_image(UserId owner, uint64_t bytes) const {
+    std::optional<Error> full = check_disks();
+    return full ? full : check_shares(least_room(), owner, {0, bytes});
 }
 
 std::optional<Error> SpaceCheck::check_disks() const {
@@ -61,19 +69,15 @@ Room SpaceCheck::least_room() const {
 }
 
 // Refuses those who hold most first, when memory or disk run out.
-std::optional<Error> SpaceCheck::check_shares(QueueId queue) const {
-    const Room room = least_room();
-    if (room == Room{}) return std::nullopt;
-    const queue::Counters held = state_.counters(queue);
-    const queue::Usage user =
-        PLANTED(room_shared_by_queue) ? queue::Usage{held.live(), held.live_bytes} : room_.usage(state_.owner(queue));
+std::optional<Error> SpaceCheck::check_shares(const Room& room, UserId owner, queue::Usage held) const {
+    const queue::Usage user = PLANTED(room_shared_by_queue) ? held : room_.usage(owner);
     const char* what = "memory";
     std::optional<ShareTaken> taken;
     if (room.messages != Room::plenty)
-        taken = share_taken(room.messages, user_share_of_memory, user.messages, held.live());
+        taken = share_taken(room.messages, user_share_of_memory, user.messages, held.messages);
     if (!taken && room.disk_bytes != Room::plenty) {
         what = "disk";
-        taken = share_taken(room.disk_bytes, user_share_of_disk, user.bytes, held.live_bytes);
+        taken = share_taken(room.disk_bytes, user_share_of_disk, user.bytes, held.bytes);
     }
     if (!taken) return std::nullopt;
     const char* who = taken->by_user ? "the queues of the same owner use" : "this queue uses";
