@@ -162,6 +162,7 @@ wire::ForwardHeader DataRequest::header() const {
 }
 
 void DataRequest::ask() {
+    if (!check_parts()) return;
     state_ = State::asking;
     auto done = [this](Result<GroupReply> reply) { replied(std::move(reply)); };
     const bool knew = poll_;

@@ -7,6 +7,7 @@
 // Such turns are bounded (see Tuning), and there is a pause before each from the second on. The leader's answer is
 // passed on as it came; only the answer to `status` gets the queue's record added.
 // A first attempt by name whose queue may be newer than the request is not passed on: the client is referred to the id.
+// Nor is a request whose client does not know the queue's parts: it is told them (data_parts.cc).
 //
 // A long poll may wait for days, and permissions may be taken away any number of times meanwhile. Each time it is
 // judged anew (permit_renewals.h), and parked again if the leader sent it back: asking → renewing → asking.
@@ -39,6 +40,7 @@ private:
     std::optional<Error> may_be_another(const Granted& granted) const;
     void refer_to(QueueId queue);
     void ask();
+    bool check_parts();
     void plan_poll();
     wire::ForwardHeader header() const;
     void replied(Result<GroupReply> result);

@@ -21,6 +21,7 @@ struct QueueTarget {
     QueueAttributes attributes;
     UserId owner;
     CatalogueVersion home;
+    std::shared_ptr<const metadata::Parts> parts{};  // null: it has none
 };
 
 class Identity {

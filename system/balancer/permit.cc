@@ -92,14 +92,15 @@ Permit::Decision Permit::judge_queue() {
         return std::nullopt;
     }
     if (!mine(*record) && !(PLANTED(fetched_queue_of_any_account) && fetched_)) return absent();
-    if (!may(ask_.action, record->name.name) && !(PLANTED(permission_by_said_name) && may(ask_.action, ask_.name))) {
+    if (!may(ask_.action, record->whole_name()) && !(PLANTED(permission_by_said_name) && may(ask_.action, ask_.name))) {
         // The cached queue may have been deleted. A read of the user alone does not show that.
         if (!fetched_ && !followed_ && !PLANTED(refusal_from_cache)) return refresh_first();
         return denied();
     }
     const CatalogueVersion seen_at = fetched_ ? fetched_->version : context_.catalogue.cache().version();
-    const QueueTarget target{record->id,         record->group, record->version, seen_at,
-                             record->attributes, record->owner, record->home};
+    QueueTarget target{record->id,    record->group, record->version, seen_at, record->attributes_in_group(),
+                       record->owner, record->home};
+    if (record->parts.version) target.parts = std::make_shared<const metadata::Parts>(record->parts);
     if (cached_user && !fetched_) identity_.remember(target, ask_.action);
     Granted granted = grant_on(target);
     if (ask_.want_record) granted.record = *record;

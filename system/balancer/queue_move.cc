@@ -108,7 +108,7 @@ void QueueMove::tell(GroupId group, Kind kind, CatalogueVersion version, Answere
     forward.header.record_version = version;
     forward.header.authorised_at = as_of_;
     forward.header.kind = kind;
-    forward.header.attributes = record_.attributes;
+    forward.header.attributes = record_.attributes_in_group();
     forward.header.owner = record_.owner;
     forward.header.home = record_.home;
     GroupCall::Options options;
@@ -131,7 +131,10 @@ void QueueMove::sealed(const Error& error, const Answer& answer) {
         return tell(record_.group, Kind::ensure_queue, record_.version, &QueueMove::ensured);
     }
     if (error.code == ErrorCode::over_limit || error.code == ErrorCode::corrupt) return stay(record_.group, error);
-    if (error.code != ErrorCode::ok) return pause();
+    if (error.code != ErrorCode::ok) {
+        if (now() - changed_ < context_.env.tuning.janitor_step_timeout) return pause();
+        return tell(record_.group, Kind::ensure_queue, record_.version, &QueueMove::given_up);
+    }
     BufferChain body(answer.message.head);
     body.append(answer.message.attachments);
     Result<wire::Response> response =
@@ -140,12 +143,22 @@ void QueueMove::sealed(const Error& error, const Answer& answer) {
     if (closed == nullptr || closed->image.empty()) {
         return stay(record_.group, Error(ErrorCode::protocol_error, "its answer is no image of a queue"));
     }
+    if (record_.is_ending()) {
+        return change(
+            metadata::DecideMove{record_.id, record_.move, closed->unused || PLANTED(part_ends_with_messages)});
+    }
     image_ = std::move(closed->image);
     done_at_ = now();
     go_on();
 }
 
 void QueueMove::ensured(const Error& error, const Answer&) { error.code == ErrorCode::ok ? seal() : pause(); }
+
+// The group answers, but its image is too much for its disk or the link. The queue must not stay closed for that.
+void QueueMove::given_up(const Error& error, const Answer&) {
+    if (error.code != ErrorCode::ok) return pause();
+    stay(record_.group, Error(ErrorCode::timed_out, "the image of the queue does not arrive in time"));
+}
 
 void QueueMove::adopted(const Error& error, const Answer&) {
     if (error.code == ErrorCode::ok) return change(metadata::DecideMove{record_.id, record_.move, true});
@@ -159,7 +172,7 @@ void QueueMove::stay(GroupId refuser, const Error& why) {
     refusal_.detail =
         fmt::format("queue {} stays in group {}; group {} says: {}", record_.name.name, record_.group.value,
                     refuser.value, why.detail.empty() ? error_name(why.code) : why.detail);
-    context_.env.log.write(LogLevel::warning, "balancer", refusal_.detail);
+    if (!record_.is_ending()) context_.env.log.write(LogLevel::warning, "balancer", refusal_.detail);
     change(metadata::DecideMove{record_.id, record_.move, false});
 }
 

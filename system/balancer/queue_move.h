@@ -3,6 +3,7 @@
 //
 //   the record says               steps
 //   a move is under way           seal at the queue's group → adopt at the other → decide
+//   a part is to end              seal → decide: it ends if it is unused, else it stays
 //   decided, and a copy is left   open at the queue's group → rest → drop the copy → forget it
 //
 // After a failure it pauses, and reads the record again.
@@ -49,6 +50,7 @@ private:
     void seal() { tell(record_.group, Kind::seal_queue, record_.move, &QueueMove::sealed); }
     void sealed(const Error& error, const Answer& answer);
     void ensured(const Error& error, const Answer&);
+    void given_up(const Error& error, const Answer&);
     void adopted(const Error& error, const Answer&);
     void stay(GroupId refuser, const Error& why);
     void opened(const Error& error, const Answer&);

@@ -57,9 +57,45 @@ protected:
         finish(another_request());
         return nullptr;
     }
-    // Sends an idempotent command to the queue's group. `seen_at` is the catalogue version at which the record was the
-    // newest. → on_group_result(), with code ok when it is done.
+    // Sends an idempotent command to the queue's group, and to those of its other parts. `seen_at` is the catalogue
+    // version at which the record was the newest. → on_group_result(), with code ok when it is done.
     void tell_group(const metadata::QueueRecord& record, CatalogueVersion seen_at, Kind kind) {
+        parts_left_ = record.parts.all;
+        tell_part(record, seen_at, kind, [this] { tell_next_part(); });
+    }
+    // Reads the record of a queue. `then` gets nothing if the queue is forgotten.
+    void read_record(QueueId queue,
+                     Callback<void(const std::optional<metadata::QueueRecord>&, CatalogueVersion)> then) {
+        GroupCall::Options options;
+        options.group = metadata_group;
+        options.deadline = arrived_.deadline;
+        options.payer = identity_.tenant.user;
+        call_.query(options, wire::FindQueueById{queue},
+                    [this, then = std::move(then)](Result<GroupReply> result) mutable {
+                        if (!result) return on_group_result(result.error());
+                        const wire::QueryReply& reply = *result->reply;
+                        if (reply.error.code != ErrorCode::ok) return on_group_result(reply.error);
+                        const auto* answer = std::get_if<wire::QueueAnswer>(&reply.answer);
+                        if (answer == nullptr)
+                            return on_group_result(Error(ErrorCode::protocol_error, "the answer is no record"));
+                        then(answer->record, reply.version);
+                    });
+    }
+    void tell_next_part() {
+        if (parts_left_.size() <= 1) return on_group_result({});
+        const QueueId id = parts_left_.back().id;
+        parts_left_.pop_back();
+        read_record(id, [this](const std::optional<metadata::QueueRecord>& part, CatalogueVersion seen_at) {
+            if (!part) return tell_next_part();
+            if (part->state == metadata::QueueStateKind::active) {
+                return tell_part(*part, seen_at, Kind::ensure_queue, [this] { tell_next_part(); });
+            }
+            tell_part(*part, seen_at, Kind::drop_queue,
+                      [this, dropped = *part] { forget_queue(dropped, [this] { tell_next_part(); }); });
+        });
+    }
+    // `then` runs if it is done.
+    void tell_part(const metadata::QueueRecord& record, CatalogueVersion seen_at, Kind kind, Callback<void()> then) {
         wire::Forward forward;
         forward.header.group = record.group;
         forward.header.queue = record.id;
@@ -67,7 +103,7 @@ protected:
         forward.header.authorised_at = seen_at;
         forward.header.principal = granted().user;
         forward.header.kind = kind;
-        forward.header.attributes = record.attributes;
+        forward.header.attributes = record.attributes_in_group();
         forward.header.home = record.home;
         if (!PLANTED(group_knows_no_owner)) forward.header.owner = record.owner;
         GroupCall::Options options;
@@ -75,9 +111,11 @@ protected:
         options.deadline = arrived_.deadline;
         options.payer = identity_.tenant.user;
         options.mutates = true;
-        call_.forward(options, std::move(forward), [this](const Result<GroupReply>& result) {
-            on_group_result(result ? result->answer.summary.error : result.error());
-        });
+        call_.forward(options, std::move(forward),
+                      [this, then = std::move(then)](const Result<GroupReply>& result) mutable {
+                          const Error& error = result ? result->answer.summary.error : result.error();
+                          error.code == ErrorCode::ok ? then() : on_group_result(error);
+                      });
     }
     virtual void on_group_result(const Error& error) = 0;
     // Removes the record of a dropped queue. `then` runs whether this succeeds or not: if not, the janitor does it
@@ -114,6 +152,7 @@ protected:
 
 private:
     std::unique_ptr<Mover::Wait> copy_wait_;
+    std::vector<metadata::Parts::Part> parts_left_;
 };
 
 class CreateQueue final : public QueueChange {
@@ -185,23 +224,12 @@ private:
         if (error.code == ErrorCode::ok) return finish_with(record_);
         // The group has dropped some queue since the record was seen. Only the catalogue knows whether it was this one.
         const bool stale = error.code == ErrorCode::stale_catalogue;
-        if (stale && ++reads_ <= context_.env.tuning.change_corrections_max) return read_record();
-        finish_unconfirmed(error);
-    }
-    void read_record() {
-        GroupCall::Options options;
-        options.group = metadata_group;
-        options.deadline = arrived_.deadline;
-        options.payer = identity_.tenant.user;
-        call_.query(options, wire::FindQueueById{record_.id}, [this](Result<GroupReply> result) {
-            if (!result) return finish_unconfirmed(result.error());
-            const wire::QueryReply& reply = *result->reply;
-            const auto* answer = std::get_if<wire::QueueAnswer>(&reply.answer);
-            if (reply.error.code != ErrorCode::ok || answer == nullptr) return finish_unconfirmed(reply.error);
+        if (!stale || ++reads_ > context_.env.tuning.change_corrections_max) return finish_unconfirmed(error);
+        read_record(record_.id, [this](const std::optional<metadata::QueueRecord>& record, CatalogueVersion seen_at) {
             // A forgotten queue is gone from its group. One that is being deleted may still take messages there.
-            if (!answer->record) return finish_with(record_);
-            const bool deleting = answer->record->state == metadata::QueueStateKind::deleting;
-            tell_group(*answer->record, reply.version, deleting ? Kind::drop_queue : Kind::ensure_queue);
+            if (!record) return finish_with(record_);
+            const bool deleting = record->state == metadata::QueueStateKind::deleting;
+            tell_group(*record, seen_at, deleting ? Kind::drop_queue : Kind::ensure_queue);
         });
     }
     void finish_unconfirmed(const Error& error) {
