@@ -7,6 +7,7 @@
 #include "system/base/client_limits.h"
 #include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
+#include "system/client/parted_call.h"
 
 namespace quern::client {
 
@@ -38,6 +39,7 @@ Call::Call(CallContext& context, uint64_t id, wire::Request request, BufferChain
     begun_ = troubled_since_ = context_.env().clock.now();
     deadline_ = begun_ + timeout_ + poll_wait();
     request_.token = {};
+    by_id_ = static_cast<bool>(request_.queue);
 }
 
 Call::~Call() {
@@ -117,7 +119,8 @@ void Call::restamp() {
 
 void Call::attempt() {
     const Instant now = context_.env().clock.now();
-    if (now >= last_moment()) return deadline_passed();
+    // This may be inside the call that began it, where no callback may run.
+    if (now >= last_moment()) return timer_.start(now, [this] { deadline_passed(); });
     const Links::Choice choice = context_.links().choose(options_.endpoint);
     if (choice.link == nullptr) {
         timer_.start(last_moment(), [this] { deadline_passed(); });
@@ -209,7 +212,7 @@ bool Call::may_pass(ErrorCode code) const {
 }
 
 void Call::on_error_response(wire::Response response) {
-    if (ask_by_id(response)) return;
+    if (ask_by_id(response) || take_parts(response)) return;
     const Error& error = response.error;
     // Where a disk or the memory is full, it is of no use to hear that the last balancer asked was busy or cut off, or
     // that the session has ended during the wait.
@@ -247,6 +250,8 @@ void Call::on_error_response(wire::Response response) {
         response.error.outcome = outcome_.honest(Outcome::unknown);
         return finish(std::move(response));
     }
+    if (postponed_ && error.code == ErrorCode::over_limit && !outcome_.in_doubt())
+        return go_on_in_parts(postponed_->told);
     if (ask_by_name(response)) return;
     if (may_pass(error.code) && error.outcome == Outcome::not_applied) {
         // The request came too late because its expiry was made from an old time. The answer brought a newer one. Where
@@ -291,6 +296,7 @@ bool Call::ask_by_name(const wire::Response& response) {
     context_.queue_ids().forget(request_.queue_name);
     if (outcome_.in_doubt()) return false;
     id_from_cache_ = false;
+    request_.parts_known = {};
     refusal_ = {};
     troubled_since_ = context_.env().clock.now();  // a balancer has taken it, and a poll may have waited there
     request_.queue = {};
@@ -298,6 +304,54 @@ bool Call::ask_by_name(const wire::Response& response) {
     shorten_wait(troubled_since_);
     attempt();
     return true;
+}
+
+// Handles the answer that the queue has other parts than the request knew of. Returns false for any other answer.
+bool Call::take_parts(wire::Response& response) {
+    const auto* told = std::get_if<wire::PartsResponse>(&response.body);
+    if (response.error.code != ErrorCode::parts_changed || told == nullptr || !goes_to_parts(request_.operation))
+        return false;
+    outcome_.attempt_ended(response.error.outcome);
+    troubled_since_ = context_.env().clock.now();  // a balancer has taken it, and a poll may have waited there
+    if (!by_id_ && !outcome_.in_doubt()) {
+        go_on_in_parts(*told);
+        return true;
+    }
+    if (const auto known = context_.known_parts().find(told->parts.all.front().id)) known->learn(*told);
+    const bool is_send = std::holds_alternative<wire::SendRequest>(request_.operation);
+    const bool needs_one_part = by_id_ || is_send || std::holds_alternative<wire::ReceiveRequest>(request_.operation);
+    if (!needs_one_part || (is_send && !outcome_.in_doubt() && told->parts.is_closing(response.queue))) {
+        response.error.outcome = outcome_.honest(Outcome::not_applied);
+        response.error.detail = is_send ? "the part closes" : "the queue has got parts meanwhile; ask again";
+        response.error.advises = true;
+        finish(std::move(response));
+        return true;
+    }
+    // What may have been done to this part must not be done again to another one.
+    request_.queue = response.queue;
+    auto* receive = std::get_if<wire::ReceiveRequest>(&request_.operation);
+    if (receive != nullptr && !by_id_ && !postponed_) {
+        postponed_ = std::make_unique<Postponed>(Postponed{*told, std::exchange(receive->wait_ms, 0)});
+    }
+    if (std::exchange(request_.parts_known, told->parts.version) < told->parts.version) {
+        shorten_wait(troubled_since_);
+        attempt();
+    } else {
+        retry(response.error);
+    }
+    return true;
+}
+
+void Call::go_on_in_parts(const wire::PartsResponse& told) {
+    const Instant now = context_.env().clock.now();
+    const std::unique_ptr<Call> self = context_.end(*this);
+    context_.tokens().end(std::exchange(request_.token, {}));
+    auto* receive = std::get_if<wire::ReceiveRequest>(&request_.operation);
+    if (postponed_) receive->wait_ms = postponed_->wait_ms;
+    if (receive != nullptr && receive->wait_ms > 0) shorten_wait(now);
+    request_.queue = {};
+    options_.timeout = std::max(Duration::milliseconds(1), last_moment() - now);
+    context_.call_in_parts(id_, {request_, contents_, std::move(done_), options_}, told);
 }
 
 // --- retries ------------------------------------------------------------------------------------------
@@ -366,9 +420,13 @@ void Call::refused(const Error& reason) {
 
 void Call::succeed(wire::Response response) {
     if (retries_ > 0) context_.budget().retried_call_succeeded();
+    const auto* received = std::get_if<wire::ReceiveResponse>(&response.body);
+    if (postponed_ && received != nullptr && received->messages.empty()) return go_on_in_parts(postponed_->told);
     QueueIds& ids = context_.queue_ids();
     if (std::holds_alternative<wire::DeleteQueueRequest>(request_.operation)) {
         ids.forget(request_.queue_name);
+    } else if (request_.parts_known) {
+        if (const auto known = context_.known_parts().find(response.queue)) known->confirm(request_.parts_known);
     } else {
         ids.learn(request_.queue_name, response.queue);
     }

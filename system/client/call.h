@@ -11,6 +11,7 @@
 #include "system/base/cluster_time_estimate.h"
 #include "system/base/retry_budget.h"
 #include "system/client/call_outcome.h"
+#include "system/client/known_parts.h"
 #include "system/client/links.h"
 #include "system/client/options.h"
 #include "system/client/queue_ids.h"
@@ -31,6 +32,7 @@ public:
     virtual Links& links() = 0;
     virtual Tokens& tokens() = 0;
     virtual QueueIds& queue_ids() = 0;
+    virtual KnownParts& known_parts() = 0;
     virtual RetryBudget& budget() = 0;
     virtual ClusterTimeEstimate& cluster_time() = 0;
     virtual size_t calls_under_way() const = 0;
@@ -39,6 +41,8 @@ public:
     virtual void wait_for_link(Call& call) = 0;
     // Removes a call that is over, and returns it.
     virtual std::unique_ptr<Call> end(Call& call) = 0;
+    // Goes on with a call under its id, now that its queue is known to have these parts.
+    virtual void call_in_parts(uint64_t id, Asked asked, const wire::PartsResponse& told) = 0;
 };
 
 class Call {
@@ -76,6 +80,8 @@ private:
     bool may_pass(ErrorCode code) const;
     bool ask_by_id(const wire::Response& response);
     bool ask_by_name(const wire::Response& response);
+    bool take_parts(wire::Response& response);
+    void go_on_in_parts(const wire::PartsResponse& told);
     void retry(const Error& why);
     void on_retry_due();
     const Error& reason() const;
@@ -98,6 +104,13 @@ private:
     Instant attempted_;
     bool hurried_ = false;  // the present attempt has much less time than one usually has
     CallOutcome outcome_;
+    // A receive by name was in doubt when it heard of parts. It waits at all of them, if its own has nothing for it.
+    struct Postponed {
+        wire::PartsResponse told;
+        int64_t wait_ms = 0;
+    };
+    std::unique_ptr<Postponed> postponed_;
+    bool by_id_ = false;          // the caller gave an id, so this call is for that part alone
     bool id_from_cache_ = false;  // the caller gave a name; the id is from the client's cache or a balancer's
     QueueId referred_to_;         // the id that a balancer last told it to use
     size_t retries_ = 0;

@@ -40,13 +40,22 @@ Client::Impl::Impl(Env& env, Options options)
       options_(std::move(options)),
       tokens_(env.entropy),
       queue_ids_(options_.queue_ids_max),
+      known_parts_(options_.queue_ids_max),
       links_(env, options_, *this) {}
+
+// Calls use the other members.
+Client::Impl::~Impl() {
+    ending_ = true;
+    parted_.clear();
+    known_parts_.clear();
+    calls_.clear();
+}
 
 Result<void> Client::Impl::admit(const wire::Request& request, size_t bytes) const {
     const auto over = [](ErrorCode code, const char* what, size_t limit, size_t actual) {
         return fail(Error(code, what, static_cast<int64_t>(limit), static_cast<int64_t>(actual)));
     };
-    if (calls_.size() >= options_.calls_max) {
+    if (std::max(calls_.size(), request.queue ? 0 : parted_.size()) >= options_.calls_max) {
         return over(ErrorCode::overloaded, "too many calls are under way in this client", options_.calls_max,
                     calls_.size() + 1);
     }
@@ -72,20 +81,54 @@ Client::CallId Client::Impl::begin(wire::Request request, BufferChain contents, 
             [error = std::move(admitted.error()), done = std::move(done)]() mutable { done(fail(error)); }));
         return 0;
     }
-    content_bytes_ += contents.size();
-    budget_.call_begun();
     const CallId id = next_id_++;
-    auto& slot = calls_[id];
-    slot = std::make_unique<Call>(static_cast<CallContext&>(*this), id, std::move(request), std::move(contents),
-                                  std::move(done), options);
-    // Attempts end in callbacks from the loop, never here. So the first one needs no post.
-    slot->start();
+    std::shared_ptr<QueueParts> queue;
+    if (!known_parts_.empty() && !request.queue && goes_to_parts(request.operation)) {
+        queue = known_parts_.find(queue_ids_.find(request.queue_name));
+    }
+    Asked asked{std::move(request), std::move(contents), std::move(done), options};
+    queue && queue->parts().version ? start_parted(id, std::move(asked), queue) : start_call(id, std::move(asked));
     return id;
 }
 
+void Client::Impl::start_call(CallId id, Asked asked) {
+    content_bytes_ += asked.contents.size();
+    budget_.call_begun();
+    auto& slot = calls_[id];
+    slot = std::make_unique<Call>(static_cast<CallContext&>(*this), id, std::move(asked.request),
+                                  std::move(asked.contents), std::move(asked.done), asked.options);
+    // Attempts end in callbacks from the loop, never here. So the first one needs no post.
+    slot->start();
+}
+
+void Client::Impl::start_parted(CallId id, Asked asked, std::shared_ptr<QueueParts> queue) {
+    (parted_[id] = make_parted_call(*this, id, std::move(queue), std::move(asked)))->go_on();
+}
+
+void Client::Impl::call_in_parts(uint64_t id, Asked asked, const wire::PartsResponse& told) {
+    std::shared_ptr<QueueParts> queue = known_parts_.add(*this, asked.request.queue_name, told);
+    queue_ids_.learn(asked.request.queue_name, queue->id());
+    start_parted(id, std::move(asked), std::move(queue));
+}
+
+uint64_t Client::Impl::call_part(Asked asked) {
+    if (ending_) return 0;
+    return begin(std::move(asked.request), std::move(asked.contents), std::move(asked.done), asked.options);
+}
+
+std::unique_ptr<PartedCall> Client::Impl::end_parted(uint64_t id) { return std::move(parted_.extract(id).mapped()); }
+
+void Client::Impl::call_by_name(uint64_t id, Asked asked) {
+    queue_ids_.forget(asked.request.queue_name);
+    start_call(id, std::move(asked));
+}
+
 void Client::Impl::cancel(CallId id) {
-    const auto found = calls_.find(id);
-    if (found != calls_.end()) end(*found->second);
+    if (const auto found = calls_.find(id); found != calls_.end()) {
+        end(*found->second);
+    } else if (!ending_ && parted_.contains(id)) {
+        end_parted(id);
+    }
 }
 
 std::unique_ptr<Call> Client::Impl::end(Call& call) {
@@ -130,7 +173,7 @@ Client::CallId Client::call(wire::Request request, BufferChain contents, Done<wi
 
 void Client::cancel(CallId call) { impl_->cancel(call); }
 
-size_t Client::calls_under_way() const { return impl_->calls_under_way(); }
+size_t Client::calls_under_way() const { return std::max(impl_->calls_under_way(), impl_->parted_.size()); }
 ClusterTime Client::cluster_time() const {
     if (!impl_->cluster_time_.known()) return {};
     return impl_->cluster_time_.at(impl_->env_.clock.now());

@@ -10,6 +10,7 @@
 //    only reads) it is not repeated.
 //  - Retries beyond a call's first are paid from a budget when many calls are under way
 //    (base/retry_budget.h).
+// A call by name reaches all parts of its queue (parted_call.h); a call by id reaches that part alone.
 // An error of the server comes as Response::error. A local error comes as the Result's error. Its outcome is
 // not_applied only if no attempt can have taken effect, otherwise unknown.
 #pragma once

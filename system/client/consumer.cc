@@ -8,7 +8,8 @@ Consumer::Consumer(Client& client, ConsumerOptions options, ConsumerHandler& han
     : client_(client),
       options_(std::move(options)),
       handler_(handler),
-      leases_(client, options_.queue, options_.extend_leases, [this](MessageSeq seq, ErrorCode) { lease_lost(seq); }),
+      leases_(client, options_.queue, options_.extend_leases,
+              [this](queue::MessageId id, ErrorCode) { lease_lost(id); }),
       pause_timer_(client.env().timers),
       delete_timer_(client.env().timers) {
     QUERN_ASSERT(options_.messages_held_max > 0 && options_.receive_messages_max > 0);
@@ -72,7 +73,7 @@ void Consumer::deliver(std::vector<wire::ReceivedMessage> messages) {
     // The handler may destroy this object; each message is handed over in a turn of its own.
     for (wire::ReceivedMessage& message : messages) {
         client_.env().loop.post(guard_.wrap([this, message = std::move(message)] {
-            if (leases_.holds(message.seq)) handler_.on_message(*this, message);
+            if (leases_.holds(id_of(message))) handler_.on_message(*this, message);
         }));
     }
     if (late == 0) return;
@@ -82,17 +83,17 @@ void Consumer::deliver(std::vector<wire::ReceivedMessage> messages) {
     handler_.on_error(*this, error);
 }
 
-void Consumer::lease_lost(MessageSeq seq) {
+void Consumer::lease_lost(queue::MessageId id) {
     poll_more();
-    handler_.on_lease_lost(*this, seq);  // may destroy this object
+    handler_.on_lease_lost(*this, id);  // may destroy this object
 }
 
 // --- finishing ----------------------------------------------------------------------------------------
 
-void Consumer::done(MessageSeq seq) {
-    const std::optional<wire::ReceiptBytes> receipt = leases_.release(seq);
+void Consumer::done(queue::MessageId id) {
+    const std::optional<wire::ReceiptBytes> receipt = leases_.release(id);
     if (!receipt) return;
-    to_delete_.emplace(seq, *receipt);
+    to_delete_.emplace(id, *receipt);
     if (to_delete_.size() >= options_.delete_batch_max) {
         send_deletes();
     } else if (!delete_timer_.pending()) {
@@ -101,23 +102,27 @@ void Consumer::done(MessageSeq seq) {
     poll_more();
 }
 
+// Each part gets a request of its own, so that one which does not answer holds up no other.
 void Consumer::send_deletes() {
     delete_timer_.cancel();
-    std::vector<MessageSeq> seqs;
-    std::vector<wire::ReceiptBytes> receipts;
-    for (const auto& [seq, receipt] : std::exchange(to_delete_, {})) {
-        seqs.push_back(seq);
-        receipts.push_back(receipt);
+    while (!to_delete_.empty()) {
+        const QueueId part = to_delete_.begin()->first.queue;
+        std::vector<queue::MessageId> ids;
+        std::vector<wire::ReceiptBytes> receipts;
+        for (auto at = to_delete_.begin(); at != to_delete_.end() && at->first.queue == part;
+             at = to_delete_.erase(at)) {
+            ids.push_back(at->first);
+            receipts.push_back(at->second);
+        }
+        client_.delete_messages(options_.queue, std::move(receipts),
+                                guard_.wrap([this, ids = std::move(ids)](Result<std::vector<ErrorCode>> results) {
+                                    deleted(ids, std::move(results));
+                                }));
     }
-    if (seqs.empty()) return;
-    client_.delete_messages(options_.queue, std::move(receipts),
-                            guard_.wrap([this, seqs = std::move(seqs)](Result<std::vector<ErrorCode>> results) {
-                                deleted(seqs, std::move(results));
-                            }));
 }
 
-void Consumer::deleted(const std::vector<MessageSeq>& seqs, Result<std::vector<ErrorCode>> results) {
-    for (size_t i = 0; i < seqs.size(); ++i) {
+void Consumer::deleted(const std::vector<queue::MessageId>& ids, Result<std::vector<ErrorCode>> results) {
+    for (size_t i = 0; i < ids.size(); ++i) {
         Result<void> one;
         if (!results) {
             one = fail(results.error());
@@ -125,12 +130,12 @@ void Consumer::deleted(const std::vector<MessageSeq>& seqs, Result<std::vector<E
             one = fail((*results)[i]);
         }
         client_.env().loop.post(
-            guard_.wrap([this, seq = seqs[i], one = std::move(one)] { handler_.on_deleted(*this, seq, one); }));
+            guard_.wrap([this, id = ids[i], one = std::move(one)] { handler_.on_deleted(*this, id, one); }));
     }
 }
 
-void Consumer::give_back(MessageSeq seq) {
-    const std::optional<wire::ReceiptBytes> receipt = leases_.release(seq);
+void Consumer::give_back(queue::MessageId id) {
+    const std::optional<wire::ReceiptBytes> receipt = leases_.release(id);
     if (!receipt) return;
     // Nobody waits for the result. If this fails, the message is ready when its lease ends.
     client_.change_visibility(options_.queue, {{*receipt, 0}}, [](Result<std::vector<ErrorCode>>) {});

@@ -38,9 +38,9 @@ public:
     // Handles a message. It may call anything on the consumer, and may destroy it.
     virtual void on_message(Consumer& consumer, const wire::ReceivedMessage& message) = 0;
     // Reports that a message's lease ended before done() or give_back().
-    virtual void on_lease_lost(Consumer&, MessageSeq) {}
+    virtual void on_lease_lost(Consumer&, queue::MessageId) {}
     // Reports that a message was deleted (ok), or that its delete failed. Then the message may come again.
-    virtual void on_deleted(Consumer&, MessageSeq, const Result<void>&) {}
+    virtual void on_deleted(Consumer&, queue::MessageId, const Result<void>&) {}
     // Reports that a receive failed. It is repeated after a pause. Also reports messages that came too late.
     virtual void on_error(Consumer&, const Error&) {}
 };
@@ -57,9 +57,9 @@ public:
     // Ends receiving, also polls under way. A message that is handed out just then is ready again when its lease ends.
     // Messages that are held may still be finished.
     void stop();
-    // Messages that are not held (already done, or lease lost) are ignored by both.
-    void done(MessageSeq seq);
-    void give_back(MessageSeq seq);
+    // Messages that are not held (already done, or lease lost) are ignored by both. id_of() names a message.
+    void done(queue::MessageId id);
+    void give_back(queue::MessageId id);
     size_t held() const { return leases_.size(); }
 
 private:
@@ -67,8 +67,8 @@ private:
     void received(uint64_t poll, Result<wire::ReceiveResponse> response);
     void deliver(std::vector<wire::ReceivedMessage> messages);
     void send_deletes();
-    void deleted(const std::vector<MessageSeq>& seqs, Result<std::vector<ErrorCode>> results);
-    void lease_lost(MessageSeq seq);
+    void deleted(const std::vector<queue::MessageId>& ids, Result<std::vector<ErrorCode>> results);
+    void lease_lost(queue::MessageId id);
 
     Client& client_;
     ConsumerOptions options_;
@@ -79,10 +79,10 @@ private:
         uint32_t asked = 0;
     };
     uint64_t next_poll_ = 1;
-    std::map<uint64_t, Poll> polls_;                           // under way
-    size_t asked_ = 0;                                         // how many messages the polls may bring
-    Leases leases_;                                            // of the messages that are held
-    std::multimap<MessageSeq, wire::ReceiptBytes> to_delete_;  // a message may have come again meanwhile
+    std::map<uint64_t, Poll> polls_;                                 // under way
+    size_t asked_ = 0;                                               // how many messages the polls may bring
+    Leases leases_;                                                  // of the messages that are held
+    std::multimap<queue::MessageId, wire::ReceiptBytes> to_delete_;  // a message may have come again meanwhile
     OwnedTimer pause_timer_;
     OwnedTimer delete_timer_;
     LifeGuard guard_;

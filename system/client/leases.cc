@@ -20,7 +20,7 @@ Leases::Leases(Client& client, std::string queue, bool extend, Lost lost)
 
 bool Leases::outdated(const wire::ReceivedMessage& message) const {
     if (message.leased_until.plus_ms(way_ms_max) < client_.cluster_time()) return true;
-    const auto held = held_.find(message.seq);
+    const auto held = held_.find(id_of(message));
     return held != held_.end() && held->second.receive_count > message.receive_count &&
            held->second.until >= message.leased_until;
 }
@@ -36,7 +36,7 @@ void Leases::follow_client() {
     const Instant local = client_.env().clock.now();
     const ClusterTime now = client_.cluster_time();
     const int64_t step_ms = std::min<int64_t>(0, now.ms - at_delivery_.at(local).ms);
-    for (auto& [seq, held] : held_) {
+    for (auto& [id, held] : held_) {
         held.until = held.until.plus_ms(step_ms);
         held.extend_at = held.extend_at.plus_ms(step_ms);
         if (held.extending) held.extending = held.extending->plus_ms(step_ms);
@@ -50,25 +50,25 @@ void Leases::hold(const std::vector<wire::ReceivedMessage>& messages) {
     follow_client();
     const ClusterTime now = time();
     for (const wire::ReceivedMessage& message : messages) {
-        if (holds(message.seq) && outdated(message)) continue;
+        if (holds(id_of(message)) && outdated(message)) continue;
         const ClusterTime until = message.leased_until;
         const ClusterTime from = std::min(now, until);
-        held_[message.seq] = {message.receipt, std::max<int64_t>(1, until.ms - from.ms), middle(from, until), until,
-                              message.receive_count};
+        held_[id_of(message)] = {message.receipt, std::max<int64_t>(1, until.ms - from.ms), middle(from, until), until,
+                                 message.receive_count};
     }
     arm_timer();
 }
 
-std::optional<wire::ReceiptBytes> Leases::release(MessageSeq seq) {
-    const auto found = held_.find(seq);
+std::optional<wire::ReceiptBytes> Leases::release(queue::MessageId id) {
+    const auto found = held_.find(id);
     if (found == held_.end()) return std::nullopt;
     const wire::ReceiptBytes receipt = found->second.receipt;
     held_.erase(found);
     return receipt;
 }
 
-void Leases::release(MessageSeq seq, const wire::ReceiptBytes& receipt) {
-    const auto found = held_.find(seq);
+void Leases::release(queue::MessageId id, const wire::ReceiptBytes& receipt) {
+    const auto found = held_.find(id);
     if (found != held_.end() && found->second.receipt == receipt) held_.erase(found);
 }
 
@@ -79,7 +79,7 @@ ClusterTime Leases::due_time(const Held& held) const {
 
 void Leases::arm_timer() {
     ClusterTime earliest = ClusterTime::never();
-    for (const auto& [seq, held] : held_) earliest = std::min(earliest, due_time(held));
+    for (const auto& [id, held] : held_) earliest = std::min(earliest, due_time(held));
     if (earliest == ClusterTime::never()) return timer_.cancel();
     const int64_t left_ms = std::max<int64_t>(1, earliest.ms - time().ms);
     timer_.start(client_.env().clock.now() + Duration::milliseconds(left_ms), [this] { due(); });
@@ -87,33 +87,38 @@ void Leases::arm_timer() {
 
 void Leases::due() {
     const ClusterTime now = time();
-    std::vector<std::pair<MessageSeq, ErrorCode>> ended;
-    std::vector<MessageSeq> to_extend;
-    for (auto& [seq, held] : held_) {
+    std::vector<std::pair<queue::MessageId, ErrorCode>> ended;
+    std::vector<queue::MessageId> to_extend;
+    for (auto& [id, held] : held_) {
         if (held.until <= now) {
-            ended.emplace_back(seq, held.refused);
+            ended.emplace_back(id, held.refused);
         } else if (due_time(held) <= now) {
             held.extending = now;
-            to_extend.push_back(seq);
+            to_extend.push_back(id);
         }
     }
-    for (const auto& [seq, refused] : ended) {
-        held_.erase(seq);
-        client_.env().loop.post(guard_.wrap([this, seq = seq, refused = refused] { lost_(seq, refused); }));
+    for (const auto& [id, refused] : ended) {
+        held_.erase(id);
+        client_.env().loop.post(guard_.wrap([this, id = id, refused = refused] { lost_(id, refused); }));
     }
-    for (size_t at = 0; at < to_extend.size(); at += limits::batch_entries_max) {
-        const size_t end = std::min(to_extend.size(), at + limits::batch_entries_max);
-        extend({to_extend.begin() + static_cast<ptrdiff_t>(at), to_extend.begin() + static_cast<ptrdiff_t>(end)});
+    // Each part gets requests of its own, so that one which does not answer costs the others no lease.
+    std::vector<queue::MessageId> batch;
+    for (const queue::MessageId& id : to_extend) {
+        if (!batch.empty() && (batch.size() == limits::batch_entries_max || batch[0].queue != id.queue)) {
+            extend(std::exchange(batch, {}));
+        }
+        batch.push_back(id);
     }
+    if (!batch.empty()) extend(batch);
     arm_timer();
 }
 
-void Leases::extend(const std::vector<MessageSeq>& seqs) {
+void Leases::extend(const std::vector<queue::MessageId>& ids) {
     std::vector<wire::ChangeVisibilityRequest::Entry> entries;
     std::vector<Asked> asked;
-    for (const MessageSeq seq : seqs) {
-        const Held& held = held_.at(seq);
-        asked.push_back({seq, held.receipt});
+    for (const queue::MessageId id : ids) {
+        const Held& held = held_.at(id);
+        asked.push_back({id, held.receipt});
         entries.push_back({held.receipt, held.length_ms});
     }
     client_.change_visibility(queue_, std::move(entries),
@@ -124,7 +129,7 @@ void Leases::extend(const std::vector<MessageSeq>& seqs) {
 
 void Leases::extended(const std::vector<Asked>& asked, Result<std::vector<ErrorCode>> results) {
     for (size_t i = 0; i < asked.size(); ++i) {
-        const auto found = held_.find(asked[i].seq);
+        const auto found = held_.find(asked[i].id);
         if (found == held_.end() || !found->second.extending) continue;
         if (found->second.receipt != asked[i].receipt) continue;  // the message has come again, with another lease
         const ClusterTime asked_at = *std::exchange(found->second.extending, std::nullopt);

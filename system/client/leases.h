@@ -15,10 +15,15 @@
 
 namespace quern::client {
 
+// The parts of a queue number their messages by themselves, so a number alone names none.
+inline queue::MessageId id_of(const wire::ReceivedMessage& message) {
+    return {queue::queue_of_receipt(message.receipt), message.seq};
+}
+
 class Leases {
 public:
     // Gets the message, and why its lease could not be extended; ok: no extension was refused.
-    using Lost = Callback<void(MessageSeq, ErrorCode)>;
+    using Lost = Callback<void(queue::MessageId, ErrorCode)>;
     // `lost` runs from the loop, and may destroy this object. `client` outlives it.
     Leases(Client& client, std::string queue, bool extend, Lost lost);
 
@@ -28,10 +33,10 @@ public:
     void hold(const std::vector<wire::ReceivedMessage>& messages);
     // Stops keeping the lease, and returns its receipt. Returns nothing if the message is not held, or its lease was
     // lost.
-    std::optional<wire::ReceiptBytes> release(MessageSeq seq);
+    std::optional<wire::ReceiptBytes> release(queue::MessageId id);
     // Stops keeping the lease, if the message is still held by this receipt. It may have come again since.
-    void release(MessageSeq seq, const wire::ReceiptBytes& receipt);
-    bool holds(MessageSeq seq) const { return held_.contains(seq); }
+    void release(queue::MessageId id, const wire::ReceiptBytes& receipt);
+    bool holds(queue::MessageId id) const { return held_.contains(id); }
     size_t size() const { return held_.size(); }
 
 private:
@@ -46,14 +51,14 @@ private:
     };
     // Names the lease that an extension was asked for.
     struct Asked {
-        MessageSeq seq;
+        queue::MessageId id;
         wire::ReceiptBytes receipt{};
     };
     ClusterTime time() const;
     void follow_client();
     void arm_timer();
     void due();
-    void extend(const std::vector<MessageSeq>& seqs);
+    void extend(const std::vector<queue::MessageId>& ids);
     void extended(const std::vector<Asked>& asked, Result<std::vector<ErrorCode>> results);
     void take(Held& held, ClusterTime asked_at, ErrorCode result) const;
     ClusterTime due_time(const Held& held) const;
@@ -62,7 +67,7 @@ private:
     const std::string queue_;
     const bool extend_;
     Lost lost_;
-    std::map<MessageSeq, Held> held_;
+    std::map<queue::MessageId, Held> held_;
     ClusterTimeEstimate at_delivery_;  // the client's estimate when messages came last
     OwnedTimer timer_;
     LifeGuard guard_;

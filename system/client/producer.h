@@ -2,8 +2,8 @@
 // and each message has its own callback. Everything is bounded: at a bound send() refuses, and the callback of
 // on_room() runs when there is room again.
 //
-// If more than one batch is under way (batches_under_way_max), messages may be stored in another order than they were
-// sent.
+// If more than one batch is under way (batches_under_way_max), or the queue has parts, messages may be received in
+// another order than they were sent.
 #pragma once
 
 #include <deque>

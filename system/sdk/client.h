@@ -123,7 +123,7 @@ public:
     Result<std::string> send(const std::string& queue, std::string_view body);
     void send(const std::string& queue, std::string_view body, Callback<std::string> callback);
     // Sends any number of messages in this order, and returns a result for each. If the cluster cannot be reached,
-    // the rest is not tried.
+    // the rest is not tried. In a queue with parts, order holds only within each part.
     std::vector<Result<std::string>> send_all(const std::string& queue, const std::vector<std::string>& bodies);
 
     // Returns one or more messages (up to 1,000), or none if none came in time.

@@ -77,7 +77,7 @@ void Engine::receive(const std::string& queue, wire::ReceiveRequest receive, Don
 
 void Engine::hold(const std::string& queue, const std::vector<wire::ReceivedMessage>& messages) {
     // Nothing to report: client.h says what each call for the message returns once its lease has ended.
-    const auto lost = [this, queue](MessageSeq, ErrorCode) {
+    const auto lost = [this, queue](queue::MessageId, ErrorCode) {
         const auto found = leases_.find(queue);
         if (found != leases_.end() && found->second.size() == 0) leases_.erase(found);
     };
@@ -87,7 +87,7 @@ void Engine::hold(const std::string& queue, const std::vector<wire::ReceivedMess
 void Engine::let_go(const Delivery& delivery) {
     const auto found = leases_.find(delivery.queue);
     if (found == leases_.end()) return;
-    found->second.release(delivery.seq, delivery.receipt);
+    found->second.release({queue::queue_of_receipt(delivery.receipt), delivery.seq}, delivery.receipt);
     if (found->second.size() == 0) leases_.erase(found);
 }
 
@@ -95,18 +95,19 @@ void Engine::let_go(const Delivery& delivery) {
 
 void Engine::finish(const Delivery& delivery, Done<void> done) {
     let_go(delivery);
-    Deletes& deletes = deletes_[delivery.queue];
+    const Part part{delivery.queue, queue::queue_of_receipt(delivery.receipt)};
+    Deletes& deletes = deletes_[part];
     deletes.receipts.push_back(delivery.receipt);
     deletes.done.push_back(std::move(done));
-    if (deletes.receipts.size() == limits::batch_entries_max) return delete_gathered(delivery.queue);
+    if (deletes.receipts.size() == limits::batch_entries_max) return delete_gathered(part);
     if (deletes.receipts.size() > 1) return;
-    env_.loop.post(guard_.wrap([this, queue = delivery.queue] { delete_gathered(queue); }));
+    env_.loop.post(guard_.wrap([this, part] { delete_gathered(part); }));
 }
 
-void Engine::delete_gathered(const std::string& queue) {
-    auto gathered = deletes_.extract(queue);
+void Engine::delete_gathered(const Part& part) {
+    auto gathered = deletes_.extract(part);
     if (gathered.empty()) return;  // they filled a request before the turn ended
-    client_.delete_messages(queue, std::move(gathered.mapped().receipts),
+    client_.delete_messages(part.first, std::move(gathered.mapped().receipts),
                             [done = std::move(gathered.mapped().done)](Result<std::vector<ErrorCode>> results) mutable {
                                 for (size_t i = 0; i < done.size(); ++i) {
                                     if (!results) {

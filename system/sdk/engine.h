@@ -51,12 +51,13 @@ public:
     void change_lease(const Delivery& delivery, int64_t lease_ms, Done<void> done);
 
 private:
+    using Part = std::pair<std::string, QueueId>;
     struct Deletes {
         std::vector<wire::ReceiptBytes> receipts;
         std::vector<Done<void>> done;
     };
     void hold(const std::string& queue, const std::vector<wire::ReceivedMessage>& messages);
-    void delete_gathered(const std::string& queue);
+    void delete_gathered(const Part& part);
 
     Env env_;
     bool renew_leases_;
@@ -64,7 +65,7 @@ private:
     // By queue. Entries exist only while there is something in them.
     std::map<std::string, client::Producer> producers_;
     std::map<std::string, client::Leases> leases_;
-    std::map<std::string, Deletes> deletes_;
+    std::map<Part, Deletes> deletes_;  // so a part that does not answer holds up no other
     LifeGuard guard_;
 };
 

@@ -27,7 +27,7 @@ struct ConsumerTest : testing::Test, ConsumerHandler {
     std::vector<uint64_t> lost;
     size_t on_deleted_ok = 0;
     std::vector<Error> errors;
-    std::function<void(Consumer&, uint64_t)> handle = [](Consumer& c, uint64_t seq) { c.done(MessageSeq(seq)); };
+    std::function<void(Consumer&, uint64_t)> handle = [](Consumer& c, uint64_t seq) { c.done({{}, MessageSeq(seq)}); };
 
     ConsumerTest() {
         balancer.on_cancel = [this](uint64_t id) {
@@ -99,8 +99,10 @@ struct ConsumerTest : testing::Test, ConsumerHandler {
         got.push_back(message.seq.value);
         handle(consumer, message.seq.value);
     }
-    void on_lease_lost(Consumer&, MessageSeq seq) override { lost.push_back(seq.value); }
-    void on_deleted(Consumer&, MessageSeq, const Result<void>& result) override { on_deleted_ok += result ? 1 : 0; }
+    void on_lease_lost(Consumer&, queue::MessageId id) override { lost.push_back(id.seq.value); }
+    void on_deleted(Consumer&, queue::MessageId, const Result<void>& result) override {
+        on_deleted_ok += result ? 1 : 0;
+    }
     void on_error(Consumer&, const Error& error) override { errors.push_back(error); }
 };
 
@@ -141,13 +143,13 @@ TEST_F(ConsumerTest, never_holds_more_than_its_bound) {
     EXPECT_EQ(consumer.held(), 7u);
     EXPECT_EQ(got.size(), 7u);
     EXPECT_EQ(asked_max, 5u);
-    consumer.done(MessageSeq(3));
+    consumer.done({{}, MessageSeq(3)});
     w.world.run_for(Duration::seconds(1));
     EXPECT_EQ(got.size(), 8u);
 }
 
 TEST_F(ConsumerTest, gives_back) {
-    handle = [](Consumer& c, uint64_t seq) { c.give_back(MessageSeq(seq)); };
+    handle = [](Consumer& c, uint64_t seq) { c.give_back({{}, MessageSeq(seq)}); };
     add(4, 4);
     Consumer consumer(client, options(), *this);
     consumer.start();
@@ -163,7 +165,7 @@ TEST_F(ConsumerTest, a_lease_that_ends_is_told_and_done_changes_nothing_then) {
     consumer.start();
     ASSERT_TRUE(w.wait([&] { return lost.size() == 1; }, Duration::seconds(31)));
     EXPECT_EQ(consumer.held(), 0u);
-    consumer.done(MessageSeq(1));
+    consumer.done({{}, MessageSeq(1)});
     w.world.run_for(Duration::seconds(1));
     EXPECT_TRUE(deleted.empty());
 }
@@ -315,7 +317,7 @@ TEST_F(ConsumerTest, stop_ends_receiving_and_a_handler_may_destroy_it) {
     second.stop();
     w.world.run_for(Duration::seconds(1));
     EXPECT_TRUE(parked.empty());
-    second.done(MessageSeq(8));  // messages that are held may still be finished
+    second.done({{}, MessageSeq(8)});  // messages that are held may still be finished
     ASSERT_TRUE(w.wait([&] { return on_deleted_ok == 1; }));
     EXPECT_EQ(receives, before);
 }

@@ -14,7 +14,7 @@ struct LeasedTwice : testing::Test {
     FakeBalancer balancer{w.b1, [](FakeBalancer&, const FakeBalancer::Seen&) {}};
     Client client{w.host.env(), w.options()};
     size_t lost = 0;
-    Leases leases{client, "q", true, [this](MessageSeq, ErrorCode) { ++lost; }};
+    Leases leases{client, "q", true, [this](queue::MessageId, ErrorCode) { ++lost; }};
 
     void SetUp() override {
         Answer<std::vector<ErrorCode>> first;  // makes the connection, which brings the time
@@ -55,8 +55,17 @@ TEST_F(LeasedTwice, the_extension_of_the_old_lease_does_not_extend_the_new_one) 
     EXPECT_EQ(lost, 1u);
 }
 
+TEST_F(LeasedTwice, the_same_number_in_another_part_has_a_lease_and_a_request_of_its_own) {
+    wire::ReceivedMessage other = delivery(8, 1);
+    other.receipt[8] = 5;  // the id of its part
+    leases.hold({delivery(8, 1), other});
+    ASSERT_TRUE(w.wait([&] { return balancer.seen.size() == 5; }));
+    EXPECT_EQ(leases.release({{}, MessageSeq(8)}), delivery(8, 1).receipt);
+    EXPECT_TRUE(leases.holds(id_of(other)));
+}
+
 TEST_F(LeasedTwice, the_other_leases_of_the_same_request_are_extended) {
-    leases.release(MessageSeq(7));
+    leases.release({{}, MessageSeq(7)});
     leases.hold({delivery(8, 1), delivery(9, 1)});
     ASSERT_TRUE(w.wait([&] { return balancer.seen.size() == 4; }));
     wire::ReceivedMessage again = delivery(8, 2);
@@ -65,7 +74,7 @@ TEST_F(LeasedTwice, the_other_leases_of_the_same_request_are_extended) {
     ASSERT_TRUE(w.wait([&] { return balancer.seen.size() == 5; }));
     answer(3, {ErrorCode::receipt_stale, ErrorCode::ok});
     w.world.run_for(Duration::milliseconds(lease_ms * 3 / 4));
-    EXPECT_TRUE(leases.holds(MessageSeq(9)));
+    EXPECT_TRUE(leases.holds({{}, MessageSeq(9)}));
 }
 
 }  // namespace

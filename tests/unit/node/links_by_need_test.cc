@@ -46,6 +46,7 @@ TEST_F(LinksByNeed, a_balancer_dials_the_nodes_that_it_has_to_ask) {
 
 TEST_F(LinksByNeed, a_node_finds_the_catalogue_again_that_has_left_all_nodes_it_knew) {
     machine(9).pause();
+    world.run_for(Duration::seconds(10));  // so the planner gives it nothing
     entrance = 4;
     for (const uint32_t number : {1u, 2u, 3u}) ASSERT_EQ(set_state(number, State::draining), ErrorCode::ok);
     for (const uint32_t number : {1u, 2u, 3u}) ASSERT_TRUE(drained(number));

@@ -171,6 +171,23 @@ TEST(Level, keeps_the_nodes_fixed_until_it_is_raised_while_all_answer) {
     EXPECT_EQ(site.set_state(3, State::draining), ErrorCode::ok);
 }
 
+TEST(Level, queues_neither_move_nor_get_parts_below_the_third) {
+    ClusterShape shape = with_spares();
+    shape.first_level = metadata::elastic_level;
+    Site site(shape);
+    ASSERT_TRUE(site.settle());
+    wire::CreateQueueRequest parted;
+    parted.attributes.partitions = 2;
+    const wire::MoveQueueRequest move{GroupId(2)};
+    ASSERT_EQ(site.ask("orders", wire::CreateQueueRequest{}).error.code, ErrorCode::ok);
+    EXPECT_TRUE(site.ask("orders", move).error.detail.ends_with("`quern cluster set level=3`"));
+    EXPECT_EQ(site.ask("hot", parted).error.code, ErrorCode::unsupported_operation);
+    const wire::SetClusterRequest raise{{metadata::Setting::level, metadata::mobile_level}};
+    ASSERT_EQ(site.ask("", raise).error.code, ErrorCode::ok);
+    EXPECT_EQ(site.ask("orders", move).error.code, ErrorCode::ok);
+    EXPECT_EQ(site.ask("hot", parted).error.code, ErrorCode::ok);
+}
+
 TEST(Level, rises_by_itself_when_no_node_has_restarted_for_a_while) {
     ClusterShape shape = at_first_level();
     shape.tuning.level_rest = Duration::seconds(30);

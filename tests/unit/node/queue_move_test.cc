@@ -98,6 +98,27 @@ TEST_F(MovingQueue, it_stays_if_the_other_group_does_not_answer) {
     EXPECT_EQ(ask("orders", send_request("second")).group, GroupId(1));
 }
 
+TEST(SlowMove, a_queue_whose_image_never_arrives_in_time_opens_again) {
+    Site site({.storage_nodes = 3, .balancers = 1});
+    ASSERT_TRUE(site.settle());
+    Machine& balancer = *site.cluster.machines().back();
+    DirectClient client(site.world, "c", {balancer.name(), client_port});
+    ASSERT_TRUE(client.connect());
+    const QueueId id = client.call("orders", wire::CreateQueueRequest{})->queue;
+    const std::string body(200'000, 'x');
+    for (int i = 0; i < 15; ++i) ASSERT_EQ(client.call("orders", send_request(body))->error.code, ErrorCode::ok);
+    for (const uint32_t number : {1u, 2u, 3u}) {
+        site.world.fabric().set_link(site.machine(number).index(), balancer.index(), {.bytes_per_second = 400'000});
+    }
+    client.begin("orders", wire::MoveQueueRequest{GroupId(2)});
+    const auto closed = [&] {
+        return bool(site.cluster.leader_of(GroupId(1))->data(GroupId(1))->state().closed_by(id));
+    };
+    ASSERT_TRUE(site.until(closed));
+    EXPECT_TRUE(site.until([&] { return !closed(); }));
+    EXPECT_EQ(site.catalogue().find_queue(id)->group, GroupId(1));
+}
+
 TEST_F(MovingQueue, bad_orders_get_their_reasons) {
     EXPECT_EQ(move(7).code, ErrorCode::invalid_argument);
     EXPECT_EQ(ask("nothing", wire::MoveQueueRequest{GroupId(2)}).error.code, ErrorCode::queue_does_not_exist);

@@ -1,0 +1,61 @@
+// What a client knows of the parts of queues. It learns them from balancers, which refuse its requests while it knows
+// others than the catalogue has.
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "system/client/receive_desk.h"
+
+namespace quern::client {
+
+class QueueParts {
+public:
+    QueueParts(PartCalls& calls, std::string name, const wire::PartsResponse& told)
+        : id_(told.parts.all.front().id), name_(std::move(name)), known_(told), desk_(calls, name_, known_.parts) {}
+
+    QueueId id() const { return id_; }  // of the first part, which is never lost
+    const metadata::Parts& parts() const { return known_.parts; }
+    int64_t receive_wait_ms() const { return known_.receive_wait_ms; }
+    ReceiveDesk& desk() { return desk_; }
+
+    void learn(const wire::PartsResponse& told);
+    // Notes that a part other than the first does not exist any more.
+    void lose(QueueId part);
+    // Notes that the group of the first part has answered a request with this version of the parts.
+    void confirm(CatalogueVersion version) { confirmed_ = std::max(confirmed_, version); }
+
+    // Lets the open parts take turns. Only the first one is used until its group knows of the others. From then on that
+    // group refuses all who do not, so no purge, count or empty answer can miss a message that was sent to them.
+    QueueId next_for_a_send();
+    // Returns all parts, beginning with each in turn. Every other time those that close come first. If they always did,
+    // a message that keeps coming back to one would starve the others.
+    std::vector<QueueId> in_turn();
+
+private:
+    QueueId id_;
+    std::string name_;
+    wire::PartsResponse known_;
+    CatalogueVersion confirmed_;
+    size_t sends_ = 0;
+    size_t turns_ = 0;
+    ReceiveDesk desk_;
+};
+
+// Bounded: beyond `count_max`, a queue on which no call is under way is forgotten.
+class KnownParts {
+public:
+    explicit KnownParts(size_t count_max) : count_max_(count_max) {}
+
+    bool empty() const { return queues_.empty(); }
+    // Returns null if the queue is not known.
+    std::shared_ptr<QueueParts> find(QueueId queue) const;
+    std::shared_ptr<QueueParts> add(PartCalls& calls, const std::string& name, const wire::PartsResponse& told);
+    void clear() { queues_.clear(); }
+
+private:
+    size_t count_max_;
+    std::map<QueueId, std::shared_ptr<QueueParts>> queues_;
+};
+
+}  // namespace quern::client

@@ -1,0 +1,71 @@
+#include "system/client/parted_call.h"
+
+#include "system/base/planted_bug.h"
+
+namespace quern::client {
+
+PartedCall::PartedCall(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue, Asked asked)
+    : calls_(calls), queue_(std::move(queue)), asked_(std::move(asked)), id_(id) {
+    timeout_ = asked_.options.timeout > Duration::zero() ? asked_.options.timeout : calls.options().request_timeout;
+    timeout_ = std::max(timeout_, Duration::milliseconds(1));
+    deadline_ = now() + timeout_;
+}
+
+void PartedCall::ask(QueueId part, wire::Operation operation) {
+    Asked asked{asked_.request, asked_.contents, {}, asked_.options};
+    asked.request.queue = part;
+    asked.request.parts_known = queue_->parts().version;
+    asked.request.operation = std::move(operation);
+    asked.options.timeout = time_left();
+    if (PLANTED(doubt_tries_another_part)) asked.options.token = false;
+    asked.done = guard_.wrap([this, part](Result<wire::Response> result) { answered(part, std::move(result)); });
+    part_call_ = calls_.call_part(std::move(asked));
+}
+
+void PartedCall::answered(QueueId part, Result<wire::Response> result) {
+    part_call_ = 0;
+    Error& error = result ? result->error : result.error();
+    const bool gone = error.code == ErrorCode::queue_does_not_exist;
+    const bool did_nothing = error.outcome == Outcome::not_applied;
+    if (gone && part != queue_->id()) queue_->lose(part);
+    if (error.code == ErrorCode::ok) {
+        has_changed_something_ = wire::mutates(asked_.request.operation);
+        if (!took(part, std::move(*result))) return;
+    } else if (gone && did_nothing && part == queue_->id() && !has_changed_something_ && now() < deadline_) {
+        PartCalls& calls = calls_;
+        const std::unique_ptr<PartedCall> self = calls.end_parted(id_);
+        asked_.options.timeout = time_left();
+        shorten(asked_.request);
+        return calls.call_by_name(id_, std::move(asked_));
+    } else if (did_nothing && ((gone && part != queue_->id()) || error.code == ErrorCode::parts_changed)) {
+        lost(part);
+        if (now() >= deadline_) return finish(fail(ErrorCode::unavailable, "the queue's parts kept changing"));
+    } else if (PLANTED(doubt_tries_another_part) && !did_nothing && now() < deadline_) {
+        lost(part);
+    } else {
+        if (gone && part != queue_->id()) error = Error(ErrorCode::outcome_unknown, "the part that was asked is gone");
+        return failed(part, std::move(result));
+    }
+    go_on();
+}
+
+void PartedCall::finish(Result<wire::Response> result) {
+    Error& error = result ? result->error : result.error();
+    if (error.code != ErrorCode::ok && has_changed_something_) error.outcome = Outcome::unknown;
+    Asked::Done done = std::move(asked_.done);
+    // The client may be destroyed in `done`, so this object goes first.
+    calls_.end_parted(id_).reset();
+    done(std::move(result));
+}
+
+bool PartedCall::misunderstood() {
+    finish(fail(ErrorCode::protocol_error, "the answer is of another kind"));
+    return false;
+}
+
+bool goes_to_parts(const wire::Operation& operation) {
+    static_assert(std::variant_size_v<wire::Operation> == 24, "does the new operation go to the parts of a queue?");
+    return operation.index() <= wire::Operation(wire::QueueStatusRequest{}).index();
+}
+
+}  // namespace quern::client

@@ -1,0 +1,64 @@
+// A call by name on a queue with parts. It asks one part after the other, each with a Call of its own. So a token
+// belongs to one part, and all its attempts go there.
+//
+//   send                          one open part
+//   delete, change visibility     the parts that the receipts name
+//   purge, status                 all parts; the answers are added up
+//   peek                          the first part that has something to show
+//   receive                       the parts in turn, until one has messages; it waits at the desk (parted_receive.cc)
+#pragma once
+
+#include "system/client/known_parts.h"
+
+namespace quern::client {
+
+class PartedCall {
+public:
+    PartedCall(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue, Asked asked);
+    virtual ~PartedCall() { calls_.cancel(part_call_); }
+    PartedCall(const PartedCall&) = delete;
+    PartedCall& operator=(const PartedCall&) = delete;
+
+    // Asks the next part, or ends the call. The first time it never ends it.
+    virtual void go_on() = 0;
+
+protected:
+    Instant now() const { return calls_.env().clock.now(); }
+    // → took(), lost() or failed(); after the first two, go_on().
+    void ask(QueueId part, wire::Operation operation);
+    // Takes the answer of a part. Returns false if this has ended the call.
+    virtual bool took(QueueId part, wire::Response response) = 0;
+    // Notes that the part has done nothing, since it is gone or closes.
+    virtual void lost(QueueId) {}
+    virtual void failed(QueueId, Result<wire::Response> result) { finish(std::move(result)); }
+    // Takes the time that has passed out of the request, which is about to begin anew.
+    virtual void shorten(wire::Request&) const {}
+    // Ends the call, and destroys this object. An error says "unknown" if some part has done its share.
+    void finish(Result<wire::Response> result);
+    // Ends the call because an answer is not of the kind that was asked for.
+    bool misunderstood();
+
+    PartCalls& calls_;
+    const std::shared_ptr<QueueParts> queue_;
+    Asked asked_;
+    Duration timeout_;
+    Instant deadline_;
+    bool has_changed_something_ = false;
+
+private:
+    void answered(QueueId part, Result<wire::Response> result);
+    Duration time_left() const { return std::clamp(deadline_ - now(), Duration::milliseconds(1), timeout_); }
+
+    uint64_t id_;
+    uint64_t part_call_ = 0;
+    LifeGuard guard_;
+};
+
+// True for the operations on messages.
+bool goes_to_parts(const wire::Operation& operation);
+std::unique_ptr<PartedCall> make_parted_call(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue,
+                                             Asked asked);
+std::unique_ptr<PartedCall> make_parted_receive(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue,
+                                                Asked asked);
+
+}  // namespace quern::client

@@ -1,0 +1,147 @@
+// The operations on a queue with parts, except the receive.
+#include "system/base/planted_bug.h"
+#include "system/client/parted_call.h"
+
+namespace quern::client {
+
+namespace {
+
+class PartedSend final : public PartedCall {
+public:
+    using PartedCall::PartedCall;
+    void go_on() override { ask(queue_->next_for_a_send(), asked_.request.operation); }
+
+private:
+    bool took(QueueId, wire::Response response) override {
+        finish(std::move(response));
+        return false;
+    }
+};
+
+const wire::ReceiptBytes& receipt_of(const wire::ReceiptBytes& entry) { return entry; }
+const wire::ReceiptBytes& receipt_of(const wire::ChangeVisibilityRequest::Entry& entry) { return entry.receipt; }
+auto& entries_of(wire::DeleteRequest& request) { return request.receipts; }
+auto& entries_of(wire::ChangeVisibilityRequest& request) { return request.entries; }
+
+// Receipts of no known part go to the first one. Either that refuses them, or the client learns of new parts there.
+template <typename Request, typename Response>
+class PartedReceipts final : public PartedCall {
+public:
+    using PartedCall::PartedCall;
+
+    void go_on() override {
+        const auto& entries = entries_of(std::get<Request>(asked_.request.operation));
+        results_.resize(entries.size());
+        Request some;
+        QueueId part;
+        under_way_.clear();
+        for (size_t i = 0; i < entries.size(); ++i) {
+            const QueueId known = known_part(i);
+            if (results_[i] || (!under_way_.empty() && known != part)) continue;
+            part = known;
+            under_way_.push_back(i);
+            entries_of(some).push_back(entries[i]);
+        }
+        if (!under_way_.empty() || entries.empty()) return ask(part ? part : queue_->id(), std::move(some));
+        Response all;
+        for (const std::optional<ErrorCode>& result : results_) all.results.push_back(*result);
+        last_.body = std::move(all);
+        finish(std::move(last_));
+    }
+
+private:
+    // Returns the part of an entry; 0 if it is none that is known.
+    QueueId known_part(size_t entry) {
+        const auto& entries = entries_of(std::get<Request>(asked_.request.operation));
+        const QueueId named = queue::queue_of_receipt(receipt_of(entries[entry]));
+        return queue_->parts().find(named) != nullptr ? named : QueueId{};
+    }
+    bool took(QueueId part, wire::Response response) override {
+        const auto* body = std::get_if<Response>(&response.body);
+        if (body == nullptr || body->results.size() != under_way_.size()) return misunderstood();
+        for (size_t i = 0; i < under_way_.size(); ++i) {
+            const QueueId known = known_part(under_way_[i]);
+            if (!known || known == part) results_[under_way_[i]] = body->results[i];
+        }
+        last_ = std::move(response);
+        return true;
+    }
+
+    std::vector<std::optional<ErrorCode>> results_;
+    std::vector<size_t> under_way_;  // places in the request
+    wire::Response last_;
+};
+
+void add(queue::Counters& sum, const queue::Counters& more) {
+    using C = queue::Counters;
+    for (uint64_t C::*count : {&C::ready, &C::delayed, &C::leased, &C::live_bytes, &C::sent, &C::received, &C::deleted,
+                               &C::expired, &C::purged, &C::dropped}) {
+        sum.*count += more.*count;
+    }
+}
+
+// The first part is asked first. After its answer the client knows all parts that held messages when the call began.
+class EveryPart final : public PartedCall {
+public:
+    using PartedCall::PartedCall;
+
+    void go_on() override {
+        for (const metadata::Parts::Part& part : queue_->parts().all) {
+            if (!answered_.contains(part.id)) return ask(part.id, asked_.request.operation);
+        }
+        finish(std::move(sum_));
+    }
+
+private:
+    void lost(QueueId part) override {
+        if (part != queue_->id()) answered_.insert(part);
+    }
+    bool took(QueueId part, wire::Response response) override {
+        const bool first = answered_.empty();
+        answered_.insert(part);
+        const auto* peek = std::get_if<wire::PeekResponse>(&response.body);
+        const auto* purge = std::get_if<wire::PurgeResponse>(&response.body);
+        if ((peek != nullptr && !peek->messages.empty()) || (purge != nullptr && PLANTED(purge_of_one_part))) {
+            finish(std::move(response));
+            return false;
+        }
+        if (first) sum_ = response;
+        if (sum_.body.index() != response.body.index()) return misunderstood();
+        if (purge != nullptr && !first) std::get<wire::PurgeResponse>(sum_.body).purged += purge->purged;
+        if (const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body)) {
+            auto& sum = std::get<wire::QueueStatusResponse>(sum_.body);
+            if (!first) add(sum.counters, status->counters);
+            sum.oldest_sent = std::min(sum.oldest_sent, status->oldest_sent);
+            sum.parts.push_back(
+                {part, response.group, response.index, queue_->parts().is_closing(part), status->counters});
+        }
+        return true;
+    }
+
+    std::set<QueueId> answered_;
+    wire::Response sum_;
+};
+
+}  // namespace
+
+std::unique_ptr<PartedCall> make_parted_call(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue,
+                                             Asked asked) {
+    const auto make = [&]<typename Kind>(std::type_identity<Kind>) -> std::unique_ptr<PartedCall> {
+        return std::make_unique<Kind>(calls, id, std::move(queue), std::move(asked));
+    };
+    const wire::Operation& operation = asked.request.operation;
+    if (std::holds_alternative<wire::SendRequest>(operation)) return make(std::type_identity<PartedSend>());
+    if (std::holds_alternative<wire::ReceiveRequest>(operation)) {
+        return make_parted_receive(calls, id, std::move(queue), std::move(asked));
+    }
+    if (std::holds_alternative<wire::DeleteRequest>(operation)) {
+        return make(std::type_identity<PartedReceipts<wire::DeleteRequest, wire::DeleteResponse>>());
+    }
+    if (std::holds_alternative<wire::ChangeVisibilityRequest>(operation)) {
+        return make(
+            std::type_identity<PartedReceipts<wire::ChangeVisibilityRequest, wire::ChangeVisibilityResponse>>());
+    }
+    return make(std::type_identity<EveryPart>());
+}
+
+}  // namespace quern::client

@@ -1,0 +1,103 @@
+// A receive from a queue with parts. While it may wait, it goes where the desk sends it. Then it asks each part once,
+// and its answer is empty only if all of them had nothing.
+#include "system/base/client_limits.h"
+#include "system/client/parted_call.h"
+
+namespace quern::client {
+
+namespace {
+
+class PartedReceive final : public PartedCall {
+public:
+    PartedReceive(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue, Asked asked)
+        : PartedCall(calls, id, std::move(queue), std::move(asked)),
+          receive_(std::get<wire::ReceiveRequest>(asked_.request.operation)),
+          timer_(calls.env().timers) {
+        const int64_t wait_ms = receive_.wait_ms < 0 ? queue_->receive_wait_ms() : receive_.wait_ms;
+        const Duration wait = Duration::milliseconds(std::clamp<int64_t>(wait_ms, 0, limits::poll_wait_ms_max));
+        wait_ends_ = now() + wait;
+        deadline_ = deadline_ + wait;
+        receive_.wait_ms = 0;
+        // The desk asks for others as well, so its questions must be valid.
+        if (receive_.messages_max == 0 || receive_.messages_max > limits::receive_entries_max) wait_ends_ = now();
+    }
+    ~PartedReceive() override {
+        queue_->desk().leave(ticket_);
+        tell_desk(ReceiveDesk::Yield::less);
+    }
+
+    void go_on() override {
+        if (now() >= wait_ends_) return sweep();
+        if (const QueueId part = queue_->desk().choose(receive_.messages_max)) return receive_from(part);
+        ticket_ = queue_->desk().wait(receive_.messages_max, [this](QueueId part) { receive_from(part); });
+        timer_.start(wait_ends_, [this] {
+            queue_->desk().leave(ticket_);
+            sweep();
+        });
+    }
+
+private:
+    void sweep() {
+        if (swept_.empty()) order_ = queue_->in_turn();
+        for (const QueueId part : order_) {
+            if (queue_->parts().find(part) != nullptr && swept_.insert(part).second) return receive_from(part);
+        }
+        for (const metadata::Parts::Part& newer : queue_->parts().all) {
+            if (swept_.insert(newer.id).second) return receive_from(newer.id);
+        }
+        finish(std::move(empty_));
+    }
+    void receive_from(QueueId part) {
+        timer_.cancel();
+        part_ = part;
+        ask(part, receive_);
+    }
+    void tell_desk(ReceiveDesk::Yield yield) {
+        if (part_) queue_->desk().received(std::exchange(part_, {}), yield);
+    }
+
+    bool took(QueueId, wire::Response response) override {
+        const auto* body = std::get_if<wire::ReceiveResponse>(&response.body);
+        if (body == nullptr) return misunderstood();
+        has_changed_something_ = false;
+        tell_desk(body->messages.size() >= receive_.messages_max ? ReceiveDesk::Yield::full : ReceiveDesk::Yield::less);
+        if (!body->messages.empty()) {
+            finish(std::move(response));
+            return false;
+        }
+        if (empty_.error.code == ErrorCode::ok) empty_ = std::move(response);
+        return true;
+    }
+    void lost(QueueId) override { tell_desk(ReceiveDesk::Yield::less); }
+    // Another part may have room for more leases.
+    void failed(QueueId, Result<wire::Response> result) override {
+        tell_desk(ReceiveDesk::Yield::refused);
+        const bool over_limit =
+            result && result->error.code == ErrorCode::over_limit && result->error.outcome == Outcome::not_applied;
+        if (!over_limit) return finish(std::move(result));
+        if (!swept_.empty()) empty_ = std::move(*result);
+        go_on();
+    }
+    void shorten(wire::Request& request) const override {
+        std::get<wire::ReceiveRequest>(request.operation).wait_ms =
+            std::max<int64_t>(0, (wait_ends_ - now()).to_milliseconds());
+    }
+
+    wire::ReceiveRequest receive_;  // what each part is asked
+    Instant wait_ends_;
+    uint64_t ticket_ = 0;
+    QueueId part_;  // that is being asked
+    std::vector<QueueId> order_;
+    std::set<QueueId> swept_;
+    wire::Response empty_;  // the answer if no part has messages to give
+    OwnedTimer timer_;
+};
+
+}  // namespace
+
+std::unique_ptr<PartedCall> make_parted_receive(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue,
+                                                Asked asked) {
+    return std::make_unique<PartedReceive>(calls, id, std::move(queue), std::move(asked));
+}
+
+}  // namespace quern::client
