@@ -4,7 +4,7 @@
 #     bench/elastic.sh [--bin FOLDER] [--rate 20000] [--seconds 15] [--size 1KiB] [--batch 10]
 #
 # Starts three nodes in three zones from FOLDER (build/release/bin), and lets --rate messages a second flow through four
-# queues. Three more nodes join; the load doubles; a disk is wiped while its node runs; both nodes of a zone stand still
+# queues. Three more nodes join; the load doubles; a node is killed, and its disk wiped; both nodes of a zone stand still
 # for five seconds; the load falls, and the first three nodes drain and leave. Each phase has new queues, and lasts
 # --seconds. Its line has the worst queue's p99 and longest silence. Fails if a message is lost, a step does not end
 # within its phase, or a node that has left keeps messages. The cluster needs 3 GiB of disk.

@@ -20,10 +20,15 @@ struct AttributeWords {
 std::string count_text(int64_t value) { return std::to_string(value); }
 
 constexpr AttributeWords attribute_words[] = {
-    {"message_bytes_max", "max-message-bytes", typed_bytes}, {"queue_messages_max", "max-messages", count_text},
-    {"queue_bytes_max", "max-bytes", typed_bytes},           {"leased_messages_max", "max-leased", count_text},
-    {"visibility_ms", "visibility", typed_duration},         {"delay_ms", "delay", typed_duration},
-    {"retention_ms", "retention", typed_duration},           {"receive_wait_ms", "receive-wait", typed_duration},
+    {"message_bytes_max", "max-message-bytes", typed_bytes},
+    {"queue_messages_max", "max-messages", count_text},
+    {"queue_bytes_max", "max-bytes", typed_bytes},
+    {"leased_messages_max", "max-leased", count_text},
+    {"visibility_ms", "visibility", typed_duration},
+    {"delay_ms", "delay", typed_duration},
+    {"retention_ms", "retention", typed_duration},
+    {"receive_wait_ms", "receive-wait", typed_duration},
+    {"partitions", "partitions", count_text},
 };
 
 // Takes `word` and the number after it from the front of `text`.

@@ -10,6 +10,15 @@
 
 namespace quern::cli {
 
+// An option that is ignored could put much more load on a cluster than was meant.
+static void check_options_apply(const CLI::App& command, const std::string& operation) {
+    for (const CLI::Option* option : command.parse_order()) {
+        const std::string name = option->get_name();
+        if (name == "--operation" || name == "--in-flight" || (name == "--queues") == (operation == "create")) continue;
+        throw CLI::ValidationError(name + " does not apply to --operation " + operation);
+    }
+}
+
 void add_bench_command(CLI::App& app, Commands& commands) {
     auto options = std::make_shared<BenchOptions>();
     CLI::App* command = commands.add(app, "bench", "Measure a cluster under load, on a queue of its own",
@@ -46,8 +55,13 @@ void add_bench_command(CLI::App& app, Commands& commands) {
     command->add_option("--queues", options->queues, "how many `create` makes; they are not deleted")
         ->check(CLI::Range(size_t{1}, limits::queues_max))
         ->capture_default_str();
+    command
+        ->add_option("--partitions", options->partitions, "parts that the queue may get; at most one comes in a minute")
+        ->check(CLI::Range(size_t{1}, limits::parts_max))
+        ->capture_default_str();
     command->add_flag("--verify", options->verify,
                       "then receive all that was acked; fail if a message is missing or came twice");
+    command->parse_complete_callback([options, command] { check_options_apply(*command, options->operation); });
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));

@@ -168,6 +168,7 @@ Result<int> run_bench(Session& session, const BenchOptions& options, const Globa
     wire::CreateQueueRequest create;
     create.attributes.visibility_ms = lease_ms;
     create.attributes.leased_messages_max = 1'000'000'000;
+    create.attributes.partitions = options.partitions;
     const std::string queue = load.queue;
     Result<wire::Response> created = session.ask(on_queue(queue, create));
     if (!created) return fail(std::move(created.error()));

@@ -17,6 +17,7 @@ struct BenchOptions {
     int seconds = 10;
     uint32_t batch = 1;
     uint32_t receive_batch = 100;
+    uint64_t partitions = 1;
     bool verify = false;
     uint64_t queues = 1000;  // that the operation "create" makes (bench_queues.h)
 };

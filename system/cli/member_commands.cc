@@ -121,7 +121,7 @@ void add_set(CLI::App& group, Commands& commands) {
         "  quern cluster set metadata_replicas=3   replicas of the catalogue\n"
         "  quern cluster set replace_after=30m     a node that is silent for so long is replaced\n"
         "  quern cluster set balance=repair        on: also spread replicas; off: replace no node by itself\n"
-        "  quern cluster set level=2               after an upgrade; there is no way back\n");
+        "  quern cluster set level=3               after an upgrade; there is no way back\n");
     command->add_option("setting", *text, "KEY=VALUE")->required()->check([](const std::string& given) {
         return parse_setting(given) ? "" : given + " is no setting with a value that it can have";
     });

@@ -20,13 +20,14 @@ Result<int> move_queue(const GlobalOptions& global, const MoveOptions& options) 
     Result<wire::QueueResponse> moved = (*session)->ask_for<wire::QueueResponse>(
         on_queue(options.queue, wire::MoveQueueRequest{GroupId(options.group), options.account}));
     if (!moved && moved.error().code == ErrorCode::over_limit) {
-        moved.error().detail += "; let consumers empty it first, or move its neighbours";
+        moved.error().detail += "; let consumers empty it first, or move other queues out of its group";
         return fail(std::move(moved.error()).with_advice());
     }
     if (!moved) return fail(std::move(moved.error()));
     const metadata::QueueRecord& record = moved->record;
     if (global.json) fmt::print("{{\"queue\":\"{}\",\"group\":{}}}\n", record.name.name, record.group.value);
-    if (!global.json) fmt::print("queue {} is in group {}\n", record.name.name, record.group.value);
+    const char* what = record.parts.all.size() > 1 ? "the first part of queue" : "queue";
+    if (!global.json) fmt::print("{} {} is in group {}\n", what, record.name.name, record.group.value);
     return 0;
 }
 

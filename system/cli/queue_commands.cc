@@ -19,6 +19,7 @@ struct AttributeOptions {
     int64_t queue_messages = -1;
     int64_t queue_bytes = -1;
     int64_t leased_messages = -1;
+    int64_t partitions = -1;
     int64_t visibility_ms = -1;
     int64_t delay_ms = -1;
     int64_t retention_ms = -1;
@@ -36,6 +37,10 @@ struct AttributeOptions {
             ->check([](const std::string& text) {
                 return std::string(text == "0" || text.starts_with('-') ? "at least 1" : "");
             });
+        command
+            ->add_option("--partitions", partitions,
+                         "parts it may get when it is busy, default 1; order then holds in each")
+            ->check(CLI::Range(size_t{1}, limits::parts_max));
         add_duration(command, "--visibility", visibility_ms, "length of a lease, default 30s");
         add_duration(command, "--delay", delay_ms, "before a message can be received, default 0s");
         add_duration(command, "--retention", retention_ms, "how long a message is kept, default 4d");
@@ -49,6 +54,7 @@ struct AttributeOptions {
             {"queue_messages_max", queue_messages},
             {"queue_bytes_max", queue_bytes},
             {"leased_messages_max", leased_messages},
+            {"partitions", partitions},
             {"visibility_ms", visibility_ms},
             {"delay_ms", delay_ms},
             {"retention_ms", retention_ms},

@@ -61,6 +61,11 @@ void print_queue(const wire::QueueStatusResponse& status) {
     for (const metadata::AttributeInfo& info : metadata::attribute_table())
         rows.push_back({plain_name(info.name), attribute_text(status.record.attributes, info)});
     for (const NamedCount& count : named(status.counters)) rows.push_back({count.name, grouped(count.value)});
+    for (const wire::QueueStatusResponse::Part& part : status.parts) {
+        rows.push_back({fmt::format("part {}", part.id.value),
+                        fmt::format("group {}, {} ready, {} leased{}", part.group.value, grouped(part.counters.ready),
+                                    grouped(part.counters.leased), part.closing ? ", closing" : "")});
+    }
     for (const auto& [key, value] : status.record.tags) rows.push_back({"tag " + printable(key), printable(value)});
     print_table(rows);
 }
@@ -86,6 +91,14 @@ void print_queue_json(const metadata::QueueRecord& record, const wire::QueueStat
         if (status->oldest_sent != ClusterTime::never()) object["oldest_sent"] = time_text(status->oldest_sent);
         Json& counters = object["counters"] = Json::object();
         for (const NamedCount& count : named(status->counters)) counters[count.name] = count.value;
+        for (const wire::QueueStatusResponse::Part& part : status->parts) {
+            Json one{{"id", part.id.value},
+                     {"group", part.group.value},
+                     {"index", part.index.value},
+                     {"closing", part.closing}};
+            for (const NamedCount& count : named(part.counters)) one["counters"][count.name] = count.value;
+            object["parts"].push_back(std::move(one));
+        }
     }
     print_json(object);
 }

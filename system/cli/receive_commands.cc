@@ -49,10 +49,22 @@ void add_receive(CLI::App& app, Commands& commands) {
     });
 }
 
+// A request by id goes to that queue, whatever name it has.
+Result<void> check_part(Session& session, const wire::Request& request) {
+    if (!request.queue) return {};
+    auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(request.queue_name, wire::QueueStatusRequest{}));
+    if (!status) return fail(std::move(status.error()));
+    if (status->record.id == request.queue || status->record.parts.find(request.queue) != nullptr) return {};
+    const std::string text = fmt::format("queue {0} has no part {1}; `quern queue show {0}` lists its parts",
+                                         request.queue_name, request.queue.value);
+    return fail(Error(ErrorCode::invalid_argument, text).with_advice());
+}
+
 void add_peek(CLI::App& app, Commands& commands) {
     struct Options {
         std::string queue;
         uint64_t from = 0;
+        uint64_t part = 0;
         uint32_t messages_max = 10;
     };
     auto options = std::make_shared<Options>();
@@ -63,11 +75,18 @@ void add_peek(CLI::App& app, Commands& commands) {
         ->check(CLI::Range(1u, 1000u))
         ->capture_default_str();
     command->add_option("--from", options->from, "begin at this message's number");
+    command
+        ->add_option("--part", options->part,
+                     "a part's id, as `quern queue show` lists it; default: the first that has messages")
+        ->check(CLI::Range(uint64_t{1}, UINT64_MAX));
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
-        Result<wire::Response> response = (*session)->ask(
-            on_queue(options->queue, wire::PeekRequest{MessageSeq(options->from), options->messages_max}));
+        wire::Request request =
+            on_queue(options->queue, wire::PeekRequest{MessageSeq(options->from), options->messages_max});
+        request.queue = QueueId(options->part);
+        if (Result<void> own = check_part(**session, request); !own) return fail(std::move(own.error()));
+        Result<wire::Response> response = (*session)->ask(std::move(request));
         if (!response) return fail(std::move(response.error()));
         const auto* peek = std::get_if<wire::PeekResponse>(&response->body);
         if (peek == nullptr) return fail(ErrorCode::protocol_error, "no messages in the answer");

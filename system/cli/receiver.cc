@@ -72,7 +72,7 @@ Result<void> Receiver::print(const wire::ReceiveResponse& messages, QueueId queu
 Result<void> Receiver::work_on(const wire::ReceivedMessage& message, QueueId queue) {
     const std::string id = queue::message_id_to_text({queue, message.seq});
     bool lost = false;
-    client::Leases leases(session_.client(), options_.queue, true, [&](MessageSeq, ErrorCode why) {
+    client::Leases leases(session_.client(), options_.queue, true, [&](queue::MessageId, ErrorCode why) {
         lost = true;
         fmt::print(stderr,
                    "quern: the lease of message {} was lost before its command was done{}: the message "
@@ -82,7 +82,7 @@ Result<void> Receiver::work_on(const wire::ReceivedMessage& message, QueueId que
     leases.hold({message});
     const Result<os::ChildExit> exit = run_command(message, id);
     if (!exit || !exit->ok()) {
-        handle_failure(exit, id, leases.release(message.seq));
+        handle_failure(exit, id, leases.release(client::id_of(message)));
         return {};
     }
     // The command's work counts as long as nobody else received the message.

@@ -74,7 +74,7 @@ private:
         uint64_t messages = 0;
         for (const queue::SendResult& result : sent->results) {
             if (result.error == ErrorCode::ok) {
-                load_.check_.acked(result.seq);
+                load_.check_.acked({response->queue, result.seq});
                 ++messages;
             } else {
                 load_.failed(Error(result.error, "a message was refused", result.limit, result.actual));
@@ -129,7 +129,8 @@ private:
             retry_timer_.start(load_.env_.clock.now() + load_pause_after_error, [this] { fill(); });
             return;
         }
-        for (const wire::ReceivedMessage& message : received->messages) load_.check_.received(message.seq);
+        for (const wire::ReceivedMessage& message : received->messages)
+            load_.check_.received({response->queue, message.seq});
         if (!received->messages.empty()) {
             load_.note(LoadOperation::receive, received->messages.size(), load_.env_.clock.now() - began);
             if (load_.options_.operation == LoadOperation::cycle) remove(*received);
