@@ -106,6 +106,11 @@ void Cluster::add_place(const std::string& name, node::Role role, NodeId id) {
     places_.push_back(std::move(place));
 }
 
+// The catalogue had taken the node in, but that answer was lost; it counted as lost, and an operator has removed it.
+static bool was_removed_while_joining(const Error& error) {
+    return error.detail.find(" was removed, and never comes back") != std::string::npos;
+}
+
 void Cluster::boot(Place& place) {
     Place* p = &place;
     p->started = false;
@@ -123,13 +128,14 @@ void Cluster::boot(Place& place) {
         const bool first = !superblock || superblock->identity() != p->started_on;
         note_homes();
         if (on_boot_) on_boot_(*p->machine, true);
+        if (!started && was_removed_while_joining(started.error())) return stopped(*p, started.error());
         if (!started) start_failures_.push_back({p->machine->name(), started.error(), first});
     });
 }
 
 void Cluster::stopped(Place& place, const Error& error) {
     Place* p = &place;
-    const bool removed = error.detail == replica::was_removed(p->node->id()).detail;
+    const bool removed = error.detail == replica::was_removed(p->node->id()).detail || was_removed_while_joining(error);
     if (removed) p->in_service = false;
     if (!removed) fatal_stops_.push_back({p->machine->name(), error});
     // A real process would exist until this call has returned, so the machine is killed afterwards.

@@ -45,11 +45,12 @@ void add_shape_option(CLI::App& command, PlanKind& kind) {
     const std::map<std::string, PlanKind> kinds{{"swarm", PlanKind::swarm},
                                                 {"small", PlanKind::small},
                                                 {"members", PlanKind::members},
-                                                {"moves", PlanKind::moves}};
+                                                {"moves", PlanKind::moves},
+                                                {"parts", PlanKind::parts}};
     command
         .add_option("--shape", kind,
-                    "what seeds draw: everything (swarm), faults for a cluster of three (small), or nodes that come "
-                    "and go (members), or queues that move (moves)")
+                    "what seeds draw: everything (swarm), faults for a cluster of three (small), nodes that come "
+                    "and go (members), queues that move (moves), or a hot queue (parts)")
         ->transform(CLI::CheckedTransformer(kinds))
         ->default_str("swarm");
 }

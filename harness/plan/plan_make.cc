@@ -282,8 +282,9 @@ RunPlan make_plan(uint64_t seed, bool faults, PlanKind kind, const SwarmWeights&
     }
     if (faults) draw_faults(plan, kind, weights);
     if (faults && kind != PlanKind::small) draw_drill(plan);
-    if (kind == PlanKind::members) add_member_changes(plan);
-    if (kind == PlanKind::moves) add_queue_moves(plan);
+    if (kind == PlanKind::members || kind == PlanKind::parts) add_member_changes(plan);
+    if (kind == PlanKind::moves || kind == PlanKind::parts) add_queue_moves(plan);
+    if (kind == PlanKind::parts) add_hot_queue(plan);
     if (!faults) plan.faults.faults.clear();
     if (!faults) plan.fault_points = 0;
     return plan;
@@ -314,6 +315,15 @@ void add_queue_moves(RunPlan& plan) {
     plan.chaos_ms = std::min<int64_t>(plan.chaos_ms, 40'000);
 }
 
+// The other clients do little, so that the other groups have room for parts.
+void add_hot_queue(RunPlan& plan) {
+    plan.hot_queue = 1;
+    plan.data_groups = std::max<int64_t>(plan.data_groups, 3);
+    plan.clients = std::min<int64_t>(plan.clients, 2);
+    plan.hands = 1;
+    plan.think_ms = std::max<int64_t>(plan.think_ms, 400);
+}
+
 void add_extras(RunPlan& plan, uint32_t hostile) {
     if (plan.founders == 0 && plan.queue_moves == 0) add_attacks(plan, hostile);
     const Swarm w(plan.seed, Concern::extras);
@@ -325,6 +335,7 @@ void add_extras(RunPlan& plan, uint32_t hostile) {
     if (calm) make_calm(plan, w);
     if (usual && !calm && w.between(12, 1, 3) == 1) add_member_changes(plan);
     if (usual && !calm && (plan.queue_moves > 0 || w.between(13, 1, 3) == 1)) add_queue_moves(plan);
+    if (usual && plan.member_changes > 0 && plan.queue_moves > 0 && w.between(14, 1, 2) == 1) add_hot_queue(plan);
     std::vector<sim::Fault>& faults = plan.faults.faults;
     if (!faults.empty()) plan.late_answers = w.one_of(1, {0, 0, 0, 0, 3, 30});
     if (!faults.empty() && plan.founders == 0) plan.lost_syncs = w.one_of(8, {0, 0, 50, 100});

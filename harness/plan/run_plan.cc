@@ -61,6 +61,7 @@ std::vector<Knob> knobs_of(RunPlan& p) {
         {"zones", &p.zones},
         {"member_changes", &p.member_changes},
         {"queue_moves", &p.queue_moves},
+        {"hot_queue", &p.hot_queue},
         {"replace_after_ms", &p.replace_after_ms},
         {"stop_ms", &p.stop_ms},
         {"deep_per_million", &p.deep_per_million},

@@ -27,6 +27,7 @@ struct RunPlan {
     int64_t zones = 0;
     int64_t member_changes = 0;          // that an operator asks for while faults strike
     int64_t queue_moves = 0;             // likewise
+    int64_t hot_queue = 0;               // 1: a further queue is so busy that it gets parts
     int64_t replace_after_ms = 600'000;  // with founders: a node that is silent for so long is lost
     int64_t balancers = 2;
     int64_t data_groups = 2;
@@ -115,6 +116,8 @@ void add_extras(RunPlan& plan, uint32_t hostile);
 void add_member_changes(RunPlan& plan);
 // Makes this a plan whose queues move between groups. add_extras() does it for one plan in ten.
 void add_queue_moves(RunPlan& plan);
+// Adds a queue with parts to a plan whose members change and whose queues move. add_extras() does it for half of those.
+void add_hot_queue(RunPlan& plan);
 
 // Says what a seed may draw.
 enum class PlanKind : uint8_t {
@@ -123,8 +126,9 @@ enum class PlanKind : uint8_t {
               // usual workload: the run by which the simulator's speed is measured
     members,  // as swarm, but in every run nodes come and go
     moves,    // as swarm, but in every run queues move
+    parts,    // as members and moves together, and a hot queue spreads and gathers
 };
-constexpr std::array<std::string_view, 4> plan_kind_names = {"swarm", "small", "members", "moves"};
+constexpr std::array<std::string_view, 5> plan_kind_names = {"swarm", "small", "members", "moves", "parts"};
 constexpr std::string_view name_of(PlanKind kind) { return plan_kind_names[static_cast<size_t>(kind)]; }
 
 // Makes the plan of a seed. `faults` allows the faults of sim/faults/plan_generate.h. Weights change how often the

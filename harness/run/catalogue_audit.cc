@@ -35,7 +35,8 @@ std::string record_differs(const queue::GroupState& group, const metadata::Catal
     for (const metadata::QueueRecord* record : catalogue.list_queues(metadata::default_account, "", "", records_max)) {
         if (!group.has_queue(record->id) || group.record_version(record->id) != record->version) continue;
         if (group.owner(record->id) != record->owner) return "another owner of the queue " + record->name.name;
-        if (*group.attributes(record->id) != record->attributes) return "other attributes of " + record->name.name;
+        if (*group.attributes(record->id) != record->attributes_in_group())
+            return "other attributes of " + record->name.name;
     }
     return {};
 }

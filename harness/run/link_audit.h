@@ -15,6 +15,7 @@ public:
 
     // See replica::ReplicaObserver.
     void peer_met(NodeId self, NodeId peer, uint64_t process);
+    void peer_forgotten(NodeId self, NodeId peer) { belief(self, peer).process = 0; }
     void peer_died(NodeId self, NodeId peer);
 
 private:

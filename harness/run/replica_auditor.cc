@@ -65,6 +65,10 @@ void ReplicaAuditor::peer_met(NodeId self, NodeId peer, uint64_t process) {
     if (cluster_.watching()) links_.peer_met(self, peer, process);
 }
 
+void ReplicaAuditor::peer_forgotten(NodeId self, NodeId peer) {
+    if (cluster_.watching()) links_.peer_forgotten(self, peer);
+}
+
 void ReplicaAuditor::peer_died(NodeId self, NodeId peer) {
     if (cluster_.watching()) links_.peer_died(self, peer);
 }

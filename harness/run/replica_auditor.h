@@ -78,6 +78,7 @@ private:
     void answers_applied(NodeId self, GroupId group, LogIndex index) override;
     void activity(NodeId self, GroupId group, replica::Activity activity, bool on) override;
     void peer_met(NodeId self, NodeId peer, uint64_t process) override;
+    void peer_forgotten(NodeId self, NodeId peer) override;
     void peer_died(NodeId self, NodeId peer) override;
     void judge_message(NodeId self, const raft::Message& message);
 

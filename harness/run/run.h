@@ -10,6 +10,7 @@
 //   tours       a client that tries all operations and knows the answers             tours.h
 //   members     an operator who adds, drains and removes nodes                       cluster_operator.h
 //   moves       an operator who moves queues between groups                          queue_operator.h
+//   hot         clients of a queue that gets parts                                   hot_queue.h
 //   calm        what must not happen without a fault                                 calm_watch.h
 //   hostile     hostile clients                                                      hostile_run.h
 //   settling    answers, the drain, equal replicas                                   settling.h
@@ -22,6 +23,7 @@
 #include "harness/run/cluster_operator.h"
 #include "harness/run/fault_injector.h"
 #include "harness/run/hostile_run.h"
+#include "harness/run/hot_queue.h"
 #include "harness/run/library_run.h"
 #include "harness/run/listing_run.h"
 #include "harness/run/queue_operator.h"
@@ -66,6 +68,7 @@ private:
     std::unique_ptr<Tours> tours_;              // likewise
     std::unique_ptr<ClusterOperator> members_;  // likewise
     std::unique_ptr<QueueOperator> moves_;      // likewise
+    std::unique_ptr<HotQueue> hot_;             // likewise
     Settling settling_;
     int64_t begun_ns_ = 0;
     struct {

@@ -28,6 +28,13 @@ void make_tables_small(sim::ClusterShape& shape) {
     shape.descriptors_max = 256;
 }
 
+void let_parts_come_and_go(Tuning& tuning) {
+    tuning.part_work_max = std::min<uint64_t>(tuning.part_work_max, 60);
+    tuning.part_closing_time = std::min(tuning.part_closing_time, Duration::seconds(1));
+    tuning.load_period = std::min(tuning.load_period, Duration::seconds(2));
+    tuning.moved_group_rest = std::min(tuning.moved_group_rest, Duration::seconds(30));
+}
+
 sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& observer) {
     sim::ClusterShape shape;
     shape.storage_nodes = static_cast<uint32_t>(plan.storage_nodes);
@@ -57,6 +64,7 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
         shape.tuning.leader_rest = std::min(shape.tuning.leader_rest, Duration::seconds(5));
         shape.tuning.load_period = std::min(shape.tuning.load_period, Duration::seconds(10));
     }
+    if (plan.hot_queue != 0) let_parts_come_and_go(shape.tuning);
     if (plan.drill == static_cast<int64_t>(Drill::hard_moves)) shape.tuning.bodies_per_chunk = 4;  // for many chunks
     shape.tables = limits.tables;
     if (plan.sessions_max > 0) shape.tables.group.sessions.sessions_max = static_cast<size_t>(plan.sessions_max);

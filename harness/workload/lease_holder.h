@@ -26,7 +26,7 @@ private:
         return options;
     }
     void on_message(client::Consumer&, const wire::ReceivedMessage&) override { holds_ = true; }
-    void on_lease_lost(client::Consumer&, MessageSeq) override { holds_ = false; }
+    void on_lease_lost(client::Consumer&, queue::MessageId) override { holds_ = false; }
 
     client::Client client_;
     client::Consumer consumer_;

@@ -109,6 +109,7 @@ void LibraryClient::on_message(client::Consumer&, const wire::ReceivedMessage& m
         judges_.found("C2",
                       fmt::format("a consumer gives up a lease of message {} for an older one", message.seq.value));
     }
+    queue_id_ = client::id_of(message).queue;
     let_go(message.seq);
     held_.insert(lease);
     if (consumer_.held() > consuming_.messages_held_max)
@@ -121,10 +122,10 @@ void LibraryClient::end_work(const BeliefRules::Lease& lease) {
     const auto [seq, epoch] = lease;
     if (!held_.contains(seq) || held_[seq] != epoch) return;
     let_go(seq);
-    if (!finishing_ && random_.below(6) == 0) return consumer_.give_back(seq);
+    if (!finishing_ && random_.below(6) == 0) return consumer_.give_back({queue_id_, seq});
     judges_.rules.finished(lease);
     const size_t before = consumer_.held();
-    consumer_.done(seq);
+    consumer_.done({queue_id_, seq});
     if (consumer_.held() == before) return;  // the news that the lease has ended is on its way
     if (deletes_open_++ == 0) {
         first_delete_ = seq;
@@ -140,17 +141,17 @@ void LibraryClient::let_go(MessageSeq seq) {
     if (held) judges_.rules.held({seq, held.mapped()}, judges_.true_time());
 }
 
-void LibraryClient::on_lease_lost(client::Consumer&, MessageSeq seq) {
+void LibraryClient::on_lease_lost(client::Consumer&, queue::MessageId id) {
     if (consuming_.extend_leases && judges_.calm()) {
-        judges_.found("C4", fmt::format("without any fault a consumer let the lease of message {} end", seq.value));
+        judges_.found("C4", fmt::format("without any fault a consumer let the lease of message {} end", id.seq.value));
     }
-    let_go(seq);
+    let_go(id.seq);
 }
 
-void LibraryClient::on_deleted(client::Consumer&, MessageSeq seq, const Result<void>& result) {
+void LibraryClient::on_deleted(client::Consumer&, queue::MessageId id, const Result<void>& result) {
     --deletes_open_;
-    if (result) judges_.rules.deleted(seq);
-    const bool lingers = seq == first_delete_ && deletes_since_ < consuming_.delete_batch_max && !finishing_;
+    if (result) judges_.rules.deleted(id.seq);
+    const bool lingers = id.seq == first_delete_ && deletes_since_ < consuming_.delete_batch_max && !finishing_;
     if (lingers && client_.env().clock.now() < first_deleted_ + consuming_.delete_linger) {
         judges_.found("C4", "a consumer does not wait for further deletes, though its batch has room");
     }

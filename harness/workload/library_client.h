@@ -40,8 +40,8 @@ private:
     void end_work(const BeliefRules::Lease& lease);
     void let_go(MessageSeq seq);
     void on_message(client::Consumer&, const wire::ReceivedMessage& message) override;
-    void on_lease_lost(client::Consumer&, MessageSeq seq) override;
-    void on_deleted(client::Consumer&, MessageSeq seq, const Result<void>& result) override;
+    void on_lease_lost(client::Consumer&, queue::MessageId id) override;
+    void on_deleted(client::Consumer&, queue::MessageId id, const Result<void>& result) override;
     void on_error(client::Consumer&, const Error& error) override;
 
     Judges& judges_;
@@ -55,6 +55,7 @@ private:
     size_t sends_open_ = 0;
     size_t deletes_open_ = 0;
     // The first delete since none was open, and how many have come since then.
+    QueueId queue_id_;
     MessageSeq first_delete_;
     Instant first_deleted_;
     size_t deletes_since_ = 0;

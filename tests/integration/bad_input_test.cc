@@ -89,6 +89,8 @@ void nothing_there(const DevCluster& cluster) {
     EXPECT_EQ(cluster.run({"peek", "slow", "--json"}).err, "");
     cluster.ok({"send", "slow", "x"});
     EXPECT_EQ(cluster.run({"peek", "slow"}).err, "");
+    expect_failure(cluster.run({"peek", "slow", "--part", "1"}), {"has no part 1"});
+    expect_failure(cluster.run({"cluster", "set", "level=4"}), {"levels up to 3"});
     cluster.ok({"receive", "slow"});
     EXPECT_EQ(cluster.run({"receive", "slow"}).err,
               "quern: no message in slow to receive now; `quern queue show slow` counts those that are leased or "
@@ -164,6 +166,10 @@ TEST(BadInput, wrong_command_lines_are_usage_errors) {
         {"receive", "a", "--delete", "--exec", "true"},
         {"user", "grant", "u", "fly"},
         {"bench", "--operation", "dance"},
+        {"bench", "--operation", "create", "--rate", "1"},
+        {"bench", "--queues", "5"},
+        {"queue", "create", "a", "--partitions", "0"},
+        {"peek", "a", "--part", "0"},
         {"dev", "--nodes", "99"},
         {"dev", "remove"},
         {"dev", "add", "--nodes", "5"},

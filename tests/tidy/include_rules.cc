@@ -139,7 +139,7 @@ const std::vector<Room>& test_bed_rooms() {
         {"harness/workload",
          {"system/base", "system/io", "system/client", "harness/history", "harness/hostile", "harness/plan"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "harness/invariants/belief_rules.h",
-          "system/wire/client_messages.h"},
+          "harness/invariants/part_rules.h", "system/wire/client_messages.h"},
          {}},
         // Only this room sees all of a cluster.
         {"harness/run",
