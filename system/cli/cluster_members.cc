@@ -38,6 +38,22 @@ Result<Status> ask_cluster_status(Session& session) {
     return session.ask_for<Status>(std::move(request));
 }
 
+Result<Status> ask_who_is_gone(Session& session, const std::function<bool(const metadata::NodeRecord&)>& is_suspect) {
+    const Instant gone_at = session.env().clock.now() + silent_when_gone;
+    for (;; session.run_until([] { return false; }, session.env().clock.now() + look_interval)) {
+        const bool last = session.env().clock.now() >= gone_at;
+        Result<Status> status = ask_cluster_status(session);
+        if (!status || last) return status;
+        bool silent = status->nodes.empty();  // the balancer has not read the catalogue yet
+        for (const Status::Node& node : status->nodes) {
+            if (!is_suspect(node.record) || node.record.state == metadata::NodeStateKind::removed) continue;
+            if (node.reachable) return status;
+            silent = true;
+        }
+        if (!silent) return status;
+    }
+}
+
 Result<void> change_cluster(Session& session, wire::Operation operation) {
     wire::Request request;
     request.operation = std::move(operation);

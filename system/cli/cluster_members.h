@@ -1,6 +1,8 @@
 // The steps that `quern cluster` and `quern dev` take to change the members of a cluster.
 #pragma once
 
+#include <functional>
+
 #include "system/cli/session.h"
 
 namespace quern::cli {
@@ -8,8 +10,14 @@ namespace quern::cli {
 constexpr Duration look_interval = Duration::milliseconds(250);
 // The balancer that answers may not have heard of a change for so long.
 constexpr Duration change_known_within = Duration::seconds(3);
+// One status misses a node that stalls for a second, or whose link to the balancer is being made.
+constexpr Duration silent_when_gone = Duration::seconds(5);
 
 Result<wire::ClusterStatusResponse> ask_cluster_status(Session& session);
+// Returns a status in which a suspect is not reachable only if it stays silent for `silent_when_gone`. Returns as soon
+// as one suspect answers.
+Result<wire::ClusterStatusResponse> ask_who_is_gone(Session& session,
+                                                    const std::function<bool(const metadata::NodeRecord&)>& is_suspect);
 // Makes a request that changes a node or a setting. The cluster's refusals say themselves what to do next.
 Result<void> change_cluster(Session& session, wire::Operation operation);
 inline Result<void> set_node_state(Session& session, metadata::SetNodeState change) {

@@ -48,7 +48,8 @@ Result<int> undrain(Session& session, const GlobalOptions& global, const NodeOpt
 
 // Has the groups of a node that is gone rebuilt from their other replicas.
 Result<void> give_up(Session& session, NodeId node, bool quiet) {
-    const Result<wire::ClusterStatusResponse> status = ask_cluster_status(session);
+    const Result<wire::ClusterStatusResponse> status =
+        ask_who_is_gone(session, [node](const metadata::NodeRecord& known) { return known.id == node; });
     if (!status) return fail(status.error());
     for (const auto& known : status->nodes) {
         if (known.record.id != node) continue;

@@ -5,6 +5,7 @@
 
 #include <filesystem>
 #include <set>
+#include <thread>
 
 #include "tests/integration/dev_cluster.h"
 #include "tests/integration/plain_cluster.h"
@@ -132,6 +133,19 @@ TEST(Elastic, what_would_do_harm_is_refused) {
     expect_one_sentence(cluster.run({"cluster", "undrain", "1"}), "never comes back");
     cluster.wipe(1);
     EXPECT_TRUE(cluster.start(1).wait_for("node 5 is up", 30)) << cluster.node(1).output();
+}
+
+TEST(Elastic, a_node_that_stalls_for_a_moment_is_not_given_up) {
+    const TemporaryFolder folder;
+    PlainCluster cluster(folder);
+    ASSERT_NO_FATAL_FAILURE(cluster.found());
+    cluster.node(3).signal(SIGSTOP);
+    Program remove({"cluster", "remove", "3", "--lost", "--endpoint", cluster.endpoints().front(), "--secret-file",
+                    cluster.secret_file()},
+                   folder / "remove.log");
+    std::this_thread::sleep_for(std::chrono::seconds(2));  // a status waits for one
+    cluster.node(3).signal(SIGCONT);
+    expect_end(remove, "node 3 answers, so it is not lost");
 }
 
 TEST(Elastic, a_node_joins_over_tls_under_a_certificate_with_another_number) {
