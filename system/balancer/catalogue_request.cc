@@ -52,6 +52,14 @@ void CatalogueRequest::authorise_again() {
     permit_.ask_again(arrived_.deadline, [this](Result<Granted> granted) { on_permit(std::move(granted)); });
 }
 
+void CatalogueRequest::finish_with(const metadata::QueueRecord& record) {
+    wire::Response response = response_now();
+    response.queue = record.id;
+    response.group = record.group;
+    response.body = wire::QueueResponse{record};
+    finish(response);
+}
+
 wire::Response CatalogueRequest::response_now() const {
     wire::Response response;
     response.time = std::max(time_, context_.catalogue.time());

@@ -29,6 +29,7 @@ protected:
     }
     // Returns a response without a body, with the time of the catalogue's last answer.
     wire::Response response_now() const;
+    void finish_with(const metadata::QueueRecord& record);
 
     GroupCall call_;    // subclasses may use it while no request of this class runs
     ClusterTime time_;  // of the catalogue's last answer

@@ -65,7 +65,7 @@ private:
             in_doubt_ = tried_ = true;
             return await(record.id, Duration::zero());
         }
-        if (!record.move && record.group == order().to) return succeed(record);
+        if (!record.move && record.group == order().to) return finish_with(record);
         if (tried_) return finish(why_it_stayed(record));
         // An earlier move has to end first.
         if (record.other) return await(record.id, context_.env.tuning.move_look_max);
@@ -94,13 +94,6 @@ private:
                               record.name.name, record.group.value);
         const ErrorCode code = refusal_.code == ErrorCode::over_limit ? refusal_.code : ErrorCode::invalid_argument;
         return Error(code, why, refusal_.limit, refusal_.actual);
-    }
-    void succeed(const metadata::QueueRecord& record) {
-        wire::Response response = response_now();
-        response.queue = record.id;
-        response.group = record.group;
-        response.body = wire::QueueResponse{record};
-        finish(response);
     }
     void refuse(Error error) { finish(in_doubt_ ? std::move(error).with_outcome(Outcome::unknown) : std::move(error)); }
 

@@ -142,13 +142,6 @@ protected:
         call_.query(options, wire::Change{std::move(command)},
                     [then = std::move(then)](Result<GroupReply>) mutable { then(); });
     }
-    void finish_with(const metadata::QueueRecord& record) {
-        wire::Response response = response_now();
-        response.queue = record.id;
-        response.group = record.group;
-        response.body = wire::QueueResponse{record};
-        finish(response);
-    }
 
 private:
     std::unique_ptr<Mover::Wait> copy_wait_;
