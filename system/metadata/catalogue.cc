@@ -34,9 +34,9 @@ std::vector<const QueueRecord*> Catalogue::list_queues(const std::string& accoun
     std::vector<const QueueRecord*> found;
     auto position = impl_->names.lower_bound(QueueName{account, std::max(prefix, after)});
     for (; position != impl_->names.end() && found.size() < count_max; ++position) {
-        const QueueName& name = position->first;
+        const QueueName& name = (*position)->name;
         if (name.account != account || !name.name.starts_with(prefix)) break;
-        if (name.name > after) found.push_back(impl_->find_queue(position->second));
+        if (name.name > after) found.push_back(*position);
     }
     return found;
 }

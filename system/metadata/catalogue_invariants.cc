@@ -164,8 +164,7 @@ std::string CatalogueState::find_queue_contradiction() const {
             ++further_parts;
             continue;
         }
-        const auto name = names.find(queue.name);
-        if (name == names.end() || name->second != id) return "an active queue lost its name";
+        if (find_queue(queue.name) != &queue) return "an active queue lost its name";
     }
     if (names.size() + further_parts + deleting.size() != queues.size()) return "names do not cover the queues";
     if (bytes != queue_records_bytes || held != holdings) return "what users hold is miscounted";

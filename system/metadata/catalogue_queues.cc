@@ -37,6 +37,10 @@ uint64_t share_of(uint64_t all_max, uint64_t held_by_others) {
     return PLANTED(queues_not_shared) ? left : (left + 1) / 2;
 }
 
+bool is_found_by_name(const QueueRecord& record) {
+    return record.state == QueueStateKind::active && !record.is_further_part();
+}
+
 }  // namespace
 
 std::optional<Error> CatalogueState::lacks_room(UserId user, const Holding& more) const {
@@ -93,17 +97,22 @@ void CatalogueState::load_changed(GroupId group, int64_t by) {
     if (takes_queues) groups_by_load.emplace(found->second, group);
 }
 
+void CatalogueState::store_queue(QueueRecord record) {
+    const QueueId id = record.id;
+    queues.put(id, std::move(record));
+    if (const QueueRecord& stored = queues.at(id); is_found_by_name(stored)) names.insert(&stored);
+}
+
 void CatalogueState::add_queue(QueueRecord record) {
     const QueueId id = record.id;
     count_queue(record);
     if (record.state == QueueStateKind::active) {
-        if (!record.is_further_part()) names.emplace(record.name, id);
         load_changed(record.group, 1);
     } else {
         deleting.emplace(record.name, id);
     }
     QUERN_ASSERT(!queues.contains(id));
-    queues.put(id, std::move(record));
+    store_queue(std::move(record));
 }
 
 CatalogueState::Result CatalogueState::run(const CreateQueue& command, UserId principal) {
@@ -138,11 +147,11 @@ CatalogueState::Result CatalogueState::run(const CreateQueue& command, UserId pr
 }
 
 CatalogueState::Result CatalogueState::run(const DeleteQueue& command) {
-    const auto name = names.find(command.name);
-    if (name == names.end()) return no_such_queue(command.name);
-    if (command.queue && command.queue != name->second) return another_incarnation(command.name);
+    const QueueRecord* existing = find_queue(command.name);
+    if (existing == nullptr) return no_such_queue(command.name);
+    if (command.queue && command.queue != existing->id) return another_incarnation(command.name);
     raise_version();
-    const QueueRecord record = begin_deletion(queues.at(name->second));
+    const QueueRecord record = begin_deletion(*existing);
     for (const Parts::Part& part : record.parts.all) {
         if (part.id != record.id && !PLANTED(parts_outlive_their_queue)) begin_deletion(queues.at(part.id));
     }
@@ -155,7 +164,6 @@ QueueRecord CatalogueState::begin_deletion(QueueRecord record) {
     record.state = QueueStateKind::deleting;
     if (std::exchange(record.move, {})) record.home = record.version;
     name_freed = time;
-    names.erase(record.name);
     deleting.emplace(record.name, record.id);
     load_changed(record.group, -1);
     announce(QueueRemoved{record.id, record.name});
@@ -249,9 +257,11 @@ QueueRecord CatalogueState::update_queue(QueueRecord record) {
 }
 
 void CatalogueState::replace_queue(const QueueRecord& record) {
-    uncount_queue(queues.at(record.id));
+    const QueueRecord& before = queues.at(record.id);
+    if (is_found_by_name(before)) names.erase(&before);
+    uncount_queue(before);
     count_queue(record);
-    queues.put(record.id, record);
+    store_queue(record);
 }
 
 }  // namespace quern::metadata

@@ -122,7 +122,7 @@ void CatalogueState::hash_reply(const Reply& reply) {
 
 const QueueRecord* CatalogueState::find_queue(const QueueName& name) const {
     const auto found = names.find(name);
-    return found == names.end() ? nullptr : find_queue(found->second);
+    return found == names.end() ? nullptr : *found;
 }
 
 const QueueRecord* CatalogueState::find_queue(QueueId id) const {

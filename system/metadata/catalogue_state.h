@@ -17,6 +17,14 @@
 
 namespace quern::metadata {
 
+// Orders records by their names, and finds them by a name.
+struct ByQueueName {
+    using is_transparent = void;
+    static const QueueName& name_of(const QueueName& name) { return name; }
+    static const QueueName& name_of(const QueueRecord* record) { return record->name; }
+    bool operator()(const auto& one, const auto& other) const { return name_of(one) < name_of(other); }
+};
+
 class CatalogueState {
 public:
     explicit CatalogueState(const CatalogueBounds& bounds = {});
@@ -60,7 +68,8 @@ public:
 
     // Derived.
     CatalogueVersion placement_version;  // see Catalogue::placement_version()
-    std::map<QueueName, QueueId> names;  // of active queues
+    // The active queues without their further parts. These are the records of `queues`, so no name is held twice.
+    std::set<const QueueRecord*, ByQueueName> names;
     std::set<std::pair<QueueName, QueueId>> deleting;
     std::map<GroupId, uint64_t> active_in_group;            // data groups
     std::set<std::pair<uint64_t, GroupId>> groups_by_load;  // the active ones
@@ -141,6 +150,7 @@ private:
     // Puts an active queue, or a part, into the state `deleting`, under the present version.
     QueueRecord begin_deletion(QueueRecord record);
     void replace_queue(const QueueRecord& record);
+    void store_queue(QueueRecord record);
     // Returns nothing if the user may hold `more`, otherwise an error that says how this would exceed its share.
     std::optional<Error> lacks_room(UserId user, const Holding& more) const;
     // Adds a record to what its owner holds and to the groups that it names, or takes it out.

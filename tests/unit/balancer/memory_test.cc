@@ -1,7 +1,7 @@
 // Tests how much memory clients can make a balancer hold, and which connections close when there is too little.
 #include <gtest/gtest.h>
-#include <malloc.h>
 
+#include "tests/heap.h"
 #include "tests/unit/balancer/fake_cluster.h"
 
 namespace quern::balancer {
@@ -9,17 +9,8 @@ namespace {
 
 constexpr uint64_t mib = 1024 * 1024;
 
-// Sanitizers replace the heap, so its size cannot be measured.
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr bool heap_is_known = false;
-#else
-constexpr bool heap_is_known = true;
-#endif
-
-size_t heap_bytes() {
-    const struct mallinfo2 info = mallinfo2();
-    return info.uordblks + info.hblkhd;
-}
+using tests::heap_bytes;
+using tests::heap_is_known;
 
 // A second balancer with little memory, beside that of the cluster.
 struct Memory : testing::Test {
