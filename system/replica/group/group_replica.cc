@@ -184,6 +184,8 @@ void GroupReplica::collect(std::vector<storage::GroupChange>& changes, std::vect
     while (raft_->has_output()) take_output(raft_->take_output(), changes, completions);
     arm_timer();
     note_status();
+    // No peer lacks anything, and thousands of groups may sleep on a node.
+    if (last_status_.hibernating) raft_->drop_payloads(applier_.applied());
 }
 
 void GroupReplica::take_output(raft::Output output, std::vector<storage::GroupChange>& changes,
