@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "harness/plan/concerns.h"
+#include "harness/run/footprint.h"
 
 namespace quern::harness {
 
@@ -34,6 +35,10 @@ bool ClusterOperator::prepare() { return set(Setting::replace_after_ms, bed_.pla
 
 bool ClusterOperator::set(Setting which, int64_t value) {
     return administrator_.ask(setting(which, value)).has_value();
+}
+
+void ClusterOperator::begin_setting(Setting which, int64_t value) {
+    calls_.push_back(std::make_unique<AwaitedCall>(crew_.first().library(), setting(which, value)));
 }
 
 void ClusterOperator::start(Duration within) {
@@ -103,6 +108,24 @@ bool ClusterOperator::runs(const metadata::NodeRecord& node) {
     return host != nullptr && host->self() == node.id;
 }
 
+// True if so few nodes have memory for the group's messages that it cannot get its voters, and the planner says so.
+bool ClusterOperator::waits_for_room(const metadata::GroupRecord& group, int64_t voters) {
+    const replica::ReplicaHost* leader = bed_.cluster().leader_of(group.id);
+    if (group.id == metadata_group || leader == nullptr || !group.target.empty()) return false;
+    const uint64_t messages = leader->data(group.id)->state().messages();
+    const auto has_room = [&](const metadata::NodeRecord& node) {
+        if (node.state != NodeStateKind::active || !runs(node)) return false;
+        return metadata::has(group.replicas, node.id) ||
+               !is_memory_crowded(bed_.cluster(), *bed_.cluster().machine_of(node.id), messages);
+    };
+    if (messages == 0 || std::ranges::count_if(catalogue()->nodes(), has_room) >= voters) return false;
+    wire::GroupStatusAnswer status;
+    bed_.cluster().leader_of(metadata_group)->membership().describe(status);
+    return std::ranges::any_of(status.moves.waits, [&](const std::string& wait) {
+        return wait.starts_with(fmt::format("group {} has to move", group.id.value));
+    });
+}
+
 // Says what is wrong with where the group is; empty if nothing, or if there are too few nodes to mend it.
 std::string ClusterOperator::misplaced(const metadata::GroupRecord& group) {
     const metadata::Catalogue& now = *catalogue();
@@ -117,6 +140,10 @@ std::string ClusterOperator::misplaced(const metadata::GroupRecord& group) {
         if (runs(*now.find_node(node))) return fmt::format("is not erased on node {}", node.value);
     }
     if (fit < voters || group.has_ended()) return {};
+    if (excuses_room_ && waits_for_room(group, voters)) {
+        waited_for_room_ = true;
+        return {};
+    }
     if (!group.target.empty()) return "has not reached its target";
     if (std::ssize(group.replicas) != voters)
         return fmt::format("has {} voters, not {}", group.replicas.size(), voters);
@@ -188,6 +215,12 @@ void ClusterOperator::check_empty(const sim::Machine& machine) {
         if (!path.starts_with("bodies/") && !path.starts_with("snapshots/")) continue;
         return bed_.found("L29", fmt::format("{} is drained, but still has {}", machine.name(), path));
     }
+}
+
+void ClusterOperator::settle_beside_messages() {
+    excuses_room_ = true;
+    settle();
+    excuses_room_ = false;
 }
 
 void ClusterOperator::settle() {

@@ -24,9 +24,15 @@ public:
     void start(Duration within);
     // Waits until the groups are where they should be, and the planner rests. Then removes the nodes that are drained.
     void settle();
+    // The same while queues are not drained: a group may wait until a node has memory for its messages. If one does,
+    // settle() has to follow once they are gone.
+    void settle_beside_messages();
+    bool waited_for_room() const { return waited_for_room_; }
 
     Duration silence_until_lost() const;
 
+    // Asks for the setting, and returns before anything can have happened.
+    void begin_setting(metadata::Setting setting, int64_t value);
     // These wait for their answer.
     bool set_state(NodeId node, metadata::NodeStateKind state);
     bool set(metadata::Setting setting, int64_t value);
@@ -39,6 +45,7 @@ private:
     bool runs(const metadata::NodeRecord& node);
     std::string unfinished();
     std::string misplaced(const metadata::GroupRecord& group);
+    bool waits_for_room(const metadata::GroupRecord& group, int64_t voters);
     void check_receivers();
     void check_empty(const sim::Machine& machine);
 
@@ -48,6 +55,8 @@ private:
     ClientCrew& crew_;
     Administrator administrator_;
     std::vector<std::unique_ptr<AwaitedCall>> calls_;
+    bool excuses_room_ = false;
+    bool waited_for_room_ = false;
     LifeGuard guard_;
 };
 

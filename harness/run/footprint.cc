@@ -38,10 +38,14 @@ Footprint footprint_of(sim::Cluster& cluster, const sim::Machine& machine) {
     return footprint;
 }
 
+bool is_memory_crowded(sim::Cluster& cluster, const sim::Machine& machine, uint64_t more) {
+    const uint64_t held = (footprint_of(cluster, machine).live_messages + more) * replica::MessageRoom::message_bytes;
+    return held >= cluster.shape().message_memory_bytes / 4 * 3;
+}
+
 bool is_memory_crowded(sim::Cluster& cluster) {
     return std::ranges::any_of(cluster.storage_machines(), [&cluster](const sim::Machine* machine) {
-        const uint64_t held = footprint_of(cluster, *machine).live_messages * replica::MessageRoom::message_bytes;
-        return held >= cluster.shape().message_memory_bytes / 4 * 3;
+        return is_memory_crowded(cluster, *machine, 0);
     });
 }
 

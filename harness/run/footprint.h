@@ -21,5 +21,7 @@ struct Footprint {
 Footprint footprint_of(sim::Cluster& cluster, const sim::Machine& machine);
 // True if messages take three quarters of a node's memory for them. No queue has used up its share before four fifths.
 bool is_memory_crowded(sim::Cluster& cluster);
+// The same for one node, if it held so many messages more.
+bool is_memory_crowded(sim::Cluster& cluster, const sim::Machine& machine, uint64_t more);
 
 }  // namespace quern::harness

@@ -10,6 +10,8 @@ namespace quern::harness {
 
 namespace {
 
+constexpr Duration between_looks = Duration::milliseconds(100);
+
 const replica::GroupReplica* started(replica::ReplicaHost* host, GroupId group) {
     if (host == nullptr) return nullptr;
     const auto found = host->groups().find(group);
@@ -67,17 +69,24 @@ void LeaderWatch::await_leaders() {
     led_ns_ = bed_.now().ns;
     unled_ns_ = led() ? led_ns_ : INT64_MAX;
     judge(reach);
+    looked_ns_ = led_ns_;
+    supervisor_.after_each_run([this] { look(); });
 }
 
 // A lost leader is missing for at least an election timeout. A transfer of leadership takes much less and is ignored.
 void LeaderWatch::look() {
     const int64_t now_ns = bed_.now().ns;
+    // A group that had a leader at the last look is not blamed for a long time in which nobody looked.
+    if (std::exchange(looked_ns_, now_ns) == led_ns_) led_ns_ = std::max(led_ns_, now_ns - between_looks.ns);
     if (led()) led_ns_ = now_ns;
     if (now_ns - std::max(led_ns_, healed_ns_) > bed_.cluster().shape().election_timeout.ns) unled_ns_ = now_ns;
 }
 
 // Allows one more transfer of leadership, to a node that reaches more of a group's replicas. That takes three pings
 // to miss a node and four to be sure that others do not. After that leaders must stay.
-void LeaderWatch::check_stability() { judge(reach_time() + bed_.cluster().shape().ping_interval * 7); }
+void LeaderWatch::check_stability() {
+    supervisor_.after_each_run({});
+    judge(reach_time() + bed_.cluster().shape().ping_interval * 7);
+}
 
 }  // namespace quern::harness

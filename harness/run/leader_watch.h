@@ -16,19 +16,20 @@ public:
     Duration reach_time() const;
 
     // To be called when the core has just healed. Waits until every group is led, and judges how long that took.
+    // From then on it looks at the groups whenever the supervisor has let time pass.
     void await_leaders();
-    // Notes whether all groups still have leaders. To be called every 100 ms or so.
-    void look();
-    // Judges when a group was last without a leader.
+    // Judges when a group was last without a leader, and stops looking.
     void check_stability();
 
 private:
     bool led(GroupId group) const;
+    void look();
     void judge(Duration reach);
 
     TestBed& bed_;
     Supervisor& supervisor_;
     int64_t healed_ns_ = 0;
+    int64_t looked_ns_ = 0;
     int64_t led_ns_ = 0;    // when all groups were last seen to have a leader
     int64_t unled_ns_ = 0;  // when some group was last without one for an election timeout
 };

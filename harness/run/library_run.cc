@@ -68,8 +68,9 @@ void LibraryRun::finish() {
 void LibraryRun::on_command(const AppliedCommand& applied) {
     if (applied.command.queue != queue_) return;
     const std::tuple here{applied.index, applied.node, applied.at_ns};
-    if (applied.index > std::get<LogIndex>(newest_)) newest_ = here;
-    if (here == newest_) judges_.rules.applied(applied.time, applied.command, applied.reply);
+    auto& newest = newest_[applied.group];
+    if (applied.index > std::get<LogIndex>(newest)) newest = here;
+    if (here == newest) judges_.rules.applied(applied.time, applied.command, applied.reply);
 }
 
 std::string LibraryRun::owed() const {

@@ -2,6 +2,7 @@
 // judge. The queue is theirs alone, so the history of the other clients stays complete.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <tuple>
 #include <vector>
@@ -37,7 +38,8 @@ private:
     std::vector<std::unique_ptr<LibraryClient>> clients_;
     QueueId queue_;
     Callback<void(const AppliedCommand&)> watcher_;
-    std::tuple<LogIndex, NodeId, int64_t> newest_;  // entry; who applied it first, and when
+    // The last entry of each group that has had the queue; who applied it first, and when.
+    std::map<GroupId, std::tuple<LogIndex, NodeId, int64_t>> newest_;
 };
 
 }  // namespace quern::harness

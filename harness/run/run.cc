@@ -129,7 +129,7 @@ bool Run::settle() {
     if (hostile_ && bed_.clock().time_left()) hostile_->evict();
     settling_.await_answers();
     if (plan_.probes != 0) settling_.probe();
-    if (members_) members_->settle();
+    if (members_) members_->settle_beside_messages();
     Administrator administrator(bed_, supervisor_, crew_);
     if (hot_) hot_->settle(administrator);
     if (moves_) moves_->settle();
@@ -139,6 +139,7 @@ bool Run::settle() {
     settling_.leaders().check_stability();
     if (library_) library_->settle(administrator);
     if (tours_) tours_->clear_up(administrator);
+    if (members_ && members_->waited_for_room()) members_->settle();
     settling_.converge();
     return bed_.clock().time_left();
 }

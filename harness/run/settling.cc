@@ -46,7 +46,6 @@ void Settling::await_answers() {
     const sim::SimTime end = bed_.now() + answers;
     while (recorder.open_count() > 0 && bed_.now() < end && bed_.clock().time_left()) {
         supervisor_.run_until([&recorder] { return recorder.open_count() == 0; }, slice);
-        leaders_.look();
     }
     if (recorder.open_count() > 0 && bed_.clock().time_left()) {
         bed_.found("L2", fmt::format("{} calls were never answered", recorder.open_count()));
@@ -95,7 +94,6 @@ void Settling::drain(int64_t queues) {
         const uint64_t before = drain_->progress();
         supervisor_.run_until([this] { return drain_->done(); }, slice);
         if (drain_->progress() != before) end = bed_.now() + patience;
-        leaders_.look();
     }
     if (!drain_->done() && bed_.clock().time_left()) {
         bed_.found("L3", "the queues could not be drained: " + drain_->state());

@@ -22,7 +22,10 @@ public:
     void run_until(Predicate done, Duration within) {
         bed_.clock().run_until(std::move(done), within);
         see_to_stopped();
+        if (after_each_run_) after_each_run_();
     }
+    // Has `look` called at the end of each run_until(), and so every 100 ms of a wait(). An empty one ends that.
+    void after_each_run(Callback<void()> look) { after_each_run_ = std::move(look); }
 
     // Sets the core, when the faults are over: from now on only its machines are restarted.
     void keep_up(std::vector<sim::Machine*> core) { core_ = std::move(core); }
@@ -40,6 +43,7 @@ private:
     TestBed& bed_;
     const FaultInjector& faults_;
     std::vector<sim::Machine*> core_;
+    Callback<void()> after_each_run_;
     size_t stops_seen_ = 0;
     size_t failures_seen_ = 0;
     int64_t stopped_ns_ = 0;  // when a node last stopped by itself after the faults were over
