@@ -185,6 +185,33 @@ void outlast(RunPlan& plan) {
     }
 }
 
+sim::Atlas atlas_of(const RunPlan& plan) {
+    std::vector<std::string> storage;
+    for (int64_t i = 1; i <= plan.storage_nodes; ++i) storage.push_back("s" + std::to_string(i));
+    return {plan.seed, storage, static_cast<uint32_t>((plan.replication - 1) / 2), sim::AtlasScope::machines};
+}
+
+// Lets two founders start on each other's disks for a while, in a quarter of the plans. Both must refuse. They are not
+// among those whose data may be destroyed, since that would then strike the other one's.
+void add_disk_swap(RunPlan& plan) {
+    const Swarm w(plan.seed, Concern::members);
+    if (w.between(1007, 1, 4) != 1) return;
+    const sim::Atlas atlas = atlas_of(plan);
+    std::vector<std::string> sound;
+    for (int64_t i = 1; i <= plan.founders; ++i) {
+        if (std::string name = "s" + std::to_string(i); !atlas.permits_machine(name)) sound.push_back(std::move(name));
+    }
+    sim::Fault swap;
+    swap.id = 900'000;  // above all that are drawn
+    swap.kind = sim::FaultKind::disks_swapped;
+    swap.lasts = Duration::milliseconds(w.between(1008, 100, 4'000));
+    swap.at.ns = Duration::milliseconds(w.between(1009, 0, plan.chaos_ms - 4'000)).ns;
+    swap.a = {sound.front()};
+    swap.b = {sound.back()};
+    plan.faults.faults.push_back(std::move(swap));
+    plan.faults.sort();
+}
+
 void draw_faults(RunPlan& plan, PlanKind kind, const SwarmWeights& towards) {
     const Swarm w(plan.seed, Concern::faults);
     plan.fault_points = w.one_of(1, {0, 1, 1});
@@ -195,18 +222,14 @@ void draw_faults(RunPlan& plan, PlanKind kind, const SwarmWeights& towards) {
         if (w.one_of(25, {0, 1}) == 1) hurry(plan, 700);
     }
     sim::PlanShape shape;
-    std::vector<std::string> storage;
     for (int64_t i = 1; i <= plan.storage_nodes; ++i) {
-        storage.push_back("s" + std::to_string(i));
-        shape.hosts.push_back({storage.back(), i % 2 == 0 ? "z1" : "z2", true});
+        shape.hosts.push_back({"s" + std::to_string(i), i % 2 == 0 ? "z1" : "z2", true});
     }
     for (int64_t i = 1; i <= plan.balancers; ++i) {
         shape.hosts.push_back({"b" + std::to_string(i), i % 2 == 0 ? "z1" : "z2", false});
     }
     shape.length = Duration::milliseconds(plan.chaos_ms);
     shape.file_classes = {"superblock", "wal", "snapshots", "bodies"};
-    const auto faulty_max = static_cast<uint32_t>((plan.replication - 1) / 2);
-    const sim::Atlas atlas(plan.seed, storage, faulty_max, sim::AtlasScope::machines);
     sim::PlanKnobs knobs = kind == PlanKind::small ? moderate_knobs() : drawn_knobs(w);
     if (kind != PlanKind::small) draw_storm(w, knobs);
     knobs.weights = towards.faults;
@@ -217,9 +240,9 @@ void draw_faults(RunPlan& plan, PlanKind kind, const SwarmWeights& towards) {
     if (knobs.worn_disks || knobs.rot_payloads) plan.payload_cache_kib = 16;
     if (plan.founders == 0) knobs.forbid(sim::FaultKind::disk_lost);  // nothing would replace the node
     if (plan.founders > 0) knobs.forbidden[static_cast<uint8_t>(sim::FaultKind::disk_lost)] = false;
-    knobs.forbid(sim::FaultKind::disks_swapped);
-    knobs.forbid(sim::FaultKind::group_cut);  // it comes with the faults by role
-    plan.faults = sim::generate_plan(plan.seed, shape, knobs, atlas);
+    knobs.forbid(sim::FaultKind::disks_swapped);  // see add_disk_swap()
+    knobs.forbid(sim::FaultKind::group_cut);      // it comes with the faults by role
+    plan.faults = sim::generate_plan(plan.seed, shape, knobs, atlas_of(plan));
     if (kind != PlanKind::small) outlast(plan);
     if (plan.faults.faults.empty()) plan.fault_points = 0;
 }
@@ -282,7 +305,8 @@ RunPlan make_plan(uint64_t seed, bool faults, PlanKind kind, const SwarmWeights&
     }
     if (faults) draw_faults(plan, kind, weights);
     if (faults && kind != PlanKind::small) draw_drill(plan);
-    if (kind == PlanKind::members || kind == PlanKind::parts) add_member_changes(plan);
+    if (kind == PlanKind::members || kind == PlanKind::parts) add_member_changes(plan, weights);
+    if (kind == PlanKind::members) add_disk_swap(plan);
     if (kind == PlanKind::moves || kind == PlanKind::parts) add_queue_moves(plan);
     if (kind == PlanKind::parts) add_hot_queue(plan);
     if (!faults) plan.faults.faults.clear();
@@ -290,7 +314,7 @@ RunPlan make_plan(uint64_t seed, bool faults, PlanKind kind, const SwarmWeights&
     return plan;
 }
 
-void add_member_changes(RunPlan& plan) {
+void add_member_changes(RunPlan& plan, const SwarmWeights& weights) {
     const Swarm w(plan.seed, Concern::members);
     plan.drill = 0;
     plan.attacks.clear();
@@ -303,7 +327,7 @@ void add_member_changes(RunPlan& plan) {
     plan.replace_after_ms = w.one_of(1005, {1'000, 3'000, 10'000});
     plan.ping_ms = std::min(plan.ping_ms, w.one_of(1006, {300, 1000}));
     plan.chaos_ms = std::clamp<int64_t>(plan.chaos_ms, 10'000, 40'000);
-    draw_faults(plan, PlanKind::swarm, {});
+    draw_faults(plan, PlanKind::swarm, weights);
 }
 
 void add_queue_moves(RunPlan& plan) {

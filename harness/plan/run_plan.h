@@ -113,7 +113,7 @@ void add_extras(RunPlan& plan, uint32_t hostile);
 
 // Makes this a plan whose members change: more machines, other faults for them, and an operator. add_extras() does it
 // for one plan in ten.
-void add_member_changes(RunPlan& plan);
+void add_member_changes(RunPlan& plan, const SwarmWeights& weights = {});
 // Makes this a plan whose queues move between groups. add_extras() does it for one plan in ten.
 void add_queue_moves(RunPlan& plan);
 // Adds a queue with parts to a plan whose members change and whose queues move. add_extras() does it for half of those.
