@@ -200,14 +200,14 @@ quern_room(cli_job system/cli/job DEPS client)
 quern_program(quern system/cli quern_cli_job quern_sdk)
 # Real nodes under faults. Their program is quernd with a clock that can be put wrong.
 quern_room(stopped harness/stopped DEPS model metadata storage wire)
-quern_room(chaos harness/chaos DEPS stopped checkers workload os)
+quern_room(chaos harness/chaos DEPS stopped checkers workload os cli_job)
 quern_program(quern-chaos harness/chaos/main quern_chaos)
 quern_program(quernd-chaos system/daemon quern_node quern_os)
 target_sources(quernd-chaos PRIVATE system/os/clock.cc system/os/clock_offset.cc)
 target_compile_definitions(quernd-chaos PRIVATE QUERN_CLOCK_OFFSET)
 target_compile_definitions(quernd-chaos_plain PRIVATE QUERN_CLOCK_OFFSET)
 quern_allocator(quern quernd quernd-chaos)
-add_dependencies(quern-chaos quernd-chaos)
+add_dependencies(quern-chaos quernd-chaos quernd)
 
 # One folder for two programs: planted_switch.cc knows which.
 file(GLOB sim_main_sources CONFIGURE_DEPENDS harness/main/*.cc)

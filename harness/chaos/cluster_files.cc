@@ -26,6 +26,7 @@ std::string joining_text(const Hosts& hosts, const RunPlan& plan, uint32_t node)
 std::string config_text(const ClusterFiles& files, const Hosts& hosts, const RunPlan& plan, uint32_t node) {
     const bool joins = node > founders_of(plan);
     std::string text = joins ? joining_text(hosts, plan, node) : fmt::format("node = {}\n", node);
+    if (plan.zones > 0) text += fmt::format("zone = \"z{}\"\n", (node - 1) % plan.zones + 1);
     text += fmt::format(
         "role = \"all\"\n"
         "cluster = \"{:016x}{:016x}\"\n"

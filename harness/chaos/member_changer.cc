@@ -16,6 +16,18 @@ constexpr Duration member_call_timeout = Duration::seconds(3);
 
 }  // namespace
 
+Result<wire::Response> await_answer(RealWorkloadHost& workload_host, client::Client& client, wire::Request request,
+                                    Duration timeout) {
+    const auto answer = std::make_shared<std::optional<Result<wire::Response>>>();  // it may come after an interrupt
+    client.call(std::move(request), [answer](Result<wire::Response> response) { *answer = std::move(response); },
+                {timeout});
+    workload_host.run_until([&answer] { return answer->has_value(); }, timeout * 2);
+    if (!answer->has_value()) return fail(ErrorCode::timed_out, "no answer came");
+    Result<wire::Response>& response = **answer;
+    if (response && response->error.code != ErrorCode::ok) return fail(std::move(response->error));
+    return std::move(response);
+}
+
 MemberChanger::MemberChanger(RealWorkloadHost& workload_host, const Hosts& hosts, NodeProcesses& nodes,
                              const ClusterFiles& files, client::Client& client, uint32_t founders)
     : workload_host_(workload_host), hosts_(hosts), nodes_(nodes), files_(files), client_(client) {
@@ -26,14 +38,8 @@ MemberChanger::MemberChanger(RealWorkloadHost& workload_host, const Hosts& hosts
 std::optional<wire::Response> MemberChanger::ask(wire::Operation operation) {
     wire::Request request;
     request.operation = std::move(operation);
-    const auto answer = std::make_shared<std::optional<Result<wire::Response>>>();  // it may come after an interrupt
-    client_.call(std::move(request), [answer](Result<wire::Response> response) { *answer = std::move(response); },
-                 {member_call_timeout});
-    workload_host_.run_until([&answer] { return answer->has_value(); }, member_call_timeout * 2);
-    if (!answer->has_value()) return std::nullopt;
-    Result<wire::Response>& response = **answer;
-    if (!response || response->error.code != ErrorCode::ok) return std::nullopt;
-    return std::move(*response);
+    Result<wire::Response> response = await_answer(workload_host_, client_, std::move(request), member_call_timeout);
+    return response ? std::optional(std::move(*response)) : std::nullopt;
 }
 
 bool MemberChanger::set_state(NodeId id, metadata::NodeStateKind state) {
@@ -131,6 +137,19 @@ Result<void> MemberChanger::begin(const MemberChange& change, int64_t until_ns) 
     staying_.insert(change.node);
     nodes_.put_into_service(change.node);
     return {};
+}
+
+Result<void> MemberChanger::await_spread(int64_t until_ns) {
+    return await(until_ns, [this](const Status& status) -> std::string {
+        if (std::string missing = unreplaced(status); !missing.empty()) return missing;
+        const auto has_data = [&](uint32_t node) {
+            return std::ranges::any_of(status.groups, [id = id_on(status, node)](const Status::Group& group) {
+                return group.id != metadata_group && std::ranges::count(group.replicas, id, &Status::Replica::node) > 0;
+            });
+        };
+        const auto idle = std::ranges::find_if_not(staying_, has_data);
+        return idle == staying_.end() ? "" : host_name(*idle) + " gets no data";
+    });
 }
 
 Result<void> MemberChanger::await_rest(int64_t until_ns) {

@@ -14,6 +14,10 @@
 
 namespace quern::harness::chaos {
 
+// Lets the loop run until the answer has come. One that is not ok is returned as its error.
+Result<wire::Response> await_answer(RealWorkloadHost& workload_host, client::Client& client, wire::Request request,
+                                    Duration timeout);
+
 class MemberChanger {
 public:
     // All must outlive this object. `client` is an administrator's. Hosts 1 to `founders` run nodes.
@@ -27,6 +31,8 @@ public:
     Result<void> begin(const MemberChange& change, int64_t until_ns);
     // Waits until all nodes are members, the drained and wiped ones are removed, and all groups are in place.
     Result<void> await_rest(int64_t until_ns);
+    // Waits until every node has a replica of a data group, or is getting one.
+    Result<void> await_spread(int64_t until_ns);
 
     // Removes the drained nodes that hold nothing any more, while it lets the time pass.
     void pass_time(int64_t until_ns);

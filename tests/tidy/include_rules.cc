@@ -173,7 +173,7 @@ const std::vector<Room>& test_bed_rooms() {
          {}},
         {"harness/chaos",
          {"system/base", "system/io", "system/os", "sim/faults", "harness/history", "harness/checkers", "harness/plan",
-          "harness/workload", "harness/stopped"},
+          "harness/workload", "harness/stopped", "system/cli/job"},
          {},
          {"nlohmann/", "CLI/", "posix"}},
     };

@@ -11,6 +11,7 @@
 
 #include "harness/chaos/abilities.h"
 #include "harness/chaos/delay_line.h"
+#include "harness/chaos/main/job_commands.h"
 #include "harness/chaos/own_mounts.h"
 #include "harness/chaos/report.h"
 #include "harness/chaos/round_plan.h"
@@ -209,6 +210,7 @@ int main(int argc, char** argv) {
     app.require_subcommand(1);
     RunCommand command;
     add_run(app, command);
+    JobCommands jobs(app);
     std::vector<std::string> line;
     CLI::App* delay_line = app.add_subcommand("delay-line", "Hold packets back (used by `run`)");
     delay_line->add_option("arguments", line)->required();
@@ -219,6 +221,7 @@ int main(int argc, char** argv) {
     }
     if (delay_line->parsed()) return hold_back(line);
     (void)own_mounts();  // if this fails, rounds skip what needs mounts
+    if (jobs.chosen()) return jobs.run(beside_this("quernd"));
     if (command.program.empty()) command.program = beside_this("quernd-chaos");
     return Runner(command).run();
 }

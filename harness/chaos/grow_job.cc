@@ -1,0 +1,180 @@
+#include "harness/chaos/grow_job.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+
+#include <fmt/format.h>
+
+#include "harness/chaos/data_folder.h"
+
+namespace quern::harness::chaos {
+
+namespace {
+
+class GrowJob {
+public:
+    GrowJob(LoadedCluster& cluster, const GrowOptions& options) : cluster_(cluster), options_(options) {}
+    void run();
+
+private:
+    static constexpr uint32_t hosts = 2 * LoadedCluster::founders;
+    static constexpr uint32_t queues = 4;  // that carry the first rate together
+    static constexpr uint32_t batch = 10;
+
+    void add_loads();
+    void drop_loads(size_t kept);
+    void phase(const char* name, void (GrowJob::*change)());
+    void judge(const char* name, bool cut, uint64_t rate, uint64_t p99_ns);
+
+    // The changes. Each returns when it has ended.
+    void join();
+    void wipe();
+    void cut_a_zone();
+    void leave();
+
+    LoadedCluster& cluster_;
+    const GrowOptions& options_;
+    std::vector<cli::Load*> loads_;  // those that send
+    uint64_t first_p99_ns_ = 0;
+};
+
+void GrowJob::run() {
+    if (!cluster_.start(hosts)) return;
+    cli::LoadOptions leases;
+    leases.operation = cli::LoadOperation::receive;
+    leases.queue = "leased";
+    leases.sends_per_second = 20;
+    leases.producers = leases.consumers = leases.in_flight = 1;
+    cluster_.add_load(std::move(leases));
+    fmt::print("{:<20}{:>8}{:>8}{:>8}{:>9}{:>12}\n", "phase", "seconds", "asked", "rate", "p99_ms", "silence_ms");
+    add_loads();
+    phase("three nodes", nullptr);
+    phase("three more join", &GrowJob::join);
+    add_loads();
+    phase("twice the load", nullptr);
+    phase("a disk is wiped", &GrowJob::wipe);
+    phase("a zone is cut off", &GrowJob::cut_a_zone);
+    drop_loads(queues / 2);
+    phase("three nodes leave", &GrowJob::leave);
+    cluster_.finish();
+}
+
+void GrowJob::add_loads() {
+    for (uint32_t i = 0; i < queues && cluster_.good(); ++i) {
+        cli::LoadOptions load;
+        load.queue = fmt::format("flow{}", loads_.size());
+        load.size_bytes = options_.size_bytes;
+        load.sends_per_second = static_cast<double>(options_.rate) / queues / batch;
+        load.batch = batch;
+        load.in_flight = 256;
+        load.producers = 1;
+        load.consumers = 2;
+        if (cli::Load* added = cluster_.add_load(std::move(load))) loads_.push_back(added);
+    }
+    cluster_.host().run_for(Duration::seconds(1));
+}
+
+void GrowJob::drop_loads(size_t kept) {
+    for (; loads_.size() > kept; loads_.pop_back()) loads_.back()->stop_sending();
+}
+
+// The p99 and the silence are those of the worst queue.
+void GrowJob::phase(const char* name, void (GrowJob::*change)()) {
+    if (!cluster_.good()) return;
+    const int64_t began_ns = cluster_.host().now_ns();
+    for (cli::Load* load : loads_) load->begin_measuring();
+    if (change != nullptr) (this->*change)();
+    cluster_.members().pass_time(began_ns + Duration::seconds(options_.seconds).ns);
+    const double seconds = static_cast<double>(cluster_.host().now_ns() - began_ns) / 1e9;
+    uint64_t messages = 0;
+    uint64_t p99_ns = 0;
+    Duration silence;
+    for (cli::Load* load : loads_) {
+        load->end_measuring();
+        messages += load->measured();
+        p99_ns = std::max(p99_ns, load->latency_ns().quantile(990'000));
+        silence = std::max(silence, load->longest_silence());
+    }
+    const auto rate = static_cast<uint64_t>(static_cast<double>(messages) / seconds);
+    fmt::print("{:<20}{:>8.1f}{:>8}{:>8}{:>9.1f}{:>12}\n", name, seconds, options_.rate * loads_.size() / queues, rate,
+               static_cast<double>(p99_ns) / 1e6, silence.to_milliseconds());
+    std::fflush(stdout);
+    if (first_p99_ns_ == 0) first_p99_ns_ = p99_ns;
+    if (cluster_.good()) judge(name, change == &GrowJob::cut_a_zone, rate, p99_ns);
+}
+
+void GrowJob::judge(const char* name, bool cut, uint64_t rate, uint64_t p99_ns) {
+    const uint64_t asked = options_.rate * loads_.size() / queues;
+    const bool strict = options_.judge_speed && !cut;
+    const uint64_t least = strict ? asked * 9 / 10 : std::min<uint64_t>(asked, options_.rate) / 2;
+    if (rate < least) cluster_.failed(fmt::format("{}: {} messages a second are less than {}", name, rate, least));
+    if (!strict || p99_ns <= std::max<uint64_t>(2 * first_p99_ns_, 20'000'000)) return;
+    cluster_.failed(fmt::format("{}: the p99 is more than twice that of the first phase", name));
+}
+
+void GrowJob::join() {
+    for (uint32_t node = LoadedCluster::founders + 1; node <= hosts; ++node) {
+        cluster_.expect(cluster_.members().begin({FaultClass::join, 0, node}, cluster_.limit_ns()));
+    }
+    if (cluster_.expect(cluster_.members().await_spread(cluster_.limit_ns()))) {
+        cluster_.expect(cluster_.members().await_rest(cluster_.limit_ns()));
+    }
+}
+
+// The node writes into files that are gone, until it stops by itself or its machine is restarted.
+void GrowJob::wipe() {
+    constexpr uint32_t node = 2;
+    NodeProcesses& nodes = cluster_.nodes();
+    nodes.expect_end(node);
+    nodes.halt(node);  // or it might make a file in a folder that is about to be removed
+    cluster_.expect(remove_data_folder(cluster_.files().data_folder(node)));
+    nodes.go_on(node);
+    cluster_.host().run_for(Duration::milliseconds(500));
+    nodes.take_down(node);
+    const bool begun = cluster_.expect(cluster_.members().begin({FaultClass::wipe, 0, node}, cluster_.limit_ns()));
+    nodes.bring_up(node);
+    if (begun) cluster_.expect(cluster_.members().await_rest(cluster_.limit_ns()));
+}
+
+// Packets vanish, also those of clients. The cut lasts until all have noticed it, and the phase twice as long.
+void GrowJob::cut_a_zone() {
+    const Duration length = Duration::seconds(std::max<int64_t>(5, options_.seconds));
+    sim::Fault cut;
+    cut.kind = sim::FaultKind::partition;
+    cut.a = {host_name(LoadedCluster::zones), host_name(2 * LoadedCluster::zones)};
+    if (!cluster_.expect(cluster_.hosts().set_links(links_under({&cut}, host_names(hosts))))) return;
+    cluster_.host().run_for(length - Duration::seconds(1));
+    std::vector<uint64_t> before;
+    for (const cli::Load* load : loads_) before.push_back(load->measured());
+    cluster_.host().run_for(Duration::seconds(1));
+    for (size_t i = 0; i < loads_.size() && cluster_.good(); ++i) {
+        if (loads_[i]->measured() == before[i])
+            cluster_.failed(fmt::format("queue flow{} stands still without the zone", i));
+    }
+    cluster_.expect(cluster_.hosts().set_links({}));
+    cluster_.host().run_for(length);
+    cluster_.expect(cluster_.members().await_rest(cluster_.limit_ns()));
+}
+
+void GrowJob::leave() {
+    for (uint32_t node = 1; node <= LoadedCluster::founders && cluster_.good(); ++node) {
+        cluster_.expect(cluster_.members().begin({FaultClass::drain, 0, node}, cluster_.limit_ns()));
+    }
+    if (!cluster_.good() || !cluster_.expect(cluster_.members().await_rest(cluster_.limit_ns()))) return;
+    for (uint32_t node = 1; node <= LoadedCluster::founders; ++node) {
+        for (const char* folder : {"/bodies", "/snapshots"}) {
+            std::error_code missing;
+            const std::string path = cluster_.files().data_folder(node) + folder;
+            for (const auto& entry : std::filesystem::recursive_directory_iterator(path, missing)) {
+                if (!entry.is_directory()) cluster_.failed("a node that has left keeps " + entry.path().string());
+            }
+        }
+    }
+}
+
+}  // namespace
+
+void run_grow_job(LoadedCluster& cluster, const GrowOptions& options) { GrowJob(cluster, options).run(); }
+
+}  // namespace quern::harness::chaos

@@ -1,0 +1,73 @@
+#include "harness/chaos/main/job_commands.h"
+
+#include <unistd.h>
+
+#include <cstdio>
+#include <filesystem>
+
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+
+#include "system/os/signals.h"
+
+namespace quern::harness::chaos {
+
+CLI::App* JobCommands::add(CLI::App& app, const std::string& name, const std::string& purpose) {
+    CLI::App* command = app.add_subcommand(name, purpose);
+    command->footer("Exit status: 0 all good, 1 failed or interrupted, 2 wrong command line.");
+    command->add_option("--below", below_, "a folder on the disk that the nodes shall use")
+        ->check(CLI::ExistingDirectory)
+        ->capture_default_str();
+    command->add_option("--program", job_.nodes.program, "the node to run; usual: quernd beside this");
+    command->add_option("--bug", job_.nodes.planted_bug, "plant a bug (quernd-planted only)");
+    command->add_flag("--loopback", loopback_, "no namespaces: relays stand in for links");
+    return command;
+}
+
+JobCommands::JobCommands(CLI::App& app)
+    : grow_command_(add(app, "grow", "Grow, wipe, cut and shrink a cluster under load; needs 4 GiB of disk")),
+      move_command_(add(app, "move", "Move a queue under load again and again, and measure its pauses")) {
+    const auto number = [](CLI::App* command, const char* name, auto& value, const char* help, int least, int most) {
+        command->add_option(name, value, help)->check(CLI::Range(least, most))->capture_default_str();
+    };
+    number(grow_command_, "--rate", grow_.rate, "messages a second at first", 400, 1'000'000);
+    number(grow_command_, "--size", grow_.size_bytes, "of a message, in bytes", 8, 65'536);
+    number(grow_command_, "--seconds", grow_.seconds, "of each phase, at least", 1, 3'600);
+    grow_command_->add_flag(
+        "--judge-speed", grow_.judge_speed,
+        "fail unless the rate follows and the p99 stays within twice; for a core and a disk a node");
+    number(move_command_, "--moves", move_.moves, "how many; each takes 1.2 s", 1, 10'000);
+    number(move_command_, "--rate", move_.rate, "messages of 1 KiB a second", 100, 1'000'000);
+    number(move_command_, "--backlog", move_.backlog, "messages of 1 KiB that wait in the queue", 0, 3'500);
+    number(move_command_, "--pause-max", move_.pause_ms_max, "fail if the p99 is more milliseconds; 0: never", 0,
+           60'000);
+}
+
+int JobCommands::run(const std::string& usual_program) {
+    if (job_.nodes.program.empty()) job_.nodes.program = usual_program;
+    job_.folder = fmt::format("{}/quern-chaos-{}", std::filesystem::absolute(below_).string(), ::getpid());
+    std::error_code error;
+    std::filesystem::create_directory(job_.folder, error);
+    Result<std::unique_ptr<os::OsEnv>> os = os::OsEnv::open({});
+    if (error || !os) {
+        fmt::print(stderr, "quern-chaos: {}\n", error ? job_.folder + ": " + error.message() : os.error().to_string());
+        return 1;
+    }
+    job_.abilities = find_abilities(**os, {FaultClass::cut}, job_.folder, !loopback_);
+    std::vector<std::string> failures;
+    bool good = false;
+    {
+        LoadedCluster cluster(**os, job_);
+        os::StopSignals signals(**os, [&cluster](int) { cluster.host().interrupt(); });
+        grow_command_->parsed() ? run_grow_job(cluster, grow_) : run_move_job(cluster, move_);
+        failures = cluster.failures();
+        good = cluster.good();
+    }
+    for (const std::string& failure : failures) fmt::print("FAILED: {}\n", failure);
+    if (good) fmt::print("no message was lost or came twice, and no call failed\n");
+    if (failures.empty()) std::filesystem::remove_all(job_.folder, error);
+    if (!failures.empty()) fmt::print("the nodes' logs and data stay in {}\n", job_.folder);
+    return good ? 0 : 1;
+}
+
+}  // namespace quern::harness::chaos
