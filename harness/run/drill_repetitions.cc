@@ -1,5 +1,7 @@
 // Drill 22 judges calls that come twice, and an extension that is confirmed late (Q25). Faults cause such calls, too,
 // but the client library hides what the first answer was.
+#include <algorithm>
+
 #include "harness/run/client_numbers.h"
 #include "harness/run/drill_guest.h"
 #include "harness/workload/lease_holder.h"
@@ -27,6 +29,28 @@ void purge_is_repeated(DrillGuest& guest) {
         guest.expect(has_code(client.answer(1), ErrorCode::queue_does_not_exist),
                      "a repeated purge is not kept from a queue that was made since");
     }
+}
+
+// A client has acknowledged its first send, so the group has forgotten the reply. A copy of that send comes after the
+// queue has moved.
+void send_is_repeated_after_a_move(DrillGuest& guest) {
+    const std::vector<GroupId> groups = guest.drill().bed.cluster().groups();
+    const auto other =
+        std::ranges::find_if(groups, [&](GroupId id) { return id != metadata_group && id != guest.group(); });
+    if (other == groups.end()) return;
+    const wire::Request first = guest.stamped(DrillGuest::one_message(), Duration::milliseconds(800));
+    wire::Request second = first;
+    second.token.seq = second.token.acked_below = 2;
+    Conversation client = guest.converse(DrillGuest::other_balancer);
+    client.say(1, first);
+    guest.expect(has_code(client.answer(1), ErrorCode::ok), "no message can be sent");
+    client.say(2, second);
+    guest.expect(has_code(client.answer(2), ErrorCode::ok), "no second message can be sent");
+    guest.expect(guest.administrator().ask(DrillGuest::request(wire::MoveQueueRequest{*other})).has_value(),
+                 "a short queue cannot be moved");
+    client.say(3, first);
+    guest.expect(!has_code(client.answer(3), ErrorCode::ok),
+                 "a send that its client has acknowledged is carried out again after the queue has moved");
 }
 
 // The same poll waits at two balancers, and is repeated later, as by a client that got no answer.
@@ -96,6 +120,7 @@ bool drill_repetitions(const GroupDrill& drill, Administrator& administrator) {
     DrillGuest guest(drill, administrator, "Q25");
     return guest.visit([&] {
         extension_is_confirmed_late(guest);
+        send_is_repeated_after_a_move(guest);
         purge_is_repeated(guest);
         receive_is_repeated(guest);
     });

@@ -14,7 +14,7 @@ namespace {
 // The first balancer is cut off. Changes go through the second one.
 constexpr size_t stale = 0;
 constexpr size_t current = 1;
-constexpr metadata::ActionSet peek = metadata::action_bit(metadata::Action::peek);
+constexpr metadata::ActionSet peek_action = metadata::action_bit(metadata::Action::peek);
 
 class StaleCache {
 public:
@@ -24,7 +24,7 @@ public:
     // Makes a user who is logged in at the balancer, and may peek if `allowed`.
     bool new_guest(bool allowed) {
         user_ = fmt::format("guest{}", ++guests_);
-        if (!administrator_.create_user(user_, key_) || (allowed && !administrator_.grant(user_, "", peek)))
+        if (!administrator_.create_user(user_, key_) || (allowed && !administrator_.grant(user_, "", peek_action)))
             return false;
         guest_.emplace(drill_.bed, drill_.bed.host().client_env(client_numbers::guest),
                        drill_.bed.cluster().client_endpoints()[stale], key_);
@@ -104,8 +104,8 @@ bool drill_stale_cache(const GroupDrill& drill, Administrator& administrator, Wo
     if (drill.bed.cluster().balancer_machines().size() <= current) return false;
     StaleCache cache(drill, administrator, client);
     const std::string queue = cache.calm_queue();
-    const metadata::Grant allow{metadata::Effect::allow, peek, ""};
-    const metadata::Grant deny{metadata::Effect::deny, peek, ""};
+    const metadata::Grant allow{metadata::Effect::allow, peek_action, ""};
+    const metadata::Grant deny{metadata::Effect::deny, peek_action, ""};
     if (!cache.new_guest(false)) return false;
     cache.change(wire::GrantRequest{cache.user(), allow}, queue, ErrorCode::access_denied);
     cache.change(wire::CreateQueueRequest{}, "unseen", ErrorCode::queue_does_not_exist);

@@ -92,6 +92,28 @@ void successor_stands_at_once(DrillGuest& guest) {
     guest.expect(best < Duration::milliseconds(30), text);
 }
 
+// The follower's log is as long as any, so only the others' trust in their leader keeps it from being elected.
+void one_witness_deposes_nobody(DrillGuest& guest) {
+    const GroupDrill& drill = guest.drill();
+    const sim::ClusterShape& shape = drill.bed.cluster().shape();
+    drill.supervisor.wait(shape.ping_interval * 8);
+    guest.put_message();
+    drill.supervisor.wait(shape.heartbeat_interval * 3);
+    const sim::Machine* leader = guest.await_leader();
+    const std::vector<sim::Machine*>& nodes = drill.bed.cluster().storage_machines();
+    const auto witness = std::ranges::find_if(nodes, [&](const sim::Machine* node) {
+        return node != leader && drill.ground.status_on(*node, guest.group()).leader;
+    });
+    if (leader == nullptr || witness == nodes.end()) return;
+    drill.cut(*leader, **witness, true);
+    const bool elected = drill.bed.clock().run_until(
+        [&] { return drill.ground.status_on(**witness, guest.group()).role == raft::Role::leader; },
+        shape.election_timeout * 2);
+    guest.expect(!elected, "a follower is elected because it alone does not hear the leader");
+    drill.cut(*leader, **witness, false);
+    drill.supervisor.wait(shape.ping_interval * 8);
+}
+
 }  // namespace
 
 bool drill_succession(const GroupDrill& drill, Administrator& administrator) {
@@ -101,6 +123,7 @@ bool drill_succession(const GroupDrill& drill, Administrator& administrator) {
         patience_follows_the_network(guest);
         poll_follows_the_leader(guest);
         successor_stands_at_once(guest);
+        one_witness_deposes_nobody(guest);
     });
 }
 

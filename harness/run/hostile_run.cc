@@ -99,7 +99,8 @@ void HostileRun::begin() {
     const RunPlan& plan = bed_.plan();
     all_is_well_ = plan.faults.faults.empty() && plan.aims.empty() && plan.fault_points == 0;
     // Not in the drill, where times are judged: a batch of 4 MB occupies such a link for 32 ms.
-    if (std::any_of(plan.attacks.begin(), plan.attacks.end(), hostile::needs_real_links)) give_links_a_rate(gigabit);
+    if (std::any_of(plan.attacks.begin(), plan.attacks.end(), hostile::needs_real_links))
+        give_links_a_rate(bed_, bed_.cluster().machines(), gigabit);
     begin(plan.attacks);
     for (const hostile::Attack& attack : plan.attacks) {
         if (hostile::links_break(attack)) break_links(attack);
@@ -115,7 +116,7 @@ void HostileRun::begin_at_once(Duration length) {
         attack.lasts_ns = length.ns;
     }
     all_is_well_ = true;
-    give_links_a_rate(0);
+    give_links_a_rate(bed_, bed_.cluster().machines(), 0);
     begin(attacks);
 }
 
@@ -154,19 +155,6 @@ void HostileRun::take(Role role, std::vector<wire::Request> requests) {
         judge_.rights_end(role);
     };
     crew_.first().library().call(std::move(next), guard_.wrap(std::move(done)));
-}
-
-void HostileRun::give_links_a_rate(uint64_t bytes_per_second) {
-    const std::vector<sim::Machine*> machines = bed_.cluster().machines();
-    sim::Fabric& fabric = bed_.world().fabric();
-    for (const sim::Machine* from : machines) {
-        for (const sim::Machine* to : machines) {
-            if (from == to) continue;
-            sim::LinkOptions options = fabric.link_options(from->index(), to->index());
-            options.bytes_per_second = bytes_per_second;
-            fabric.set_link(from->index(), to->index(), options);
-        }
-    }
 }
 
 // Resets all streams between nodes at the end of the attack, which ends at once all that waits there for clients.

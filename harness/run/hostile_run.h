@@ -37,7 +37,6 @@ private:
     void begin(const std::vector<hostile::Attack>& attacks);
     void take_rights(const hostile::Attack& attack);
     void take(Role role, std::vector<wire::Request> requests);
-    void give_links_a_rate(uint64_t bytes_per_second);  // 0: no limit
     void break_links(const hostile::Attack& attack);
     bool end_rights();
     bool tempt();

@@ -1,11 +1,11 @@
-// The drill *hard moves*: groups move to a node with slow links; a copy's link breaks again and again; and groups shrink
-// from five voters to three while two of them are cut off, or dead.
+// The drill *hard moves*: groups move to a node with slow links; copies meet bad links (drill_copies.h); groups shrink
+// from five voters to three while two of them are cut off, or dead; and a planner takes office while a node is away.
 #include <algorithm>
 
 #include <fmt/format.h>
 
 #include "harness/run/cluster_operator.h"
-#include "harness/run/group_drills.h"
+#include "harness/run/drill_copies.h"
 #include "harness/run/run_drill.h"
 
 namespace quern::harness {
@@ -26,44 +26,6 @@ bool join_over_slow_links(const GroupDrill& drill, ClusterOperator& members, con
     const bool placed = members.await_targets();
     slow_down(Duration::milliseconds(-20));
     return placed && drill.good();
-}
-
-// L32: each time that another quarter of a backlog has been sent, the links of the node that receives it break.
-bool copy_over_breaking_links(const GroupDrill& drill, ClusterOperator& members) {
-    constexpr uint64_t messages = 200;
-    constexpr uint32_t body_bytes = 512;
-    constexpr int breaks_max = 12;
-    sim::Cluster& cluster = drill.bed.cluster();
-    for (uint64_t i = 0; i < messages; ++i) {
-        const auto accepted = drill.ground.begin_send({}, body_bytes);
-        drill.supervisor.run_until([&] { return accepted->has_value(); }, Duration::seconds(30));
-    }
-    const auto sent = [&] {
-        uint64_t bytes = 0;
-        for (sim::Machine* machine : cluster.storage_machines()) {
-            bytes += machine->env().metrics.counter("snapshot_body_bytes_sent_total").value;
-        }
-        return bytes;
-    };
-    const uint64_t before = sent();
-    if (!members.set(Setting::replication, 4)) return false;
-    for (int breaks = 0; breaks < breaks_max && drill.good(); ++breaks) {
-        const uint64_t next = sent() + messages * body_bytes / 4;
-        drill.supervisor.run_until([&] { return sent() >= next; }, Duration::seconds(10));
-        const std::vector<sim::Machine*> voters = drill.ground.replicas_of_calm();
-        if (sent() < next || voters.empty()) break;
-        for (const sim::Machine* other : cluster.storage_machines()) {
-            if (std::ranges::count(voters, other) > 0) continue;
-            for (const sim::Machine* voter : voters) {
-                drill.bed.world().fabric().reset_streams(voter->index(), other->index(), 0);
-            }
-        }
-    }
-    if (!members.await_targets()) return false;
-    if (const uint64_t bytes = sent() - before; bytes > 2 * messages * body_bytes) {
-        drill.bed.found("L32", fmt::format("{} bytes were sent to copy {}", bytes, messages * body_bytes));
-    }
-    return drill.good();
 }
 
 // Returns the two first machines that do not lead group 0. Among equals, the planner keeps the first nodes.
@@ -108,6 +70,27 @@ void shrink_beside_the_dead(const GroupDrill& drill, ClusterOperator& members) {
     if (drill.good()) members.await_targets();
 }
 
+// The new planner has never heard the node. It has been away for some seconds, and may be so for ten minutes.
+void change_planner_beside_an_absent_node(const GroupDrill& drill, ClusterOperator& members) {
+    sim::Cluster& cluster = drill.bed.cluster();
+    const replica::ReplicaHost* planner = cluster.leader_of(metadata_group);
+    if (planner == nullptr) return;
+    sim::Machine& seat = *cluster.machine_of(planner->self());
+    sim::Machine& absent = *two_followers(cluster).front();
+    const NodeId node = drill.node(&absent);
+    absent.kill();
+    drill.supervisor.wait(cluster.shape().ping_interval * 4);
+    seat.kill();
+    seat.start();
+    drill.supervisor.wait(cluster.shape().election_timeout * 4 + cluster.shape().ping_interval * 12);
+    planner = cluster.leader_of(metadata_group);
+    if (planner != nullptr && planner->catalogue().find_node(node)->state != metadata::NodeStateKind::active) {
+        drill.bed.found("L30", fmt::format("a new planner gives up node {}, which is away for seconds", node.value));
+    }
+    absent.start();
+    if (drill.good()) members.await_targets();
+}
+
 }  // namespace
 
 void RunDrill::hard_moves() {
@@ -121,6 +104,8 @@ void RunDrill::hard_moves() {
     bed_.cluster().put_into_service(*storage[4]);
     judged_ = judged_ && members.await_targets() && shrink_beside_a_fresh_cut(drill, members);
     if (judged_) shrink_beside_the_dead(drill, members);
+    if (judged_ && drill.good()) change_planner_beside_an_absent_node(drill, members);
+    if (judged_ && drill.good() && copy_over_thin_links(drill, members)) hold_an_offer_back(drill, members);
     settling_.await_answers();
 }
 

@@ -96,4 +96,16 @@ void TestBed::found(const char* invariant, std::string text) {
     verdict_.add(invariant, std::move(text), world_.now().ns);
 }
 
+void give_links_a_rate(TestBed& bed, const std::vector<sim::Machine*>& machines, uint64_t bytes_per_second) {
+    sim::Fabric& fabric = bed.world().fabric();
+    for (const sim::Machine* from : machines) {
+        for (const sim::Machine* to : machines) {
+            if (from == to) continue;
+            sim::LinkOptions options = fabric.link_options(from->index(), to->index());
+            options.bytes_per_second = bytes_per_second;
+            fabric.set_link(from->index(), to->index(), options);
+        }
+    }
+}
+
 }  // namespace quern::harness

@@ -45,4 +45,7 @@ private:
     sim::Cluster cluster_;
 };
 
+// Limits all links between these machines; 0: no limit.
+void give_links_a_rate(TestBed& bed, const std::vector<sim::Machine*>& machines, uint64_t bytes_per_second);
+
 }  // namespace quern::harness

@@ -78,7 +78,7 @@
       "clients who ask followers of a sleeping leader have it replaced") \
     X(refused_link_is_ignored, "raft", \
       "a leader whose process has died is waited for like one that is silent") \
-    X(one_report_is_enough, "raft", \
+    X(one_witness_is_enough, "raft", \
       "whoever believes the leader dead gets the votes of those that hear it") \
     X(elections_slow_down, "raft", \
       "who stood for election waits twenty timeouts before it does so again") \
@@ -441,6 +441,10 @@
       "a group gets as many voters as there are nodes that answer") \
     X(plans_by_what_is, "metadata", \
       "the planner counts replicas where they are, not where they go") \
+    X(plans_without_reports, "replica", \
+      "a planner that has just taken office calls a node lost of which it has heard nothing") \
+    X(move_never_rests, "replica", \
+      "a planned copy takes all of a link") \
     X(seal_ignored, "queue", \
       "a closed queue goes on taking requests") \
     X(copy_opens_itself, "queue", \

@@ -19,7 +19,7 @@ bool Raft::may_campaign() const { return now_ >= abstains_until_ && is_electable
 // evidence that it died since.
 bool Raft::in_lease() const {
     if (is_leader()) return true;
-    if (PLANTED(one_report_is_enough)) return false;
+    if (PLANTED(one_witness_is_enough)) return false;
     return leader_ && !leader_gone_ && now_ < last_leader_message_ + patience_;
 }
 

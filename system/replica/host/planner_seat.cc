@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/metadata/validate.h"
 
@@ -194,7 +195,9 @@ std::map<NodeId, metadata::NodeReport> PlannerSeat::reports(const std::vector<me
     std::map<NodeId, metadata::NodeReport> reports;
     for (const metadata::NodeRecord& node : nodes) {
         if (!node.storage || node.state == metadata::NodeStateKind::removed) continue;
-        Instant& heard = heard_.try_emplace(node.id, now).first->second;
+        // Silence counts from when this planner began to listen.
+        const Duration presumed = Duration::seconds(PLANTED(plans_without_reports) ? 3'600 : 0);
+        Instant& heard = heard_.try_emplace(node.id, now - presumed).first->second;
         metadata::NodeReport& report = reports[node.id];
         if (is_heard(node.id)) {
             heard = now;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
 
 namespace quern::replica {
@@ -11,7 +12,7 @@ void CopyPace::chunk_done(LogIndex index, bool is_repetition, Callback<void()> n
     const Duration took = now - std::exchange(began_, now);
     // A copy ends only if one attempt fits between two cuts of the log.
     const bool behind = is_repetition || group_.status().first > index.next();
-    if (behind || !is_planned_move()) return next();
+    if (behind || !is_planned_move() || PLANTED(move_never_rests)) return next();
     began_ = now + std::min(took * static_cast<int64_t>(env_.tuning.rests_per_chunk), env_.tuning.chunk_rest_max);
     rest_.start(began_, std::move(next));
 }
