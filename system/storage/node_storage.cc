@@ -128,9 +128,30 @@ void NodeStorage::carry_over(GroupId group, std::vector<BodyRef> live, Callback<
 }
 
 void NodeStorage::store_body(GroupId group, const BodyRef& body, Buffer bytes, Callback<void(Result<void>)> done) {
+    store_bodies(group, {{body, std::move(bytes)}}, std::move(done));
+}
+
+void NodeStorage::store_bodies(GroupId group, std::vector<std::pair<BodyRef, Buffer>> bodies,
+                               Callback<void(Result<void>)> done) {
+    // A segment takes whole writes, so they stay well below its size.
+    const uint64_t step_bytes = std::min<uint64_t>(env_.tuning.carry_step_bytes, taken_soon_bytes_ / 8);
+    const auto first_failure = std::make_shared<Result<void>>();
     std::vector<GroupBodies::Item> items;
-    items.push_back({body, std::move(bytes)});
-    bodies_.of(group).append(std::move(items), std::move(done));
+    uint64_t bytes = 0;
+    for (auto& [body, content] : bodies) {
+        if (bytes >= step_bytes) {
+            bodies_.of(group).append(std::exchange(items, {}), [first_failure](Result<void> written) {
+                if (*first_failure) *first_failure = std::move(written);
+            });
+            bytes = 0;
+        }
+        bytes += content.size();
+        items.push_back({body, std::move(content)});
+    }
+    // Appends end in their order.
+    bodies_.of(group).append(std::move(items), [first_failure, done = std::move(done)](Result<void> written) mutable {
+        done(*first_failure ? std::move(written) : std::move(*first_failure));
+    });
 }
 
 void NodeStorage::sync_bodies(GroupId group, Callback<void(Result<void>)> done) {

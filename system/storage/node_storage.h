@@ -93,6 +93,8 @@ public:
     // into the group's body segments. Durable when done. Refs already carried over are skipped.
     void carry_over(GroupId group, std::vector<BodyRef> live, Callback<void(Result<void>)> done);
     void store_body(GroupId group, const BodyRef& body, Buffer bytes, Callback<void(Result<void>)> done);
+    // The same for several bodies, in few writes.
+    void store_bodies(GroupId group, std::vector<std::pair<BodyRef, Buffer>> bodies, Callback<void(Result<void>)> done);
     // True if the body lies in the group's body segments. It is not read, so it may be damaged.
     bool stores_body(GroupId group, const BodyRef& body) const { return bodies_.holds(group, body); }
     bool stores_bodies(GroupId group) { return bodies_.of(group).count() > 0; }

@@ -76,26 +76,21 @@ void SnapshotReceiver::take_bodies(wire::SnapshotChunk chunk, Done done) {
     store(std::move(bodies), std::move(done));
 }
 
-// Stores these bodies, and then goes on with those that the sender lacks.
+// Stores these bodies, and then goes on with those that the sender lacks. They go together: with a write for each,
+// a slow disk would miss the sender's deadline in every attempt.
 void SnapshotReceiver::store(std::vector<Body> bodies, Done done) {
-    struct Storing {
-        size_t left;
-        Result<void> result;
-        Done done;
-    };
     if (bodies.empty()) return read_own_entry(std::move(done));
-    auto storing = std::make_shared<Storing>(Storing{bodies.size(), {}, std::move(done)});
+    std::vector<std::pair<BodyRef, Buffer>> write;
     for (auto& [body, bytes] : bodies) {
         stored_.push_back(body);
-        storage_.store_body(group_.group(), body, std::move(bytes), guard_.wrap([this, storing](Result<void> stored) {
-            QUERN_ASSERT(storing->left > 0);
-            if (!stored) storing->result = std::move(stored);
-            if (--storing->left > 0) return;
-            if (storing->result) return read_own_entry(std::move(storing->done));
-            busy_ = false;
-            reply(storing->done, std::move(storing->result), false);
-        }));
+        write.emplace_back(body, std::move(bytes));
     }
+    storage_.store_bodies(group_.group(), std::move(write),
+                          guard_.wrap([this, done = std::move(done)](Result<void> stored) mutable {
+                              if (stored) return read_own_entry(std::move(done));
+                              busy_ = false;
+                              reply(done, std::move(stored), false);
+                          }));
 }
 
 // Looks in this node's log for the next bodies that the sender lacks. They must be copied, since the log goes when the
