@@ -22,7 +22,13 @@ public:
         done_ += work;
         for (; next_sample_ <= done_; next_sample_ += 1 + mix64(next_sample_) % gap_max) {
             ++samples_;
-            if (counts_.size() < queues_max || counts_.contains(queue)) ++counts_[queue];
+            if (counts_.size() < queues_max || counts_.contains(queue)) {
+                ++counts_[queue];
+                continue;
+            }
+            // A queue that has become busy wears the least busy one down, and then gets its place.
+            const auto least = std::ranges::min_element(counts_, {}, [](const auto& count) { return count.second; });
+            if (--least->second == 0) counts_.erase(least);
         }
     }
     // Lets all that was counted so far count half.

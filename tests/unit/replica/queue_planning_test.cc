@@ -29,6 +29,13 @@ TEST(QueueMeter, a_busy_queue_shows_beside_very_many_others_and_the_memory_is_bo
     EXPECT_EQ(meter.busiest(1).at(0).queue, QueueId(7));
 }
 
+TEST(QueueMeter, a_queue_that_becomes_busy_gets_a_place_among_steady_ones) {
+    QueueMeter meter;
+    for (uint64_t i = 0; i < 1'000'000; ++i) meter.add(QueueId(100 + i % 256), 1);
+    for (uint64_t i = 0; i < 100'000; ++i) meter.add(i % 10 == 0 ? QueueId(100 + i % 256) : QueueId(7), 1);
+    EXPECT_EQ(meter.busiest(1).at(0).queue, QueueId(7));
+}
+
 TEST(NeededPeers, are_those_of_shared_groups_and_of_the_catalogue_once_the_cluster_is_large) {
     const auto group = [](uint32_t id, std::initializer_list<uint32_t> nodes) {
         metadata::GroupRecord record;
