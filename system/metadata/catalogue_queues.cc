@@ -99,6 +99,7 @@ void CatalogueState::load_changed(GroupId group, int64_t by) {
 
 void CatalogueState::store_queue(QueueRecord record) {
     const QueueId id = record.id;
+    if (const QueueRecord* before = find_queue(id); before != nullptr && is_found_by_name(*before)) names.erase(before);
     queues.put(id, std::move(record));
     if (const QueueRecord& stored = queues.at(id); is_found_by_name(stored)) names.insert(&stored);
 }
@@ -257,9 +258,7 @@ QueueRecord CatalogueState::update_queue(QueueRecord record) {
 }
 
 void CatalogueState::replace_queue(const QueueRecord& record) {
-    const QueueRecord& before = queues.at(record.id);
-    if (is_found_by_name(before)) names.erase(&before);
-    uncount_queue(before);
+    uncount_queue(queues.at(record.id));
     count_queue(record);
     store_queue(record);
 }

@@ -69,6 +69,7 @@ public:
     // Derived.
     CatalogueVersion placement_version;  // see Catalogue::placement_version()
     // The active queues without their further parts. These are the records of `queues`, so no name is held twice.
+    // Only store_queue() may put a record there.
     std::set<const QueueRecord*, ByQueueName> names;
     std::set<std::pair<QueueName, QueueId>> deleting;
     std::map<GroupId, uint64_t> active_in_group;            // data groups
