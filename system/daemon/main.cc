@@ -13,6 +13,7 @@
 #include "system/daemon/cores.h"
 #include "system/daemon/exit_status.h"
 #include "system/daemon/parent.h"
+#include "system/daemon/room_to_join.h"
 #include "system/daemon/supervision.h"
 #include "system/os/append_file.h"
 #include "system/os/audit_file.h"
@@ -89,6 +90,8 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
     if (supervision.is_child()) options.shared_port = config.node.client_at.port;
     Result<std::unique_ptr<os::OsEnv>> opened = os::OsEnv::open(options);
     if (!opened) return supervision.failed(opened.error(), Phase::starting, config);
+    if (Result<void> room = check_room_to_join(config); !room)
+        return supervision.failed(room.error(), Phase::starting, config);
     os::OsEnv& os_env = **opened;
     Env env = os_env.env();
     node::Config node_config = config.node;
