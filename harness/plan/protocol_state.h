@@ -27,7 +27,11 @@ namespace quern::harness {
     X(queue_creation, "cre")                                                               \
     X(queue_deletion, "del")                                                               \
     X(attributes_change, "att")                                                            \
-    X(grant_change, "gra") /* a permission is given or taken */
+    X(grant_change, "gra") /* a permission is given or taken */                            \
+    X(catching_up, "cat")  /* on the machine: a newcomer does not vote yet */              \
+    X(joint, "joi")        /* on the machine: old and new voters count */                  \
+    X(erasing, "era")      /* on the machine: a replica's data is removed */               \
+    X(queue_closed, "clo") /* on the machine: a queue is sealed or adopted */
 
 enum class ProtocolState : uint8_t {
 #define X(name, heading) name,
@@ -43,7 +47,8 @@ std::optional<ProtocolState> protocol_state_from(std::string_view name);
 
 // True for a state of one machine, which only faults of this machine meet. Other states are the whole cluster's.
 constexpr bool of_one_machine(ProtocolState state) {
-    return state >= ProtocolState::snapshot_writing && state <= ProtocolState::long_poll;
+    return (state >= ProtocolState::snapshot_writing && state <= ProtocolState::long_poll) ||
+           state >= ProtocolState::catching_up;
 }
 
 class StateSet {

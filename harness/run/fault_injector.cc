@@ -24,6 +24,10 @@ ProtocolState state_of(replica::Activity activity) {
         case replica::Activity::truncating: return ProtocolState::log_truncation;
         case replica::Activity::repairing: return ProtocolState::repair;
         case replica::Activity::polls_parked: return ProtocolState::long_poll;
+        case replica::Activity::catching_up: return ProtocolState::catching_up;
+        case replica::Activity::joint: return ProtocolState::joint;
+        case replica::Activity::erasing: return ProtocolState::erasing;
+        case replica::Activity::queue_closed: return ProtocolState::queue_closed;
     }
     QUERN_UNREACHABLE();
 }
@@ -60,6 +64,12 @@ void FaultInjector::follow_nodes() {
     });
     bed_.cluster().on_boot([this](const sim::Machine& machine, bool over) {
         if (machine.name()[0] != 's') return;
+        const replica::ReplicaHost* host =
+            over && swaps_disk(machine.name()) ? bed_.cluster().host_on(machine) : nullptr;
+        if (host != nullptr &&
+            (bed_.cluster().machine_of(host->self()) != &machine || bed_.cluster().has_lost_disk(host->self()))) {
+            bed_.found("R11", machine.name() + " runs on the disk of another founder");
+        }
         if (over && run_ && is_sound(machine)) check_no_damage_found(bed_, machine);
         if (over) return states_.ends(ProtocolState::recovery, machine.index(), bed_.now().ns);
         const std::vector<sim::Machine*>& storage = bed_.cluster().storage_machines();
@@ -189,12 +199,18 @@ void FaultInjector::fail_sync(sim::Machine& machine) {
     machine.disk().fail_syncs(1, "wal");
 }
 
+bool FaultInjector::swaps_disk(const std::string& machine) const {
+    return std::ranges::any_of(faults(), [&](const sim::Fault& fault) {
+        return fault.kind == sim::FaultKind::disks_swapped && (names(fault.a, machine) || names(fault.b, machine));
+    });
+}
+
 bool FaultInjector::disk_is_good(const std::string& machine) const {
     return !names(failing_, machine) && std::none_of(faults().begin(), faults().end(), [&](const sim::Fault& fault) {
         const bool here = names(fault.a, machine) || names(fault.b, machine);
         const bool harmless = fault.kind == sim::FaultKind::disk_full || fault.kind == sim::FaultKind::disk_slow;
         const bool of_disk =
-            fault.kind >= sim::FaultKind::bit_rot && fault.kind <= sim::FaultKind::disks_swapped && !harmless;
+            fault.kind >= sim::FaultKind::bit_rot && fault.kind < sim::FaultKind::disks_swapped && !harmless;
         return here && (of_disk || (sim::rots(fault) && atlas_->permits_machine(machine)));
     });
 }

@@ -35,6 +35,8 @@ public:
     void fail_sync(sim::Machine& machine);
     // Returns whether the machine's disk gives its node no reason to stop. Being full or slow is no such reason.
     bool disk_is_good(const std::string& machine) const;
+    // True if the machine starts on the disk of another one at some time.
+    bool swaps_disk(const std::string& machine) const;
     // Returns whether nothing but crashes has happened to the data on the machine's disk. Only after start().
     bool is_sound(const sim::Machine& machine) const { return !damaged(machine) && disk_is_good(machine.name()); }
 

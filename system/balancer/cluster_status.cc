@@ -68,6 +68,8 @@ wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRe
         const wire::Moves& moves = found->second->moves;
         std::ranges::copy(moves.under_way, std::back_inserter(status.moves.under_way));
         std::ranges::copy(moves.waits, std::back_inserter(status.moves.waits));
+        std::ranges::copy(moves.next, std::back_inserter(status.moves.next));
+        status.moves.leaving_mib.insert(moves.leaving_mib.begin(), moves.leaving_mib.end());
         if (moves.capacity) status.moves.capacity = moves.capacity;
         if (found->second->settings) status.settings = found->second->settings;
         // Only nodes that have a replica of the catalogue know these numbers, and one that lags behind knows less.

@@ -27,6 +27,7 @@ struct GroupLoad {
     uint64_t work = 0;    // in a second: commands, and KiB of them. It is the same on each replica
     Nodes fit_to_lead{};  // the other voters that could lead it as well
     std::vector<QueueLoad> busiest{};
+    Nodes stalled{};  // newcomers whose copies have stood still for a minute
     bool operator==(const GroupLoad&) const = default;
 };
 

@@ -11,12 +11,18 @@ namespace quern::metadata {
 
 namespace {
 
+bool has_stalled(const Layout& layout, const GroupRecord& group, NodeId node) {
+    const GroupLoad* load = layout.input().loads.of(group.id);
+    return load != nullptr && std::ranges::count(load->stalled, node) > 0;
+}
+
 // Says why the node should not be in the group's target; empty if it may stay.
 std::string reason_to_leave(const Layout& layout, const GroupRecord& group, NodeId id) {
     const Layout::Node& node = layout.node(id);
     if (node.state != NodeStateKind::active) return fmt::format("node {} is {}", id.value, state_name(node.state));
     if (has(group.replicas, id)) return {};
     if (node.report.silent_ms >= layout.input().newcomer_patience_ms) return fmt::format("node {} is silent", id.value);
+    if (has_stalled(layout, group, id)) return fmt::format("the copy to node {} makes no progress", id.value);
     return node.report.has_room ? std::string() : fmt::format("node {} has no room", id.value);
 }
 
@@ -51,8 +57,9 @@ NodeId best_within(const Layout& layout, const GroupRecord& group, const Nodes& 
     const GroupLoad* load = layout.input().loads.of(group.id);
     const bool busy = layout.load_of(group.id) > 0;
     const auto rank = [&](const Layout::Node& node) {
-        return std::tuple(!node.answers(), place_cost(layout, group, node, members, busy),
-                          !has(group.replicas, node.id));
+        return std::tuple(!node.answers(), has_stalled(layout, group, node.id),
+                          layout.input().stalled_lately.contains(node.id) && !has(group.replicas, node.id),
+                          place_cost(layout, group, node, members, busy), !has(group.replicas, node.id));
     };
     const Layout::Node* best = nullptr;
     for (const Layout::Node& node : layout.nodes()) {
@@ -77,11 +84,24 @@ std::string reason_for_no_place(const Layout& layout, const GroupRecord& group, 
     for (const Layout::Node& node : layout.nodes()) {
         const uint32_t id = node.id.value;
         if (has(others, node.id) || node.state != NodeStateKind::active) continue;
-        if (!node.answers()) return fmt::format("node {} does not answer: start it, or add a node", id);
+        if (!node.answers())
+            return fmt::format("node {0} does not answer: start it, add a node, or `quern cluster remove {0} --lost`",
+                               id);
         if (has(group.leaving, node.id)) return fmt::format("node {} is still erasing its earlier replica", id);
+        if (!node.report.has_room)
+            return fmt::format("node {} has no room: free its disk, which is nearly full, or add a node", id);
         return fmt::format("node {} has no room: free its disk or memory, or add a node", id);
     }
     return "no other node is active: add one";
+}
+
+// Group 0 wants a voter on each active node, up to its number. One that cannot be had must not hold up a drain, as long
+// as the group can spare as many voters as before.
+bool does_without_more(const Layout& layout, const GroupRecord& group, const Nodes& target) {
+    if (group.id != metadata_group || target == group.wanted() || best_for(layout, group, target, true)) return false;
+    if (std::ranges::includes(target, group.replicas)) return false;  // nobody waits to leave
+    return target.size() >= layout.input().settings.replication &&
+           (target.size() - 1) / 2 >= (group.replicas.size() - 1) / 2;
 }
 
 }  // namespace
@@ -106,12 +126,18 @@ bool plan_repair(Layout& layout, const GroupRecord& group, Plan& plan) {
     while (target.size() > wanted) target = without(target, worst_of(layout, group, target));
     while (target.size() < wanted) {
         const NodeId next = best_for(layout, group, target, false);
+        if (!next && does_without_more(layout, group, target)) break;
         if (!next) {
             plan.waits.push_back(fmt::format("group {} has to move ({}), but {}", group.id.value, why,
                                              reason_for_no_place(layout, group, target)));
             return true;
         }
         target = with(target, next);
+    }
+    if (target == group.wanted()) {
+        plan.waits.push_back(fmt::format("group {} waits: {}, and no other node can take it; look at that node's log",
+                                         group.id.value, why));
+        return true;
     }
     layout.decide(group, std::move(target), why, plan);
     return true;

@@ -157,6 +157,7 @@ replica::HostOptions host_options(Env& env, const Config& config, const ClusterK
     options.replication = config.replication;
     options.own = own_record(config);
     options.founding_pause = config.founding_pause;
+    options.level_max = config.level_max;
     options.first_level = config.first_level;
     options.first_balance = config.first_balance;
     if (!config.nodes.empty()) options.first_user = first_user(env, config, keys);

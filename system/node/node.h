@@ -33,7 +33,8 @@ struct Config {
     std::string advertised_host;              // where others reach a node that joins; empty: the host of `peer_at`
     bool announce = true;                     // see balancer::Options
     std::string zone;
-    NodeId certificate;  // the number in the name of the node's certificate, if `self` is 0
+    NodeId certificate;                           // the number in the name of the node's certificate, if `self` is 0
+    uint32_t level_max = metadata::newest_level;  // see replica::HostOptions
     // Of a new cluster.
     uint32_t first_level = metadata::newest_level;
     metadata::Balance first_balance = metadata::Balance::on;

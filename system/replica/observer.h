@@ -17,6 +17,10 @@ enum class Activity : uint8_t {
     truncating,           // it has cut off an end of its log, and this is not durable yet
     repairing,            // it gets lost parts of its log or snapshot from peers
     polls_parked,         // receives wait for messages
+    catching_up,          // it is a newcomer, and does not vote yet
+    joint,                // its group goes from the old voters to the new ones
+    erasing,              // its data is being removed
+    queue_closed,         // it closes a queue or adopts a closed copy; this ends at once, unlike the move
 };
 
 class ReplicaObserver {

@@ -10,7 +10,8 @@ Offset<fb::GroupLoad> make_group_load(FlatBufferBuilder& builder, const metadata
     for (const metadata::QueueLoad& queue : load.busiest)
         queues.emplace_back(queue.id.value, queue.work, queue.fits_a_move);
     const auto busiest = queues.empty() ? 0 : builder.CreateVectorOfStructs(queues);
-    return fb::CreateGroupLoad(builder, load.id.value, load.bytes, load.messages, load.work, fit, busiest);
+    const auto stalled = load.stalled.empty() ? 0 : make_nodes(builder, load.stalled);
+    return fb::CreateGroupLoad(builder, load.id.value, load.bytes, load.messages, load.work, fit, busiest, stalled);
 }
 
 metadata::GroupLoad read_group_load(Reader& reader, const fb::GroupLoad* from) {
@@ -21,6 +22,7 @@ metadata::GroupLoad read_group_load(Reader& reader, const fb::GroupLoad* from) {
         const fb::QueueLoad& queue = *from->busiest()->Get(Reader::index(i));
         load.busiest.push_back({QueueId(queue.id()), queue.work(), queue.fits_a_move()});
     }
+    load.stalled = read_nodes(reader, from->stalled());
     return load;
 }
 

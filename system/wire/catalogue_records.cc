@@ -211,17 +211,34 @@ std::optional<metadata::ClusterRecord> read_settings(Reader& reader, const fb::C
 
 namespace {
 
+using Numbers = flatbuffers::Vector<uint32_t>;
+
+// Writes the nodes and their numbers as two lists, which are absent if they are empty.
+std::pair<Offset<Numbers>, Offset<Numbers>> make_numbers_of_nodes(FlatBufferBuilder& builder,
+                                                                  const std::map<NodeId, uint32_t>& of_nodes) {
+    if (of_nodes.empty()) return {};
+    std::vector<NodeId> ids;
+    std::vector<uint32_t> numbers;
+    for (const auto& [id, number] : of_nodes) {
+        ids.push_back(id);
+        numbers.push_back(number);
+    }
+    return {make_nodes(builder, ids), builder.CreateVector(numbers)};
+}
+
+std::map<NodeId, uint32_t> read_numbers_of_nodes(Reader& reader, const Numbers* nodes_in, const Numbers* numbers_in) {
+    const std::vector<uint32_t> nodes = reader.numbers(nodes_in);
+    const std::vector<uint32_t> numbers = reader.numbers(numbers_in);
+    reader.require(nodes.size() == numbers.size(), "there are not as many numbers as nodes");
+    std::map<NodeId, uint32_t> of_nodes;
+    for (size_t i = 0; i < std::min(nodes.size(), numbers.size()); ++i) of_nodes[NodeId(nodes[i])] = numbers[i];
+    return of_nodes;
+}
+
 Offset<fb::Capacity> make_capacity(FlatBufferBuilder& builder, const std::optional<metadata::Capacity>& capacity) {
     if (!capacity) return {};
-    std::vector<NodeId> ids;
-    std::vector<uint32_t> shares;
-    for (const auto& [id, share] : capacity->busy) {
-        ids.push_back(id);
-        shares.push_back(share);
-    }
     const auto reason = make_text(builder, capacity->reason);
-    const auto nodes = make_nodes(builder, ids);
-    const auto busy = builder.CreateVector(shares);
+    const auto [nodes, busy] = make_numbers_of_nodes(builder, capacity->busy);
     return fb::CreateCapacity(builder, capacity->nodes_wanted, reason, nodes, busy, capacity->balancers_wanted,
                               capacity->balancers);
 }
@@ -229,10 +246,7 @@ Offset<fb::Capacity> make_capacity(FlatBufferBuilder& builder, const std::option
 std::optional<metadata::Capacity> read_capacity(Reader& reader, const fb::Capacity* table) {
     if (table == nullptr) return std::nullopt;
     metadata::Capacity capacity{table->nodes_wanted(), reader.text(table->reason())};
-    const std::vector<uint32_t> nodes = reader.numbers(table->nodes());
-    const std::vector<uint32_t> busy = reader.numbers(table->busy());
-    reader.require(nodes.size() == busy.size(), "there are not as many loads as nodes");
-    for (size_t i = 0; i < std::min(nodes.size(), busy.size()); ++i) capacity.busy[NodeId(nodes[i])] = busy[i];
+    capacity.busy = read_numbers_of_nodes(reader, table->nodes(), table->busy());
     capacity.balancers_wanted = table->balancers_wanted();
     capacity.balancers = table->balancers();
     return capacity;
@@ -244,12 +258,15 @@ Offset<fb::Moves> make_moves(FlatBufferBuilder& builder, const Moves& moves) {
     const auto under_way = make_texts(builder, moves.under_way);
     const auto waits = make_texts(builder, moves.waits);
     const auto capacity = make_capacity(builder, moves.capacity);
-    return fb::CreateMoves(builder, under_way, waits, capacity);
+    const auto next = moves.next.empty() ? 0 : make_texts(builder, moves.next);
+    const auto [nodes, mib] = make_numbers_of_nodes(builder, moves.leaving_mib);
+    return fb::CreateMoves(builder, under_way, waits, capacity, next, nodes, mib);
 }
 
 Moves read_moves(Reader& reader, const fb::Moves* table) {
     if (table == nullptr) return {};
-    return {reader.texts(table->under_way()), reader.texts(table->waits()), read_capacity(reader, table->capacity())};
+    return {reader.texts(table->under_way()), reader.texts(table->waits()), read_capacity(reader, table->capacity()),
+            reader.texts(table->next()), read_numbers_of_nodes(reader, table->leaving_nodes(), table->leaving_mib())};
 }
 
 }  // namespace quern::wire

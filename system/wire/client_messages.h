@@ -220,6 +220,8 @@ struct Moves {
     std::vector<std::string> under_way;
     std::vector<std::string> waits;                // what cannot go on, and why
     std::optional<metadata::Capacity> capacity{};  // from a planner that has asked for the nodes' loads
+    std::vector<std::string> next{};               // the planner's steps that have not ended, with reason and size
+    std::map<NodeId, uint32_t> leaving_mib{};      // of messages, on nodes that are draining or lost
 };
 struct ClusterStatusResponse {
     struct Node {

@@ -289,6 +289,10 @@ void GroupReplica::note_status() {
     set_activity(Activity::electing, electing);
     set_activity(Activity::transferring, status.transfer_to != NodeId{});
     set_activity(Activity::repairing, status.recovering);
+    if (host_.observer() != nullptr) {
+        set_activity(Activity::catching_up, status.joining || raft::contains(configuration().learners, host_.self()));
+        set_activity(Activity::joint, configuration().joint());
+    }
     if (!changed) return;
     if (options_.service != nullptr) options_.service->status_changed(status);
     host_.status_changed(*this);

@@ -108,12 +108,12 @@ Error has_a_double(NodeId node) {
         .with_advice();
 }
 
-Result<void> check_level(uint32_t level) {
-    if (level <= metadata::newest_level) return {};
+Result<void> check_level(uint32_t level, uint32_t level_max) {
+    if (level <= level_max) return {};
     return fail(Error(ErrorCode::data_version_unknown,
                       fmt::format("the cluster works at level {}, and this version of quernd only up to level {}; "
                                   "install the version that the other nodes run",
-                                  level, metadata::newest_level))
+                                  level, level_max))
                     .with_advice());
 }
 

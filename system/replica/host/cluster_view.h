@@ -49,6 +49,6 @@ Error was_removed(NodeId node);
 Error has_another_disk(NodeId node);
 Error has_a_double(NodeId node);
 // Fails if this program is too old for a cluster at that level.
-Result<void> check_level(uint32_t level);
+Result<void> check_level(uint32_t level, uint32_t level_max);
 
 }  // namespace quern::replica

@@ -159,7 +159,9 @@ bool HostedGroups::erase(GroupId group) {
 // One record of the log does it. A node that is added again must not vote twice in a term, so term and vote stay.
 void HostedGroups::write_erasure(GroupId group) {
     const storage::RecoveredGroup old = host_.storage().log_of(group);
-    if (ReplicaObserver* observer = host_.observer()) observer->erases(options_.self, group, old.term);
+    ReplicaObserver* observer = host_.observer();
+    if (observer != nullptr) observer->erases(options_.self, group, old.term);
+    if (observer != nullptr) observer->activity(options_.self, group, Activity::erasing, true);
     storage::GroupChange change;
     change.group = group;
     change.remove = change.create = true;
@@ -167,10 +169,13 @@ void HostedGroups::write_erasure(GroupId group) {
     change.has_hard_state = !PLANTED(erased_vote_forgotten);
     change.term = old.term;
     change.voted_for = old.voted_for;
-    host_.storage().write({std::move(change)}, guard_.wrap([this, group](Result<void> written) {
+    host_.storage().write({std::move(change)}, guard_.wrap([this, group, observer](Result<void> written) {
         if (!written) return host_.storage_failed(written.error());
         unplaced_[group] = host_.storage().log_of(group);
-        storage::remove_snapshots(host_.env().disk, group, guard_.wrap([this, group] { leaving_.erase(group); }));
+        storage::remove_snapshots(host_.env().disk, group, guard_.wrap([this, group, observer] {
+            leaving_.erase(group);
+            if (observer != nullptr) observer->activity(options_.self, group, Activity::erasing, false);
+        }));
         host_.env().log.write(LogLevel::info, "host",
                               "the replica of group " + std::to_string(group.value) + " is erased");
     }));

@@ -6,6 +6,7 @@
 
 #include "system/base/tuning.h"
 #include "system/replica/host/known_nodes.h"
+#include "system/storage/superblock_file.h"
 
 namespace quern::replica {
 
@@ -17,7 +18,9 @@ const char* advice_on(ErrorCode code) {
         case ErrorCode::unauthenticated: return "give this node the secret_file of the other nodes";
         // With TLS this is also how a node of another cluster fails.
         case ErrorCode::certificate_refused:
-            return "correct `cluster` or `join`, or else `quern certificate node` makes one for this cluster";
+            return "correct `cluster` or `join`; all nodes need the same `authority`, and `quern certificate node` "
+                   "makes "
+                   "a certificate with it";
         case ErrorCode::tls_mismatch: return "either all nodes have [tls], or none";
         case ErrorCode::protocol_version: return "install the version that the other nodes run";
         case ErrorCode::data_foreign: return "correct `cluster` or `join`";
@@ -68,6 +71,12 @@ void Joiner::on_superblock(Result<storage::Superblock> found) {
                                                 formatted ? ask_others() : finish(fail(std::move(formatted.error())));
                                             }));
     }
+    // An attempt with a wrong `cluster` has left this. Without an id the directory holds nothing else.
+    if (!found->node && found->cluster != options_.cluster) {
+        return env_.disk.remove(storage::superblock_path, guard_.wrap([this](Result<void> removed) {
+            removed ? on_superblock(fail(ErrorCode::not_found)) : finish(fail(std::move(removed.error())));
+        }));
+    }
     if (Result<void> own = check(*found); !own) return finish(fail(std::move(own.error())));
     id_ = found->node;
     if (!id_) uuid_ = found->node_uuid;
@@ -82,10 +91,13 @@ void Joiner::on_superblock(Result<storage::Superblock> found) {
 Result<void> Joiner::check(const storage::Superblock& found) const {
     const bool listed = std::ranges::count(options_.nodes, found.node, &metadata::NodeRecord::id) > 0;
     if (found.cluster == options_.cluster && (found.node == options_.self || !listed)) return {};
-    return fail(
-        ErrorCode::data_foreign,
-        fmt::format("the data directory belongs to node {} of cluster {:016x}, not to node {} of cluster {:016x}",
-                    found.node.value, found.cluster.high, options_.self.value, options_.cluster.high));
+    const auto id_of = [](const ClusterId& cluster) {
+        return fmt::format("{:016x}{:016x}", cluster.high, cluster.low);
+    };
+    const std::string wanted = found.cluster == options_.cluster ? fmt::format("node {}", options_.self.value)
+                                                                 : "cluster " + id_of(options_.cluster);
+    return fail(ErrorCode::data_foreign, fmt::format("the data directory belongs to node {} of cluster {}, not to {}",
+                                                     found.node.value, id_of(found.cluster), wanted));
 }
 
 void Joiner::ask_others() {
@@ -108,7 +120,7 @@ void Joiner::ask_others() {
 void Joiner::decide() {
     if (contacts_ == nullptr) return;
     const ClusterView& view = contacts_->view();
-    if (Result<void> understood = check_level(contacts_->level()); !understood) {
+    if (Result<void> understood = check_level(contacts_->level(), options_.level_max); !understood) {
         return finish(fail(std::move(understood.error())));
     }
     const auto is_asked = [](const Contacts::Contact& contact) { return contact.answered || contact.failure; };
@@ -213,8 +225,13 @@ void Joiner::on_join_answer(const Result<wire::Frame>& frame) {
     if (error.code == ErrorCode::unsupported_operation || (error.code == ErrorCode::already_exists && !patient)) {
         return finish(fail(Error(error).with_advice()));
     }
-    if (!patient) log_.write(env_.clock.now(), LogLevel::info, "join", "group 0 has no leader: " + error.to_string());
     leader_ = reply ? reply->leader : NodeId{};
+    if (error.code == ErrorCode::already_exists) {
+        log_.write(env_.clock.now(), LogLevel::warning, "join",
+                   "this node waits whether the other one is gone: " + error.detail);
+    } else if (!patient && !leader_) {
+        log_.write(env_.clock.now(), LogLevel::info, "join", "group 0 has no leader: " + error.to_string());
+    }
     timer_.start(env_.clock.now() + env_.tuning.join_retry_pause, [this] {
         joining_ = false;
         decide();

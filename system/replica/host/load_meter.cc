@@ -26,6 +26,7 @@ metadata::NodeLoad LoadMeter::report() const {
         if (!replica->status().leader_ready) continue;
         metadata::GroupLoad& group = load.led.emplace_back();
         group.id = id;
+        group.stalled = moves_.stalled(id);
         const QueueService* data = groups_.data(id);
         if (data == nullptr) continue;
         group.bytes = data->state().live_bytes();

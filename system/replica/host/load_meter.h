@@ -6,13 +6,15 @@
 #include "system/base/recent_rate.h"
 #include "system/metadata/load.h"
 #include "system/replica/host/hosted_groups.h"
+#include "system/replica/host/replica_moves.h"
 #include "system/replica/peers/peer_links.h"
 
 namespace quern::replica {
 
 class LoadMeter {
 public:
-    LoadMeter(GroupHost& host, HostedGroups& groups, PeerLinks& links) : host_(host), groups_(groups), links_(links) {}
+    LoadMeter(GroupHost& host, HostedGroups& groups, PeerLinks& links, const ReplicaMoves& moves)
+        : host_(host), groups_(groups), links_(links), moves_(moves) {}
 
     // To be called with each round of pings.
     void measure();
@@ -32,6 +34,7 @@ private:
     GroupHost& host_;
     HostedGroups& groups_;
     PeerLinks& links_;
+    const ReplicaMoves& moves_;
     RecentRate busy_rate_;
     uint32_t busy_ = 0;
     std::map<GroupId, Work> work_;  // of all data groups here, so that a new leader knows it at once

@@ -8,13 +8,14 @@ Membership::Membership(GroupHost& host, const HostOptions& options, HostedGroups
                        SnapshotExchange& snapshots, Callback<void()> nodes_changed)
     : host_(host),
       groups_(groups),
+      level_max_(options.level_max),
       calls_(host, groups, links),
       watch_(host, groups, calls_, view_, [this](bool changed) { view_taken(changed); }),
       registration_(host, options, groups, links, calls_),
       placing_(host, groups, links, snapshots, calls_, watch_, view_),
-      moves_(host, options, groups, calls_, watch_, view_),
-      meter_(host, groups, links),
-      seat_(host, groups, links, meter_),
+      moves_(host, options, groups, calls_, watch_, view_, snapshots),
+      meter_(host, groups, links, moves_),
+      seat_(host, groups, links, meter_, options.level_max),
       news_(host, links, view_, std::move(nodes_changed)),
       timer_(host.env().timers) {
     view_.take(options.nodes);
@@ -74,7 +75,7 @@ void Membership::act_soon(Duration after) {
 
 void Membership::act() {
     if (!running_) return;
-    if (const Result<void> understood = check_level(view_.level()); !understood) {
+    if (const Result<void> understood = check_level(view_.level(), level_max_); !understood) {
         return host_.storage_failed(understood.error());
     }
     registration_.register_node(view_, [this] { watch_.mark(); });

@@ -53,6 +53,7 @@ private:
 
     GroupHost& host_;
     HostedGroups& groups_;
+    const uint32_t level_max_;
     ClusterView view_;
     CatalogueCalls calls_;
     PlacementWatch watch_;

@@ -34,7 +34,7 @@ void PeerService::receive_raft(std::vector<wire::RaftMessage> messages) {
 wire::Pong PeerService::answer_ping(const wire::Ping& ping) const {
     return {
         ping.sent,           host_.env().clock.wall(),        links_.reachability().reached(host_.env().clock.now()),
-        told_room(),         links_.lacks_time(host_.self()), metadata::newest_level,
+        told_room(),         links_.lacks_time(host_.self()), options_.level_max,
         groups_.all_follow()};
 }
 

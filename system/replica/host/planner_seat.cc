@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "system/base/planted_bug.h"
+#include "system/base/size_text.h"
 #include "system/base/tuning.h"
 #include "system/metadata/validate.h"
 
@@ -26,10 +27,11 @@ bool PlannerSeat::leads() const {
 // Returns true if this node leads group 0. In each new term it forgets what it knew.
 bool PlannerSeat::is_seated() {
     if (!leads()) return false;
-    if (const Term term = groups_.replica(metadata_group)->status().term; std::exchange(term_, term) != term) {
-        seated_ = host_.env().clock.now();
+    if (const Term term = groups_.replica(metadata_group)->status().term; std::exchange(office_.term, term) != term) {
+        office_.since = host_.env().clock.now();
         heard_.clear();
         last_.waits.clear();
+        last_.targets.clear();
         last_.version = {};
         loads_.clear();
         balancers_ = {};
@@ -106,12 +108,12 @@ void PlannerSeat::act() {
     const Instant now = host_.env().clock.now();
     const metadata::Catalogue& catalogue = groups_.catalogue();
     // Who has just taken office may know nothing yet, and an empty list of live nodes is not a small cluster.
-    if (proposals_ > 0 || now < seated_ + links_.ping_patience()) return;
-    if (catalogue.settings().level < metadata::newest_level) {
+    if (proposals_ > 0 || now < office_.since + links_.ping_patience()) return;
+    if (catalogue.settings().level < level_max_) {
         const Instant since = now - host_.env().tuning.level_rest;
-        if (seated_ > since || lacks_level(metadata::newest_level, since)) return;
-        return propose(metadata::SetCluster{metadata::Setting::level, metadata::newest_level},
-                       fmt::format("the cluster's level rises to {}", metadata::newest_level));
+        if (office_.since > since || lacks_level(level_max_, since)) return;
+        return propose(metadata::SetCluster{metadata::Setting::level, level_max_},
+                       fmt::format("the cluster's level rises to {}", level_max_));
     }
     if (needs_loads() && loads_.loads().nodes.empty()) return;
     std::map<NodeId, metadata::NodeReport> known = reports(catalogue.nodes());
@@ -124,7 +126,10 @@ void PlannerSeat::act() {
     last_.waits = std::move(plan.waits);
     for (metadata::Plan::Step& step : plan.steps) {
         if (is_return(step)) continue;
-        if (const auto* move = std::get_if<metadata::SetTarget>(&step.command)) rests_.moves(move->group, now);
+        if (const auto* move = std::get_if<metadata::SetTarget>(&step.command)) {
+            rests_.moves(move->group, now);
+            last_.targets[move->group] = {move->nodes, step.text};
+        }
         std::visit([&](auto& command) { propose(std::move(command), std::move(step.text)); }, step.command);
     }
 }
@@ -132,19 +137,25 @@ void PlannerSeat::act() {
 void PlannerSeat::on_loads() {
     if (!is_seated()) return;
     const Instant now = host_.env().clock.now();
+    for (const auto& [id, report] : loads_.loads().groups) {
+        if (!report.leader) continue;
+        for (const NodeId node : report.load.stalled) {
+            if (groups_.catalogue().find_node(node) != nullptr) rests_.stalls(node, now);
+        }
+    }
     const metadata::PlannerInput known = input();
     last_.version = {};
     for (const metadata::GroupRecord& group : known.groups) {
         if (!group.target.empty()) rests_.moves(group.id, now);  // its rest begins when it has arrived
     }
-    const int64_t seated_ms = (now - seated_).to_milliseconds();
+    const int64_t seated_ms = (now - office_.since).to_milliseconds();
     const int64_t patience_ms = host_.env().tuning.spare_nodes_patience.to_milliseconds();
     capacity_ = demand_.take(known, seated_ms, patience_ms);
     if (const std::optional<std::vector<uint32_t>> busy = balancers_.pure_loads(now)) {
         capacity_->balancers_wanted = demand_.take_balancers(*busy, seated_ms, patience_ms);
         capacity_->balancers = static_cast<uint32_t>(busy->size());
     }
-    if (now < seated_ + links_.ping_patience()) return;
+    if (now < office_.since + links_.ping_patience()) return;
     if (std::ranges::count(known.nodes, metadata::NodeStateKind::lost, &metadata::NodeRecord::state) > 0) {
         for (metadata::Plan::Step& step : metadata::make_plan(known).steps) {
             if (is_return(step)) propose(std::get<metadata::SetNodeState>(step.command), std::move(step.text));
@@ -222,10 +233,9 @@ std::optional<Error> PlannerSeat::objection(const metadata::Command& command) co
     const metadata::Catalogue& catalogue = groups_.catalogue();
     const auto* set = std::get_if<metadata::SetCluster>(&command.operation);
     if (set != nullptr && set->setting == metadata::Setting::level && set->value > catalogue.settings().level) {
-        if (set->value > metadata::newest_level) {
-            return Error(
-                ErrorCode::invalid_argument,
-                fmt::format("this version knows levels up to {}; upgrade all nodes first", metadata::newest_level));
+        if (set->value > level_max_) {
+            return Error(ErrorCode::invalid_argument,
+                         fmt::format("this version knows levels up to {}; upgrade all nodes first", level_max_));
         }
         const NodeId node = lacks_level(static_cast<uint32_t>(set->value), Instant::never());
         if (!node) return std::nullopt;
@@ -251,12 +261,31 @@ void PlannerSeat::take_announcement(const wire::Announcement& balancer, wire::Wa
     if (is_seated()) balancers_.take(balancer, host_.env().clock.now(), answer);
 }
 
+void PlannerSeat::describe_groups(wire::Moves& moves) const {
+    const metadata::Catalogue& catalogue = groups_.catalogue();
+    std::map<NodeId, uint64_t> leaving;
+    for (const metadata::GroupRecord& group : catalogue.groups()) {
+        const metadata::GroupLoad* load = loads_.loads().of(group.id);
+        const uint64_t bytes = load == nullptr ? 0 : load->bytes;
+        for (const NodeId node : group.replicas) {
+            if (catalogue.find_node(node)->state != metadata::NodeStateKind::active) leaving[node] += bytes;
+        }
+        const auto decided = last_.targets.find(group.id);
+        if (decided == last_.targets.end() || decided->second.first != group.target) continue;
+        moves.next.push_back(decided->second.second + (bytes == 0 ? "" : " (" + size_text(bytes) + ")"));
+    }
+    for (const auto& [node, bytes] : leaving) {
+        moves.leaving_mib[node] = static_cast<uint32_t>(std::min<uint64_t>(bytes >> 20, UINT32_MAX));
+    }
+}
+
 void PlannerSeat::describe(wire::GroupStatusAnswer& status) const {
     if (!leads()) return;
     status.settings = groups_.catalogue().settings();
     status.moves.waits = last_.waits;
     std::ranges::copy(queues_.waits(), std::back_inserter(status.moves.waits));
     status.moves.capacity = capacity_;
+    describe_groups(status.moves);
     constexpr size_t told_max = 100;
     for (const QueueId id : groups_.catalogue().moving_queues()) {
         const metadata::QueueRecord& queue = *groups_.catalogue().find_queue(id);

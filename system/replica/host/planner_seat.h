@@ -16,8 +16,10 @@ namespace quern::replica {
 
 class PlannerSeat {
 public:
-    PlannerSeat(GroupHost& host, HostedGroups& groups, PeerLinks& links, const LoadMeter& meter)
-        : host_(host), groups_(groups), links_(links), loads_(host, links, meter, [this] { on_loads(); }) {}
+    PlannerSeat(GroupHost& host, HostedGroups& groups, PeerLinks& links, const LoadMeter& meter, uint32_t level_max)
+        : host_(host), groups_(groups), links_(links), level_max_(level_max), loads_(host, links, meter, [this] {
+              on_loads();
+          }) {}
 
     // Asks for the nodes' loads, every few pings.
     void every_ping();
@@ -39,6 +41,7 @@ private:
     bool needs_loads() const;
     metadata::PlannerInput input();
     void on_loads();
+    void describe_groups(wire::Moves& moves) const;
     void hand_over(const metadata::HandOver& step);
     bool is_heard(NodeId node) const;
     std::map<NodeId, metadata::NodeReport> reports(const std::vector<metadata::NodeRecord>& nodes);
@@ -49,12 +52,17 @@ private:
     GroupHost& host_;
     HostedGroups& groups_;
     PeerLinks& links_;
-    Term term_;  // in which it was last seen to lead
-    Instant seated_;
+    const uint32_t level_max_;
+    struct {
+        Term term;  // in which it was last seen to lead
+        Instant since;
+    } office_;
     std::map<NodeId, Instant> heard_;
     // The last plan, and what it was made from.
     struct {
         std::vector<std::string> waits;
+        std::map<GroupId, std::pair<metadata::Nodes, std::string>>
+            targets;  // with their reasons; also of earlier plans
         CatalogueVersion version;
         std::map<NodeId, metadata::NodeReport> reports;
     } last_;

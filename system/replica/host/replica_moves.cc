@@ -16,9 +16,32 @@ bool ReplicaMoves::act() {
         const Term term = group->status().term;
         Move& move = moves_[id];
         move = known != before.end() && known->second.term == term ? known->second : Move{term, watch_.mark()};
+        watch_newcomers(*group, move);
         if (watch_.confirmed(move.mark) && !move.settling) step(*group, record, move);
     }
     return !moves_.empty();
+}
+
+void ReplicaMoves::watch_newcomers(const GroupReplica& group, Move& move) {
+    std::map<NodeId, NewcomerProgress> before = std::exchange(move.newcomers, {});
+    for (const raft::PeerStatus& peer : group.peers()) {
+        if (!peer.learner) continue;
+        NewcomerProgress& progress = move.newcomers[peer.id] = before[peer.id];
+        progress.look(host_.env().clock.now(), peer.match, group.status().commit,
+                      snapshots_.copy_state(group.group(), peer.id));
+    }
+}
+
+metadata::Nodes ReplicaMoves::stalled(GroupId group) const {
+    const auto move = moves_.find(group);
+    if (move == moves_.end()) return {};
+    const Tuning& tuning = host_.env().tuning;
+    const Duration patience = std::max(tuning.newcomer_patience, tuning.chunk_answer_timeout * 2);
+    metadata::Nodes nodes;
+    for (const auto& [node, progress] : move->second.newcomers) {
+        if (progress.stood_still() >= patience) nodes.push_back(node);
+    }
+    return nodes;
 }
 
 void ReplicaMoves::step(GroupReplica& group, const metadata::GroupRecord& record, Move& move) {

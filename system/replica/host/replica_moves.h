@@ -5,20 +5,30 @@
 #include <map>
 #include <string>
 
+#include "system/replica/host/newcomer_progress.h"
 #include "system/replica/host/placement_watch.h"
+#include "system/replica/transfer/snapshot_exchange.h"
 
 namespace quern::replica {
 
 class ReplicaMoves {
 public:
     ReplicaMoves(GroupHost& host, const HostOptions& options, HostedGroups& groups, CatalogueCalls& calls,
-                 PlacementWatch& watch, const ClusterView& view)
-        : host_(host), options_(options), groups_(groups), calls_(calls), watch_(watch), view_(view) {}
+                 PlacementWatch& watch, const ClusterView& view, const SnapshotExchange& snapshots)
+        : host_(host),
+          options_(options),
+          groups_(groups),
+          calls_(calls),
+          watch_(watch),
+          view_(view),
+          snapshots_(snapshots) {}
 
     // Takes the next step for each group. Returns true if it has to be called again soon.
     bool act();
     // Adds a sentence for each group that is on its way.
     void describe(wire::Moves& moves) const;
+    // Returns the newcomers of a group whose copies have stood still for too long.
+    metadata::Nodes stalled(GroupId group) const;
 
 private:
     // What the leader of one term keeps while its group moves. None of it is needed by the next.
@@ -31,7 +41,9 @@ private:
         bool offered = false;  // the leadership, to a voter that stays
         bool settling = false;
         std::string reason{};
+        std::map<NodeId, NewcomerProgress> newcomers{};
     };
+    void watch_newcomers(const GroupReplica& group, Move& move);
     void step(GroupReplica& group, const metadata::GroupRecord& record, Move& move);
     void settle(GroupReplica& group, const metadata::GroupRecord& record, Move& move);
     void settled(GroupId group, Term term);
@@ -42,6 +54,7 @@ private:
     CatalogueCalls& calls_;
     PlacementWatch& watch_;
     const ClusterView& view_;
+    const SnapshotExchange& snapshots_;
     std::map<GroupId, Move> moves_;
     LifeGuard guard_;
 };

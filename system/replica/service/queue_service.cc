@@ -53,6 +53,10 @@ std::vector<queue::Reply> QueueService::apply_commands(const raft::Entry& entry)
         if (ReplicaObserver* observer = host_.observer()) {
             observer->command_applied(options_.self, replica_->group(), entry.index, state_.time(), command,
                                       replies.back());
+            if (std::holds_alternative<queue::SealQueue>(command.operation) ||
+                std::holds_alternative<queue::AdoptQueue>(command.operation)) {
+                for (const bool on : {true, false}) replica_->set_activity(Activity::queue_closed, on);
+            }
         }
     }
     return replies;

@@ -4,14 +4,31 @@
 
 namespace quern::replica {
 
-void SnapshotExchange::send(GroupReplica& group, NodeId peer) {
-    const auto key = std::make_pair(group.group(), peer);
+bool SnapshotExchange::has_its_turn(const GroupReplica& group, NodeId peer) {
+    const Instant now = env_.clock.now();
+    const bool newcomer = raft::contains(group.configuration().learners, peer);
+    std::set<GroupId> sent;
+    for (const auto& copy : to_newcomers_) sent.insert(copy.first);
+    if (newcomer && !sent.contains(group.group()) &&
+        !newcomer_turns_.admit(NodeId{}, group.group(), sent.size(), now)) {
+        return false;
+    }
     const auto to_peer = std::count_if(senders_.begin(), senders_.end(),
                                        [peer](const auto& sender) { return sender.first.second == peer; });
-    if (!links_.has(peer) || senders_.contains(key) ||
-        !turns_.admit(peer, group.group(), static_cast<size_t>(to_peer), env_.clock.now())) {
-        return group.snapshot_put_off(peer);
-    }
+    if (!turns_.admit(peer, group.group(), static_cast<size_t>(to_peer), now)) return false;
+    if (newcomer) to_newcomers_.emplace(group.group(), peer);
+    return true;
+}
+
+CopyState SnapshotExchange::copy_state(GroupId group, NodeId peer) const {
+    if (const auto sender = senders_.find({group, peer}); sender != senders_.end()) return sender->second->taken();
+    const Instant now = env_.clock.now();
+    return {.waits_for_turn = newcomer_turns_.waits(NodeId{}, group, now) || turns_.waits(peer, group, now)};
+}
+
+void SnapshotExchange::send(GroupReplica& group, NodeId peer) {
+    const auto key = std::make_pair(group.group(), peer);
+    if (!links_.has(peer) || senders_.contains(key) || !has_its_turn(group, peer)) return group.snapshot_put_off(peer);
     auto sender = std::make_unique<SnapshotSender>(
         env_, group, self_, peer,
         [this, peer](wire::FrameKind kind, wire::Encoded message, Instant deadline,
@@ -31,6 +48,7 @@ void SnapshotExchange::sent(GroupReplica& group, NodeId peer, LogIndex index, bo
     group.snapshot_sent(peer, index, ok);
     const size_t ended = senders_.erase({id, peer});
     QUERN_ASSERT(ended == 1);
+    to_newcomers_.erase({id, peer});
     const auto other = senders_.lower_bound({id, NodeId{}});
     group.set_activity(Activity::sending_snapshot, other != senders_.end() && other->first.first == id);
 }
@@ -113,6 +131,7 @@ void SnapshotExchange::forget_overtaken() {
 
 bool SnapshotExchange::forget(GroupId group) {
     std::erase_if(senders_, [group](const auto& sender) { return sender.first.first == group; });
+    std::erase_if(to_newcomers_, [group](const auto& copy) { return copy.first == group; });
     const auto receiver = receivers_.find(group);
     if (receiver != receivers_.end() && receiver->second->busy()) return false;
     receivers_.erase(group);

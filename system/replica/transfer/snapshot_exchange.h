@@ -7,6 +7,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "system/base/open_work.h"
@@ -23,10 +24,16 @@ public:
     using Answer = Callback<void(wire::SnapshotReply)>;
     // A group that was refused and has not asked again for `patience` loses its turn to send.
     SnapshotExchange(Env& env, PeerLinks& links, NodeId self, Duration patience)
-        : env_(env), links_(links), self_(self), turns_(env.tuning.snapshots_sent_at_once, patience) {}
+        : env_(env),
+          links_(links),
+          self_(self),
+          turns_(env.tuning.snapshots_sent_at_once, patience),
+          newcomer_turns_(env.tuning.groups_received_at_once, patience) {}
 
     // Sends the group's present state to `peer`. GroupReplica::snapshot_sent() reports the end, from the loop.
+    // Newcomers get only as many groups at a time from this node as one of them may receive.
     void send(GroupReplica& group, NodeId peer);
+    CopyState copy_state(GroupId group, NodeId peer) const;
 
     // Takes a peer's offer of a snapshot. It replaces an earlier one of this group that waits for its next chunk.
     // `group` is null if the group is not here.
@@ -49,6 +56,7 @@ private:
         LogIndex index;  // of the latest of these snapshots
         std::vector<BodyRef> bodies;
     };
+    bool has_its_turn(const GroupReplica& group, NodeId peer);
     void keep_bodies(SnapshotReceiver& receiver);
     void sent(GroupReplica& group, NodeId peer, LogIndex index, bool ok);
 
@@ -56,6 +64,8 @@ private:
     PeerLinks& links_;
     NodeId self_;
     SnapshotTurns turns_;
+    SnapshotTurns newcomer_turns_;                       // one line for all newcomers, under the node 0
+    std::set<std::pair<GroupId, NodeId>> to_newcomers_;  // among the senders
     std::map<std::pair<GroupId, NodeId>, std::unique_ptr<SnapshotSender>> senders_;
     std::map<GroupId, std::unique_ptr<SnapshotReceiver>> receivers_;
     std::map<GroupId, Leftover> leftovers_;

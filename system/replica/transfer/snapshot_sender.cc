@@ -34,6 +34,7 @@ void SnapshotSender::on_answer(Result<wire::Frame> frame) {
     Result<wire::SnapshotReply> reply = wire::decode_snapshot_reply(*frame);
     if (!reply || !reply->accepted || reply->snapshot_index != meta_.index) return end(false);
     if (reply->done) return end(true);
+    sent_.taken = {sent_.chunks, sent_.bodies};
     if (stage_ == Stage::all_sent || reply->wanted.size() > env_.tuning.bodies_per_chunk) return end(false);
     names_first_ = reply->has_bodies;
     wanted_.insert(wanted_.end(), reply->wanted.begin(), reply->wanted.end());
@@ -48,7 +49,7 @@ void SnapshotSender::send_next() {
         chunk.snapshot_index = meta_.index;
         chunk.bytes = source_->next_chunk(env_.tuning.sent_chunk_bytes);
         if (!chunk.bytes.empty()) {
-            chunk.ordinal = ordinal_++;
+            chunk.ordinal = sent_.chunks++;
             return send(wire::FrameKind::snapshot_chunk, wire::encode(chunk));
         }
         stage_ = Stage::bodies;
@@ -64,7 +65,7 @@ void SnapshotSender::name_bodies() {
     wire::SnapshotChunk chunk;
     chunk.group = group_.group();
     chunk.snapshot_index = meta_.index;
-    chunk.ordinal = ordinal_++;
+    chunk.ordinal = sent_.chunks++;
     for (; !listed_.empty() && chunk.named.size() < env_.tuning.bodies_per_chunk; listed_.pop_front()) {
         chunk.named.push_back(listed_.front());
     }
@@ -120,7 +121,8 @@ void SnapshotSender::send_bodies(std::vector<BodyRef> bodies) {
                                }
                                QUERN_ASSERT(bodies.size() == 1 || bytes.size() <= env_.tuning.body_bytes_per_chunk);
                                env_.metrics.counter("snapshot_body_bytes_sent_total").add(bytes.size());
-                               chunk.ordinal = ordinal_++;
+                               sent_.bodies += chunk.bodies.size();
+                               chunk.ordinal = sent_.chunks++;
                                chunk.bytes = bytes.flatten();
                                if (chunk.last) stage_ = Stage::all_sent;
                                send(wire::FrameKind::snapshot_chunk, wire::encode(chunk));

@@ -9,6 +9,7 @@
 #include "system/replica/group/group_replica.h"
 #include "system/replica/group/state_machine.h"
 #include "system/replica/transfer/copy_pace.h"
+#include "system/replica/transfer/copy_state.h"
 #include "system/wire/peer_messages.h"
 
 namespace quern::replica {
@@ -22,6 +23,7 @@ public:
     SnapshotSender(Env& env, GroupReplica& group, NodeId self, NodeId peer, Ask ask,
                    Callback<void(LogIndex, bool)> done);
     void start();
+    const CopyState& taken() const { return sent_.taken; }
 
 private:
     void send(wire::FrameKind kind, wire::Encoded message);
@@ -44,7 +46,11 @@ private:
     std::deque<BodyRef> wanted_;  // those that the peer has asked for
     bool all_listed_ = false;
     bool names_first_ = false;
-    uint64_t ordinal_ = 0;
+    struct {
+        uint64_t chunks = 0;
+        uint64_t bodies = 0;
+        CopyState taken;  // as of the last answer
+    } sent_;
     enum class Stage : uint8_t { state, bodies, all_sent };
     Stage stage_ = Stage::state;
     CopyPace pace_;

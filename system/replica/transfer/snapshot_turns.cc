@@ -15,4 +15,11 @@ bool SnapshotTurns::admit(NodeId peer, GroupId group, size_t under_way, Instant 
     return true;
 }
 
+bool SnapshotTurns::waits(NodeId peer, GroupId group, Instant now) const {
+    const auto line = waiting_.find(peer);
+    return line != waiting_.end() && std::ranges::any_of(line->second, [&](const Turn& turn) {
+               return turn.group == group && turn.asked + patience_ >= now;
+           });
+}
+
 }  // namespace quern::replica

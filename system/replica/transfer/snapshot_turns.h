@@ -17,6 +17,8 @@ public:
     SnapshotTurns(size_t at_once_max, Duration patience) : at_once_max_(at_once_max), patience_(patience) {}
     // Returns true if `group` may begin now, while `under_way` snapshots go to the peer.
     bool admit(NodeId peer, GroupId group, size_t under_way, Instant now);
+    // True if the group was refused, and has not lost its turn since.
+    bool waits(NodeId peer, GroupId group, Instant now) const;
 
 private:
     struct Turn {

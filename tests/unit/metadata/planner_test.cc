@@ -195,6 +195,22 @@ TEST_F(Planner, what_cannot_move_says_why) {
     EXPECT_EQ(waits(), "");
 }
 
+TEST_F(Planner, a_silent_node_that_group_0_would_like_holds_up_no_drain) {
+    begin(4, 1);
+    ASSERT_EQ(join(5), ok);
+    reports[5] = {1, true};
+    run_to_rest();
+    ASSERT_EQ(group(0).replicas, node_ids({1, 2, 3, 4}));
+    ASSERT_EQ(make(2, draining), ok);
+    run_to_rest();
+    EXPECT_EQ(group(0).replicas, node_ids({1, 3, 4}));
+    // Two voters could spare none.
+    ASSERT_EQ(make(3, draining), ok);
+    run_to_rest();
+    EXPECT_EQ(group(0).replicas, node_ids({1, 3, 4}));
+    EXPECT_TRUE(waits_for("`quern cluster remove 5 --lost`")) << waits();
+}
+
 TEST_F(Planner, a_newcomer_that_stays_silent_or_has_no_room_is_given_up) {
     const int64_t patience_ms = PlannerInput{}.newcomer_patience_ms;
     for (const NodeReport& report : {NodeReport{patience_ms, true}, NodeReport{0, false}}) {

@@ -1,4 +1,4 @@
-// What a queue takes on a node that has both its record and a replica of its group (docs/adr/0009).
+// What a queue takes on a node that has both its record and a replica of its group (docs/adr/0011).
 #include <fmt/format.h>
 
 #include "system/queue/group_state.h"

@@ -77,6 +77,9 @@ TEST_F(Members, a_node_with_a_wrong_secret_does_not_join) {
 TEST_F(Members, a_node_of_another_cluster_does_not_join) {
     cluster.config_of(machine(4)).cluster = {5, 5};
     expect_refusal(ErrorCode::certificate_refused, "correct `cluster` or `join`");
+    cluster.config_of(machine(4)).cluster = cluster.config_of(machine(1)).cluster;
+    restart({4});
+    EXPECT_EQ(started(4), NodeId(4));
 }
 
 TEST_F(Members, a_node_with_the_address_of_a_running_one_does_not_join) {
@@ -186,6 +189,34 @@ TEST(Level, queues_neither_move_nor_get_parts_below_the_third) {
     ASSERT_EQ(site.ask("", raise).error.code, ErrorCode::ok);
     EXPECT_EQ(site.ask("orders", move).error.code, ErrorCode::ok);
     EXPECT_EQ(site.ask("hot", parted).error.code, ErrorCode::ok);
+}
+
+TEST(Level, waits_for_an_older_node_and_then_refuses_it) {
+    ClusterShape shape = with_spares();
+    shape.first_level = metadata::elastic_level;
+    shape.tuning.level_rest = Duration::seconds(10);
+    Site site(shape);
+    const auto run_version = [&](uint32_t number, uint32_t level_max) {
+        site.cluster.config_of(site.machine(number)).level_max = level_max;
+        site.restart({number});
+    };
+    ASSERT_TRUE(site.settle());
+    // Each node in turn goes back. One of them plans at that time, or soon.
+    for (const uint32_t number : {1u, 2u, 3u}) {
+        run_version(number, metadata::elastic_level);
+        if (number > 1) run_version(number - 1, metadata::newest_level);
+        site.world.run_for(Duration::seconds(30));
+        EXPECT_EQ(site.catalogue().settings().level, metadata::elastic_level) << number;
+    }
+    site.send_messages();
+    run_version(3, metadata::newest_level);
+    ASSERT_TRUE(site.until([&] { return site.catalogue().settings().level == metadata::newest_level; }));
+    run_version(3, metadata::elastic_level);
+    const auto& failures = site.cluster.start_failures();
+    const auto& stops = site.cluster.fatal_stops();
+    ASSERT_TRUE(site.until([&] { return failures.size() + stops.size() > 0; }));
+    EXPECT_EQ((failures.empty() ? stops : failures).front().error.code, ErrorCode::data_version_unknown);
+    site.expect_messages();
 }
 
 TEST(Level, rises_by_itself_when_no_node_has_restarted_for_a_while) {

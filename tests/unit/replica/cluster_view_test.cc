@@ -58,8 +58,8 @@ TEST(ClusterView, does_not_go_back_to_a_catalogue_that_lags) {
 }
 
 TEST(ClusterView, a_level_beyond_this_version_is_an_error) {
-    EXPECT_TRUE(check_level(metadata::newest_level).has_value());
-    EXPECT_FALSE(check_level(metadata::newest_level + 1).has_value());
+    EXPECT_TRUE(check_level(3, 3).has_value());
+    EXPECT_FALSE(check_level(4, 3).has_value());
 }
 
 }  // namespace

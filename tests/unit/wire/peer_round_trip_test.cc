@@ -83,8 +83,12 @@ TEST(PeerRoundTrip, nodes_that_meet_and_the_settings_arrive) {
         EXPECT_EQ(answered(status).moves.capacity, status.moves.capacity);
     }
     GroupStatusAnswer loaded;
-    loaded.load = {310, 2, 3, {{GroupId(4), 5, 6, 7, {NodeId(8), NodeId(9)}}}};
+    loaded.load = {310, 2, 3, {{GroupId(4), 5, 6, 7, {NodeId(8), NodeId(9)}, {}, {NodeId(10)}}}};
+    loaded.moves.next = {"group 4 moves"};
+    loaded.moves.leaving_mib = {{NodeId(2), 70'000}, {NodeId(3), 0}};
     EXPECT_EQ(answered(loaded).load, loaded.load);
+    EXPECT_EQ(answered(loaded).moves.next, loaded.moves.next);
+    EXPECT_EQ(answered(loaded).moves.leaving_mib, loaded.moves.leaving_mib);
     const Frame asked = samples::frame_of(FrameKind::query, encode(Query(GroupStatus{true})));
     EXPECT_TRUE(std::get<GroupStatus>(decode_query(asked).value()).load_alone);
 }
