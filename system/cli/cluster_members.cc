@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "system/cli/job/drain_estimate.h"
+
 namespace quern::cli {
 
 namespace {
@@ -17,9 +19,10 @@ size_t groups_that_need(const Status& status, NodeId node) {
     }));
 }
 
-std::string progress_text(const Status& status, const Status::Node& node, size_t at_first, size_t left) {
+std::string progress_text(const Status& status, const Status::Node& node, size_t at_first, size_t left,
+                          const std::string& rest) {
     const NodeId id = node.record.id;
-    std::string text = fmt::format("node {}: {} of {} replicas moved", id.value, at_first - left, at_first);
+    std::string text = fmt::format("node {}: {} of {} replicas moved{}", id.value, at_first - left, at_first, rest);
     if (!node.reachable && groups_that_need(status, id) == 0) {
         return text +
                fmt::format(
@@ -39,18 +42,24 @@ Result<Status> ask_cluster_status(Session& session) {
 }
 
 Result<Status> ask_who_is_gone(Session& session, const std::function<bool(const metadata::NodeRecord&)>& is_suspect) {
-    const Instant gone_at = session.env().clock.now() + silent_when_gone;
+    Instant end = session.env().clock.now() + change_known_within;
+    bool seen = false;
     for (;; session.run_until([] { return false; }, session.env().clock.now() + look_interval)) {
-        const bool last = session.env().clock.now() >= gone_at;
         Result<Status> status = ask_cluster_status(session);
-        if (!status || last) return status;
-        bool silent = status->nodes.empty();  // the balancer has not read the catalogue yet
+        if (!status) return status;
+        bool known = false;
+        bool silent = false;
         for (const Status::Node& node : status->nodes) {
-            if (!is_suspect(node.record) || node.record.state == metadata::NodeStateKind::removed) continue;
+            if (!is_suspect(node.record)) continue;
+            known = true;
+            if (node.record.state == metadata::NodeStateKind::removed) continue;
             if (node.reachable) return status;
             silent = true;
         }
-        if (!silent) return status;
+        if (known && !silent) return status;
+        // The balancer may hear of the node only later. Its silence counts from then on.
+        if (known && !std::exchange(seen, true)) end = session.env().clock.now() + silent_when_gone;
+        if (session.env().clock.now() >= end) return status;
     }
 }
 
@@ -68,6 +77,7 @@ Result<void> change_cluster(Session& session, wire::Operation operation) {
 Result<void> wait_until_empty(Session& session, NodeId node, bool gone, bool quiet) {
     const Instant known_by = session.env().clock.now() + change_known_within;
     size_t at_first = 0;
+    DrainEstimate estimate;
     std::string printed;
     for (;; session.run_until([] { return false; }, session.env().clock.now() + look_interval)) {
         const Result<Status> status = ask_cluster_status(session);
@@ -84,7 +94,10 @@ Result<void> wait_until_empty(Session& session, NodeId node, bool gone, bool qui
         const size_t left = gone ? groups_that_need(*status, node) : status->groups_on(node);
         if (left == 0) return {};
         at_first = std::max(at_first, left);
-        const std::string text = progress_text(*status, *known, at_first, left);
+        if (const auto held = status->moves.leaving_mib.find(node); held != status->moves.leaving_mib.end()) {
+            estimate.take(session.env().clock.now(), held->second);
+        }
+        const std::string text = progress_text(*status, *known, at_first, left, estimate.text());
         if (quiet || std::exchange(printed, text) == text) continue;
         fmt::print("{}\n", text);
         std::fflush(stdout);

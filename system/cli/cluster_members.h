@@ -15,7 +15,7 @@ constexpr Duration silent_when_gone = Duration::seconds(5);
 
 Result<wire::ClusterStatusResponse> ask_cluster_status(Session& session);
 // Returns a status in which a suspect is not reachable only if it stays silent for `silent_when_gone`. Returns as soon
-// as one suspect answers.
+// as one suspect answers. One that lists no suspect is returned after `change_known_within`.
 Result<wire::ClusterStatusResponse> ask_who_is_gone(Session& session,
                                                     const std::function<bool(const metadata::NodeRecord&)>& is_suspect);
 // Makes a request that changes a node or a setting. The cluster's refusals say themselves what to do next.

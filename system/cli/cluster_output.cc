@@ -159,6 +159,7 @@ void print_cluster_plan(const Status& status, bool json) {
     const std::optional<metadata::Capacity>& capacity = status.moves.capacity;
     if (json) {
         Json plan = {{"settings", nullptr}, {"moves", status.moves.under_way}, {"waits", status.moves.waits}};
+        plan["next"] = status.moves.next;
         plan["nodes_wanted"] = capacity ? Json(capacity->nodes_wanted) : Json();
         plan["balancers_wanted"] = capacity ? Json(capacity->balancers_wanted) : Json();
         if (const auto& settings = status.settings) {
@@ -185,6 +186,7 @@ void print_cluster_plan(const Status& status, bool json) {
         }
         fmt::print("\n");
     }
+    for (const std::string& step : status.moves.next) fmt::print("next: {}\n", printable(step, step.size()));
     print_moves(status.moves);
     const bool settled =
         std::ranges::all_of(status.groups, [](const Status::Group& group) { return group.target.empty(); });

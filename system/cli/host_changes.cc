@@ -14,9 +14,10 @@ namespace {
 Result<metadata::Nodes> checked_nodes(Session& session, const HostOrder& order) {
     const Instant known_by = session.env().clock.now() + change_known_within;
     for (;; session.run_until([] { return false; }, session.env().clock.now() + look_interval)) {
-        const Result<wire::ClusterStatusResponse> status = ask_who_is_gone(session, [&](const auto& node) {
-            return order.change == HostChange::remove_lost && node.host == order.host;
-        });
+        const Result<wire::ClusterStatusResponse> status =
+            order.change == HostChange::remove_lost
+                ? ask_who_is_gone(session, [&](const auto& node) { return node.host == order.host; })
+                : ask_cluster_status(session);
         if (!status) return fail(status.error());
         Result<metadata::Nodes> nodes = nodes_to_change(*status, order.host, order.change);
         if (nodes || session.env().clock.now() >= known_by) return nodes;

@@ -51,10 +51,14 @@ Result<void> give_up(Session& session, NodeId node, bool quiet) {
     const Result<wire::ClusterStatusResponse> status =
         ask_who_is_gone(session, [node](const metadata::NodeRecord& known) { return known.id == node; });
     if (!status) return fail(status.error());
-    for (const auto& known : status->nodes) {
-        if (known.record.id != node) continue;
-        if (known.record.state == NodeStateKind::removed) return {};
-        if (!known.reachable) break;
+    const auto known = std::ranges::find(status->nodes, node, [](const auto& one) { return one.record.id; });
+    if (known == status->nodes.end()) {
+        return fail(Error(ErrorCode::not_found,
+                          fmt::format("there is no node {}; `quern cluster status` lists the nodes", node.value))
+                        .with_advice());
+    }
+    if (known->record.state == NodeStateKind::removed) return {};
+    if (known->reachable) {
         return fail(
             Error(ErrorCode::invalid_argument,
                   fmt::format("node {0} answers, so it is not lost: `quern cluster drain {0} --wait` empties it",

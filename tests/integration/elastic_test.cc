@@ -113,6 +113,7 @@ TEST(Elastic, what_would_do_harm_is_refused) {
     expect_one_sentence(cluster.run({"cluster", "remove", "1"}), "`quern cluster drain 1 --wait` first");
     expect_one_sentence(cluster.run({"cluster", "remove", "1", "--lost"}), "node 1 answers, so it is not lost");
     expect_one_sentence(cluster.run({"cluster", "drain", "9"}), "there is no node 9");
+    expect_one_sentence(cluster.run({"cluster", "remove", "9", "--lost"}), "there is no node 9");
 
     write_file(folder / "wrong.secret", secret_line('b'));
     expect_end(cluster.start(4, "wrong.secret"), "give this node the secret_file of the other nodes");
