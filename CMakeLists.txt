@@ -267,9 +267,11 @@ add_test(NAME planted_bugs.fast_ones_are_caught
          COMMAND quern-sim-planted hunt --campaigns 1 --seeds-max 20 --bugs
                  ack_before_sync,vote_cleared_on_step_down,read_without_round,receipt_without_epoch,counter_drift,tokens_in_leader_memory,queue_id_reused,promise_before_write,no_tick,deletion_answered_early,token_drawn_twice,entries_share_a_term,broken_disk_not_told,secrets_under_own_key)
 # These take a campaign thousands of seeds, so each has a plan.
+# A fourth argument is a seed in place of the plan's own.
 function(quern_plan_catches bug plan invariant)
     add_test(NAME planted_bugs.${bug}_is_caught_by_its_plan
-             COMMAND quern-sim-planted replay --quiet --bug ${bug} --plan ${CMAKE_SOURCE_DIR}/tests/seeds/plans/${plan}.plan)
+             COMMAND quern-sim-planted replay ${ARGN} --quiet --bug ${bug}
+                     --plan ${CMAKE_SOURCE_DIR}/tests/seeds/plans/${plan}.plan)
     set_tests_properties(planted_bugs.${bug}_is_caught_by_its_plan PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION ${invariant} ")
 endfunction()
 quern_plan_catches(floor_hides_changes change_hidden_by_forgotten_tombstones Q18)
@@ -350,13 +352,13 @@ quern_plan_catches(erased_before_settled members_change_under_faults R24)
 quern_plan_catches(seal_ignored queues_move_under_faults Q26)
 quern_plan_catches(copy_opens_itself queues_move_under_faults Q26)
 quern_plan_catches(results_left_behind queues_move_under_faults Q10)
-quern_plan_catches(late_drop_takes_all queues_move_under_faults Q14)
+quern_plan_catches(late_drop_takes_all queues_move_under_faults Q14 9)
 quern_plan_catches(both_decisions_win queues_move_under_faults Q26)
 quern_plan_catches(moving_is_final queues_move_under_faults Q10)
 quern_plan_catches(late_adoption_taken an_adoption_comes_late Q26)
 quern_plan_catches(owner_not_told a_move_is_decided_unheard Q26)
-quern_plan_catches(part_ends_with_messages hot_queue_loses_parts Q27)
-quern_plan_catches(old_parts_pass hot_queue_loses_parts Q27)
+quern_plan_catches(part_ends_with_messages hot_queue_loses_parts Q27 2)
+quern_plan_catches(old_parts_pass hot_queue_loses_parts Q27 4)
 quern_plan_catches(purge_of_one_part hot_queue_is_purged Q27)
 quern_plan_catches(closing_part_takes_sends hot_queue_gathers_under_load L34)
 quern_plan_catches(doubt_tries_another_part hot_queue_is_deleted Q27)

@@ -84,7 +84,7 @@ std::optional<RunPlan> plan_of(const PlanSource& source) {
             return std::nullopt;
         }
         RunPlan plan = make_plan(source.seed, !source.no_faults, source.kind, *weights);
-        if (source.kind != PlanKind::small) add_extras(plan, source.hostile);
+        if (source.kind != PlanKind::small) add_extras(plan, source.hostile, *weights);
         return plan;
     }
     const auto text = read_text_file(source.file);

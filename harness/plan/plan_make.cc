@@ -348,7 +348,7 @@ void add_hot_queue(RunPlan& plan) {
     plan.think_ms = std::max<int64_t>(plan.think_ms, 400);
 }
 
-void add_extras(RunPlan& plan, uint32_t hostile) {
+void add_extras(RunPlan& plan, uint32_t hostile, const SwarmWeights& weights) {
     if (plan.founders == 0 && plan.queue_moves == 0) add_attacks(plan, hostile);
     const Swarm w(plan.seed, Concern::extras);
     plan.probes = 1;
@@ -357,7 +357,7 @@ void add_extras(RunPlan& plan, uint32_t hostile) {
                        plan.chaos_ms < 90'000;
     const bool calm = usual && plan.queue_moves == 0 && w.between(10, 1, 4) == 1;
     if (calm) make_calm(plan, w);
-    if (usual && !calm && w.between(12, 1, 3) == 1) add_member_changes(plan);
+    if (usual && !calm && w.between(12, 1, 3) == 1) add_member_changes(plan, weights);
     if (usual && !calm && (plan.queue_moves > 0 || w.between(13, 1, 3) == 1)) add_queue_moves(plan);
     if (usual && plan.member_changes > 0 && plan.queue_moves > 0 && w.between(14, 1, 2) == 1) add_hot_queue(plan);
     std::vector<sim::Fault>& faults = plan.faults.faults;

@@ -109,11 +109,11 @@ void add_attacks(RunPlan& plan, uint32_t per_cent);
 // Adds all that a campaign draws beyond make_plan(): attacks, small limits, faults by role, late answers, lost syncs,
 // listings, tours, producers and consumers. What the plan has stays as it was, except that one plan in ten loses its
 // faults. Such a plan may get another drill, and the balancers, hardware and segments that this drill needs.
-void add_extras(RunPlan& plan, uint32_t hostile);
+void add_extras(RunPlan& plan, uint32_t hostile, const SwarmWeights& weights = {});
 
 // Makes this a plan whose members change: more machines, other faults for them, and an operator. add_extras() does it
 // for one plan in ten.
-void add_member_changes(RunPlan& plan, const SwarmWeights& weights = {});
+void add_member_changes(RunPlan& plan, const SwarmWeights& weights);
 // Makes this a plan whose queues move between groups. add_extras() does it for one plan in ten.
 void add_queue_moves(RunPlan& plan);
 // Adds a queue with parts to a plan whose members change and whose queues move. add_extras() does it for half of those.

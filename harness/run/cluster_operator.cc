@@ -122,7 +122,8 @@ bool ClusterOperator::waits_for_room(const metadata::GroupRecord& group, int64_t
     wire::GroupStatusAnswer status;
     bed_.cluster().leader_of(metadata_group)->membership().describe(status);
     return std::ranges::any_of(status.moves.waits, [&](const std::string& wait) {
-        return wait.starts_with(fmt::format("group {} has to move", group.id.value));
+        return wait.starts_with(fmt::format("group {} has to move", group.id.value)) &&
+               wait.find("has no room") != std::string::npos;
     });
 }
 

@@ -49,8 +49,8 @@ void send_is_repeated_after_a_move(DrillGuest& guest) {
     guest.expect(guest.administrator().ask(DrillGuest::request(wire::MoveQueueRequest{*other})).has_value(),
                  "a short queue cannot be moved");
     client.say(3, first);
-    guest.expect(!has_code(client.answer(3), ErrorCode::ok),
-                 "a send that its client has acknowledged is carried out again after the queue has moved");
+    guest.expect(has_code(client.answer(3), ErrorCode::session_expired),
+                 "a send that its client has acknowledged is not refused after the queue has moved");
 }
 
 // The same poll waits at two balancers, and is repeated later, as by a client that got no answer.

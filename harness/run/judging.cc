@@ -15,7 +15,7 @@ namespace {
 
 bool damages_disk(const sim::Fault& fault) {
     const bool only_delays = fault.kind >= sim::FaultKind::disk_full && fault.kind <= sim::FaultKind::disk_stuck;
-    return fault.kind >= sim::FaultKind::bit_rot && fault.kind <= sim::FaultKind::disks_swapped && !only_delays;
+    return fault.kind >= sim::FaultKind::bit_rot && fault.kind < sim::FaultKind::disks_swapped && !only_delays;
 }
 
 bool is_of_clock(const sim::Fault& fault) {

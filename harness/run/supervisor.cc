@@ -67,7 +67,8 @@ void Supervisor::check_stops() {
     for (const auto* list : {&bed_.cluster().fatal_stops(), &bed_.cluster().start_failures()}) {
         for (const auto& stop : *list) {
             const bool cannot_format = stop.first && stop.error.code == ErrorCode::no_space;
-            if (cannot_format || !faults_.disk_is_good(stop.machine)) continue;
+            const bool foreign = stop.error.code == ErrorCode::data_foreign && faults_.swaps_disk(stop.machine);
+            if (cannot_format || foreign || !faults_.disk_is_good(stop.machine)) continue;
             return bed_.found(
                 "R10", fmt::format("{} stopped though its disk is good: {}", stop.machine, stop.error.to_string()));
         }

@@ -120,7 +120,7 @@ TEST(SwarmWeights, a_steered_run_is_had_again_by_its_seed_weights_and_aims) {
         EXPECT_EQ(report.weights.empty(), report.result.seed <= 6);
         weighed += report.weights.empty() ? 0 : 1;
         RunPlan plan = make_plan(report.result.seed, true, PlanKind::swarm, *weights);
-        add_extras(plan, options.hostile);
+        add_extras(plan, options.hostile, *weights);
         for (const std::string& aim : report.aims) add_aim(plan, *CoverageCell::parse(aim));
         EXPECT_EQ(run(plan).trace_hash, report.result.trace_hash) << report.result.seed;
     });
