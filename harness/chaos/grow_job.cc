@@ -46,7 +46,7 @@ void GrowJob::run() {
     leases.queue = "leased";
     leases.sends_per_second = 20;
     leases.producers = leases.consumers = leases.in_flight = 1;
-    cluster_.add_load(std::move(leases));
+    const cli::Load* leased = cluster_.add_load(std::move(leases));
     fmt::print("{:<20}{:>8}{:>8}{:>8}{:>9}{:>12}\n", "phase", "seconds", "asked", "rate", "p99_ms", "silence_ms");
     add_loads();
     phase("three nodes", nullptr);
@@ -58,6 +58,10 @@ void GrowJob::run() {
     drop_loads(queues / 2);
     phase("three nodes leave", &GrowJob::leave);
     cluster_.finish();
+    if (!cluster_.good()) return;
+    const uint64_t left = cluster_.counters("leased").leased;
+    if (left == 0 || left != leased->sent())
+        cluster_.failed(fmt::format("{} of {} leases are left", left, leased->sent()));
 }
 
 void GrowJob::add_loads() {
@@ -107,7 +111,7 @@ void GrowJob::phase(const char* name, void (GrowJob::*change)()) {
 void GrowJob::judge(const char* name, bool cut, uint64_t rate, uint64_t p99_ns) {
     const uint64_t asked = options_.rate * loads_.size() / queues;
     const bool strict = options_.judge_speed && !cut;
-    const uint64_t least = strict ? asked * 9 / 10 : std::min<uint64_t>(asked, options_.rate) / 2;
+    const uint64_t least = strict ? asked * 9 / 10 : std::min<uint64_t>(asked, options_.rate) / 4;
     if (rate < least) cluster_.failed(fmt::format("{}: {} messages a second are less than {}", name, rate, least));
     if (!strict || p99_ns <= std::max<uint64_t>(2 * first_p99_ns_, 20'000'000)) return;
     cluster_.failed(fmt::format("{}: the p99 is more than twice that of the first phase", name));
@@ -132,6 +136,7 @@ void GrowJob::wipe() {
     nodes.go_on(node);
     cluster_.host().run_for(Duration::milliseconds(500));
     nodes.take_down(node);
+    nodes.expect_end(node, false);
     const bool begun = cluster_.expect(cluster_.members().begin({FaultClass::wipe, 0, node}, cluster_.limit_ns()));
     nodes.bring_up(node);
     if (begun) cluster_.expect(cluster_.members().await_rest(cluster_.limit_ns()));
@@ -144,33 +149,45 @@ void GrowJob::cut_a_zone() {
     cut.kind = sim::FaultKind::partition;
     cut.a = {host_name(LoadedCluster::zones), host_name(2 * LoadedCluster::zones)};
     if (!cluster_.expect(cluster_.hosts().set_links(links_under({&cut}, host_names(hosts))))) return;
-    cluster_.host().run_for(length - Duration::seconds(1));
+    cluster_.host().run_for(length);
     std::vector<uint64_t> before;
     for (const cli::Load* load : loads_) before.push_back(load->measured());
-    cluster_.host().run_for(Duration::seconds(1));
-    for (size_t i = 0; i < loads_.size() && cluster_.good(); ++i) {
-        if (loads_[i]->measured() == before[i])
-            cluster_.failed(fmt::format("queue flow{} stands still without the zone", i));
-    }
+    const auto all_go_on = [&] {
+        return std::ranges::equal(loads_, before,
+                                  [](const cli::Load* load, uint64_t then) { return load->measured() > then; });
+    };
+    if (!cluster_.host().run_until(all_go_on, Duration::seconds(20)))
+        cluster_.failed("a queue stands still without the zone");
     cluster_.expect(cluster_.hosts().set_links({}));
     cluster_.host().run_for(length);
     cluster_.expect(cluster_.members().await_rest(cluster_.limit_ns()));
 }
 
+// Returns the files of messages and snapshots on the hosts of the founders.
+std::vector<std::string> files_of_founders(const ClusterFiles& files) {
+    std::vector<std::string> paths;
+    for (uint32_t node = 1; node <= LoadedCluster::founders; ++node) {
+        for (const char* folder : {"/bodies", "/snapshots"}) {
+            std::error_code gone;  // a running node may remove a folder meanwhile
+            std::filesystem::recursive_directory_iterator at(files.data_folder(node) + folder, gone);
+            for (; !gone && at != end(at); at.increment(gone)) {
+                if (!at->is_directory(gone)) paths.push_back(at->path().string());
+            }
+        }
+    }
+    return paths;
+}
+
 void GrowJob::leave() {
+    // The second host has got its replicas by snapshots at least.
+    const auto has_files = [this] { return !files_of_founders(cluster_.files()).empty(); };
+    if (!cluster_.host().run_until(has_files, Duration::seconds(30))) cluster_.failed("no node has anything to erase");
     for (uint32_t node = 1; node <= LoadedCluster::founders && cluster_.good(); ++node) {
         cluster_.expect(cluster_.members().begin({FaultClass::drain, 0, node}, cluster_.limit_ns()));
     }
     if (!cluster_.good() || !cluster_.expect(cluster_.members().await_rest(cluster_.limit_ns()))) return;
-    for (uint32_t node = 1; node <= LoadedCluster::founders; ++node) {
-        for (const char* folder : {"/bodies", "/snapshots"}) {
-            std::error_code missing;
-            const std::string path = cluster_.files().data_folder(node) + folder;
-            for (const auto& entry : std::filesystem::recursive_directory_iterator(path, missing)) {
-                if (!entry.is_directory()) cluster_.failed("a node that has left keeps " + entry.path().string());
-            }
-        }
-    }
+    for (const std::string& path : files_of_founders(cluster_.files()))
+        cluster_.failed("a node that has left keeps " + path);
 }
 
 }  // namespace

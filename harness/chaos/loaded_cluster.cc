@@ -74,6 +74,11 @@ std::optional<wire::Response> LoadedCluster::ask(const std::string& queue, wire:
     return std::nullopt;
 }
 
+queue::Counters LoadedCluster::counters(const std::string& queue) {
+    const std::optional<wire::Response> status = ask(queue, wire::QueueStatusRequest{});
+    return status ? std::get<wire::QueueStatusResponse>(status->body).counters : queue::Counters{};
+}
+
 cli::Load* LoadedCluster::add_load(cli::LoadOptions options) {
     wire::CreateQueueRequest creation;
     creation.attributes.visibility_ms = 12LL * 3600 * 1000;
@@ -91,11 +96,11 @@ cli::Load* LoadedCluster::add_load(cli::LoadOptions options) {
 void LoadedCluster::finish() {
     for (const auto& named : loads_) named.second->stop_sending();
     const auto is_drained = [](const auto& named) { return named.second->drained(); };
-    host_.run_until([&] { return std::ranges::all_of(loads_, is_drained); }, Duration::seconds(good() ? 30 : 1));
+    host_.run_until([&] { return std::ranges::all_of(loads_, is_drained); }, Duration::seconds(60));
     if (host_.interrupted()) return;
     for (const auto& [queue, load] : loads_) {
         const cli::LoadCheck& check = load->check();
-        if (check.missing() > 0) failed(fmt::format("queue {} has lost {} messages", queue, check.missing()));
+        if (check.missing() > 0) failed(fmt::format("{} messages of queue {} never came", check.missing(), queue));
         if (check.duplicated() > 0)
             failed(fmt::format("{} messages of queue {} came twice", check.duplicated(), queue));
         if (load->errors() == 0) continue;

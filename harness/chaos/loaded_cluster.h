@@ -38,6 +38,8 @@ public:
     // Returns the answer. Anything but ok is a failure.
     std::optional<wire::Response> ask(const std::string& queue, wire::Operation operation);
 
+    queue::Counters counters(const std::string& queue);  // all 0 after a failure
+
     // Notes what went wrong, unless the result is good. Returns good().
     bool expect(const Result<void>& result);
     void failed(std::string text) { failures_.push_back(std::move(text)); }

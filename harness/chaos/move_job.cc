@@ -54,17 +54,17 @@ void run_move_job(LoadedCluster& cluster, const MoveOptions& options) {
     send_backlog(cluster, options.backlog);
     std::vector<Duration> moving;
     std::vector<Duration> staying;
-    // The first queue of a cluster is in group 1.
     for (uint32_t move = 1; move <= options.moves && cluster.good(); ++move) {
         cluster.host().run_for(old_copy_stays - around_a_move);
         staying.push_back(silence_around(cluster, *load, [] {}));
-        const wire::MoveQueueRequest request{GroupId(move % LoadedCluster::data_groups + 1)};
+        const std::optional<wire::Response> status = cluster.ask(moved_queue, wire::QueueStatusRequest{});
+        if (!status) break;
+        const wire::MoveQueueRequest request{GroupId(status->group.value % LoadedCluster::data_groups + 1)};
         moving.push_back(silence_around(cluster, *load, [&] { cluster.ask(moved_queue, request); }));
     }
     cluster.finish();
     if (!cluster.good()) return;
-    const auto status = cluster.ask(moved_queue, wire::QueueStatusRequest{});
-    const uint64_t delayed = status ? std::get<wire::QueueStatusResponse>(status->body).counters.delayed : 0;
+    const uint64_t delayed = cluster.counters(moved_queue).delayed;
     if (delayed != options.backlog)
         cluster.failed(fmt::format("{} of {} waiting messages are left", delayed, options.backlog));
     print_silences("without a move", std::move(staying));

@@ -32,7 +32,7 @@ public:
     void start_founders(uint32_t founders);
     void put_into_service(uint32_t node);
     // Notes that the node may be removed from now on. It then ends by itself, which is not reported.
-    void expect_end(uint32_t node) { at(node).may_end = true; }
+    void expect_end(uint32_t node, bool may_end = true) { at(node).may_end = may_end; }
     // Takes the node out of service. If it runs, it is left to end by itself.
     void retire(uint32_t node) { at(node).in_service = false; }
     // Several faults may take a node down or make it stand still. It goes on when all of them have ended.

@@ -29,8 +29,9 @@ add_test(NAME chaos.short_rounds_are_good
          COMMAND quern-chaos run --rounds 2 --seconds 8 --faults kill,pause,cut,cut_one_way,power_loss)
 add_test(NAME chaos.nodes_join_drain_and_lose_their_disks
          COMMAND quern-chaos run --rounds 1 --seconds 6 --faults join,drain,wipe --all-must-strike)
-add_test(NAME chaos.a_cluster_grows_heals_and_shrinks_under_load COMMAND quern-chaos grow --seconds 3)
-add_test(NAME chaos.a_queue_moves_under_load COMMAND quern-chaos move --moves 4)
+add_test(NAME chaos.a_cluster_grows_heals_and_shrinks_under_load COMMAND quern-chaos grow --seconds 5)
+# No move may wait for a timeout. The 30 ms are for a quiet machine.
+add_test(NAME chaos.a_queue_moves_under_load COMMAND quern-chaos move --moves 4 --pause-max 1900)
 set_tests_properties(chaos.a_cluster_grows_heals_and_shrinks_under_load chaos.a_queue_moves_under_load
                      PROPERTIES TIMEOUT 900 LABELS chaos RUN_SERIAL TRUE)
 add_test(NAME chaos.a_planted_bug_is_found
