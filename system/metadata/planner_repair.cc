@@ -79,6 +79,19 @@ NodeId best_for(const Layout& layout, const GroupRecord& group, const Nodes& oth
     return best_within(layout, group, others, in_its_turn, must_fill ? brimful_percent : Layout::full_percent);
 }
 
+// True if a copy to this node stands still, or did so lately.
+bool is_doubtful(const Layout& layout, const GroupRecord& group, NodeId node) {
+    return !has(group.replicas, node) &&
+           (has_stalled(layout, group, node) || layout.input().stalled_lately.contains(node));
+}
+
+// Returns the node that the group gets now; 0 if there is none, or a sound one is worth waiting for.
+NodeId next_for(const Layout& layout, const GroupRecord& group, const Nodes& others) {
+    const NodeId next = best_for(layout, group, others, false);
+    if (!next || !is_doubtful(layout, group, next)) return next;
+    return is_doubtful(layout, group, best_for(layout, group, others, true)) ? next : NodeId{};
+}
+
 std::string reason_for_no_place(const Layout& layout, const GroupRecord& group, const Nodes& others) {
     if (best_for(layout, group, others, true)) return "it waits for its turn";
     for (const Layout::Node& node : layout.nodes()) {
@@ -98,7 +111,9 @@ std::string reason_for_no_place(const Layout& layout, const GroupRecord& group, 
 // Group 0 wants a voter on each active node, up to its number. One that cannot be had must not hold up a drain, as long
 // as the group can spare as many voters as before.
 bool does_without_more(const Layout& layout, const GroupRecord& group, const Nodes& target) {
-    if (group.id != metadata_group || target == group.wanted() || best_for(layout, group, target, true)) return false;
+    if (group.id != metadata_group || target == group.wanted()) return false;
+    if (const NodeId more = best_for(layout, group, target, true); more && !is_doubtful(layout, group, more))
+        return false;
     if (std::ranges::includes(target, group.replicas)) return false;  // nobody waits to leave
     return target.size() >= layout.input().settings.replication &&
            (target.size() - 1) / 2 >= (group.replicas.size() - 1) / 2;
@@ -125,8 +140,8 @@ bool plan_repair(Layout& layout, const GroupRecord& group, Plan& plan) {
     }
     while (target.size() > wanted) target = without(target, worst_of(layout, group, target));
     while (target.size() < wanted) {
-        const NodeId next = best_for(layout, group, target, false);
-        if (!next && does_without_more(layout, group, target)) break;
+        if (does_without_more(layout, group, target)) break;
+        const NodeId next = next_for(layout, group, target);
         if (!next) {
             plan.waits.push_back(fmt::format("group {} has to move ({}), but {}", group.id.value, why,
                                              reason_for_no_place(layout, group, target)));

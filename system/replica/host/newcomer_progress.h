@@ -20,10 +20,14 @@ public:
         // A further attempt sends only the bodies that are missing, but it may need fewer chunks.
         const bool got_bodies = std::exchange(bodies_, copy.bodies) != copy.bodies && copy.bodies > 0;
         if (match >= commit || match > match_ || copy.chunks > chunks_ || got_bodies) {
-            stood_still_ = Duration::zero();
-        } else if (!copy.waits_for_turn) {
-            stood_still_ = stood_still_ + passed;
+            stood_still_ = repeated_for_ = Duration::zero();
+        } else if (copy.chunks > 0 && copy.chunks >= last_chunks_) {
+            repeated_for_ = repeated_for_ + passed;
+        } else {
+            stood_still_ =
+                stood_still_ + std::exchange(repeated_for_, {}) + (copy.waits_for_turn ? Duration{} : passed);
         }
+        last_chunks_ = copy.chunks;
         match_ = std::max(match_, match);
         chunks_ = std::max(chunks_, copy.chunks);
     }
@@ -32,7 +36,10 @@ public:
 private:
     std::optional<Instant> looked_;
     Duration stood_still_;
+    // An attempt may take long to come to where the one before failed. That counts only if it gets no further.
+    Duration repeated_for_;
     LogIndex match_;
+    uint64_t last_chunks_ = 0;
     uint64_t chunks_ = 0;  // the most of any attempt
     uint64_t bodies_ = 0;  // at the last look
 };

@@ -211,6 +211,26 @@ TEST_F(Planner, a_silent_node_that_group_0_would_like_holds_up_no_drain) {
     EXPECT_TRUE(waits_for("`quern cluster remove 5 --lost`")) << waits();
 }
 
+TEST_F(Planner, a_stalled_newcomer_of_group_0_holds_up_no_drain) {
+    begin(4, 1);
+    ASSERT_TRUE(join(5) == ok && aim(0, {1, 2, 3, 4, 5}) == ok && make(4, draining) == ok);
+    group_loads[0].stalled = node_ids({5});
+    plan();
+    EXPECT_EQ(group(0).target, node_ids({1, 2, 3}));
+}
+
+TEST_F(Planner, a_group_waits_for_its_turn_at_a_sound_node_rather_than_go_to_one_that_stalls) {
+    begin(3, 3);
+    ASSERT_TRUE(set(Setting::metadata_replicas, 3) == ok && join(4) == ok && join(5) == ok && make(1, draining) == ok);
+    PlannerInput known = input();
+    known.stalled_lately = {NodeId(4)};
+    const Plan made = make_plan(known);
+    ASSERT_FALSE(made.steps.empty());
+    for (const Plan::Step& step : made.steps) {
+        EXPECT_FALSE(has(std::get<SetTarget>(step.command).nodes, NodeId(4))) << step.text;
+    }
+}
+
 TEST_F(Planner, a_newcomer_that_stays_silent_or_has_no_room_is_given_up) {
     const int64_t patience_ms = PlannerInput{}.newcomer_patience_ms;
     for (const NodeReport& report : {NodeReport{patience_ms, true}, NodeReport{0, false}}) {

@@ -19,7 +19,9 @@ struct Newcomer : testing::Test {
 TEST_F(Newcomer, attempts_that_fail_at_the_same_place_stand_still) {
     EXPECT_EQ(look({3, 0}), 0);
     EXPECT_EQ(look({}), 1);
-    EXPECT_EQ(look({3, 0}), 2);
+    EXPECT_EQ(look({2, 0}), 1);  // this attempt may get further
+    EXPECT_EQ(look({3, 0}), 1);
+    EXPECT_EQ(look({}), 4);
     EXPECT_EQ(look({4, 0}), 0);
 }
 
@@ -27,7 +29,8 @@ TEST_F(Newcomer, a_further_attempt_gets_on_by_its_bodies) {
     EXPECT_EQ(look({50, 500}), 0);
     EXPECT_EQ(look({}), 1);
     EXPECT_EQ(look({5, 10}), 0);
-    EXPECT_EQ(look({5, 10}), 1);
+    look({5, 10});
+    EXPECT_EQ(look({}), 2);
 }
 
 TEST_F(Newcomer, waiting_for_its_turn_counts_for_nothing) {
