@@ -19,8 +19,7 @@ const char* advice_on(ErrorCode code) {
         // With TLS this is also how a node of another cluster fails.
         case ErrorCode::certificate_refused:
             return "correct `cluster` or `join`; all nodes need the same `authority`, and `quern certificate node` "
-                   "makes "
-                   "a certificate with it";
+                   "makes a certificate with it";
         case ErrorCode::tls_mismatch: return "either all nodes have [tls], or none";
         case ErrorCode::protocol_version: return "install the version that the other nodes run";
         case ErrorCode::data_foreign: return "correct `cluster` or `join`";
@@ -228,7 +227,7 @@ void Joiner::on_join_answer(const Result<wire::Frame>& frame) {
     leader_ = reply ? reply->leader : NodeId{};
     if (error.code == ErrorCode::already_exists) {
         log_.write(env_.clock.now(), LogLevel::warning, "join",
-                   "this node waits whether the other one is gone: " + error.detail);
+                   "this node waits, in case the other one has just stopped: " + error.detail);
     } else if (!patient && !leader_) {
         log_.write(env_.clock.now(), LogLevel::info, "join", "group 0 has no leader: " + error.to_string());
     }
