@@ -10,13 +10,13 @@ namespace quern::harness {
 
 namespace {
 
-struct Arguments {
+struct CausalityArguments {
     PlanSource source;
     CausalityOptions options;
     bool json = false;
 };
 
-int causality(Arguments& a) {
+int causality(CausalityArguments& a) {
     const auto plan = find_plan(a.source);
     if (!plan) return exit_usage;
     a.options.progress = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); };
@@ -28,7 +28,7 @@ int causality(Arguments& a) {
 }  // namespace
 
 void add_causality_command(CLI::App& app, Command& chosen) {
-    auto a = std::make_shared<Arguments>();
+    auto a = std::make_shared<CausalityArguments>();
     CLI::App* command = app.add_subcommand("causality", "When did a seed's violation become inevitable?");
     command->footer(
         "Example: quern-sim causality 42 --tries 50\n"

@@ -16,7 +16,7 @@ namespace quern::harness {
 
 namespace {
 
-struct Arguments {
+struct ReplayArguments {
     PlanSource source;
     std::string until;
     std::string follow;
@@ -73,7 +73,7 @@ bool set_until(const std::string& text, RunOptions& options) {
     return true;
 }
 
-int diff(const RunPlan& plan, const Arguments& a) {
+int diff(const RunPlan& plan, const ReplayArguments& a) {
     PlanSource source = a.source;
     const bool seed = a.diff.find_first_not_of("0123456789") == std::string::npos;
     source.seed = seed ? std::strtoull(a.diff.c_str(), nullptr, 10) : 0;
@@ -86,7 +86,7 @@ int diff(const RunPlan& plan, const Arguments& a) {
 }
 
 // Returns null if the arguments are wrong.
-std::unique_ptr<Follow> make_follow(const Arguments& a) {
+std::unique_ptr<Follow> make_follow(const ReplayArguments& a) {
     const bool request = !a.follow_request.empty();
     const auto target = request ? FollowTarget::request(a.follow_request) : FollowTarget::message(a.follow);
     if (target) return std::make_unique<Follow>(*target, print_line);
@@ -95,7 +95,7 @@ std::unique_ptr<Follow> make_follow(const Arguments& a) {
     return nullptr;
 }
 
-int replay(const Arguments& a) {
+int replay(const ReplayArguments& a) {
     const auto plan = find_plan(a.source);
     if (!plan) return exit_usage;
     if (!a.diff.empty()) return diff(*plan, a);
@@ -135,7 +135,7 @@ int replay(const Arguments& a) {
 }  // namespace
 
 void add_replay_command(CLI::App& app, Command& chosen) {
-    auto a = std::make_shared<Arguments>();
+    auto a = std::make_shared<ReplayArguments>();
     CLI::App* replay_app = app.add_subcommand("replay", "Tell the story of one run, a line an event");
     replay_app->footer("Example: quern-sim replay 42 --until 3.5");
     add_plan_options(*replay_app, a->source);

@@ -12,7 +12,7 @@ namespace quern::harness {
 
 namespace {
 
-struct Arguments {
+struct ShrinkArguments {
     PlanSource source;
     std::string out_file;
     std::string invariant;
@@ -20,7 +20,7 @@ struct Arguments {
     uint32_t jobs = 2;
 };
 
-int shrink_command(const Arguments& arguments) {
+int shrink_command(const ShrinkArguments& arguments) {
     const auto plan = find_plan(arguments.source);
     if (!plan) return exit_usage;
     ShrinkOptions options;
@@ -53,7 +53,7 @@ int shrink_command(const Arguments& arguments) {
 }  // namespace
 
 void add_shrink_command(CLI::App& app, Command& chosen) {
-    auto a = std::make_shared<Arguments>();
+    auto a = std::make_shared<ShrinkArguments>();
     CLI::App* shrink = app.add_subcommand("shrink", "Find the smallest plan that fails like a seed");
     shrink->footer("Example: quern-sim shrink 42 -o tests/seeds/plans/lost_vote.plan");
     add_plan_options(*shrink, a->source);

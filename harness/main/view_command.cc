@@ -10,12 +10,12 @@ namespace quern::harness {
 
 namespace {
 
-struct Arguments {
+struct ViewArguments {
     PlanSource source;
     std::string out_file = "run.html";
 };
 
-int view(const Arguments& a) {
+int view(const ViewArguments& a) {
     const auto plan = find_plan(a.source);
     if (!plan) return exit_usage;
     const RunRecord record = record_run(*plan);
@@ -28,7 +28,7 @@ int view(const Arguments& a) {
 }  // namespace
 
 void add_view_command(CLI::App& app, Command& chosen) {
-    auto a = std::make_shared<Arguments>();
+    auto a = std::make_shared<ViewArguments>();
     CLI::App* command = app.add_subcommand("view", "Write a run as an HTML page to look at");
     command->footer("Example: quern-sim view 42 -o run.html");
     add_plan_options(*command, a->source);

@@ -5,7 +5,7 @@
 #
 # Runs QUERN_SIM as it is, without address space randomisation and with other bytes in fresh memory,
 # then builds quern-sim in build/PRESET (CMakePresets.json) and runs that; `other` stands for
-# clang-debug, or debug where there is no clang. A difference is told with its first seed. --in-ci: only
+# clang-asan, or asan where there is no clang. A difference is told with its first seed. --in-ci: only
 # with CI set in the environment, else it exits with 77, which ctest takes for skipped.
 set -u
 
@@ -65,9 +65,9 @@ fi
 compare 'fresh memory is 0xa5' env MALLOC_PERTURB_=90 QUERN_SIM_FRESH_MEMORY=165 "$reference"
 for preset in "$@"; do
     if [ "$preset" = other ]; then
-        preset=debug
-        command -v clang++ >/dev/null && preset=clang-debug
-        [ $preset = debug ] && echo 'no clang here (apt-get install clang): gcc -O0 stands in for it'
+        preset=asan
+        command -v clang++ >/dev/null && preset=clang-asan
+        [ $preset = asan ] && echo 'no clang here (apt-get install clang libclang-rt-dev): gcc stands in for it'
     fi
     log=$root/build/$preset.log
     # Files compiled together, since that is quicker.

@@ -15,9 +15,9 @@ if(NOT QUERN_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Release)
         add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_LIST_DIR}/uninitialised.sh $<TARGET_FILE:quern-sim> ${words})
         set_tests_properties(${name} PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
     endforeach()
-    # Builds the simulator twice more: by the other compiler with -O0, and with sanitizers.
+    # Builds the simulator once more: by the other compiler, with -O0 and sanitizers.
     add_test(NAME determinism.other_build
-             COMMAND ${compare} --in-ci --seeds 1..10 $<TARGET_FILE:quern-sim> other asan)
+             COMMAND ${compare} --in-ci --seeds 1..10 $<TARGET_FILE:quern-sim> other)
     set_tests_properties(determinism.other_build PROPERTIES TIMEOUT 2400 RUN_SERIAL TRUE SKIP_RETURN_CODE 77)
 endif()
 add_custom_target(determinism

@@ -11,6 +11,7 @@ add_executable(quernd-planted ${sources} ${planted_objects} harness/run/turn_ste
                system/os/clock.cc
                system/os/clock_offset.cc)
 quern_precompiled(quernd-planted tools)
+quern_unity(quernd-planted)
 target_compile_definitions(quernd-planted PRIVATE QUERN_PLANTED_BUGS QUERN_CLOCK_OFFSET)
 target_link_libraries(quernd-planted PRIVATE quern_node quern_client quern_os)
 quern_allocator(quernd-planted)
