@@ -13,7 +13,7 @@ public:
         : observer_(observer), node_(node), group_(group) {}
 
     void set(Activity activity, bool on) {
-        const auto bit = static_cast<uint16_t>(1u << static_cast<unsigned>(activity));
+        const uint16_t bit = bit_of(activity);
         if (((under_way_ & bit) != 0) == on) return;
         under_way_ ^= bit;
         if (observer_ != nullptr) observer_->activity(node_, group_, activity, on);
@@ -31,9 +31,15 @@ public:
         if (write >= truncation_) set(Activity::truncating, false);
     }
 
-    void list_work(OpenWork& work) const { work.add("activities of a replica", under_way_); }
+    // A learner waits for all other newcomers of its group, and perhaps for an operator who adds a node. So it is not
+    // the replica that has to end this state; L29 judges whether it ends.
+    void list_work(OpenWork& work) const {
+        work.add("activities of a replica", under_way_ & ~bit_of(Activity::catching_up));
+    }
 
 private:
+    static uint16_t bit_of(Activity activity) { return static_cast<uint16_t>(1u << static_cast<unsigned>(activity)); }
+
     ReplicaObserver* observer_;
     NodeId node_;
     GroupId group_;
