@@ -11,6 +11,8 @@ namespace quern::replica {
 
 namespace {
 
+constexpr size_t told_max = 100;  // moves of groups in a status, and as many of queues
+
 // A node that has just died is still heard of for some pings. So a lost node returns only by a report that is new.
 bool is_return(const metadata::Plan::Step& step) {
     const auto* change = std::get_if<metadata::SetNodeState>(&step.command);
@@ -28,7 +30,7 @@ bool PlannerSeat::leads() const {
 bool PlannerSeat::is_seated() {
     if (!leads()) return false;
     if (const Term term = groups_.replica(metadata_group)->status().term; std::exchange(office_.term, term) != term) {
-        office_.since = host_.env().clock.now();
+        office_.since = office_.settled = host_.env().clock.now();
         heard_.clear();
         last_.waits.clear();
         last_.targets.clear();
@@ -42,10 +44,12 @@ bool PlannerSeat::is_seated() {
     return true;
 }
 
-// Without balancing, loads matter only while a group may need a place.
+// Without balancing, loads matter only while a group may need a place. That is also so if copies take long, since
+// only the reports tell whether they stand still.
 bool PlannerSeat::needs_loads() const {
     const metadata::ClusterRecord& settings = groups_.catalogue().settings();
     if (settings.level < metadata::elastic_level) return false;
+    if (host_.env().clock.now() - office_.settled > host_.env().tuning.newcomer_patience) return true;
     return settings.balance == metadata::Balance::on || !groups_.catalogue().queues_with_parts().empty() ||
            std::ranges::any_of(groups_.catalogue().nodes(), [](const metadata::NodeRecord& node) {
                return node.state == metadata::NodeStateKind::draining || node.state == metadata::NodeStateKind::lost;
@@ -54,6 +58,9 @@ bool PlannerSeat::needs_loads() const {
 
 void PlannerSeat::every_ping() {
     if (!is_seated()) return;
+    if (std::ranges::all_of(groups_.catalogue().groups(), [](const auto& group) { return group.target.empty(); })) {
+        office_.settled = host_.env().clock.now();
+    }
     if (!needs_loads()) {
         loads_.clear();
         capacity_.reset();
@@ -272,6 +279,7 @@ void PlannerSeat::describe_groups(wire::Moves& moves) const {
         }
         const auto decided = last_.targets.find(group.id);
         if (decided == last_.targets.end() || decided->second.first != group.target) continue;
+        if (moves.next.size() >= told_max) continue;
         moves.next.push_back(decided->second.second + (bytes == 0 ? "" : " (" + size_text(bytes) + ")"));
     }
     for (const auto& [node, bytes] : leaving) {
@@ -286,7 +294,6 @@ void PlannerSeat::describe(wire::GroupStatusAnswer& status) const {
     std::ranges::copy(queues_.waits(), std::back_inserter(status.moves.waits));
     status.moves.capacity = capacity_;
     describe_groups(status.moves);
-    constexpr size_t told_max = 100;
     for (const QueueId id : groups_.catalogue().moving_queues()) {
         const metadata::QueueRecord& queue = *groups_.catalogue().find_queue(id);
         if (!queue.move || queue.is_ending() || status.moves.under_way.size() >= told_max) continue;

@@ -128,6 +128,23 @@ TEST(MembersScenario, a_node_drains_under_load_to_one_with_a_slow_disk) {
     EXPECT_TRUE(site.receive_all());
 }
 
+// No node drains or is lost, and nothing is balanced. So only the long copies make the planner ask for reports.
+TEST(MembersScenario, more_replicas_go_past_a_node_whose_disk_takes_nothing) {
+    ClusterShape shape{.storage_nodes = 6, .founders = 3, .balancers = 0, .data_groups = 3};
+    shape.balance = metadata::Balance::repair;
+    shape.tuning.newcomer_patience = Duration::seconds(5);
+    LoadedSite site(shape);
+    ASSERT_TRUE(site.open(3));
+    for (const uint32_t node : {4u, 5u, 6u}) ASSERT_EQ(site.join(node), NodeId(node));
+    ASSERT_TRUE(site.send_for(Duration::seconds(10)));
+    site.machine(4).disk().set_slow_extra(Duration::seconds(600));
+    ASSERT_EQ(site.ask("", wire::SetClusterRequest{{metadata::Setting::replication, 5}}).error.code, ErrorCode::ok);
+    const auto is_aimed_at_it = [](const auto& group) { return metadata::has(group.target, NodeId(4)); };
+    ASSERT_TRUE(site.send_until([&] { return std::ranges::any_of(site.catalogue().groups(), is_aimed_at_it); }));
+    EXPECT_TRUE(
+        site.send_until([&] { return site.each_group([](const auto& group) { return group.replicas.size() == 5; }); }));
+}
+
 // Nodes 1 and 4 are not more than a third of all, so only their common zone keeps them from being lost.
 TEST(MembersScenario, a_dead_zone_is_replaced_only_by_command) {
     LoadedSite site({.storage_nodes = 6, .founders = 6, .zones = 3, .balancers = 0, .data_groups = 6});
