@@ -1,4 +1,4 @@
-// The exit statuses of quernd. A child has two more, by which its parent knows whether to start it again. Pure.
+// The exit statuses of quernd. They tell a service manager, or the parent of a child, whether to start it again. Pure.
 #pragma once
 
 #include "system/base/error.h"
@@ -8,7 +8,7 @@ namespace quern::daemon {
 
 constexpr int status_failed = 1;
 constexpr int status_usage = 2;     // the command line or the configuration is wrong
-constexpr int status_removed = 3;   // of a child: its node was removed from the cluster
+constexpr int status_removed = 3;   // its node was removed from the cluster
 constexpr int status_hopeless = 4;  // of a child: it would fail again in the same way
 
 enum class Phase : uint8_t { starting, running };

@@ -61,6 +61,7 @@ public:
         };
         if (stopping_) return ended_with(0) + ended_with(status_removed) == count ? 0 : status_failed;
         say(LogLevel::error, "no child is left; the lines of each say why");
+        if (ended_with(status_removed) == count) return status_removed;
         return ended_with(status_usage) == count ? status_usage : status_failed;
     }
 

@@ -28,7 +28,8 @@ int Supervision::complain(const Error& error, int status) const {
 }
 
 int Supervision::failed(const Error& error, Phase phase, const DaemonConfig& config) const {
-    const int status = is_child() ? child_status(error, phase) : status_failed;
+    const int status = child_status(error, phase);
+    if (!is_child()) return complain(error, status == status_removed ? status_removed : status_failed);
     if (status == status_hopeless && child == 1) {
         complain(error, status);
         fmt::print(stderr, "[{}] quernd: if you empty {}, keep the folders child-*: they hold other nodes\n", speaker(),

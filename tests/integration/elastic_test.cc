@@ -25,8 +25,10 @@ void expect_one_sentence(const Output& output, const std::string& part) {
     EXPECT_EQ(output.err.find('\n'), output.err.size() - 1) << output.err;
 }
 
-void expect_end(Program& node, const std::string& last_words) {
-    EXPECT_EQ(node.wait(20), 1) << node.output();
+constexpr int status_removed = 3;
+
+void expect_end(Program& node, const std::string& last_words, int status = 1) {
+    EXPECT_EQ(node.wait(20), status) << node.output();
     EXPECT_TRUE(says(node.output(), last_words)) << node.output();
 }
 
@@ -97,7 +99,7 @@ TEST(Elastic, all_nodes_are_exchanged_under_load_and_nothing_is_lost) {
     for (const auto& [node, id] : ids) {
         cluster.ok({"cluster", "drain", id, "--wait"});
         cluster.ok({"cluster", "remove", id});
-        expect_end(cluster.node(node), "was removed from the cluster");
+        expect_end(cluster.node(node), "was removed from the cluster", status_removed);
         EXPECT_EQ(files_of_replicas(cluster.data(node)), "");
     }
     EXPECT_TRUE(eventually(10, [&] { return cluster.run({"cluster", "status"}).status == 0; }));
@@ -116,7 +118,8 @@ TEST(Elastic, what_would_do_harm_is_refused) {
     expect_one_sentence(cluster.run({"cluster", "remove", "9", "--lost"}), "there is no node 9");
 
     write_file(folder / "wrong.secret", secret_line('b'));
-    expect_end(cluster.start(4, "wrong.secret"), "give this node the secret_file of the other nodes");
+    expect_end(cluster.start(4, "wrong.secret"),
+               "it refuses this node's secret; give this node the secret_file of the other nodes");
     EXPECT_EQ(node_status(cluster.ok({"cluster", "status", "--json"}), 4), "");
 
     // Node 1 cannot be emptied while the only node that could take its replicas stands still.
@@ -128,9 +131,9 @@ TEST(Elastic, what_would_do_harm_is_refused) {
     cluster.node(4).signal(SIGCONT);
     cluster.ok({"cluster", "drain", "1", "--wait"});
     cluster.ok({"cluster", "remove", "1"});
-    expect_end(cluster.node(1), "was removed from the cluster");
+    expect_end(cluster.node(1), "was removed from the cluster", status_removed);
 
-    expect_end(cluster.start(1), "empty its data directory");
+    expect_end(cluster.start(1), "empty its data directory", status_removed);
     expect_one_sentence(cluster.run({"cluster", "undrain", "1"}), "never comes back");
     cluster.wipe(1);
     EXPECT_TRUE(cluster.start(1).wait_for("node 5 is up", 30)) << cluster.node(1).output();

@@ -174,7 +174,9 @@ Result<void> Joiner::check_refusals() {
         hopeful = hopeful || !contact.failure;
         if (!contact.failure) continue;
         const std::string where = contact.link->options().endpoint.to_string() + ": ";
-        const std::string text = (contact.failure->detail.starts_with(where) ? "" : where) + contact.failure->detail;
+        std::string text = (contact.failure->detail.starts_with(where) ? "" : where) + contact.failure->detail;
+        // The refusal is worded for clients. A node has no access key.
+        if (text.find("access key") != std::string::npos) text = where + "it refuses this node's secret";
         const char* advice = advice_on(contact.failure->code);
         if (advice != nullptr)
             refused = Error(contact.failure->code, fmt::format("cannot join at {}; {}", text, advice));
