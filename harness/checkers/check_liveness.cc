@@ -221,6 +221,7 @@ void check_phases(const HistoryIndex& index, Verdict& verdict) {
     }
     check_slower(history, "L13", "calm", "hot", fair_factor, fair_floor_ns, verdict);
     check_slower(history, "L31", "at_rest", "growing", 2, fair_floor_ns, verdict);
+    check_slower(history, "L31", "at_rest", "twice_the_load", 2, fair_floor_ns, verdict);
     check_slower(history, "L14", "sound", "one_slow", 2, fair_floor_ns, verdict);
     check_slower(history, "H5", "unharmed", "attacked", 2, fair_floor_ns, verdict);
 }

@@ -1,5 +1,5 @@
-// The drill *grow and shrink*: the life of a cluster under a steady load. Spare machines join; one disk is wiped while
-// its node runs; a zone is cut off; the first nodes drain and leave.
+// The drill *grow and shrink*: the life of a cluster under a steady load. Spare machines join; the load doubles; one
+// disk is wiped while its node runs; a zone is cut off; the first nodes drain and leave.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -62,6 +62,12 @@ void RunDrill::grow_and_shrink() {
         bed_.found("L29",
                    fmt::format("the cluster has grown, but one node has {} replicas, and another {}", most, fewest));
     }
+    light.stop();
+    SteadyLoad& twice = ground_.load(ground_.calm(), Duration::nanoseconds(DrillGround::usual_interval.ns / 2));
+    twice.start();
+    ground_.phase("twice_the_load", Duration::seconds(2));
+    twice.stop();
+    light.start();
     sim::Machine& wiped = *storage[1];
     bed_.tell("drill", wiped.name() + " loses its disk");
     wiped.power_loss(sim::CrashLoss::everything);

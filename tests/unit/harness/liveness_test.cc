@@ -178,6 +178,18 @@ TEST(Overload, answers_that_come_much_later_are_no_recovery) {
     }
 }
 
+TEST(Growth, calls_take_twice_as_long_at_most) {
+    for (const char* phase : {"growing", "twice_the_load"}) {
+        for (const int64_t after : {23, 25}) {
+            WrittenHistory h;
+            add_statuses(h, 1'000, 12);
+            add_statuses(h, 3'000, after);
+            h.history.phases = {{"at_rest", 1'000 * ms, 1'100 * ms, ""}, {phase, 3'000 * ms, 3'100 * ms, ""}};
+            EXPECT_EQ(h.fails("L31"), after == 25) << phase;
+        }
+    }
+}
+
 // Calls of the attackers themselves do not count.
 TEST(Attacked, others_take_twice_as_long_at_most) {
     for (const auto& [after, fails] : {std::pair{23, false}, {25, true}}) {
