@@ -1,6 +1,7 @@
 #include "system/cli/cluster_members.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -58,7 +59,13 @@ Result<Status> ask_who_is_gone(Session& session, const std::function<bool(const 
         }
         if (known && !silent) return status;
         // The balancer may hear of the node only later. Its silence counts from then on.
-        if (known && !std::exchange(seen, true)) end = session.env().clock.now() + silent_when_gone;
+        if (known && !std::exchange(seen, true)) {
+            end = session.env().clock.now() + silent_when_gone;
+            if (::isatty(STDERR_FILENO) != 0) {
+                fmt::print(stderr, "no answer so far; waiting {} s to be sure\n",
+                           silent_when_gone.to_milliseconds() / 1000);
+            }
+        }
         if (session.env().clock.now() >= end) return status;
     }
 }

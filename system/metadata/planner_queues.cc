@@ -130,8 +130,9 @@ void QueueMoves::relieve(const GroupRecord& group) {
         if (queue.fits_a_move) {
             best = std::max(best, {work / 16 * ((gap - work) / 16), queue.id});
         } else {
-            plan_.waits.push_back(
-                fmt::format("queue {} is too long to move; its neighbours move instead", known->second.name));
+            plan_.waits.push_back(fmt::format(
+                "queue {} holds more than {} messages or {} MiB, too much to move; its neighbours move instead",
+                known->second.name, limits::moved_messages_max, limits::moved_bytes_max >> 20));
         }
     }
     if (best.first == 0) return;

@@ -139,7 +139,9 @@ TEST_F(QueuePlanner, the_neighbours_of_a_long_hot_queue_move_away) {
     const Plan plan = plan_once();
     EXPECT_EQ(state.find_queue(hot)->group, GroupId(1));
     EXPECT_NE(state.find_queue(neighbour)->group, GroupId(1));
-    EXPECT_EQ(plan.waits, std::vector<std::string>{"queue q0 is too long to move; its neighbours move instead"});
+    EXPECT_EQ(plan.waits,
+              std::vector<std::string>{
+                  "queue q0 holds more than 16384 messages or 4 MiB, too much to move; its neighbours move instead"});
     EXPECT_EQ(steps_to_rest(), 0u);
 }
 
