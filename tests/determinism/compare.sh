@@ -23,12 +23,13 @@ seeds=1..10
 reference=${1:?the quern-sim to compare with}
 shift
 failures=0
+jobs=1
 
 # Of the program after the seeds, with its words before it (env, setarch).
 hash_of() {
     local seeds=$1
     shift
-    "$@" run --seeds "$seeds" --jobs 1 --no-canary --json | sed -n 's/.*"trace_hash": *"\([0-9a-f]*\)".*/\1/p'
+    "$@" run --seeds "$seeds" --jobs "$jobs" --no-canary --json | sed -n 's/.*"trace_hash": *"\([0-9a-f]*\)".*/\1/p'
 }
 
 first_difference() {
@@ -63,6 +64,7 @@ else
     echo 'without ASLR: the kernel refuses setarch -R here'
 fi
 compare 'fresh memory is 0xa5' env MALLOC_PERTURB_=90 QUERN_SIM_FRESH_MEMORY=165 "$reference"
+jobs=$(nproc) # some of these builds take a minute for a seed
 for preset in "$@"; do
     if [ "$preset" = other ]; then
         preset=asan
