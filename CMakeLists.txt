@@ -37,6 +37,9 @@ if(QUERN_SANITIZE)
     add_compile_options(-fsanitize=${QUERN_SANITIZE} -fno-omit-frame-pointer
                         -fno-sanitize-recover=all)
     add_link_options(-fsanitize=${QUERN_SANITIZE})
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND QUERN_SANITIZE MATCHES "address")
+        add_compile_definitions(__SANITIZE_ADDRESS__)  # as g++ does by itself
+    endif()
     if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
         # Among the checks that sanitizers insert, g++ loses track of what is initialised.
         add_compile_options(-Wno-maybe-uninitialized)
@@ -87,7 +90,9 @@ include(cmake/embed.cmake)
 function(quern_unity target)
     if(QUERN_UNITY)
         set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)
-        target_compile_options(${target} PRIVATE -Wno-shadow
+        # The pieces include their files by whole paths. Assertions would keep those, and no other checkout could use the
+        # object from ccache.
+        target_compile_options(${target} PRIVATE -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/= -Wno-shadow
                                "$<$<CXX_COMPILER_ID:GNU>:-Wshadow=local;-Wno-subobject-linkage>")
     endif()
 endfunction()

@@ -3,7 +3,8 @@
 set(tests_joined_max 16)
 
 # Sets `result` to what is compiled in place of the sources: files written by join_files.cmake, and the sources that
-# stay alone. A source is joined if its name ends in _test.cc and all of its own names lie in one unnamed namespace.
+# stay alone. A source is joined if its name ends in _test.cc, it defines no macro, and its tests lie in its one
+# unnamed namespace. That is looked at only when cmake configures.
 function(quern_join_tests result name)
     set(alone "")
     set(joined "")

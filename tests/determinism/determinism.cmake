@@ -22,5 +22,5 @@ if(NOT QUERN_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Release)
 endif()
 add_custom_target(determinism
                   COMMAND ${compare} --seeds 1..40 $<TARGET_FILE:quern-sim>
-                          debug clang clang-debug asan
+                          debug clang clang-debug clang-asan asan
                   DEPENDS quern-sim USES_TERMINAL VERBATIM)
