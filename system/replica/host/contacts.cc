@@ -43,6 +43,12 @@ void Contacts::add_known(const metadata::NodeRecord& own) {
     }
 }
 
+void Contacts::ask_again() {
+    for (const Contact& contact : contacts_) {
+        if (contact.link->up() && !contact.asking) ask(*contact.link);
+    }
+}
+
 Contacts::Contact& Contacts::contact_of(const link::Link& link) {
     return *std::ranges::find_if(contacts_, [&](const Contact& contact) { return contact.link.get() == &link; });
 }
@@ -67,6 +73,7 @@ void Contacts::on_link_down(link::Link& link, const Error& reason) {
 }
 
 void Contacts::ask(link::Link& link) {
+    contact_of(link).asking = true;
     link.request(wire::FrameKind::query, wire::encode(wire::Query(wire::Meet{})),
                  env_.clock.now() + env_.tuning.join_answer_timeout,
                  guard_.wrap([this, &link](const Result<wire::Frame>& frame) { on_answer(link, frame); }));
@@ -74,6 +81,7 @@ void Contacts::ask(link::Link& link) {
 
 void Contacts::on_answer(link::Link& link, const Result<wire::Frame>& frame) {
     Contact& contact = contact_of(link);
+    contact.asking = false;
     const Result<wire::QueryReply> reply = frame ? wire::decode_query_reply(*frame) : fail(frame.error());
     if (const auto* answer = reply ? std::get_if<wire::MeetAnswer>(&reply->answer) : nullptr) {
         contact.answered = true;

@@ -21,6 +21,7 @@ public:
         bool founder = false;  // it is in the configured list
         NodeId node{};         // who answers there; 0: nobody, or a node without an id
         bool answered = false;
+        bool asking = false;             // a question is under way
         std::optional<Error> failure{};  // of the last attempt to ask it
     };
     // `changed` runs from the loop when somebody has answered, or an attempt has failed. It may destroy this object.
@@ -33,6 +34,8 @@ public:
     void add(const Endpoint& at, bool founder);
     // Dials all nodes that were named in answers, except those at this node's own address.
     void add_known(const metadata::NodeRecord& own);
+    // Asks everybody once more. That finds nodes that have joined since, and connections whose other end is gone.
+    void ask_again();
 
     const std::vector<Contact>& all() const { return contacts_; }
     const ClusterView& view() const { return view_; }

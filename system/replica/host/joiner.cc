@@ -227,6 +227,8 @@ void Joiner::on_join_answer(const Result<wire::Frame>& frame) {
         return finish(fail(Error(error).with_advice()));
     }
     leader_ = reply ? reply->leader : NodeId{};
+    // The leader may be at an address that nobody has named yet, or behind a connection that only seems to be open.
+    if (!patient) contacts_->ask_again();
     if (error.code == ErrorCode::already_exists) {
         log_.write(env_.clock.now(), LogLevel::warning, "join",
                    "this node waits, in case the other one has just stopped: " + error.detail);
