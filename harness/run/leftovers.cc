@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/run/replica_difference.h"
 #include "sim/world/platter.h"
 
 namespace quern::harness {
@@ -15,10 +16,18 @@ constexpr Duration give_back_within = Duration::seconds(60);
 // An idle client connection costs its balancer less than this.
 constexpr uint64_t idle_session_bytes_max = 128 * 1024;
 
-std::string bodies_kept(const std::vector<sim::Machine*>& storage) {
+bool is_of_cancelled_copy(sim::Cluster& cluster, const sim::Machine& machine, const std::string& path) {
+    const replica::ReplicaHost* host = cluster.host_on(machine);
+    return host != nullptr && std::ranges::any_of(host->groups(), [&](const auto& group) {
+               return path.starts_with(fmt::format("bodies/g{:06}-", group.first.value)) &&
+                      is_cancelled_copy(cluster, *host, group.first);
+           });
+}
+
+std::string bodies_kept(sim::Cluster& cluster, const std::vector<sim::Machine*>& storage) {
     for (const sim::Machine* machine : storage) {
         for (const std::string& path : machine->disk().platter().paths()) {
-            if (sim::file_class(path) != "bodies") continue;
+            if (sim::file_class(path) != "bodies" || is_of_cancelled_copy(cluster, *machine, path)) continue;
             return fmt::format("{} still has {} ({} bytes)", machine->name(), path,
                                machine->disk().platter().find(path)->size());
         }
@@ -84,7 +93,8 @@ std::string held_for_clients(sim::Cluster& cluster, const std::vector<sim::Machi
 std::string deletions_left(sim::Cluster& cluster, const std::vector<sim::Machine*>& storage) {
     for (const sim::Machine* machine : storage) {
         const replica::ReplicaHost* host = cluster.host_on(*machine);
-        const size_t count = host == nullptr ? 0 : host->catalogue().deleting_queues().size();
+        if (host == nullptr || is_cancelled_copy(cluster, *host, metadata_group)) continue;
+        const size_t count = host->catalogue().deleting_queues().size();
         if (count > 0) return fmt::format("the catalogue of {} has {} queues half deleted", machine->name(), count);
     }
     return {};
@@ -112,7 +122,7 @@ void check_repaired(TestBed& bed, const std::vector<sim::Machine*>& storage) {
 }
 
 void check_bodies(TestBed& bed, const std::vector<sim::Machine*>& storage) {
-    const std::string kept = left_after(bed, bodies_go_within, [&] { return bodies_kept(storage); });
+    const std::string kept = left_after(bed, bodies_go_within, [&] { return bodies_kept(bed.cluster(), storage); });
     if (!kept.empty()) bed.found("L7", "the queues are empty: " + kept);
 }
 

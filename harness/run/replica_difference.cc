@@ -1,5 +1,7 @@
 #include "harness/run/replica_difference.h"
 
+#include <algorithm>
+#include <array>
 #include <map>
 
 #include <fmt/format.h>
@@ -28,12 +30,24 @@ std::string difference(GroupId group, const State& one, const State& other) {
 
 }  // namespace
 
+bool is_cancelled_copy(sim::Cluster& cluster, const replica::ReplicaHost& host, GroupId group) {
+    const metadata::GroupRecord* record = host.view().group(group);
+    if (record == nullptr || record->target.empty() || !host.groups().contains(group)) return false;
+    const replica::ReplicaHost* leader = cluster.leader_of(group);
+    if (leader == nullptr) return false;
+    const raft::Configuration& members = leader->groups().at(group)->configuration();
+    return std::ranges::none_of(
+        std::array{&record->replicas, &record->target, &members.voters, &members.voters_old, &members.learners},
+        [&](const auto* nodes) { return raft::contains(*nodes, host.self()); });
+}
+
 std::string replica_difference(sim::Cluster& cluster, const std::vector<sim::Machine*>& machines) {
     std::map<GroupId, State> first;
     for (const sim::Machine* machine : machines) {
         replica::ReplicaHost* host = cluster.host_on(*machine);
         if (host == nullptr) return machine->name() + " runs no node";
         for (const auto& [group, replica] : host->groups()) {
+            if (is_cancelled_copy(cluster, *host, group)) continue;
             if (!replica->started()) return fmt::format("{} group {} has not started", machine->name(), group.value);
             if (replica->core().recovering()) {
                 return fmt::format("group {}: the log of {} is still damaged", group.value, machine->name());

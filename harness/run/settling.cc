@@ -1,7 +1,6 @@
 #include "harness/run/settling.h"
 
 #include <algorithm>
-#include <array>
 
 #include <fmt/format.h>
 
@@ -35,29 +34,6 @@ bool links_come_and_go(TestBed& bed, const std::vector<sim::Fault>& faults, cons
         }
     }
     return false;
-}
-
-// True if a new target has cancelled a copy to this node, and has not been reached since. The node is sent nothing more
-// of that group, and erases what it has only when the group settles. L29 judges whether the group may wait.
-bool keeps_cancelled_copy(sim::Cluster& cluster, const sim::Machine& machine) {
-    const replica::ReplicaHost* host = cluster.host_on(machine);
-    if (host == nullptr) return false;
-    return std::ranges::any_of(host->groups(), [&](const auto& group) {
-        const metadata::GroupRecord* record = host->view().group(group.first);
-        const replica::ReplicaHost* leader = cluster.leader_of(group.first);
-        if (record == nullptr || record->target.empty() || leader == nullptr) return false;
-        const raft::Configuration& members = leader->groups().at(group.first)->configuration();
-        return std::ranges::none_of(
-            std::array{&record->target, &members.voters, &members.voters_old, &members.learners},
-            [&](const auto* nodes) { return raft::contains(*nodes, host->self()); });
-    });
-}
-
-// Returns the storage nodes of the core that must come to hold what their leaders hold.
-std::vector<sim::Machine*> in_step(const std::vector<sim::Machine*>& core, TestBed& bed, const FaultInjector& faults) {
-    std::vector<sim::Machine*> machines = storage_of(core, bed, faults);
-    std::erase_if(machines, [&](const sim::Machine* machine) { return keeps_cancelled_copy(bed.cluster(), *machine); });
-    return machines;
 }
 
 }  // namespace
@@ -107,7 +83,7 @@ void Settling::probe() {
     await_answers();
 }
 
-void Settling::await_repairs() { check_repaired(bed_, in_step(supervisor_.core(), bed_, faults_)); }
+void Settling::await_repairs() { check_repaired(bed_, storage_of(supervisor_.core(), bed_, faults_)); }
 
 void Settling::drain(int64_t queues) {
     drain_ = std::make_unique<Drain>(bed_.host(), crew_.first(), queues);
@@ -131,7 +107,7 @@ void Settling::converge() {
     const sim::SimTime limit = bed_.now() + converge_within;
     do {
         bed_.clock().run_for(Duration::milliseconds(200));
-        difference = replica_difference(bed_.cluster(), in_step(core, bed_, faults_));
+        difference = replica_difference(bed_.cluster(), storage_of(core, bed_, faults_));
     } while (!difference.empty() && bed_.now() < limit && bed_.clock().time_left());
     if (!difference.empty() && bed_.clock().time_left()) {
         bed_.found("L6", "replicas do not converge: " + difference);
@@ -144,8 +120,8 @@ void Settling::converge() {
     });
     if (arrived) drain(bed_.plan().queues);
     // A queue that is half deleted cannot be drained, and keeps its messages until a janitor has come.
-    check_deletions(bed_, in_step(core, bed_, faults_));
-    check_bodies(bed_, in_step(core, bed_, faults_));
+    check_deletions(bed_, storage_of(core, bed_, faults_));
+    check_bodies(bed_, storage_of(core, bed_, faults_));
     check_catalogues(bed_, storage_of(core, bed_, faults_));
     if (bed_.clock().time_left()) check_given_back(bed_, core);
     std::vector<sim::Machine*> running = storage_of(core, bed_, faults_);
