@@ -11,8 +11,9 @@ struct GrowOptions {
     uint32_t rate = 20'000;  // messages a second at first
     uint32_t size_bytes = 1'024;
     int64_t seconds = 15;  // of each phase, or until its change has ended
-    // Every phase must carry a quarter of its own rate, or of the first if that is less. With this, all but the one of the cut must carry nine tenths of
-    // their own, and keep the p99 of the first within twice, or 20 ms. That needs a core and a disk for each node.
+    // Without this flag, every phase must carry a quarter of its own rate, or of the first if that is less. With it,
+    // all but the one of the cut must carry nine tenths of their own, and keep the p99 of the first within twice, or
+    // 20 ms. That needs a core and a disk for each node.
     bool judge_speed = false;
 };
 

@@ -5,11 +5,13 @@
 namespace quern::daemon {
 
 int child_status(const Error& error, Phase phase) {
+    // Removal shares its codes with other errors, so only the words tell it apart. The second ones are the catalogue's,
+    // to a node that was removed before it learned its id.
+    for (const char* words : {" was removed from the cluster", " was removed, and never comes back"}) {
+        if (error.detail.find(words) != std::string::npos) return status_removed;
+    }
     switch (error.code) {
         case ErrorCode::data_foreign:
-            // Removal shares its code with other errors, so only the words tell it apart.
-            return error.detail.find("was removed from the cluster") != std::string::npos ? status_removed
-                                                                                          : status_hopeless;
         case ErrorCode::data_version_unknown: return status_hopeless;
         // These may pass. The parent has found all ports free before it started the first child.
         case ErrorCode::io_failed:

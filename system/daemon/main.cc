@@ -1,5 +1,5 @@
 // quernd, one node of a Quern cluster, or the parent of several. Its exit status is 0 after an orderly stop, 2 for a
-// wrong command line or configuration, and 1 for everything else.
+// wrong command line or configuration, 3 if its node was removed from the cluster, and 1 for everything else.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>

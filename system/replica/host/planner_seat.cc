@@ -63,6 +63,7 @@ void PlannerSeat::every_ping() {
     }
     if (!needs_loads()) {
         loads_.clear();
+        demand_ = {};
         capacity_.reset();
         return;
     }

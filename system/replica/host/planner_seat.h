@@ -56,7 +56,7 @@ private:
     struct {
         Term term;  // in which it was last seen to lead
         Instant since;
-        Instant settled;  // when no group had a target, the last time
+        Instant settled;  // the last time that no group had a target
     } office_;
     std::map<NodeId, Instant> heard_;
     // The last plan, and what it was made from.
