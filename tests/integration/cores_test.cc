@@ -198,7 +198,7 @@ TEST_F(Cores, a_host_is_drained_and_removed_by_its_name) {
     EXPECT_TRUE(page_comes(host, "/host/drained", " 200 "));
     EXPECT_TRUE(page_comes(host, "/host/safe-to-stop", " 200 "));
     other.ok({"cluster", "remove", host.address});
-    EXPECT_EQ(host.quernd().wait(30), 1) << host.quernd().output();
+    EXPECT_EQ(host.quernd().wait(30), 3) << host.quernd().output();
     expect_message(other);
 }
 
