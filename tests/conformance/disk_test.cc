@@ -241,9 +241,9 @@ TEST_P(DiskConformance, destroying_a_file_drops_its_completions) {
     file->allocate(1'000'000, [held](Result<void>) { ++*held; });
     file->write_at_durable(0, Buffer::copy_of("x"), [held](Result<void>) { ++*held; });
     file.reset();
-    run_for(Duration::milliseconds(30));
+    // A completion is dropped when the disk is done with its operation, however long that takes.
+    EXPECT_TRUE(run_until([&] { return held.use_count() == 1; }));
     EXPECT_EQ(*held, 0);
-    EXPECT_EQ(held.use_count(), 1);
 }
 
 TEST_P(DiskConformance, a_file_may_be_destroyed_in_its_completion) {

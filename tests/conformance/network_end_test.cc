@@ -32,10 +32,10 @@ TEST_P(NetworkConformance, close_delivers_what_was_written_although_input_was_no
         });
     };
     send();
+    ASSERT_TRUE(run_until([&] { return written > 0; }));
     run_for(Duration::milliseconds(30));
     server_->close();
     const size_t completed = written;
-    EXPECT_GT(completed, 0u);
     EXPECT_GE(read_all(*client_, completed).size(), completed);
 }
 
