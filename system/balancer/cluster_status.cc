@@ -53,6 +53,13 @@ bool healthy(const metadata::GroupRecord& record, NodeId leader, const NodeRepor
            });
 }
 
+// After the replication was raised, it takes a while until a group has all its replicas.
+bool is_short(const metadata::GroupRecord& record, const std::optional<metadata::ClusterRecord>& settings) {
+    if (!settings) return false;
+    if (record.id == metadata_group && record.replicas.size() >= settings->metadata_replicas) return false;
+    return record.replicas.size() < settings->replication;
+}
+
 }  // namespace
 
 wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRecord>& nodes,
@@ -81,7 +88,8 @@ wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRe
         if (record.has_ended() && record.held.empty()) continue;
         status.groups.push_back(merge_group(record, reports));
         if (record.has_ended()) continue;  // it is shown until all have erased it
-        status.healthy = status.healthy && healthy(record, status.groups.back().leader, reports);
+        status.healthy = status.healthy && healthy(record, status.groups.back().leader, reports) &&
+                         !is_short(record, status.settings);
     }
     return status;
 }

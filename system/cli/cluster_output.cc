@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "system/base/log.h"
 #include "system/base/secret_fingerprints.h"
 #include "system/cli/output.h"
 #include "system/cli/units.h"
@@ -135,6 +136,24 @@ void print_groups(const Status& status) {
     print_table(rows);
 }
 
+// Says why the cluster is not healthy, if neither the tables nor the moves show it.
+void print_hidden_trouble(const Status& status) {
+    const auto looks_well = [](const Status::Group& group) {
+        return group.leader && group.target.empty() && std::ranges::all_of(group.replicas, &Status::Replica::reachable);
+    };
+    if (status.groups.empty() || !std::ranges::all_of(status.groups, looks_well)) return;
+    const uint32_t wanted = status.settings ? status.settings->replication : 0;
+    const auto is_short = [wanted](const Status::Group& group) {
+        return group.id != metadata_group && group.replicas.size() < wanted;
+    };
+    if (std::ranges::any_of(status.groups, is_short)) {
+        fmt::print("\nSome groups have fewer than {} replicas yet. `quern cluster plan` shows what happens next.\n",
+                   wanted);
+    } else if (status.moves.waits.empty()) {
+        fmt::print("\nA replica does not hear its group's leader. If that lasts, check the links between the nodes.\n");
+    }
+}
+
 }  // namespace
 
 void print_cluster_status(const Status& status, bool json) {
@@ -146,12 +165,7 @@ void print_cluster_status(const Status& status, bool json) {
     print_groups(status);
     if (!status.moves.under_way.empty() || !status.moves.waits.empty()) fmt::print("\n");
     print_moves(status.moves);
-    const bool complete = std::ranges::all_of(status.groups, [](const Status::Group& group) {
-        return group.leader && std::ranges::all_of(group.replicas, &Status::Replica::reachable);
-    });
-    if (!status.healthy && complete && !status.groups.empty()) {
-        fmt::print("\nA replica does not hear its group's leader. If that lasts, check the links between the nodes.\n");
-    }
+    if (!status.healthy) print_hidden_trouble(status);
 }
 
 void print_cluster_plan(const Status& status, bool json) {

@@ -483,6 +483,26 @@ TEST(ClusterRequests, a_group_is_not_healthy_until_each_replica_knows_its_leader
     }
 }
 
+TEST(ClusterRequests, a_group_is_not_healthy_until_it_has_as_many_replicas_as_were_asked_for) {
+    const auto is_healthy = [](GroupId id, uint32_t replication, uint32_t metadata_replicas) {
+        metadata::GroupRecord group;
+        group.id = id;
+        group.replicas = {NodeId(1)};
+        group.target = {NodeId(1), NodeId(2)};  // a replica on its way does not count
+        NodeReports reports;
+        auto& report = reports[NodeId(1)].emplace();
+        report.groups.push_back({id, Term(2), NodeId(1), true, LogIndex(9), LogIndex(9)});
+        report.settings.emplace().replication = replication;
+        report.settings->metadata_replicas = metadata_replicas;
+        return merge_status({{NodeId(1), {}}}, {{id, group}}, reports).healthy;
+    };
+    EXPECT_TRUE(is_healthy(GroupId(1), 1, 5));
+    EXPECT_FALSE(is_healthy(GroupId(1), 2, 1));
+    EXPECT_TRUE(is_healthy(metadata_group, 1, 5));
+    EXPECT_TRUE(is_healthy(metadata_group, 2, 1));
+    EXPECT_FALSE(is_healthy(metadata_group, 2, 5));
+}
+
 TEST(ClusterRequests, leadership_is_handed_to_a_replica_only) {
     Fixture f;
     EXPECT_EQ(f.admin->code(of(wire::TransferLeaderRequest{GroupId(2), NodeId(1)})), ErrorCode::ok);
