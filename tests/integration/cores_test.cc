@@ -208,13 +208,13 @@ TEST_F(Cores, a_host_that_is_gone_is_given_up_by_its_name) {
     host.ok({"cluster", "set", "balance=repair"});
     host.ok({"cluster", "set", "replication=3"});
     send_message();
+    // Groups that still lack replicas would take them on the other host. Now that gets only two voters of group 0.
+    ASSERT_TRUE(eventually(60, [&] { return host.run({"cluster", "status"}).status == 0; }));
     CoresHost other(folder, 2, &host);
     ASSERT_NO_FATAL_FAILURE(other.start_and_wait(2));
-    // The metadata group has five voters, two of them on the host that goes.
     ASSERT_TRUE(eventually(60, [&] {
-        return bool(has(other.page(2, "/metrics"), "quern_groups_without_leader 0\n")) &&
-               !has(other.page(2, "/metrics"), "quern_groups 0\n");
-    }));
+        return has(other.page(1, "/metrics"), "quern_groups 1\n") && has(other.page(2, "/metrics"), "quern_groups 1\n");
+    })) << host.run({"cluster", "status"}).out;
     ASSERT_TRUE(page_comes(other, "/host/safe-to-stop", " 200 ")) << other.page(2, "/host/safe-to-stop");
     other.quernd().signal(SIGKILL);
     EXPECT_TRUE(eventually(30, [&] { return host.run({"cluster", "remove", other.address, "--lost"}).status == 0; }));

@@ -3,7 +3,10 @@
 #include <gtest/gtest.h>
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
+
+#include <cstdio>
 
 #include "tests/integration/process.h"
 
@@ -41,6 +44,17 @@ bool all_free(int first, int count) {
     return true;
 }
 
+// Takes the place for this process until it ends, so that a test that runs beside it does not use the ports before a
+// node listens on them, or while it restarts. Returns false if somebody has it.
+bool claim(int place) {
+    sockaddr_un name{.sun_family = AF_UNIX, .sun_path = {}};
+    std::snprintf(name.sun_path + 1, sizeof(name.sun_path) - 1, "quern-test-ports-%d", place);  // no file has this name
+    const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (::bind(socket, reinterpret_cast<const sockaddr*>(&name), sizeof(name)) == 0) return true;
+    ::close(socket);
+    return false;
+}
+
 }  // namespace
 
 int free_ports(int count) {
@@ -52,7 +66,7 @@ int free_ports(int count) {
     static int next = ::getpid();
     for (int tried = 0; tried < places; ++tried) {
         const int first = lowest + (next++ % places) * width;
-        if (all_free(first, count)) return first;
+        if (claim(first) && all_free(first, count)) return first;
     }
     ADD_FAILURE() << "no free ports";
     return 0;
