@@ -1,5 +1,6 @@
 #!/bin/bash
-# run_tests.sh names what was skipped with its reason, and ends as ctest does, in words and status.
+# run_tests.sh names what was skipped with its reason and what failed with its last words, and ends
+# as ctest does, in words and status.
 set -eu
 
 run_tests=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)/run_tests.sh
@@ -24,6 +25,10 @@ summary=$(sed -n '/tests passed/,$p' <<<"$told")
 [[ $summary == "100% tests passed, 0 tests failed out of 4"* ]]
 [[ $summary != *"skipped: "* ]]
 
-echo 'add_test(bad false)' >>"$folder/CTestTestfile.cmake"
+[[ $told != *"failed: "* ]]
+
+echo 'add_test(bad sh -c "seq 30; false")' >>"$folder/CTestTestfile.cmake"
 ! told=$("$run_tests" "$folder" 2>&1)
 expect '80% tests passed, 1 tests failed out of 5'
+expect 'failed: bad: 30'
+[ "$(grep -c '^failed: ' <<<"$told")" = 20 ]

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Runs the tests of a build and says, before ctest's own summary, what was skipped and why. ctest names only tests
-# that did nothing at all, and no reasons.
+# that did nothing at all, and no reasons. The last lines of tests that failed are repeated there, since a long log may
+# be kept only in part.
 #
 #     tests/launcher/run_tests.sh BUILD [ARGUMENTS OF CTEST...]
 #
@@ -9,6 +10,19 @@ set -uo pipefail
 
 build=${1:?the folder that was built}
 shift
+
+last_words_of_failed_tests() {
+    awk '
+        / Testing: / { name = $3; count = 0; taking = 0 }
+        /^<end of output>$/ { taking = 0 }
+        taking == 2 { lines[count++] = substr($0, 1, 200) }
+        taking == 1 { taking = 2 }
+        /^Output:$/ { taking = 1 }
+        /^Test Failed\.$/ && failed++ < 5 {
+            for (i = count > 20 ? count - 20 : 0; i < count; ++i) print "failed: " name ": " lines[i]
+        }
+    ' "$build/Testing/Temporary/LastTest.log"
+}
 
 # The summary waits until ctest is done and its log is whole.
 with_reasons() {
@@ -26,6 +40,7 @@ with_reasons() {
         sub(/^skipped: /, "") || reason { print "skipped: " name ": " $0 }
         { reason = /: Skipped$/ }
     ' "$build/Testing/Temporary/LastTest.log" | sort -u
+    last_words_of_failed_tests
     printf '\n'
     printf '%s\n' "${summary[@]}"
 }
