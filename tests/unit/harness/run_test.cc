@@ -56,8 +56,12 @@ TEST(Probes, fail_where_the_heal_leaves_no_majority) {
     EXPECT_NE(words(run(*RunPlan::parse(plan + "1"))).find("L15"), std::string::npos);
 }
 
-// The files `tests/seeds/*.txt` have a seed in each line, followed by its story.
-TEST(Run, seeds_that_once_failed_pass) {
+// The files `tests/seeds/*.txt` have a seed in each line, followed by its story. They are run in parts, side by side.
+constexpr size_t seed_parts = 8;
+struct Seeds : testing::TestWithParam<size_t> {};
+INSTANTIATE_TEST_SUITE_P(Part, Seeds, testing::Range(size_t{0}, seed_parts));
+
+TEST_P(Seeds, that_once_failed_pass) {
     const auto folder = std::filesystem::path(tests::source_folder()) / "tests/seeds";
     std::vector<std::filesystem::path> files;
     for (const auto& entry : std::filesystem::directory_iterator(folder)) {
@@ -65,10 +69,11 @@ TEST(Run, seeds_that_once_failed_pass) {
     }
     std::sort(files.begin(), files.end());
     ASSERT_FALSE(files.empty());
+    size_t number = 0;
     for (const auto& path : files) {
         std::ifstream file(path);
         for (std::string line; std::getline(file, line);) {
-            if (line.empty() || line[0] == '#') continue;
+            if (line.empty() || line[0] == '#' || number++ % seed_parts != GetParam()) continue;
             const uint64_t seed = std::strtoull(line.c_str(), nullptr, 10);
             ASSERT_GT(seed, 0u) << path << ": " << line;
             RunPlan plan = make_plan(seed, true);

@@ -102,7 +102,7 @@ TEST(Trials, a_crash_is_known_by_its_place) {
 
 // The files `tests/seeds/plans/*.plan` are shrunk plans of runs that showed a fault of the product. They are run in
 // parts, side by side.
-constexpr size_t parts = 4;
+constexpr size_t parts = 16;
 struct Plans : testing::TestWithParam<size_t> {};
 INSTANTIATE_TEST_SUITE_P(Part, Plans, testing::Range(size_t{0}, parts));
 
