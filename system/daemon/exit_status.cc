@@ -4,7 +4,7 @@
 
 namespace quern::daemon {
 
-int child_status(const Error& error, Phase phase) {
+int status_after(const Error& error, Phase phase) {
     // Removal shares its codes with other errors, so only the words tell it apart. The second ones are the catalogue's,
     // to a node that was removed before it learned its id.
     for (const char* words : {" was removed from the cluster", " was removed, and never comes back"}) {

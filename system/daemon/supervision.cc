@@ -28,7 +28,7 @@ int Supervision::complain(const Error& error, int status) const {
 }
 
 int Supervision::failed(const Error& error, Phase phase, const DaemonConfig& config) const {
-    const int status = child_status(error, phase);
+    const int status = status_after(error, phase);
     if (!is_child()) return complain(error, status == status_removed ? status_removed : status_failed);
     if (status == status_hopeless && child == 1) {
         complain(error, status);

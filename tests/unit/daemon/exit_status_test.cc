@@ -9,13 +9,13 @@
 namespace quern::daemon {
 namespace {
 
-bool restarts(const Error& error, Phase phase) { return is_worth_a_restart({child_status(error, phase), 0}); }
+bool restarts(const Error& error, Phase phase) { return is_worth_a_restart({status_after(error, phase), 0}); }
 
 TEST(ExitStatus, only_a_removal_counts_as_one) {
-    EXPECT_EQ(child_status(replica::was_removed(NodeId(4)), Phase::running), status_removed);
-    EXPECT_EQ(child_status(replica::has_another_disk(NodeId(4)), Phase::running), status_hopeless);
+    EXPECT_EQ(status_after(replica::was_removed(NodeId(4)), Phase::running), status_removed);
+    EXPECT_EQ(status_after(replica::has_another_disk(NodeId(4)), Phase::running), status_hopeless);
     const Error refused_join(ErrorCode::invalid_argument, "node 4 was removed, and never comes back: empty its disk");
-    EXPECT_EQ(child_status(refused_join, Phase::starting), status_removed);
+    EXPECT_EQ(status_after(refused_join, Phase::starting), status_removed);
 }
 
 TEST(ExitStatus, a_child_is_started_again_only_if_that_may_help) {
