@@ -63,9 +63,24 @@ std::string held_by(const sim::Machine& machine, const balancer::Stats& stats) {
                        machine.name(), stats.parked, stats.inflight, stats.memory_bytes, stats.sessions);
 }
 
+// Changes of members stay in memory until a snapshot covers them, whatever the limit of the cache is.
+size_t bytes_of_configurations(const raft::Raft& core) {
+    const raft::Status status = core.status();
+    size_t bytes = 0;
+    for (LogIndex index = status.first; index <= status.last; index = index.next()) {
+        const raft::Configuration& members = core.configuration_at(index);
+        if (members != core.configuration_at(index.prev())) bytes += raft::encode_configuration(members).size();
+    }
+    return bytes;
+}
+
+bool caches_too_much(const raft::Raft& core, size_t bytes_max) {
+    return core.cached_bytes() > bytes_max && core.cached_bytes() > bytes_of_configurations(core);
+}
+
 std::string held_by(sim::Machine& machine, replica::ReplicaHost& host) {
     for (const auto& [group, replica] : host.groups()) {
-        if (replica->started() && replica->core().cached_bytes() > machine.env().tuning.raft_payload_bytes_max) {
+        if (replica->started() && caches_too_much(replica->core(), machine.env().tuning.raft_payload_bytes_max)) {
             return fmt::format("{} keeps {} bytes of entries of group {} in memory", machine.name(),
                                replica->core().cached_bytes(), group.value);
         }
