@@ -12,12 +12,22 @@ namespace {
 
 constexpr Duration rest_within = Duration::seconds(60);
 
+// A leader that has room for only a few reads refuses some of the watches of a resting cluster, and balancers rightly
+// ask other replicas then. If they also close idle links within seconds, they have to connect again and again.
+bool redials_by_its_limits(TestBed& bed, const sim::Machine& machine) {
+    const Tuning& tuning = bed.cluster().shape().tuning;
+    node::Node* node = bed.cluster().node_on(machine);
+    return node != nullptr && node->balancer() != nullptr && tuning.reads_pending_max < Tuning{}.reads_pending_max &&
+           tuning.idle_link_time < rest_within && bed.cluster().storage_machines().size() > tuning.linked_nodes_min;
+}
+
 // Describes how much has been done so far. Two equal lists mean that nothing was done in between.
 std::vector<std::string> work_done(TestBed& bed, const std::vector<sim::Machine*>& machines, bool with_writes) {
     std::vector<std::string> done;
     for (sim::Machine* from : machines) {
         const uint64_t batches = from->env().metrics.counter("wal_batches_total").value;
         if (with_writes) done.push_back(fmt::format("{} has written {} batches", from->name(), batches));
+        if (redials_by_its_limits(bed, *from)) continue;
         for (const sim::Machine* to : machines) {
             const uint64_t connects = bed.world().fabric().streams_made(from->index(), to->index());
             done.push_back(fmt::format("{} has connected {} times to {}", from->name(), connects, to->name()));
@@ -81,7 +91,7 @@ void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines, bool l
     while (bed.clock().time_left()) {
         bed.clock().run_for(length);
         const std::vector<std::string> before = std::exchange(now, work_done(bed, machines, !leaders_may_move));
-        const auto differs = std::mismatch(now.begin(), now.end(), before.begin()).first;
+        const auto differs = std::ranges::mismatch(now, before).in1;
         if (differs == now.end()) return;
         if (bed.now() < limit) continue;
         return bed.found("L20", "no client asks for anything, but there is no rest: " + *differs);
