@@ -17,7 +17,8 @@ constexpr Duration rest_within = Duration::seconds(60);
 bool redials_by_its_limits(TestBed& bed, const sim::Machine& machine) {
     const Tuning& tuning = bed.cluster().shape().tuning;
     node::Node* node = bed.cluster().node_on(machine);
-    return node != nullptr && node->balancer() != nullptr && tuning.reads_pending_max < Tuning{}.reads_pending_max &&
+    const bool only_balances = node != nullptr && node->balancer() != nullptr && node->host() == nullptr;
+    return only_balances && tuning.reads_pending_max < Tuning{}.reads_pending_max &&
            tuning.idle_link_time < rest_within && bed.cluster().storage_machines().size() > tuning.linked_nodes_min;
 }
 
