@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "system/balancer/cluster_requests.h"
+#include "system/metadata/replica_count.h"
 
 namespace quern::balancer {
 
@@ -53,13 +54,6 @@ bool healthy(const metadata::GroupRecord& record, NodeId leader, const NodeRepor
            });
 }
 
-// After the replication was raised, it takes a while until a group has all its replicas.
-bool is_short(const metadata::GroupRecord& record, const std::optional<metadata::ClusterRecord>& settings) {
-    if (!settings) return false;
-    if (record.id == metadata_group && record.replicas.size() >= settings->metadata_replicas) return false;
-    return record.replicas.size() < settings->replication;
-}
-
 }  // namespace
 
 wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRecord>& nodes,
@@ -88,8 +82,8 @@ wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRe
         if (record.has_ended() && record.held.empty()) continue;
         status.groups.push_back(merge_group(record, reports));
         if (record.has_ended()) continue;  // it is shown until all have erased it
-        status.healthy = status.healthy && healthy(record, status.groups.back().leader, reports) &&
-                         !is_short(record, status.settings);
+        const bool is_short = status.settings && metadata::lacks_replicas(*status.settings, id, record.replicas.size());
+        status.healthy = status.healthy && !is_short && healthy(record, status.groups.back().leader, reports);
     }
     return status;
 }

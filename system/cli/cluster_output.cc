@@ -10,6 +10,7 @@
 #include "system/cli/output.h"
 #include "system/cli/units.h"
 #include "system/io/network.h"
+#include "system/metadata/replica_count.h"
 
 namespace quern::cli {
 
@@ -136,22 +137,22 @@ void print_groups(const Status& status) {
     print_table(rows);
 }
 
-// Says why the cluster is not healthy, if neither the tables nor the moves show it.
+// Says why the cluster is not healthy, if the tables do not show it.
 void print_hidden_trouble(const Status& status) {
     const auto looks_well = [](const Status::Group& group) {
-        return group.leader && group.target.empty() && std::ranges::all_of(group.replicas, &Status::Replica::reachable);
+        return group.leader && std::ranges::all_of(group.replicas, &Status::Replica::reachable);
     };
     if (status.groups.empty() || !std::ranges::all_of(status.groups, looks_well)) return;
-    const uint32_t wanted = status.settings ? status.settings->replication : 0;
-    const auto is_short = [wanted](const Status::Group& group) {
-        return group.id != metadata_group && group.replicas.size() < wanted;
+    const auto is_short = [&](const Status::Group& group) {
+        return status.settings && metadata::lacks_replicas(*status.settings, group.id, group.replicas.size());
     };
     if (std::ranges::any_of(status.groups, is_short)) {
-        fmt::print("\nSome groups have fewer than {} replicas yet. `quern cluster plan` shows what happens next.\n",
-                   wanted);
-    } else if (status.moves.waits.empty()) {
-        fmt::print("\nA replica does not hear its group's leader. If that lasts, check the links between the nodes.\n");
+        return fmt::print("\nSome groups lack replicas yet. `quern cluster plan` shows what happens next.\n");
     }
+    // A status does not tell replicas that are on their way in from the others.
+    const bool moves = std::ranges::any_of(status.groups, [](const auto& group) { return !group.target.empty(); });
+    fmt::print("\n{} replica does not hear its group's leader. If that lasts, check the links between the nodes.\n",
+               moves ? "A group that moves lacks replicas yet, or a" : "A");
 }
 
 }  // namespace

@@ -7,22 +7,31 @@ namespace quern::cli {
 namespace {
 
 // Returns what is printed for a cluster that is not healthy, and whose only group has one replica.
-std::string printed_with_replication(uint32_t replication) {
+std::string printed(GroupId id, uint32_t replication, metadata::Nodes target = {}) {
     wire::ClusterStatusResponse status;
     status.settings.emplace().replication = replication;
+    status.settings->metadata_replicas = 5;
+    status.moves.waits = {"a queue waits for something else"};
     wire::ClusterStatusResponse::Group& group = status.groups.emplace_back();
-    group.id = GroupId(1);
+    group.id = id;
     group.leader = NodeId(1);
     group.replicas.push_back({NodeId(1), true, true, LogIndex(0)});
+    group.target = std::move(target);
     testing::internal::CaptureStdout();
     print_cluster_status(status, false);
     return testing::internal::GetCapturedStdout();
 }
 
 TEST(ClusterOutput, missing_replicas_are_not_blamed_on_the_links) {
-    EXPECT_NE(printed_with_replication(2).find("fewer than 2 replicas"), std::string::npos);
-    EXPECT_EQ(printed_with_replication(2).find("check the links"), std::string::npos);
-    EXPECT_NE(printed_with_replication(1).find("check the links"), std::string::npos);
+    for (const GroupId group : {metadata_group, GroupId(1)}) {
+        EXPECT_NE(printed(group, 2).find("Some groups lack replicas"), std::string::npos);
+        EXPECT_EQ(printed(group, 2).find("check the links"), std::string::npos);
+    }
+}
+
+TEST(ClusterOutput, the_links_are_named_beside_moves_and_waits) {
+    EXPECT_NE(printed(GroupId(1), 1).find("\nA replica does not hear"), std::string::npos);
+    EXPECT_NE(printed(GroupId(1), 1, {NodeId(2)}).find("yet, or a replica does not hear"), std::string::npos);
 }
 
 }  // namespace
