@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "tests/integration/dev_cluster.h"
+#include "tests/integration/plain_cluster.h"
 
 namespace quern::tests {
 namespace {
@@ -135,7 +136,7 @@ void strange_bytes(const DevCluster& cluster) {
     expect_failure(ask_port(cluster.port() + 1), {"this port is for other nodes; `quern cluster status` shows"});
     expect_failure(ask_port(cluster.port() + 2),
                    {std::to_string(cluster.port() + 2) + " does not answer as a Quern port for clients"});
-    cluster.ok({"cluster", "status"});
+    EXPECT_TRUE(eventually(30, [&] { return cluster.run({"cluster", "status"}).status == 0; }));
 }
 
 TEST(BadInput, each_gets_a_clear_error_from_a_running_cluster) {

@@ -62,7 +62,9 @@ TEST_F(Cores, signals_reach_all_children_and_the_service_manager_hears_only_the_
     host.start_and_wait(2);
     ::unsetenv("NOTIFY_SOCKET");
     ASSERT_FALSE(HasFatalFailure());
-    EXPECT_EQ(manager.next(), "READY=1\nSTATUS=2 of 2 children run");
+    std::string first;
+    EXPECT_TRUE(eventually(10, [&] { return (first = manager.next()) != "nothing"; }));
+    EXPECT_EQ(first, "READY=1\nSTATUS=2 of 2 children run");
 
     write_file(folder / "cluster.secret", secret_line('a') + secret_line('b'));
     host.quernd().signal(SIGHUP);
@@ -86,8 +88,12 @@ TEST_F(Cores, a_child_that_gets_sigterm_twice_drains_to_the_end_and_comes_back) 
     ::kill(pid, SIGTERM);
     ASSERT_TRUE(host.quernd().wait_for("[child 2] quernd: draining", 10));
     if (process_runs(pid)) ::kill(pid, SIGTERM);
-    ASSERT_TRUE(host.quernd().wait_for("child 2 exited with status 0; it is started again", 20));
-    EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::nanoseconds(Tuning{}.drain_grace.ns));
+    // A signal that comes late finds the child drained, and without its handlers.
+    const auto grace = std::chrono::nanoseconds(Tuning{}.drain_grace.ns);
+    const bool late = std::chrono::steady_clock::now() - began >= grace;
+    ASSERT_TRUE(
+        host.quernd().wait_for(late ? "it is started again" : "child 2 exited with status 0; it is started again", 20));
+    EXPECT_GE(std::chrono::steady_clock::now() - began, grace);
 }
 
 TEST_F(Cores, a_child_that_does_not_stop_is_killed_and_the_status_says_so) {

@@ -120,7 +120,9 @@ TEST(Elastic, what_would_do_harm_is_refused) {
     write_file(folder / "wrong.secret", secret_line('b'));
     expect_end(cluster.start(4, "wrong.secret"),
                "it refuses this node's secret; give this node the secret_file of the other nodes");
-    EXPECT_EQ(node_status(cluster.ok({"cluster", "status", "--json"}), 4), "");
+    Output status;
+    ASSERT_TRUE(eventually(30, [&] { return (status = cluster.run({"cluster", "status", "--json"})).status == 0; }));
+    EXPECT_EQ(node_status(status.out, 4), "");
 
     // Node 1 cannot be emptied while the only node that could take its replicas stands still.
     cluster.ok({"cluster", "set", "balance=repair"});

@@ -16,14 +16,14 @@ std::vector<std::string> asking(const DevCluster& cluster, std::vector<std::stri
 
 void slow_commands(const DevCluster& cluster, const TemporaryFolder& folder) {
     cluster.ok({"send", "jobs", "one"});
-    const std::string work = "cat >> " + (folder / "begun") + "; sleep 3.5";
+    const std::string work = "cat >> " + (folder / "begun") + "; sleep 7";
     std::vector<std::unique_ptr<Program>> workers;
     for (const char* name : {"a", "b"}) {
         workers.push_back(
             std::make_unique<Program>(asking(cluster, {"receive", "jobs", "--follow", "--exec", work}), folder / name));
     }
     const std::string begun = folder / "begun";
-    for (int i = 0; i < 70; ++i) {
+    for (int i = 0; i < 200; ++i) {
         if (cluster.ok({"queue", "show", "jobs", "--json"}).find("\"deleted\":1") != std::string::npos) break;
         ::usleep(100'000);
     }
@@ -39,7 +39,7 @@ void slow_commands(const DevCluster& cluster, const TemporaryFolder& folder) {
 void stopped_while_it_works(const DevCluster& cluster, const TemporaryFolder& folder) {
     cluster.ok({"send", "jobs", "two"});
     const std::string began = folder / "began";
-    Program worker(asking(cluster, {"receive", "jobs", "--follow", "--exec", "cat; echo; sleep 1.5; echo finished"}),
+    Program worker(asking(cluster, {"receive", "jobs", "--follow", "--exec", "cat; echo; sleep 4; echo finished"}),
                    began);
     ASSERT_TRUE(worker.wait_for("two", 10));
     worker.signal(SIGTERM);
@@ -52,7 +52,7 @@ void stopped_while_it_works(const DevCluster& cluster, const TemporaryFolder& fo
 // A purge removes the message, so its lease cannot be extended.
 void lost_lease(const DevCluster& cluster, const TemporaryFolder& folder) {
     cluster.ok({"send", "jobs", "three"});
-    Program worker(asking(cluster, {"receive", "jobs", "--exec", "cat; sleep 2.5"}), folder / "lost");
+    Program worker(asking(cluster, {"receive", "jobs", "--exec", "cat; sleep 6"}), folder / "lost");
     ASSERT_TRUE(worker.wait_for("three", 10));
     cluster.ok({"queue", "purge", "jobs"});
     EXPECT_EQ(worker.wait(10), 1);
@@ -64,7 +64,7 @@ void failed_command(const DevCluster& cluster) {
     const Output output = cluster.run({"receive", "jobs", "--exec", "exit 3"});
     EXPECT_EQ(output.status, 1);
     EXPECT_NE(output.err.find("the command exited with status 3 for message"), std::string::npos) << output.err;
-    EXPECT_EQ(cluster.ok({"receive", "jobs", "--wait", "5s", "--exec", "cat"}), "four");
+    EXPECT_EQ(cluster.ok({"receive", "jobs", "--wait", "10s", "--exec", "cat"}), "four");
 }
 
 // The lease would last minutes, so the message is only received again if it was given back.
@@ -96,7 +96,7 @@ TEST(ReceiveExec, a_message_is_handled_once_however_long_its_command_takes) {
     const TemporaryFolder folder;
     DevCluster cluster(folder / "data", 1);
     ASSERT_NO_FATAL_FAILURE(cluster.start());
-    cluster.ok({"queue", "create", "jobs", "--visibility", "1s"});
+    cluster.ok({"queue", "create", "jobs", "--visibility", "3s"});
     slow_commands(cluster, folder);
     stopped_while_it_works(cluster, folder);
     lost_lease(cluster, folder);

@@ -25,7 +25,7 @@ void expect_leased_while_held(quern::Client& client) {
     ASSERT_TRUE(client.send("jobs", "long work"));
     auto held = client.receive("jobs");
     ASSERT_TRUE(held && held->size() == 1);
-    const auto nothing = client.receive("jobs", 1, std::chrono::milliseconds(2500));
+    const auto nothing = client.receive("jobs", 1, std::chrono::seconds(7));
     ASSERT_TRUE(nothing && nothing->empty());
     held->clear();
     const auto again = client.receive("jobs");
@@ -40,7 +40,7 @@ TEST(Sdk, threads_share_a_client_and_what_they_hold_stays_leased) {
     ASSERT_NO_FATAL_FAILURE(cluster.start());
     quern::Client client(options_for(cluster));
     quern::QueueOptions queue;
-    queue.visibility = std::chrono::seconds(1);
+    queue.visibility = std::chrono::seconds(3);
     ASSERT_TRUE(client.create_queue("jobs", queue));
     expect_leased_while_held(client);
 

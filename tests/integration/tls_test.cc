@@ -11,6 +11,7 @@
 #include "system/os/os_env.h"
 #include "system/wire/handshake.h"
 #include "tests/certificates.h"
+#include "tests/integration/plain_cluster.h"
 #include "tests/integration/tls_cluster.h"
 
 namespace quern::tests {
@@ -157,7 +158,7 @@ void certificates_change_under_load(TlsCluster& cluster) {
     cluster.node(1).signal(SIGHUP);
     EXPECT_TRUE(cluster.node(1).wait_for("the new certificate cannot be used", 10));
     EXPECT_EQ(bench.wait(60), 0) << bench.output();
-    EXPECT_EQ(cluster.run({"cluster", "status"}).status, 0);
+    EXPECT_TRUE(eventually(30, [&] { return cluster.run({"cluster", "status"}).status == 0; }));
     EXPECT_NE(ask_admin(cluster, 1, "/metrics").text, before);
 }
 

@@ -32,3 +32,10 @@ echo 'add_test(bad sh -c "seq 30; false")' >>"$folder/CTestTestfile.cmake"
 expect '80% tests passed, 1 tests failed out of 5'
 expect 'failed: bad: 30'
 [ "$(grep -c '^failed: ' <<<"$told")" = 20 ]
+
+cat >>"$folder/CTestTestfile.cmake" <<'EOF'
+add_test(worded echo other words)
+set_tests_properties(worded PROPERTIES PASS_REGULAR_EXPRESSION caught)
+EOF
+! told=$("$run_tests" "$folder" 2>&1)
+expect 'failed: worded: other words'

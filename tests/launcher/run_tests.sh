@@ -18,7 +18,7 @@ last_words_of_failed_tests() {
         taking == 2 { lines[count++] = substr($0, 1, 200) }
         taking == 1 { taking = 2 }
         /^Output:$/ { taking = 1 }
-        /^Test Failed\.$/ && failed++ < 5 {
+        /^Test Fail(ed\.| Reason:)$/ && failed++ < 5 {
             for (i = count > 20 ? count - 20 : 0; i < count; ++i) print "failed: " name ": " lines[i]
         }
     ' "$build/Testing/Temporary/LastTest.log"

@@ -14,9 +14,10 @@ using ConnectionPtr = std::unique_ptr<Connection>;
 
 class OsNetwork : public testing::Test {
 protected:
-    OsNetwork() {
+    OsNetwork() { open(OsOptions{}.connect_limit); }
+    void open(Duration connect_limit) {
         OsOptions options;
-        options.connect_limit = Duration::milliseconds(150);
+        options.connect_limit = connect_limit;
         options.log_file = "/dev/null";
         env_ = std::move(*OsEnv::open(options));
     }
@@ -81,6 +82,7 @@ TEST_F(OsNetwork, a_foreign_address_cannot_be_listened_at) {
 }
 
 TEST_F(OsNetwork, a_connect_without_an_answer_times_out) {
+    open(Duration::milliseconds(150));
     const DeafSocket deaf;
     std::vector<ConnectionPtr> filling;
     for (int i = 0; i < 10; ++i) {

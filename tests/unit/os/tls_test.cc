@@ -290,6 +290,8 @@ TEST_F(Tls, a_handshake_that_began_under_a_removed_authority_fails) {
         client_->write(Buffer::copy_of("hello"), [](Result<void>) {});
     });
     late.run_until([&] { return client_ != nullptr; }, late.env().clock.now() + Duration::seconds(1));
+    ASSERT_TRUE(
+        server_->run_until([&] { return !accepted_.empty(); }, server_->env().clock.now() + Duration::seconds(5)));
     // The server answers the client's first message and waits for its certificate.
     server_->run_until([] { return false; }, server_->env().clock.now() + Duration::milliseconds(50));
     files.authority = client().authority;
