@@ -69,7 +69,8 @@ size_t bytes_of_configurations(const raft::Raft& core) {
     size_t bytes = 0;
     for (LogIndex index = status.first; index <= status.last; index = index.next()) {
         const raft::Configuration& members = core.configuration_at(index);
-        if (members != core.configuration_at(index.prev())) bytes += raft::encode_configuration(members).size();
+        // Each such entry has an object of its own, also if it repeats the members of the one before.
+        if (&members != &core.configuration_at(index.prev())) bytes += raft::encode_configuration(members).size();
     }
     return bytes;
 }
