@@ -21,7 +21,7 @@ struct Room {
 #define QUERN_QUEUE_TYPES "system/queue/types.h", "system/queue/command.h", "system/queue/receipt.h"
 #define QUERN_METADATA_TYPES                                                                                         \
     "system/metadata/load.h", "system/metadata/types.h", "system/metadata/command.h", "system/metadata/authorise.h", \
-        "system/metadata/listable.h", "system/metadata/validate.h"
+        "system/metadata/listable.h", "system/metadata/replica_count.h", "system/metadata/validate.h"
 
 // Headers of the kernel, which no other room may include.
 constexpr std::string_view posix[] = {"unistd.h", "fcntl.h",  "signal.h", "pthread.h", "dirent.h", "poll.h",
