@@ -34,12 +34,14 @@ void add_first_offer(const HistoryIndex& index, const MessageStory& story, std::
 }
 
 // Adds the times from the end of a lease until the next receive that got the message was asked.
-void add_later_offers(const MessageStory& story, const CheckOptions& options, std::vector<Offer>& offers) {
+void add_later_offers(const HistoryIndex& index, const MessageStory& story, const CheckOptions& options,
+                      std::vector<Offer>& offers) {
+    const int64_t noticed_ms = sweep_ms + options.sweep_ms_per_message * std::ssize(index.messages());
     for (size_t i = 1; i < story.leases.size(); ++i) {
         const OpPart& before = story.leases[i - 1];
         if (story.leases[i].seen().epoch != before.seen().epoch.next()) continue;
         const int64_t ended_ms = before.seen().leased_until.ms - options.started_wall_ms;
-        int64_t ended_ns = (ended_ms + options.clock_slack_ms + sweep_ms) * ms_ns;
+        int64_t ended_ns = (ended_ms + options.clock_slack_ms + noticed_ms) * ms_ns;
         for (const OpPart& change : story.changes) {
             if (change.op->possible()) ended_ns = INT64_MAX;
         }
@@ -179,7 +181,7 @@ void check_emptiness(const HistoryIndex& index, const CheckOptions& options, Ver
         const size_t before = offers[key.first].size();
         add_first_offer(index, story, offers[key.first]);
         if (offers[key.first].size() > before) check_wake(story, options, verdict);
-        if (options.started_wall_ms != 0) add_later_offers(story, options, offers[key.first]);
+        if (options.started_wall_ms != 0) add_later_offers(index, story, options, offers[key.first]);
     }
     std::map<QueueId, std::vector<const Operation*>> empty;
     for (const Operation& op : index.history().operations) {

@@ -11,6 +11,9 @@ struct CheckOptions {
     int64_t started_wall_ms = 0;
     // How far cluster time may be from the true time.
     int64_t clock_slack_ms = 1'000;
+    // How much later a lease may end for each message of the history (L4). Only if an entry sweeps so few messages that
+    // a run has more of them than a few entries can sweep.
+    int64_t sweep_ms_per_message = 0;
     // For how long after its revocation a permission may still work (Q19); 0: not judged.
     int64_t revocation_ms = 0;
     // True if contents were damaged on disks, so that a receive may get nothing instead of a damaged message.

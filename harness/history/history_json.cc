@@ -132,6 +132,7 @@ std::string to_json_lines(const HistoryFile& file) {
     Json head = {{"type", "history"}, {"version", 1}};
     put<int64_t>(head, "started_wall_ms", file.options.started_wall_ms, 0);
     head["clock_slack_ms"] = file.options.clock_slack_ms;
+    put<int64_t>(head, "sweep_ms_per_message", file.options.sweep_ms_per_message, 0);
     put<int64_t>(head, "revocation_ms", file.options.revocation_ms, 0);
     put(head, "damage", file.options.damage, false);
     put<int64_t>(head, "prompt_ms", file.options.prompt_ms, 0);

@@ -295,6 +295,7 @@ Result<void> HistoryReader::line(std::string_view text) {
         }
         in.number("started_wall_ms", file_.options.started_wall_ms);
         in.number("clock_slack_ms", file_.options.clock_slack_ms);
+        in.number("sweep_ms_per_message", file_.options.sweep_ms_per_message);
         in.number("revocation_ms", file_.options.revocation_ms);
         in.flag("damage", file_.options.damage);
         in.number("prompt_ms", file_.options.prompt_ms);

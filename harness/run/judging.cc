@@ -48,6 +48,15 @@ bool has_little_memory(const RunPlan& plan) {
     return limits.resources.message_memory_bytes != NodeResources{}.message_memory_bytes;
 }
 
+// Returns how long the sweep of one message takes, if each entry waits for a sync and an answer. With the usual limit
+// that is less than a millisecond, and counts as nothing.
+int64_t sweep_ms_per_message(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    const int64_t entry_us = static_cast<int64_t>(plan.sync_us + 2 * plan.latency_us);
+    return entry_us / 1'000 / static_cast<int64_t>(limits.tables.group.swept_per_entry_max);
+}
+
 // True if entries are so small and so few that the log cannot take a command of each caller within one attempt of a
 // balancer. Calls then stand in each other's way, and their repetitions add to it.
 bool has_narrow_log(const RunPlan& plan) {
@@ -106,6 +115,7 @@ CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& f
     CheckOptions options;
     // A cache that heard nothing for two seconds is not used any more. A read may have begun a little before that.
     options.revocation_ms = 5'000;
+    options.sweep_ms_per_message = sweep_ms_per_message(plan);
     options.damage = std::any_of(faults.begin(), faults.end(), damages_disk);
     if (undisturbed(plan, faults)) options.prompt_ms = 1'000;
     options.deletions_told =

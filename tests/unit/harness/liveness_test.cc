@@ -99,6 +99,20 @@ TEST(Emptiness, a_lease_that_has_ended_keeps_nothing_away) {
     EXPECT_FALSE(h.fails("L4", options));
 }
 
+TEST(Emptiness, a_slow_sweep_has_its_time_for_each_message_and_no_more) {
+    WrittenHistory h;
+    h.send(10, "a", 1);
+    h.receive(20, "a", 1, 1);
+    h.send(30, "b", 2);
+    h.receive(40, "b", 2, 1);
+    h.remove(50, 2, 1);
+    h.receive_nothing(8'000);
+    h.receive(9'000, "a", 1, 2);
+    h.remove(9'010, 1, 2);
+    EXPECT_TRUE(h.fails("L4", {.started_wall_ms = 1, .sweep_ms_per_message = 1'000}));
+    EXPECT_FALSE(h.fails("L4", {.started_wall_ms = 1, .sweep_ms_per_message = 2'000}));
+}
+
 TEST(Waiting, who_waits_is_woken) {
     WrittenHistory h;
     CheckOptions options;
