@@ -36,9 +36,8 @@ bool is_cancelled_copy(sim::Cluster& cluster, const replica::ReplicaHost& host, 
     const replica::ReplicaHost* leader = cluster.leader_of(group);
     if (leader == nullptr) return false;
     const raft::Configuration& members = leader->groups().at(group)->configuration();
-    return std::ranges::none_of(
-        std::array{&record->replicas, &record->target, &members.voters, &members.voters_old, &members.learners},
-        [&](const auto* nodes) { return raft::contains(*nodes, host.self()); });
+    return std::ranges::none_of(std::array{&record->target, &members.voters, &members.voters_old, &members.learners},
+                                [&](const auto* nodes) { return raft::contains(*nodes, host.self()); });
 }
 
 std::string replica_difference(sim::Cluster& cluster, const std::vector<sim::Machine*>& machines) {

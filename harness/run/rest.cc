@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "harness/run/awaited_call.h"
+#include "harness/run/replica_difference.h"
 
 namespace quern::harness {
 
@@ -58,6 +59,17 @@ uint64_t lasting_pings(TestBed& bed, const sim::Machine& from) {
     return pings;
 }
 
+// A voter that has not heard of its removal asks for votes until its copy is erased. Returns what such copies add to
+// this kind of the host's work.
+uint64_t work_of_cancelled_copies(TestBed& bed, const replica::ReplicaHost* host, std::string_view what) {
+    if (host == nullptr || what != "activities of a replica") return 0;
+    OpenWork work;
+    for (const auto& [group, replica] : host->groups()) {
+        if (is_cancelled_copy(bed.cluster(), *host, group)) replica->list_work(work);
+    }
+    return work.amounts().contains(what) ? work.amounts().at(what) : 0;
+}
+
 // Returns the open work of all these nodes, by machine and kind.
 std::map<std::pair<std::string, std::string_view>, uint64_t> open_work(TestBed& bed,
                                                                        const std::vector<sim::Machine*>& machines) {
@@ -69,7 +81,8 @@ std::map<std::pair<std::string, std::string_view>, uint64_t> open_work(TestBed& 
         if (node != nullptr && node->host() != nullptr) node->host()->list_work(work);
         for (const auto& [what, amount] : work.amounts()) {
             const bool only_pings = what == "requests on links" && amount <= lasting_pings(bed, *machine);
-            if (!only_pings) all[{machine->name(), what}] = amount;
+            const bool only_cancelled = amount == work_of_cancelled_copies(bed, node->host(), what);
+            if (!only_pings && !only_cancelled) all[{machine->name(), what}] = amount;
         }
     }
     return all;
