@@ -119,6 +119,30 @@ TEST(SlowMove, a_queue_whose_image_never_arrives_in_time_opens_again) {
     EXPECT_EQ(site.catalogue().find_queue(id)->group, GroupId(1));
 }
 
+// Both balancers once sealed the queue and copied it, which made its pause longer.
+TEST(SecondMove, is_left_to_its_balancer_by_one_that_still_waits_to_clear_up_after_the_first) {
+    Tuning tuning;
+    tuning.closed_copy_time = Duration::seconds(20);  // every janitor finds the copy meanwhile
+    Site site({.storage_nodes = 3, .balancers = 2, .tuning = tuning});
+    ASSERT_TRUE(site.settle());
+    DirectClient mover(site.world, "mover", site.cluster.client_endpoints()[0]);
+    DirectClient user(site.world, "user", site.cluster.client_endpoints()[1]);
+    ASSERT_TRUE(mover.connect() && user.connect());
+    const QueueId id = user.call("orders", wire::CreateQueueRequest{})->queue;
+    const auto is_closed_in = [&](uint32_t group) {
+        return bool(site.cluster.leader_of(GroupId(group))->data(GroupId(group))->state().closed_by(id));
+    };
+    ASSERT_EQ(mover.call("orders", wire::MoveQueueRequest{GroupId(2)})->error.code, ErrorCode::ok);
+    ASSERT_TRUE(site.world.run_until([&] { return !site.catalogue().find_queue(id)->other; }, Duration::seconds(21)));
+    mover.begin("orders", wire::MoveQueueRequest{GroupId(1)});
+    ASSERT_TRUE(site.world.run_until([&] { return is_closed_in(2); }, Duration::seconds(1)));
+    site.cluster.balancer_machines()[0]->kill();
+    const auto send = user.begin("orders", send_request("meanwhile"));
+    EXPECT_FALSE(site.world.run_until([&] { return is_closed_in(1); }, tuning.mover_patience));
+    ASSERT_TRUE(site.world.run_until([&] { return send->done; }, tuning.mover_patience));
+    EXPECT_EQ(send->answer.value().group, GroupId(1));
+}
+
 TEST_F(MovingQueue, bad_orders_get_their_reasons) {
     EXPECT_EQ(move(7).code, ErrorCode::invalid_argument);
     EXPECT_EQ(ask("nothing", wire::MoveQueueRequest{GroupId(2)}).error.code, ErrorCode::queue_does_not_exist);
