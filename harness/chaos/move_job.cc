@@ -22,13 +22,19 @@ void send_backlog(LoadedCluster& cluster, uint32_t count) {
     }
 }
 
-// Returns the longest silence of the load around `act`.
-Duration silence_around(LoadedCluster& cluster, cli::Load& load, Callback<void()> act) {
+// The longest times in which no send was acknowledged, and in which no message came to its end.
+struct Silences {
+    std::vector<Duration> sends;
+    std::vector<Duration> cycles;
+};
+
+void measure_around(LoadedCluster& cluster, cli::Load& load, Silences& silences, Callback<void()> act) {
     load.begin_measuring();
     act();
     cluster.host().run_for(around_a_move);
     load.end_measuring();
-    return load.longest_silence();
+    silences.sends.push_back(load.longest_send_silence());
+    silences.cycles.push_back(load.longest_silence());
 }
 
 // Returns the p99.
@@ -36,7 +42,7 @@ Duration print_silences(const char* what, std::vector<Duration> all) {
     std::ranges::sort(all);
     const auto ms = [](Duration time) { return static_cast<double>(time.ns) / 1e6; };
     const Duration p99 = all[(all.size() * 99 + 99) / 100 - 1];
-    fmt::print("longest silence {}: median {:.1f} ms, p99 {:.1f} ms, most {:.1f} ms, of {}\n", what,
+    fmt::print("longest silence of {}: median {:.1f} ms, p99 {:.1f} ms, most {:.1f} ms, of {}\n", what,
                ms(all[all.size() / 2]), ms(p99), ms(all.back()), all.size());
     return p99;
 }
@@ -52,23 +58,25 @@ void run_move_job(LoadedCluster& cluster, const MoveOptions& options) {
     cli::Load* load = cluster.add_load(std::move(flow));
     if (load == nullptr) return;
     send_backlog(cluster, options.backlog);
-    std::vector<Duration> moving;
-    std::vector<Duration> staying;
+    Silences moving;
+    Silences staying;
     for (uint32_t move = 1; move <= options.moves && cluster.good(); ++move) {
         cluster.host().run_for(old_copy_stays - around_a_move);
-        staying.push_back(silence_around(cluster, *load, [] {}));
+        measure_around(cluster, *load, staying, [] {});
         const std::optional<wire::Response> status = cluster.ask(moved_queue, wire::QueueStatusRequest{});
         if (!status) break;
         const wire::MoveQueueRequest request{GroupId(status->group.value % LoadedCluster::data_groups + 1)};
-        moving.push_back(silence_around(cluster, *load, [&] { cluster.ask(moved_queue, request); }));
+        measure_around(cluster, *load, moving, [&] { cluster.ask(moved_queue, request); });
     }
     cluster.finish();
     if (!cluster.good()) return;
     const uint64_t delayed = cluster.counters(moved_queue).delayed;
     if (delayed != options.backlog)
         cluster.failed(fmt::format("{} of {} waiting messages are left", delayed, options.backlog));
-    print_silences("without a move", std::move(staying));
-    const Duration p99 = print_silences("around a move", std::move(moving));
+    print_silences("sends without a move", std::move(staying.sends));
+    print_silences("sends around a move", std::move(moving.sends));
+    print_silences("cycles without a move", std::move(staying.cycles));
+    const Duration p99 = print_silences("cycles around a move", std::move(moving.cycles));
     if (options.pause_ms_max > 0 && p99 > Duration::milliseconds(options.pause_ms_max)) {
         cluster.failed(fmt::format("moves pause the queue for more than {} ms", options.pause_ms_max));
     }

@@ -228,13 +228,13 @@ void Load::begin_measuring() {
     measuring_ = true;
     measured_ = 0;
     latency_ns_ = Histogram();
-    last_answer_ = env_.clock.now();
-    longest_silence_ = Duration::zero();
+    silence_ = send_silence_ = {env_.clock.now(), Duration::zero()};
 }
 
 void Load::end_measuring() {
     measuring_ = false;
-    longest_silence_ = std::max(longest_silence_, env_.clock.now() - last_answer_);
+    silence_.end(env_.clock.now());
+    send_silence_.end(env_.clock.now());
 }
 
 bool Load::drained() const {
@@ -248,10 +248,12 @@ bool Load::may_send() const {
 }
 
 void Load::note(LoadOperation operation, uint64_t messages, Duration took) {
-    if (!measuring_ || operation != options_.operation) return;
-    measured_ += messages;
+    if (!measuring_) return;
     const Instant now = env_.clock.now();
-    longest_silence_ = std::max(longest_silence_, now - std::exchange(last_answer_, now));
+    if (operation == LoadOperation::send) send_silence_.end(now);
+    if (operation != options_.operation) return;
+    measured_ += messages;
+    silence_.end(now);
     if (took > Duration::zero()) latency_ns_.record(static_cast<uint64_t>(took.ns));
 }
 

@@ -2,8 +2,10 @@
 // loops are closed: each client keeps a fixed number of requests under way.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "system/base/histogram.h"
@@ -48,7 +50,9 @@ public:
 
     uint64_t measured() const { return measured_; }  // counts messages, as the operation defines it
     const Histogram& latency_ns() const { return latency_ns_; }
-    Duration longest_silence() const { return longest_silence_; }  // longest time between two answers
+    // These return the longest time in which no message was counted, and that in which no send was acknowledged.
+    Duration longest_silence() const { return silence_.longest; }
+    Duration longest_send_silence() const { return send_silence_.longest; }
     uint64_t sent() const { return sent_; }
     uint64_t errors() const { return errors_; }
     const Error& last_error() const { return last_error_; }
@@ -59,6 +63,11 @@ public:
 private:
     class Producer;
     class Consumer;
+    struct Silence {
+        Instant since;
+        Duration longest;
+        void end(Instant now) { longest = std::max(longest, now - std::exchange(since, now)); }
+    };
     // If so many messages wait, producers pause until consumers catch up, so that a cycle's queue stays short.
     static constexpr uint64_t backlog_max = 10'000;
 
@@ -80,8 +89,8 @@ private:
     uint64_t errors_ = 0;
     Error last_error_;
     Histogram latency_ns_;
-    Instant last_answer_;
-    Duration longest_silence_;
+    Silence silence_;
+    Silence send_silence_;
     LoadCheck check_;
     std::vector<std::unique_ptr<Producer>> producers_;
     std::vector<std::unique_ptr<Consumer>> consumers_;
