@@ -37,7 +37,8 @@ bool ReadRules::confirmed_by(const Rounds& rounds, const raft::Configuration& me
     return true;
 }
 
-void ReadRules::ends(Who who, uint64_t read, LogIndex index, Term term, const raft::Configuration& members) {
+void ReadRules::ends(Who who, uint64_t read, LogIndex index, Term term, const raft::Configuration& applied,
+                     const raft::Configuration& newest) {
     const auto begun = reads_.find(read);
     if (begun == reads_.end()) return;
     const Read known = begun->second;
@@ -47,12 +48,16 @@ void ReadRules::ends(Who who, uint64_t read, LogIndex index, Term term, const ra
                                          "elsewhere before the read began",
                                          replica_name(who), index.value, known.floor.value));
     }
-    if (confirmed_by({}, members, who.node, known.began)) return;  // a single voter is a majority
+    const auto confirms = [&](const Rounds& rounds) {
+        return confirmed_by(rounds, applied, who.node, known.began) ||
+               confirmed_by(rounds, newest, who.node, known.began);
+    };
+    if (confirms({})) return;  // a single voter is a majority
     // Any term of the leader may have confirmed it. A leader may be deposed between the confirmation and the look at
     // the state, which the read must still see.
     Term confirmed;
     for (const auto& [term_led, rounds] : confirmed_rounds_[{who.group, who.node}]) {
-        if (!confirmed_by(rounds, members, who.node, known.began)) continue;
+        if (!confirms(rounds)) continue;
         if (term_led <= term) return;
         confirmed = term_led;
     }

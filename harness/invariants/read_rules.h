@@ -21,8 +21,10 @@ public:
     // A read begins; entries up to `floor` have been applied by some server. Returns a number for ends().
     uint64_t begins(LogIndex floor);
     // Judges a read that was answered from the state after `index`, whose entry is of `term` (0: there is none).
-    // Unknown numbers are ignored.
-    void ends(Who who, uint64_t read, LogIndex index, Term term, const raft::Configuration& members);
+    // Unknown numbers are ignored. The leader may have begun to change its members after the read was confirmed. So a
+    // majority of those at `index` will do, or one of the newest.
+    void ends(Who who, uint64_t read, LogIndex index, Term term, const raft::Configuration& applied,
+              const raft::Configuration& newest);
 
 private:
     // When each of a leader's rounds first left, and the last round that each peer answered.

@@ -150,8 +150,10 @@ uint64_t ReplicaAuditor::read_begins(GroupId group) {
 void ReplicaAuditor::read_ends(NodeId self, GroupId group, uint64_t read, LogIndex index) {
     if (!cluster_.watching()) return;
     const raft::Raft* raft = cluster_.core(self, group);
+    const raft::Configuration newest = raft != nullptr ? raft->configuration() : raft::Configuration{};
+    const bool changes = raft != nullptr && raft->configuration_index() > index && raft->status().first.prev() <= index;
     reads_.ends({self, group}, read, index, cluster_.rules().term_at(group, index),
-                raft != nullptr ? raft->configuration() : raft::Configuration{});
+                changes ? raft->configuration_at(index) : newest, newest);
 }
 
 void ReplicaAuditor::activity(NodeId self, GroupId, replica::Activity activity, bool on) {

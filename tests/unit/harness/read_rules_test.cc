@@ -15,7 +15,7 @@ protected:
         rules_.answers(who(peer), NodeId(1), Term(term), context);
     }
     void end(uint64_t read, uint64_t index, uint64_t term = 1) {
-        rules_.ends(who(1), read, LogIndex(index), Term(term), members_);
+        rules_.ends(who(1), read, LogIndex(index), Term(term), members_, members_);
     }
     // True if exactly one violation was reported, with these words.
     bool broken(const std::string& words) {
@@ -81,6 +81,18 @@ TEST_F(ReadRulesTest, a_majority_of_both_halves_confirms) {
     read = rules_.begins(LogIndex(5));
     round(1, 2);
     end(read, 5);
+    EXPECT_TRUE(broken("no majority"));
+}
+
+TEST_F(ReadRulesTest, the_members_before_a_change_that_is_not_applied_confirm_and_no_others) {
+    const raft::Configuration newest{{NodeId(1), NodeId(2), NodeId(3), NodeId(4)}, {}, {}};
+    uint64_t read = rules_.begins(LogIndex(5));
+    round(1, 1, 2);
+    rules_.ends(who(1), read, LogIndex(5), Term(1), members_, newest);
+    EXPECT_TRUE(found_.empty()) << found_[0];
+    read = rules_.begins(LogIndex(5));
+    round(1, 2, 4);
+    rules_.ends(who(1), read, LogIndex(5), Term(1), members_, newest);
     EXPECT_TRUE(broken("no majority"));
 }
 
