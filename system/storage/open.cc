@@ -20,6 +20,13 @@ private:
     void on_superblock(Result<PickedSuperblock> picked) {
         if (!picked) return finish(fail(picked.error()));
         picked_ = std::move(*picked);
+        if (!picked_.degraded) return on_repaired({});
+        // A rewrite may have been killed before its sync. The node must not act on what a power loss would take back.
+        repair_superblock(env_, picked_,
+                          [self = shared_from_this()](const Result<void>& done) { self->on_repaired(done); });
+    }
+    void on_repaired(const Result<void>& done) {
+        if (!done) return finish(fail(done.error()));
         if (picked_.wal_began) return read_wal();
         // Format may have been killed before its last sync: no WAL without a superblock.
         env_.disk.sync_directory("", [self = shared_from_this()](const Result<void>& synced) {

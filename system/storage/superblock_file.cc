@@ -111,6 +111,10 @@ private:
     Callback<void(Result<PickedSuperblock>)> done_;
 };
 
+constexpr size_t half_bytes = superblock_copies / 2 * superblock_stride_bytes;
+
+Buffer half_of(const Buffer& file, size_t from) { return from == 0 ? file.slice(0, half_bytes) : file.slice(from); }
+
 class Rewrite : public std::enable_shared_from_this<Rewrite> {
 public:
     Rewrite(Env& env, PickedSuperblock picked, Callback<void(Result<void>)> done) : env_(env), done_(std::move(done)) {
@@ -127,17 +131,13 @@ public:
     }
 
 private:
-    static constexpr size_t half_bytes = superblock_copies / 2 * superblock_stride_bytes;
-
     void write_half(size_t from) {
-        const size_t size = from == 0 ? half_bytes : bytes_.size() - from;
-        file_->write_at_durable(from, bytes_.slice(from, size),
-                                [self = shared_from_this(), from](Result<void> written) {
-                                    if (!written || from != 0) {
-                                        return self->finish(std::move(written));
-                                    }
-                                    self->write_half(half_bytes);
-                                });
+        file_->write_at_durable(from, half_of(bytes_, from), [self = shared_from_this(), from](Result<void> written) {
+            if (!written || from != 0) {
+                return self->finish(std::move(written));
+            }
+            self->write_half(half_bytes);
+        });
     }
     void finish(Result<void> result) {
         file_.reset();
@@ -149,6 +149,42 @@ private:
     Buffer bytes_;
     Callback<void(Result<void>)> done_;
     std::unique_ptr<File> file_;
+};
+
+// Syncs before it writes anything: once all copies agree, no start can tell that they are only in the page cache.
+class Repair : public std::enable_shared_from_this<Repair> {
+public:
+    Repair(const PickedSuperblock& picked, Callback<void(Result<void>)> done)
+        : bytes_(encode_superblock(picked)), done_(std::move(done)) {}
+    void start(Result<std::unique_ptr<File>> file) {
+        if (!file) return finish(fail(file.error()));
+        file_ = std::move(*file);
+        sync();
+    }
+
+private:
+    void sync() {
+        file_->sync([self = shared_from_this()](Result<void> synced) {
+            synced && self->halves_left_ > 0 ? self->write_half() : self->finish(std::move(synced));
+        });
+    }
+    // The second half goes first: a rewrite that was broken off, or a file that was cut short, lacks that one.
+    void write_half() {
+        const size_t from = --halves_left_ * half_bytes;
+        file_->write_at(from, half_of(bytes_, from), [self = shared_from_this()](Result<void> written) {
+            if (written) return self->sync();
+            self->finish(written.error().code == ErrorCode::no_space ? Result<void>() : std::move(written));
+        });
+    }
+    void finish(Result<void> result) {
+        file_.reset();
+        std::exchange(done_, nullptr)(std::move(result));
+    }
+
+    Buffer bytes_;
+    Callback<void(Result<void>)> done_;
+    std::unique_ptr<File> file_;
+    size_t halves_left_ = 2;
 };
 
 }  // namespace
@@ -163,6 +199,13 @@ void read_superblock_file(Env& env, Callback<void(Result<PickedSuperblock>)> don
 
 void rewrite_superblock(Env& env, const PickedSuperblock& picked, Callback<void(Result<void>)> done) {
     std::make_shared<Rewrite>(env, picked, std::move(done))->start();
+}
+
+void repair_superblock(Env& env, const PickedSuperblock& picked, Callback<void(Result<void>)> done) {
+    env.disk.open(superblock_path, OpenMode::existing,
+                  [repair = std::make_shared<Repair>(picked, std::move(done))](Result<std::unique_ptr<File>> file) {
+                      repair->start(std::move(file));
+                  });
 }
 
 }  // namespace quern::storage

@@ -14,5 +14,8 @@ void read_superblock_file(Env& env, Callback<void(Result<PickedSuperblock>)> don
 // Writes `picked` with the next sequence, one half of the copies after the other, so
 // that a quorum of one version is whole at every moment.
 void rewrite_superblock(Env& env, const PickedSuperblock& picked, Callback<void(Result<void>)> done);
+// Makes the file durable, and then all copies equal to `picked`, unless the disk is full. The sequence stays, so the
+// good copies do not change.
+void repair_superblock(Env& env, const PickedSuperblock& picked, Callback<void(Result<void>)> done);
 
 }  // namespace quern::storage

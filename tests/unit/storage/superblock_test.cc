@@ -156,6 +156,64 @@ TEST(Format, a_new_identity_is_whole_or_not_there_whenever_power_fails) {
     }
 }
 
+// A founder once erased group 0 on the word of the page cache, and was a founder again after a power loss. The start
+// in between is killed as well, at each of its steps.
+TEST(Format, a_new_identity_that_a_start_has_seen_outlasts_a_power_loss) {
+    for (uint64_t change = 1; change <= 8; ++change) {
+        MemWorld world;
+        ASSERT_TRUE(world.format().has_value());
+        ASSERT_TRUE(world.open().has_value());
+        world.forget();
+        world.disk.crash_at = world.disk.changes + 1;
+        NodeStorage::set_identity(world.env, NodeId(7), false, [](const Result<void>&) { ADD_FAILURE(); });
+        world.run();
+        world.forget();
+        world.disk.kill();
+        world.disk.crash_at = world.disk.changes + change;
+        ASSERT_FALSE(world.open().has_value());
+        world.forget();
+        world.disk.kill();
+        ASSERT_FALSE(world.open().value()->superblock().founder);
+        world.forget();
+        world.disk.crash_losing_all();
+        EXPECT_FALSE(world.open().value()->superblock().founder) << change;
+    }
+}
+
+TEST(Format, a_full_disk_leaves_the_copies_as_they_are_and_the_node_starts) {
+    MemWorld world;
+    ASSERT_TRUE(world.format().has_value());
+    ASSERT_TRUE(world.open().has_value());
+    world.forget();
+    world.disk.inode("superblock").bytes.resize(superblock_quorum * superblock_stride_bytes);
+    world.disk.capacity_bytes = world.disk.used_bytes();
+    EXPECT_TRUE(world.open().has_value());
+}
+
+TEST(Format, a_start_mends_the_copies_whenever_power_fails) {
+    bool started = false;
+    for (uint64_t change = 1; !started; ++change) {
+        ASSERT_LT(change, 50u);
+        for (uint64_t seed = 0; seed < 10; ++seed) {
+            MemWorld world;
+            ASSERT_TRUE(world.format().has_value());
+            ASSERT_TRUE(world.open().has_value());
+            world.forget();
+            for (size_t copy = superblock_quorum; copy < superblock_copies; ++copy) {
+                world.disk.flip("superblock", copy * superblock_stride_bytes + 30);
+            }
+            world.disk.crash_at = world.disk.changes + change;
+            started = world.open().has_value();
+            world.forget();
+            Prng random(seed);
+            world.disk.crash(random);
+            const auto picked = pick_superblock(world.disk.inode("superblock").bytes);
+            ASSERT_TRUE(picked.has_value()) << change << " " << seed;
+            EXPECT_FALSE(started && picked->degraded);
+        }
+    }
+}
+
 TEST(Format, a_new_identity_does_not_forget_that_the_wal_began) {
     MemWorld world;
     ASSERT_TRUE(world.format().has_value());
