@@ -96,6 +96,13 @@ bool GroupBodies::current_full(uint64_t bytes) const {
 
 void GroupBodies::seal_current() {
     Segment& current = segments_.at(current_);
+    // A start believes the footer without reading the records, so they have to reach the disk first.
+    if (std::exchange(current.dirty, false)) {
+        return current.file->sync(guard_.wrap([this, held = current.file](Result<void> done) {
+            if (!done) return give_up(Error(ErrorCode::io_failed, done.error().detail));
+            current_ == 0 ? open_segment() : seal_current();  // it may have been dropped meanwhile
+        }));
+    }
     Buffer footer = encode_body_footer(current.tag, current.bytes, current.lines);
     const uint64_t size = footer.size();
     // A footer that cannot be read back would go unnoticed, since a start then reads the whole file instead. To

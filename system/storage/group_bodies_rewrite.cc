@@ -89,8 +89,13 @@ void GroupBodies::rewrite_step(const std::shared_ptr<Rewrite>& rewrite) {
         job.items.push_back({line.body, rewrite->bytes.slice(from, line.body.size_bytes)});
     }
     job.done = [this, rewrite](const Result<void>& written) {
-        if (!written) return rewrite_end(rewrite, written);
-        rewrite_step(rewrite);
+        if (written) return rewrite_step(rewrite);
+        // The segment goes when its last body does. Those that have moved must be durable by then.
+        sync([this, rewrite, written](const Result<void>& synced) {
+            const bool ours = rewriting_ == rewrite->number;
+            const bool all_dead = ours && segments_.at(rewriting_).live_bytes == 0;
+            rewrite_end(rewrite, all_dead ? synced : written);
+        });
     };
     push(std::move(job));
 }
