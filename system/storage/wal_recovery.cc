@@ -221,7 +221,10 @@ void WalRecovery::without_segment(const Error& why) {
     env_.disk.remove(segment_new_path(fresh_.number), [](const Result<void>&) {});
     recovered_.used.back().file->sync([self = shared_from_this()](Result<void> synced) {
         if (!synced) return self->finish(fail(synced.error()));
-        self->finish(std::move(self->recovered_));
+        // The start that made this segment may have been killed before its name was durable.
+        self->env_.disk.sync_directory(wal_folder, [self](Result<void> named) {
+            named ? self->finish(std::move(self->recovered_)) : self->finish(fail(named.error()));
+        });
     });
 }
 

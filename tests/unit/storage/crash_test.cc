@@ -84,6 +84,31 @@ TEST(Crash, what_recovery_shows_of_a_new_segment_is_durable) {
     EXPECT_EQ(group.faulty_from, LogIndex(0));
 }
 
+// The same if the start before was killed, too, and this one has no room for a segment of its own.
+TEST(Crash, what_recovery_shows_on_a_full_disk_is_durable) {
+    bool started = false;
+    for (uint64_t change = 1; !started; ++change) {
+        ASSERT_LT(change, 50u);
+        SCOPED_TRACE(change);
+        MemWorld world;
+        world.options.reserve_segments = 0;
+        ASSERT_TRUE(world.format().has_value());
+        auto node = *world.open();
+        ASSERT_TRUE(world.commit(*node, {create_group(1), entries(1, 1, 1, {"a"})}).has_value());
+        world.disk.crash_at = world.disk.changes + 1;
+        EXPECT_FALSE(world.commit(*node, {entries(1, 2, 1, {"b"})}).has_value());
+        node.reset();
+        world.forget();
+        world.disk.kill();
+        world.disk.crash_at = world.disk.changes + change;
+        started = world.open().has_value();
+        world.forget();
+        world.disk.kill();
+        world.disk.capacity_bytes = 0;
+        shown_for_good(world, "1@1:a 2@1:b");
+    }
+}
+
 // Seed 19919 of a campaign: a bit had flipped in the free space behind the last batch, or in the batch itself. The
 // node took that for proof that the batch was on disk and acknowledged its entries. A power loss then removed them.
 TEST(Crash, what_recovery_shows_is_durable_though_bits_have_rotted) {
