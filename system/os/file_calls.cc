@@ -49,6 +49,14 @@ struct Position {
     }
 };
 
+// Linux keeps the pages that it could not write, and calls them clean. The next process would read them, sync them
+// without an error, and rely on them. So they leave the cache, and it reads what the disk has.
+Failure failed_sync(int file, const char* what) {
+    const int number = errno;
+    ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
+    return posix_failure(number, what);
+}
+
 }  // namespace
 
 Result<void> write_all(int file, uint64_t offset_bytes, Parts parts, Durability durability) {
@@ -68,7 +76,7 @@ Result<void> write_all(int file, uint64_t offset_bytes, Parts parts, Durability 
                 sync_after = true;
                 continue;
             }
-            return posix_failure(errno, "write");
+            return flags != 0 ? failed_sync(file, "write") : posix_failure(errno, "write");
         }
         if (wrote == 0) return fail(ErrorCode::io_failed, "write: the kernel took no bytes");
         position.advance(parts, static_cast<size_t>(wrote));
@@ -101,7 +109,7 @@ bool read_cached(int file, uint64_t offset_bytes, std::span<uint8_t> into) {
 
 Result<void> sync_data(int file) {
     // A failed sync is never tried again: the kernel may have dropped the pages, and would then report success.
-    if (::fdatasync(file) != 0) return posix_failure(errno, "sync");
+    if (::fdatasync(file) != 0) return failed_sync(file, "sync");
     return {};
 }
 
