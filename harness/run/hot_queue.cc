@@ -95,7 +95,9 @@ std::string HotQueue::spread_and_gather(Administrator& administrator) {
     if (plan.seed % 4 == 2) {
         if (!allow_parts(administrator, 1)) return "the attributes of the hot queue cannot be set";
         supervisor_.wait(Duration::seconds(5));  // the parts that close are not empty
-        mood_.receives = true;
+        mood_.sends = false;
+        supervisor_.wait(Duration::seconds(11));  // nor are they two rounds later, when the planner tries to end them
+        mood_.sends = mood_.receives = true;
         if (!await(gathers_within, gathered)) return "the busy queue keeps more parts than it may have";
     }
     mood_.receives = true;
