@@ -48,14 +48,28 @@ bool GroupBodies::holds(const BodyRef& body) { return unwritten_.contains(body) 
 void GroupBodies::append(std::vector<Item> items, Callback<void(Result<void>)> written) {
     Job job;
     job.number = ++appends_;
+    std::vector<BodyRef> repaired;
     for (Item& item : items) {
         QUERN_ASSERT(item.bytes.size() == item.body.size_bytes);
+        if (missing_.contains(item.body)) repaired.push_back(item.body);
         if (item.bytes.empty() || is_written(item.body)) continue;
         unwritten_[item.body] = {item.bytes, job.number};
         job.items.push_back(std::move(item));
     }
-    job.done = std::move(written);
+    job.done = [this, repaired = std::move(repaired), written = std::move(written)](Result<void> done) mutable {
+        done && !repaired.empty() ? settle_repair(std::move(repaired), std::move(written)) : written(std::move(done));
+    };
     push(std::move(job));
+}
+
+// A peer may erase its copy as soon as nothing is missing here.
+void GroupBodies::settle_repair(std::vector<BodyRef> bodies, Callback<void(Result<void>)> done) {
+    sync([this, bodies = std::move(bodies), done = std::move(done)](Result<void> synced) mutable {
+        for (const BodyRef& body : bodies) {
+            if (synced && is_written(body)) missing_.erase(body);
+        }
+        done(std::move(synced));
+    });
 }
 
 void GroupBodies::sync(Callback<void(Result<void>)> done) {
@@ -77,6 +91,7 @@ void GroupBodies::run_next() {
     if (busy_ || jobs_.empty()) return;
     busy_ = true;
     const Job& job = jobs_.front();
+    if (failed_) return give_up(Error(ErrorCode::io_failed, "an earlier write or sync failed"));
     if (job.is_sync) return sync_next();
     if (job.items.empty()) return finish_job({});
     if (current_ != 0 && (current_full(job.bytes) || seal_early())) return seal_current();
@@ -155,6 +170,7 @@ void GroupBodies::write_job() {
         chain.append(Buffer::zeros(round_up(item.bytes.size(), body_align_bytes) - item.bytes.size()));
     }
     const uint64_t size = chain.size();
+    current.dirty = true;  // also if the disk is full: whole records may stay
     current.file->write_at(current.bytes, std::move(chain),
                            guard_.wrap([this, units = std::move(units), size, held = current.file](Result<void> done) {
                                on_written(units, size, std::move(done));
@@ -167,7 +183,6 @@ void GroupBodies::on_written(const std::vector<uint32_t>& units, uint64_t bytes,
     if (current_ != 0) {
         Segment& current = segments_.at(current_);
         current.bytes += bytes;
-        current.dirty = true;
         for (size_t i = 0; i < units.size(); ++i) {
             current.lines.push_back({job.items[i].body, units[i]});
             settle_item(job, job.items[i], units[i]);
@@ -187,7 +202,6 @@ void GroupBodies::settle_item(const Job& job, const Item& item, uint32_t unit) {
         *old = slot;
     } else {
         if (unwritten_.erase(body) == 0 || !index_.insert(slot)) return;
-        missing_.erase(body);
     }
     segments_.at(current_).live_bytes += body_record_bytes(body.size_bytes);
 }
@@ -223,7 +237,7 @@ void GroupBodies::give_up(Error error) {
     }
     if (error.code != ErrorCode::no_space || job.is_sync) {
         error = Error(ErrorCode::io_failed, "storing bodies failed: " + error.detail);
-        listener_.on_bodies_failed(error);
+        if (!std::exchange(failed_, true)) listener_.on_bodies_failed(error);
     }
     finish_job(fail(std::move(error)));
 }
@@ -266,6 +280,7 @@ void GroupBodies::read(const BodyRef& body, Callback<void(Result<Buffer>)> done)
 void GroupBodies::forget_damaged(const BodyRef& body, uint32_t tag) {
     const BodySlot* slot = index_.find(body);
     if (slot == nullptr || segments_.at(slot->segment).tag != tag) return;  // moved meanwhile
+    segments_.at(slot->segment).rotten = true;
     drop(body);
     missing_.insert(body);
 }
@@ -293,9 +308,10 @@ void GroupBodies::release(const BodySlot& slot) {
 void GroupBodies::after_release(uint32_t number) {
     if (number == current_) return retire_current();
     const auto it = segments_.find(number);
-    if (it == segments_.end() || number == rewriting_) return;
+    if (it == segments_.end() || number == rewriting_ || failed_) return;
     if (it->second.live_bytes <= (PLANTED(body_segment_freed_alive) ? it->second.bytes / 4 : 0)) {
         env_.disk.remove(body_path(id_.group, number), [](const Result<void>&) {});
+        if (it->second.rotten) folder_dirty_ = true;  // if it came back, it would undo the repair
         segments_.erase(it);
     } else if (wants_rewrite()) {
         listener_.on_rewrite_wanted(id_.group);

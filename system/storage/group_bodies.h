@@ -1,7 +1,8 @@
 // The stored bodies of one group: appended to segment files, found through an index in memory.
 //
 // Appends and syncs run one after another in the order of the calls. A body can be read as soon as append() was called.
-// Segments without live bodies are removed; those that are mostly garbage are rewritten when BodyStore says so.
+// Segments without live bodies are removed; those that are mostly garbage or have damage are rewritten when BodyStore
+// says so.
 #pragma once
 
 #include <deque>
@@ -49,7 +50,8 @@ public:
         return it == unwritten_.end() ? nullptr : &it->second.bytes;
     }
     const std::set<BodyRef>& missing() const { return missing_; }
-    // Bodies that are written already are skipped. `written` runs when all are handed to the system.
+    // Bodies that are written already are skipped. `written` runs when all are handed to the system. If one of them was
+    // missing, it runs when they are durable; the body is missing until then.
     void append(std::vector<Item> items, Callback<void(Result<void>)> written);
     // Makes everything durable that was appended before. It is so when `done` runs.
     void sync(Callback<void(Result<void>)> done);
@@ -83,6 +85,7 @@ private:
         bool sealed = false;
         bool dirty = false;           // written since the last sync
         bool unfit = false;           // has damaged bodies: cannot be rewritten
+        bool rotten = false;          // names a body that was found damaged: a start would prefer that to its repair
         std::vector<BodyLine> lines;  // for the footer, until sealed
     };
     struct Job {
@@ -99,6 +102,7 @@ private:
     };
     struct Rewrite;
 
+    void settle_repair(std::vector<BodyRef> bodies, Callback<void(Result<void>)> done);
     void push(Job job);
     void run_next();
     void open_segment();
@@ -135,6 +139,7 @@ private:
     std::deque<Job> jobs_;
     bool busy_ = false;
     bool folder_dirty_ = false;
+    bool failed_ = false;  // for good: nobody knows what is durable, so no job succeeds and no segment goes
     // Bodies that should be here, but were damaged. A damaged record does not say which body it held, and its segment
     // may be gone. So while `damaged_` is true, any body that is not found may be a damaged one, until retain() names
     // the live ones.

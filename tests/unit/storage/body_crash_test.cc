@@ -41,6 +41,17 @@ public:
         world.options.payload_cache_bytes = 0;
         node_ = world.open().value();
     }
+    bool sync() {
+        bool good = false;
+        node_->sync_bodies(GroupId(1), [&](const Result<void>& done) { good = done.has_value(); });
+        world.run();
+        return good;
+    }
+    bool lacks_bodies() const { return !node_->missing_bodies(GroupId(1)).empty(); }
+    std::string first_file() const {
+        const std::vector<std::string> paths = world.disk.paths();
+        return *std::ranges::find_if(paths, [](const auto& path) { return path.starts_with("bodies/"); });
+    }
     bool can_read(uint64_t index) {
         bool good = false;
         node_->read_bodies(GroupId(1), {ref(index)}, UserId{}, [&](std::vector<Result<Buffer>> read) {
@@ -88,6 +99,52 @@ TEST(BodyCrash, a_rewrite_that_the_full_disk_ends_keeps_what_it_has_moved) {
         node.world.disk.capacity_bytes = UINT64_MAX;
         node.lose_power(seed);
         ASSERT_TRUE(node.can_read(1)) << "seed " << seed;
+    }
+}
+
+// A rewrite removes its source on the word of such a sync.
+TEST(BodyCrash, after_a_failed_sync_none_succeeds_and_no_segment_goes) {
+    HundredBodies node;
+    for (uint64_t i = 1; i <= node.count; ++i) node.store(i);
+    const std::string first = node.first_file();
+    ASSERT_TRUE(node.sync());
+    node.drop(node.count);
+    node.store(node.count);
+    node.world.disk.fail_next_sync = true;
+    ASSERT_FALSE(node.sync());
+    EXPECT_FALSE(node.sync());
+    for (uint64_t i = 1; i <= node.count; ++i) node.drop(i);
+    node.world.run();
+    EXPECT_TRUE(node.world.disk.exists(first));
+}
+
+// It may have left whole records, which a start prefers to their later copies.
+TEST(BodyCrash, what_a_write_to_a_full_disk_has_left_is_synced) {
+    HundredBodies node;
+    node.store(1);
+    ASSERT_TRUE(node.sync());
+    node.world.disk.capacity_bytes = node.world.disk.used_bytes();
+    node.store(2);
+    const uint64_t changes = node.world.disk.changes;
+    ASSERT_TRUE(node.sync());
+    EXPECT_EQ(node.world.disk.changes, changes + 1);
+}
+
+// A move may erase the peer's copy as soon as this replica lacks nothing. And the footer of the damaged segment once
+// won at the next start, which threw the good copy away.
+TEST(BodyCrash, a_repair_is_durable_when_the_body_is_no_longer_missing) {
+    for (uint64_t seed = 0; seed < 20; ++seed) {
+        HundredBodies node;
+        for (uint64_t i = 1; i <= node.count; ++i) node.store(i);
+        node.take_snapshot();
+        node.world.disk.flip(node.first_file(), body_header_bytes + body_record_header_bytes);
+        node.lose_power(seed);
+        ASSERT_FALSE(node.can_read(1));
+        ASSERT_TRUE(node.lacks_bodies());
+        node.store(1);
+        ASSERT_FALSE(node.lacks_bodies());
+        node.lose_power(seed);
+        for (uint64_t i = 1; i <= node.count; ++i) ASSERT_TRUE(node.can_read(i)) << "seed " << seed << ", body " << i;
     }
 }
 
