@@ -15,12 +15,11 @@ QueueMove::QueueMove(const Context& context, QueueMoveOwner& owner, QueueId queu
 
 void QueueMove::drive() {
     drives_ = true;
-    only_looks_ = false;
+    only_clears_ = false;
     if (state_ == State::idle || state_ == State::resting) read();
 }
 
 void QueueMove::watch() {
-    if (state_ == State::resting) only_looks_ = true;
     if (state_ == State::idle || state_ == State::resting) return read();
     // The other group may be down for long, and the queue is open meanwhile.
     if (state_ == State::clearing && record_.state == metadata::QueueStateKind::active) owner_.on_open(record_.id);
@@ -64,7 +63,7 @@ void QueueMove::on_catalogue_reply(Result<GroupReply> result) {
     }
     if (record == nullptr || record->id != record_.id) return pause();
     // Another balancer may have cleared up after the move that this one was driving, and begun the next.
-    if (std::exchange(only_looks_, false) && record->move) drives_ = false;
+    if (record->move && std::exchange(only_clears_, false)) drives_ = false;
     if (record->move != record_.move || record->home != record_.home) {
         if (record->move) refusal_ = {};
         changed_ = now();
@@ -184,6 +183,7 @@ void QueueMove::opened(const Error& error, const Answer&) {
     if (error.code != ErrorCode::ok) return pause();
     if (!drives_ || !record_.other) return owner_.on_end(record_.id);
     if (!done_at_) done_at_ = now();
+    only_clears_ = true;
     owner_.on_open(record_.id);
     rest_or_clear();
 }

@@ -63,7 +63,7 @@ private:
     OwnedTimer timer_;
     State state_ = State::idle;
     bool drives_ = false;
-    bool only_looks_ = false;  // a request has ended the rest, and nobody has asked to drive since
+    bool only_clears_ = false;  // the queue has opened, and nobody has asked to drive since
     metadata::QueueRecord record_;
     CatalogueVersion as_of_;  // the record was the newest at this version
     Instant changed_;         // when the record was first seen at its present step
