@@ -59,15 +59,19 @@ uint64_t lasting_pings(TestBed& bed, const sim::Machine& from) {
     return pings;
 }
 
-// A voter that has not heard of its removal asks for votes until its copy is erased. Returns what such copies add to
-// this kind of the host's work.
+// A voter that has not heard of its removal stays in the joint configuration, and asks for votes until its copy is
+// erased. Returns what that adds to this kind of the host's work, which is a sum of masks.
 uint64_t work_of_cancelled_copies(TestBed& bed, const replica::ReplicaHost* host, std::string_view what) {
     if (host == nullptr || what != "activities of a replica") return 0;
-    OpenWork work;
+    const auto bit_of = [](replica::Activity activity) { return uint64_t{1} << static_cast<unsigned>(activity); };
+    const uint64_t allowed = bit_of(replica::Activity::electing) | bit_of(replica::Activity::joint);
+    uint64_t sum = 0;
     for (const auto& [group, replica] : host->groups()) {
+        OpenWork work;
         if (is_cancelled_copy(bed.cluster(), *host, group)) replica->list_work(work);
+        if (work.amounts().contains(what)) sum += work.amounts().at(what) & allowed;
     }
-    return work.amounts().contains(what) ? work.amounts().at(what) : 0;
+    return sum;
 }
 
 // Returns the open work of all these nodes, by machine and kind.
