@@ -10,6 +10,21 @@
 
 namespace quern::storage {
 
+namespace {
+
+// Overwrites the trailer, if the file has one, so that a start reads the records themselves. After an error the file is
+// as good as before.
+void void_footer(const std::shared_ptr<File>& file, uint32_t tag, uint64_t bytes, Callback<void()> done) {
+    const uint64_t at = bytes - body_trailer_bytes;
+    file->read_at(at, body_trailer_bytes, [=, done = std::move(done)](const Result<Buffer>& trailer) mutable {
+        if (!trailer || !decode_body_trailer(trailer->span(), tag, bytes)) return done();
+        file->write_at(at, Buffer::zeros(body_trailer_bytes),
+                       [file, done = std::move(done)](const Result<void>&) mutable { done(); });
+    });
+}
+
+}  // namespace
+
 GroupBodies::GroupBodies(Env& env, const BodySegmentId& id, uint64_t segment_bytes, Listener& listener)
     : env_(env),
       id_(id),
@@ -62,8 +77,20 @@ void GroupBodies::append(std::vector<Item> items, Callback<void(Result<void>)> w
     push(std::move(job));
 }
 
-// A peer may erase its copy as soon as nothing is missing here.
+// A peer may erase its copy as soon as nothing is missing here. So the new copy has to be durable, and no footer may
+// name the damaged one.
 void GroupBodies::settle_repair(std::vector<BodyRef> bodies, Callback<void(Result<void>)> done) {
+    for (const auto& [number, segment] : segments_) {
+        if (!segment.rotten || !segment.sealed) continue;
+        auto voided = [this, id = number, bodies = std::move(bodies), done = std::move(done)]() mutable {
+            if (const auto it = segments_.find(id); it != segments_.end()) {
+                it->second.rotten = false;
+                it->second.dirty = true;
+            }
+            settle_repair(std::move(bodies), std::move(done));
+        };
+        return void_footer(segment.file, segment.tag, segment.bytes, guard_.wrap(std::move(voided)));
+    }
     sync([this, bodies = std::move(bodies), done = std::move(done)](Result<void> synced) mutable {
         for (const BodyRef& body : bodies) {
             if (synced && is_written(body)) missing_.erase(body);
@@ -111,6 +138,12 @@ bool GroupBodies::current_full(uint64_t bytes) const {
 
 void GroupBodies::seal_current() {
     Segment& current = segments_.at(current_);
+    if (current.rotten) {  // it gets no footer
+        current.sealed = true;
+        current.lines = {};
+        after_release(std::exchange(current_, 0));
+        return open_segment();
+    }
     // A start believes the footer without reading the records, so they have to reach the disk first.
     if (std::exchange(current.dirty, false)) {
         return current.file->sync(guard_.wrap([this, held = current.file](Result<void> done) {
@@ -349,7 +382,9 @@ void GroupBodies::retain(const BodyRef& after, const BodyRef& through, const std
     for (auto at = unwritten_.upper_bound(after); at != unwritten_.end() && at->first <= through;) {
         at = std::binary_search(live.begin(), live.end(), at->first) ? std::next(at) : unwritten_.erase(at);
     }
-    missing_.erase(missing_.upper_bound(after), missing_.upper_bound(through));
+    for (auto at = missing_.upper_bound(after); at != missing_.end() && *at <= through;) {
+        at = std::binary_search(live.begin(), live.end(), *at) ? std::next(at) : missing_.erase(at);
+    }
     for (const BodyRef& body : live) {
         const bool named = body.size_bytes > 0 && body > after && body <= through;
         if (named && !holds(body)) missing_.insert(body);

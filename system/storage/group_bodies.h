@@ -1,8 +1,8 @@
 // The stored bodies of one group: appended to segment files, found through an index in memory.
 //
 // Appends and syncs run one after another in the order of the calls. A body can be read as soon as append() was called.
-// Segments without live bodies are removed; those that are mostly garbage or have damage are rewritten when BodyStore
-// says so.
+// Segments without live bodies are removed; those that are mostly garbage are rewritten when BodyStore says so. One
+// whose damaged body was repaired loses its footer.
 #pragma once
 
 #include <deque>

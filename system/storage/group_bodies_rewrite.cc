@@ -22,7 +22,7 @@ std::optional<uint32_t> GroupBodies::rewrite_candidate() const {
     uint64_t best_live = 0;
     for (const auto& [number, segment] : segments_) {
         if (!segment.sealed || segment.unfit || number == current_) continue;
-        if (segment.live_bytes * 2 >= segment.bytes && !segment.rotten) continue;
+        if (segment.live_bytes * 2 >= segment.bytes) continue;
         if (!best || segment.live_bytes < best_live) {
             best = number;
             best_live = segment.live_bytes;

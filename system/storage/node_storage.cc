@@ -148,7 +148,7 @@ void NodeStorage::store_bodies(GroupId group, std::vector<std::pair<BodyRef, Buf
         bytes += content.size();
         items.push_back({body, std::move(content)});
     }
-    // Appends end in their order.
+    // Appends are written in their order. Only the sync of a repair may end later.
     bodies_.of(group).append(std::move(items), [first_failure, done = std::move(done)](Result<void> written) mutable {
         done(*first_failure ? std::move(written) : std::move(*first_failure));
     });

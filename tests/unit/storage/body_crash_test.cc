@@ -31,8 +31,9 @@ public:
         for (uint64_t i = 1; i <= count; ++i) live.push_back(ref(i));
         node_->carry_over(GroupId(1), std::move(live), [](const Result<void>& done) { EXPECT_TRUE(done); });
         world.run();
-        EXPECT_TRUE(world.commit(*node_, {snapshot_at(1, count)}));
+        forget_log(count);
     }
+    void forget_log(uint64_t through) { EXPECT_TRUE(world.commit(*node_, {snapshot_at(1, through)})); }
     void lose_power(uint64_t seed) {
         node_.reset();
         world.forget();
@@ -135,17 +136,33 @@ TEST(BodyCrash, what_a_write_to_a_full_disk_has_left_is_synced) {
 TEST(BodyCrash, a_repair_is_durable_when_the_body_is_no_longer_missing) {
     for (uint64_t seed = 0; seed < 20; ++seed) {
         HundredBodies node;
-        for (uint64_t i = 1; i <= node.count; ++i) node.store(i);
-        node.take_snapshot();
+        const bool sealed = seed % 2 == 0;  // else the segment fills after the repair
+        for (uint64_t i = 1; i <= (sealed ? node.count : 4); ++i) node.store(i);
+        ASSERT_TRUE(node.sync());
         node.world.disk.flip(node.first_file(), body_header_bytes + body_record_header_bytes);
-        node.lose_power(seed);
+        node.forget_log(sealed ? node.count : 4);
         ASSERT_FALSE(node.can_read(1));
         ASSERT_TRUE(node.lacks_bodies());
         node.store(1);
         ASSERT_FALSE(node.lacks_bodies());
+        for (uint64_t i = 5; i <= node.count && !sealed; ++i) node.store(i);
+        if (!sealed) node.take_snapshot();
         node.lose_power(seed);
         for (uint64_t i = 1; i <= node.count; ++i) ASSERT_TRUE(node.can_read(i)) << "seed " << seed << ", body " << i;
     }
+}
+
+// With one replica there is no other copy, so the segment has to stay.
+TEST(BodyCrash, a_body_that_could_not_be_read_once_is_back_after_a_restart) {
+    HundredBodies node;
+    for (uint64_t i = 1; i <= node.count; ++i) node.store(i);
+    node.take_snapshot();
+    node.world.disk.unreadable = {{node.first_file(), 0}};
+    ASSERT_FALSE(node.can_read(1));
+    node.world.disk.unreadable = {};
+    node.world.run_for(Duration::seconds(1));
+    node.lose_power(1);
+    EXPECT_TRUE(node.can_read(1));
 }
 
 }  // namespace
