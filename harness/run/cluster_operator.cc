@@ -111,7 +111,10 @@ bool ClusterOperator::runs(const metadata::NodeRecord& node) {
 // True if so few nodes have memory for the group's messages that it cannot get its voters, and the planner says so.
 bool ClusterOperator::waits_for_room(const metadata::GroupRecord& group, int64_t voters) {
     const replica::ReplicaHost* leader = bed_.cluster().leader_of(group.id);
-    if (group.id == metadata_group || leader == nullptr || !group.target.empty()) return false;
+    if (group.id == metadata_group || leader == nullptr) return false;
+    // A target with a node that is not active any more has to be changed, which takes room as a new one does.
+    const auto is_active = [this](NodeId node) { return catalogue()->find_node(node)->state == NodeStateKind::active; };
+    if (!group.target.empty() && std::ranges::all_of(group.target, is_active)) return false;
     const uint64_t messages = leader->data(group.id)->state().messages();
     const auto has_room = [&](const metadata::NodeRecord& node) {
         if (node.state != NodeStateKind::active || !runs(node)) return false;
