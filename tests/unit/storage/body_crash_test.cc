@@ -57,6 +57,7 @@ public:
         bool good = false;
         node_->read_bodies(GroupId(1), {ref(index)}, UserId{}, [&](std::vector<Result<Buffer>> read) {
             good = read.at(0) && read[0]->text() == content(index);
+            world.disk.unreadable.clear();  // the disk fails one read only
         });
         world.run();
         return good;
@@ -159,8 +160,8 @@ TEST(BodyCrash, a_body_that_could_not_be_read_once_is_back_after_a_restart) {
     node.take_snapshot();
     node.world.disk.unreadable = {{node.first_file(), 0}};
     ASSERT_FALSE(node.can_read(1));
-    node.world.disk.unreadable = {};
     node.world.run_for(Duration::seconds(1));
+    ASSERT_TRUE(node.sync());  // or the power loss might bring a removed segment back
     node.lose_power(1);
     EXPECT_TRUE(node.can_read(1));
 }
