@@ -25,6 +25,10 @@
       "the name of a snapshot file is not synced") \
     X(bodies_not_synced, "storage", \
       "bodies that were carried over are not synced before the log is cut") \
+    X(footer_before_records, "storage", \
+      "a file of bodies gets its footer before its records are synced") \
+    X(rewritten_bodies_not_synced, "storage", \
+      "a file of bodies is removed before the copies of its live bodies are synced") \
     X(empty_body_file_stays, "storage", \
       "a file of bodies stays for ever if its first write found the disk full") \
     X(body_segment_freed_alive, "storage", \

@@ -19,6 +19,8 @@ public:
     }
 
 private:
+    using Found = GroupBodies::Found;
+
     void next_file() {
         for (; next_ < names_.size(); ++next_) {
             GroupId group;
@@ -72,21 +74,24 @@ private:
                            std::optional<std::vector<BodyLine>> lines;
                            if (footer) lines = decode_body_footer(footer->span(), body_tag(self->id_));
                            if (!lines) return self->scan();
-                           self->add(*lines, false);
+                           self->add(*lines, Found::sound);
                        });
     }
     void scan() {
         read_whole(store_.env_, file_, size_, [self = shared_from_this()](Result<WholeFile> file) {
             if (!file) return self->finish(fail(file.error()));
             const BodyScan found = scan_body_segment(file->bytes.span(), body_tag(self->id_));
-            self->add(found.lines, found.damaged);
+            // The log has all bodies of a group without a snapshot.
+            const bool needed = self->store_.groups_.at(self->id_.group).snapshot_index != LogIndex{};
+            if (file->unreadable_end != 0 && needed) return self->add(found.lines, Found::unreadable);
+            self->add(found.lines, found.damaged ? Found::damaged : Found::sound);
         });
     }
-    void add(const std::vector<BodyLine>& lines, bool damaged) {
-        if (lines.empty() && !damaged) {
+    void add(const std::vector<BodyLine>& lines, Found found) {
+        if (lines.empty() && found == Found::sound) {
             unused_.push_back(path());
         } else {
-            store_.of(id_.group).add_recovered(id_.number, file_, size_, lines, damaged);
+            store_.of(id_.group).add_recovered(id_.number, file_, size_, lines, found);
         }
         file_.reset();
         ++next_;

@@ -10,21 +10,6 @@
 
 namespace quern::storage {
 
-namespace {
-
-// Overwrites the trailer, if the file has one, so that a start reads the records themselves. After an error the file is
-// as good as before.
-void void_footer(const std::shared_ptr<File>& file, uint32_t tag, uint64_t bytes, Callback<void()> done) {
-    const uint64_t at = bytes - body_trailer_bytes;
-    file->read_at(at, body_trailer_bytes, [=, done = std::move(done)](const Result<Buffer>& trailer) mutable {
-        if (!trailer || !decode_body_trailer(trailer->span(), tag, bytes)) return done();
-        file->write_at(at, Buffer::zeros(body_trailer_bytes),
-                       [file, done = std::move(done)](const Result<void>&) mutable { done(); });
-    });
-}
-
-}  // namespace
-
 GroupBodies::GroupBodies(Env& env, const BodySegmentId& id, uint64_t segment_bytes, Listener& listener)
     : env_(env),
       id_(id),
@@ -33,10 +18,10 @@ GroupBodies::GroupBodies(Env& env, const BodySegmentId& id, uint64_t segment_byt
       index_(env.tuning.body_index_chunk_slots) {}
 
 void GroupBodies::add_recovered(uint64_t number, std::shared_ptr<File> file, uint64_t bytes,
-                                const std::vector<BodyLine>& lines, bool damaged) {
+                                const std::vector<BodyLine>& lines, Found found) {
     const auto n = static_cast<uint32_t>(number);
     next_number_ = std::max(next_number_, n + 1);
-    damaged_ = damaged_ || damaged;
+    damaged_ = damaged_ || found != Found::sound;
     Segment& segment = segments_[n];
     BodySegmentId id = id_;
     id.number = number;
@@ -45,17 +30,35 @@ void GroupBodies::add_recovered(uint64_t number, std::shared_ptr<File> file, uin
     segment.bytes = bytes;
     segment.sealed = true;
     segment.dirty = true;  // a killed process may have left it in the page cache alone
+    segment.unread = found == Found::unreadable;
     for (const BodyLine& line : lines) {
         const BodySlot slot{line.body.index.value, line.body.offset_bytes, line.body.size_bytes, n, line.unit};
-        if (index_.insert(slot)) segment.live_bytes += body_record_bytes(slot.size_bytes);
+        if (!index_.insert(slot)) {
+            BodySlot& other = *index_.find(line.body);
+            if (other.segment > n) continue;
+            release(std::exchange(other, slot));
+            copies_unsynced_ = true;
+        }
+        segment.live_bytes += body_record_bytes(slot.size_bytes);
     }
 }
 
 void GroupBodies::finish_recovery() {
     folder_dirty_ = !segments_.empty();
+    if (!copies_unsynced_) return release_all();
+    sync([this](const Result<void>&) {  // after an error no segment goes
+        copies_unsynced_ = false;
+        release_all();
+    });
+}
+
+void GroupBodies::release_all() {
     std::vector<uint32_t> numbers;
-    for (const auto& [number, segment] : segments_) numbers.push_back(number);
+    for (const auto& [number, segment] : segments_) {
+        if (segment.live_bytes == 0 || number == current_) numbers.push_back(number);
+    }
     for (const uint32_t number : numbers) after_release(number);
+    if (wants_rewrite()) listener_.on_rewrite_wanted(id_.group);
 }
 
 bool GroupBodies::holds(const BodyRef& body) { return unwritten_.contains(body) || is_written(body); }
@@ -77,26 +80,18 @@ void GroupBodies::append(std::vector<Item> items, Callback<void(Result<void>)> w
     push(std::move(job));
 }
 
-// A peer may erase its copy as soon as nothing is missing here. So the new copy has to be durable, and no footer may
-// name the damaged one.
+// A peer may erase its copy as soon as nothing is missing here. So the new copy has to be durable first.
 void GroupBodies::settle_repair(std::vector<BodyRef> bodies, Callback<void(Result<void>)> done) {
-    for (const auto& [number, segment] : segments_) {
-        if (!segment.rotten || !segment.sealed) continue;
-        auto voided = [this, id = number, bodies = std::move(bodies), done = std::move(done)]() mutable {
-            if (const auto it = segments_.find(id); it != segments_.end()) {
-                it->second.rotten = false;
-                it->second.dirty = true;
-            }
-            settle_repair(std::move(bodies), std::move(done));
-        };
-        return void_footer(segment.file, segment.tag, segment.bytes, guard_.wrap(std::move(voided)));
-    }
     sync([this, bodies = std::move(bodies), done = std::move(done)](Result<void> synced) mutable {
         for (const BodyRef& body : bodies) {
-            if (synced && is_written(body)) missing_.erase(body);
+            if (synced && is_written(body)) no_longer_missing(body);
         }
         done(std::move(synced));
     });
+}
+
+void GroupBodies::no_longer_missing(const BodyRef& body) {
+    if (missing_.erase(body) > 0 && missing_.empty()) release_all();
 }
 
 void GroupBodies::sync(Callback<void(Result<void>)> done) {
@@ -138,14 +133,8 @@ bool GroupBodies::current_full(uint64_t bytes) const {
 
 void GroupBodies::seal_current() {
     Segment& current = segments_.at(current_);
-    if (current.rotten) {  // it gets no footer
-        current.sealed = true;
-        current.lines = {};
-        after_release(std::exchange(current_, 0));
-        return open_segment();
-    }
     // A start believes the footer without reading the records, so they have to reach the disk first.
-    if (std::exchange(current.dirty, false)) {
+    if (std::exchange(current.dirty, false) && !PLANTED(footer_before_records)) {
         return current.file->sync(guard_.wrap([this, held = current.file](Result<void> done) {
             if (!done) return give_up(Error(ErrorCode::io_failed, done.error().detail));
             current_ == 0 ? open_segment() : seal_current();  // it may have been dropped meanwhile
@@ -313,14 +302,18 @@ void GroupBodies::read(const BodyRef& body, Callback<void(Result<Buffer>)> done)
 void GroupBodies::forget_damaged(const BodyRef& body, uint32_t tag) {
     const BodySlot* slot = index_.find(body);
     if (slot == nullptr || segments_.at(slot->segment).tag != tag) return;  // moved meanwhile
-    segments_.at(slot->segment).rotten = true;
-    drop(body);
+    segments_.at(slot->segment).unread = true;
     missing_.insert(body);
+    unindex(body);
 }
 
 void GroupBodies::drop(const BodyRef& body) {
     unwritten_.erase(body);
-    missing_.erase(body);
+    unindex(body);
+    no_longer_missing(body);
+}
+
+void GroupBodies::unindex(const BodyRef& body) {
     const BodySlot* slot = index_.find(body);
     if (slot == nullptr) return;
     const uint32_t number = slot->segment;
@@ -338,13 +331,16 @@ void GroupBodies::release(const BodySlot& slot) {
     live -= bytes;
 }
 
+bool GroupBodies::must_stay(const Segment& segment) const {
+    return failed_ || copies_unsynced_ || (segment.unread && (damaged_ || !missing_.empty()));
+}
+
 void GroupBodies::after_release(uint32_t number) {
     if (number == current_) return retire_current();
     const auto it = segments_.find(number);
-    if (it == segments_.end() || number == rewriting_ || failed_) return;
+    if (it == segments_.end() || number == rewriting_ || must_stay(it->second)) return;
     if (it->second.live_bytes <= (PLANTED(body_segment_freed_alive) ? it->second.bytes / 4 : 0)) {
         env_.disk.remove(body_path(id_.group, number), [](const Result<void>&) {});
-        if (it->second.rotten) folder_dirty_ = true;  // if it came back, it would undo the repair
         segments_.erase(it);
     } else if (wants_rewrite()) {
         listener_.on_rewrite_wanted(id_.group);
@@ -371,14 +367,11 @@ void GroupBodies::drop_all() {
 
 void GroupBodies::retain(const BodyRef& after, const BodyRef& through, const std::vector<BodyRef>& live) {
     QUERN_ASSERT(std::is_sorted(live.begin(), live.end()));
-    std::set<uint32_t> touched;
     index_.filter(after, through, [&](const BodySlot& slot) {
         if (std::binary_search(live.begin(), live.end(), slot.body())) return true;
         release(slot);
-        touched.insert(slot.segment);
         return false;
     });
-    for (const uint32_t number : touched) after_release(number);
     for (auto at = unwritten_.upper_bound(after); at != unwritten_.end() && at->first <= through;) {
         at = std::binary_search(live.begin(), live.end(), at->first) ? std::next(at) : unwritten_.erase(at);
     }
@@ -390,6 +383,7 @@ void GroupBodies::retain(const BodyRef& after, const BodyRef& through, const std
         if (named && !holds(body)) missing_.insert(body);
     }
     damaged_ = false;
+    release_all();
 }
 
 uint64_t GroupBodies::file_bytes() const {

@@ -1,8 +1,7 @@
 // The stored bodies of one group: appended to segment files, found through an index in memory.
 //
 // Appends and syncs run one after another in the order of the calls. A body can be read as soon as append() was called.
-// Segments without live bodies are removed; those that are mostly garbage are rewritten when BodyStore says so. One
-// whose damaged body was repaired loses its footer.
+// Segments without live bodies are removed; those that are mostly garbage are rewritten when BodyStore says so.
 #pragma once
 
 #include <deque>
@@ -36,9 +35,11 @@ public:
 
     GroupBodies(Env& env, const BodySegmentId& id, uint64_t segment_bytes, Listener& listener);
 
-    // Adds a segment that recovery found, and what it holds. A body that is found twice is kept once.
+    enum class Found : uint8_t { sound, damaged, unreadable };
+    // Adds a segment that recovery found, and what it holds. Of two copies of a body the newer one counts, since it may
+    // be the repair of the other.
     void add_recovered(uint64_t number, std::shared_ptr<File> file, uint64_t bytes, const std::vector<BodyLine>& lines,
-                       bool damaged);
+                       Found found);
     void finish_recovery();
 
     // True if the body can be read here. Its write may still fail, unless is_written() is true as well.
@@ -85,7 +86,7 @@ private:
         bool sealed = false;
         bool dirty = false;           // written since the last sync
         bool unfit = false;           // has damaged bodies: cannot be rewritten
-        bool rotten = false;          // names a body that was found damaged: a start would prefer that to its repair
+        bool unread = false;          // a read failed here, so it may hold the only copy of a missing body
         std::vector<BodyLine> lines;  // for the footer, until sealed
     };
     struct Job {
@@ -118,7 +119,11 @@ private:
     void on_synced(Result<void> done);
     void finish_job(Result<void> result);
     void forget_damaged(const BodyRef& body, uint32_t tag);
+    void no_longer_missing(const BodyRef& body);
+    void unindex(const BodyRef& body);
     void release(const BodySlot& slot);
+    void release_all();
+    bool must_stay(const Segment& segment) const;
     void after_release(uint32_t number);
     void retire_current();
     std::optional<uint32_t> rewrite_candidate() const;
@@ -139,7 +144,8 @@ private:
     std::deque<Job> jobs_;
     bool busy_ = false;
     bool folder_dirty_ = false;
-    bool failed_ = false;  // for good: nobody knows what is durable, so no job succeeds and no segment goes
+    bool copies_unsynced_ = false;  // a start has preferred copies that a killed process may have left unsynced
+    bool failed_ = false;           // for good: nobody knows what is durable, so no job succeeds and no segment goes
     // Bodies that should be here, but were damaged. A damaged record does not say which body it held, and its segment
     // may be gone. So while `damaged_` is true, any body that is not found may be a damaged one, until retain() names
     // the live ones.

@@ -21,7 +21,7 @@ std::optional<uint32_t> GroupBodies::rewrite_candidate() const {
     std::optional<uint32_t> best;
     uint64_t best_live = 0;
     for (const auto& [number, segment] : segments_) {
-        if (!segment.sealed || segment.unfit || number == current_) continue;
+        if (!segment.sealed || segment.unfit || must_stay(segment) || number == current_) continue;
         if (segment.live_bytes * 2 >= segment.bytes) continue;
         if (!best || segment.live_bytes < best_live) {
             best = number;
@@ -44,7 +44,7 @@ void GroupBodies::retire_current() {
     after_release(std::exchange(current_, 0));
 }
 
-bool GroupBodies::wants_rewrite() const { return rewriting_ == 0 && !failed_ && rewrite_candidate().has_value(); }
+bool GroupBodies::wants_rewrite() const { return rewriting_ == 0 && rewrite_candidate().has_value(); }
 
 void GroupBodies::rewrite(Callback<void()> done) {
     const auto candidate = rewrite_candidate();
@@ -70,6 +70,7 @@ void GroupBodies::rewrite_read(const std::shared_ptr<Rewrite>& rewrite, Result<W
 // Copies what lives in the next part of the segment. Where nothing does, the job is empty and only ends the turn.
 void GroupBodies::rewrite_step(const std::shared_ptr<Rewrite>& rewrite) {
     if (rewrite->scanned_bytes == rewrite->bytes.size()) {
+        if (PLANTED(rewritten_bodies_not_synced)) return rewrite_end(rewrite, {});
         return sync([this, rewrite](const Result<void>& synced) { rewrite_end(rewrite, synced); });
     }
     const uint64_t step_bytes = std::min(env_.tuning.rewrite_step_bytes, segment_bytes_);

@@ -1,77 +1,9 @@
 // Cuts the power while bodies are on their way into a segment. What the node still has of them elsewhere must not go
 // on the word of such a segment.
-#include <gtest/gtest.h>
-
-#include "tests/unit/storage/mem_world.h"
+#include "tests/unit/storage/hundred_bodies.h"
 
 namespace quern::test {
 namespace {
-
-using namespace storage;
-
-// A node whose log has a hundred entries with a body each.
-class HundredBodies {
-public:
-    static constexpr uint64_t count = 100;
-
-    HundredBodies() {
-        EXPECT_TRUE(world.format());
-        node_ = world.open().value();
-        EXPECT_TRUE(world.commit(*node_, {create_group(1)}));
-        for (uint64_t i = 1; i <= count; ++i) EXPECT_TRUE(world.commit(*node_, {entries(1, i, 1, {content(i)})}));
-    }
-    void store(uint64_t index) {
-        node_->store_body(GroupId(1), ref(index), Buffer::copy_of(content(index)), [](const Result<void>&) {});
-        world.run();
-    }
-    void drop(uint64_t index) { node_->drop_body(GroupId(1), ref(index)); }
-    // Carries all bodies over, and lets the log go.
-    void take_snapshot() {
-        std::vector<BodyRef> live;
-        for (uint64_t i = 1; i <= count; ++i) live.push_back(ref(i));
-        node_->carry_over(GroupId(1), std::move(live), [](const Result<void>& done) { EXPECT_TRUE(done); });
-        world.run();
-        forget_log(count);
-    }
-    void forget_log(uint64_t through) { EXPECT_TRUE(world.commit(*node_, {snapshot_at(1, through)})); }
-    void lose_power(uint64_t seed) {
-        node_.reset();
-        world.forget();
-        Prng random(seed);
-        world.disk.crash(random);
-        world.options.payload_cache_bytes = 0;
-        node_ = world.open().value();
-    }
-    bool sync() {
-        bool good = false;
-        node_->sync_bodies(GroupId(1), [&](const Result<void>& done) { good = done.has_value(); });
-        world.run();
-        return good;
-    }
-    bool lacks_bodies() const { return !node_->missing_bodies(GroupId(1)).empty(); }
-    std::string first_file() const {
-        const std::vector<std::string> paths = world.disk.paths();
-        return *std::ranges::find_if(paths, [](const auto& path) { return path.starts_with("bodies/"); });
-    }
-    bool can_read(uint64_t index) {
-        bool good = false;
-        node_->read_bodies(GroupId(1), {ref(index)}, UserId{}, [&](std::vector<Result<Buffer>> read) {
-            good = read.at(0) && read[0]->text() == content(index);
-            world.disk.unreadable.clear();  // the disk fails one read only
-        });
-        world.run();
-        return good;
-    }
-
-    MemWorld world;
-
-private:
-    static constexpr uint32_t size_bytes = 1'000;
-    static std::string content(uint64_t index) { return std::string(size_bytes, static_cast<char>('a' + index % 26)); }
-    static BodyRef ref(uint64_t index) { return {LogIndex(index), 0, size_bytes}; }
-
-    std::unique_ptr<NodeStorage> node_;
-};
 
 // A start believes a footer without reading the records. The footer once reached the disk before them, and the next
 // snapshot took them for carried over.
@@ -120,7 +52,7 @@ TEST(BodyCrash, after_a_failed_sync_none_succeeds_and_no_segment_goes) {
     EXPECT_TRUE(node.world.disk.exists(first));
 }
 
-// It may have left whole records, which a start prefers to their later copies.
+// It may have left whole records, which the next start would find.
 TEST(BodyCrash, what_a_write_to_a_full_disk_has_left_is_synced) {
     HundredBodies node;
     node.store(1);
@@ -132,37 +64,67 @@ TEST(BodyCrash, what_a_write_to_a_full_disk_has_left_is_synced) {
     EXPECT_EQ(node.world.disk.changes, changes + 1);
 }
 
-// A move may erase the peer's copy as soon as this replica lacks nothing. And the footer of the damaged segment once
-// won at the next start, which threw the good copy away.
-TEST(BodyCrash, a_repair_is_durable_when_the_body_is_no_longer_missing) {
-    for (uint64_t seed = 0; seed < 20; ++seed) {
+// The start finds two copies of the body, and the newer one may be in the page cache alone.
+TEST(BodyCrash, a_kill_during_a_rewrite_and_then_a_power_loss_take_no_body) {
+    for (uint64_t seed = 0; seed < 60; ++seed) {
         HundredBodies node;
-        const bool sealed = seed % 2 == 0;  // else the segment fills after the repair
-        for (uint64_t i = 1; i <= (sealed ? node.count : 4); ++i) node.store(i);
-        ASSERT_TRUE(node.sync());
-        node.world.disk.flip(node.first_file(), body_header_bytes + body_record_header_bytes);
-        node.forget_log(sealed ? node.count : 4);
-        ASSERT_FALSE(node.can_read(1));
-        ASSERT_TRUE(node.lacks_bodies());
-        node.store(1);
-        ASSERT_FALSE(node.lacks_bodies());
-        for (uint64_t i = 5; i <= node.count && !sealed; ++i) node.store(i);
-        if (!sealed) node.take_snapshot();
+        node.take_snapshot();
+        node.world.run_for(Duration::seconds(2));
+        node.world.disk.crash_at = node.world.disk.changes + seed % 6;
+        for (uint64_t i = 2; i <= node.count; ++i) node.drop(i);
+        node.world.run();
+        node.restart();
+        node.retain({1});
         node.lose_power(seed);
-        for (uint64_t i = 1; i <= node.count; ++i) ASSERT_TRUE(node.can_read(i)) << "seed " << seed << ", body " << i;
+        ASSERT_TRUE(node.can_read(1)) << "seed " << seed;
     }
 }
 
-// With one replica there is no other copy, so the segment has to stay.
-TEST(BodyCrash, a_body_that_could_not_be_read_once_is_back_after_a_restart) {
+TEST(BodyCrash, a_failed_sync_before_a_footer_is_final) {
     HundredBodies node;
-    for (uint64_t i = 1; i <= node.count; ++i) node.store(i);
+    node.world.disk.fail_next_sync = true;
+    for (uint64_t i = 1; i <= 20; ++i) node.store(i);
+    ASSERT_FALSE(node.world.disk.fail_next_sync) << "the first segment is full";
+    EXPECT_FALSE(node.sync());
+}
+
+TEST(BodyCrash, all_bodies_may_be_dropped_at_each_step_of_a_seal) {
+    for (int turns = 0; turns < 10; ++turns) {
+        HundredBodies node;
+        for (uint64_t i = 1; i <= 15; ++i) node.store(i);  // the next one does not fit
+        node.after_turns(turns, [&] { node.drop_all(); });
+        node.store(16);
+        EXPECT_TRUE(node.sync()) << turns;
+    }
+}
+
+TEST(BodyCrash, a_segment_goes_whenever_its_last_body_dies_in_a_rewrite_on_a_full_disk) {
+    for (int turns = 0; turns < 40; ++turns) {
+        HundredBodies node;
+        node.take_snapshot();
+        node.world.run_for(Duration::seconds(2));
+        const std::string first = node.first_file();
+        node.world.disk.capacity_bytes = node.world.disk.used_bytes() + 1'500;  // room for one body
+        for (uint64_t i = 2; i < node.count; ++i) node.drop(i);
+        node.after_turns(turns, [&] { node.drop(node.count); });
+        node.world.run();
+        ASSERT_FALSE(node.world.disk.exists(first)) << turns;
+    }
+}
+
+TEST(BodyCrash, a_rewrite_that_the_full_disk_ended_is_tried_again_when_more_has_died) {
+    HundredBodies node;
     node.take_snapshot();
-    node.world.disk.unreadable = {{node.first_file(), 0}};
-    ASSERT_FALSE(node.can_read(1));
-    node.world.run_for(Duration::seconds(1));
-    ASSERT_TRUE(node.sync());  // or the power loss might bring a removed segment back
-    node.lose_power(1);
+    node.world.run_for(Duration::seconds(2));
+    const std::string first = node.first_file();
+    node.world.disk.capacity_bytes = node.world.disk.used_bytes();
+    for (uint64_t i = 3; i <= node.count; ++i) node.drop(i);
+    node.world.run();
+    ASSERT_TRUE(node.world.disk.exists(first));
+    node.world.disk.capacity_bytes = UINT64_MAX;
+    node.drop(2);
+    node.world.run();
+    EXPECT_FALSE(node.world.disk.exists(first));
     EXPECT_TRUE(node.can_read(1));
 }
 

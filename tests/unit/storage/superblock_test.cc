@@ -190,6 +190,18 @@ TEST(Format, a_full_disk_leaves_the_copies_as_they_are_and_the_node_starts) {
     EXPECT_TRUE(world.open().has_value());
 }
 
+TEST(Format, a_start_fails_if_it_cannot_sync_copies_that_differ) {
+    MemWorld world;
+    ASSERT_TRUE(world.format().has_value());
+    ASSERT_TRUE(world.open().has_value());
+    world.forget();
+    world.disk.flip("superblock", 30);
+    world.disk.fail_next_sync = true;
+    const auto opened = world.open();
+    ASSERT_FALSE(opened.has_value());
+    EXPECT_EQ(opened.error().code, ErrorCode::io_failed);
+}
+
 TEST(Format, a_start_mends_the_copies_whenever_power_fails) {
     bool started = false;
     for (uint64_t change = 1; !started; ++change) {
