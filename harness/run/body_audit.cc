@@ -2,10 +2,28 @@
 
 #include <fmt/format.h>
 
+#include "harness/invariants/durable_bodies.h"
 #include "harness/run/turn_steps.h"
 #include "system/base/checksum.h"
 
 namespace quern::harness {
+
+namespace {
+
+// Returns a live body of the entries up to `snapshot` for which `wanted` is true.
+template <typename Wanted>
+std::optional<BodyRef> find_live_body(replica::ReplicaHost& host, GroupId group, LogIndex snapshot, Wanted wanted) {
+    constexpr size_t at_once = 1024;
+    const auto state = host.groups().at(group)->machine().freeze();
+    for (auto bodies = state->next_bodies(at_once); !bodies.empty(); bodies = state->next_bodies(at_once)) {
+        for (const BodyRef& body : bodies) {
+            if (body.size_bytes > 0 && body.index <= snapshot && wanted(body)) return body;
+        }
+    }
+    return std::nullopt;
+}
+
+}  // namespace
 
 void BodyAudit::restored(NodeId self, GroupId group, LogIndex index) {
     if (group != metadata_group) due_[{self, group}] = {index, cluster_.rules().last(group)};
@@ -28,16 +46,45 @@ void BodyAudit::left_out(NodeId sender, GroupId group, const BodyRef& body) {
 }
 
 void BodyAudit::applied(NodeId self, GroupId group, LogIndex index) {
+    const uint64_t steps = turn_steps;  // the audit is not the node's work
+    due_.contains({self, group}) ? check_loaded(self, group, index) : check_disk(self, group);
+    turn_steps = steps;
+}
+
+void BodyAudit::check_disk(NodeId self, GroupId group) {
+    if (cluster_.core(self, group) == nullptr || cluster_.has_lost_disk(self)) return;
+    const sim::Platter& platter = cluster_.machine(self).disk().platter();
+    const DurableBodies files(platter, group);
+    if (files.settled()) return;
+    if (const std::string path = files.early_footer(); !path.empty()) {
+        return cluster_.found("R17", fmt::format("{} has written the footer of {} before its records are durable",
+                                                 replica_name(self, group), path));
+    }
+    cluster_.disk(self).look();
+    const DurableLog::Group* log = cluster_.disk(self).find(group);
+    if (log == nullptr) return;
+    const std::pair now(log->snapshot, platter.directory_point());
+    if (std::exchange(read_at_[{self, group}], now) == now) return;
+    replica::ReplicaHost& host = *cluster_.host(self);
+    const storage::NodeStorage& storage = *host.node_storage();
+    const std::set<BodyRef> safe = files.safe();
+    const auto at_risk = find_live_body(host, group, log->snapshot, [&](const BodyRef& body) {
+        return !safe.contains(body) && storage.stores_body(group, body) &&
+               !storage.missing_bodies(group).contains(body);
+    });
+    if (!at_risk) return;
+    cluster_.found("R17", fmt::format("{} has the snapshot {}, but a power cut could take a live body of the entry {}",
+                                      replica_name(self, group), log->snapshot.value, at_risk->index.value));
+}
+
+void BodyAudit::check_loaded(NodeId self, GroupId group, LogIndex index) {
     const auto due = due_.find({self, group});
-    if (due == due_.end()) return;
     // After a crash the replica may be back in front of a snapshot that it had not finished installing.
     const bool given_up = index <= due->second.snapshot;
     replica::ReplicaHost* host = cluster_.host(self);
     if (!given_up && (index < due->second.from || cluster_.core(self, group) == nullptr)) return;
-    const uint64_t steps = turn_steps;  // the audit is not the node's work
     if (!given_up && !(damaged_ && damaged_(self))) check(*host, group, due->second.snapshot);
     if (!given_up) check_cache(*host, group, due->second.snapshot);
-    turn_steps = steps;
     due_.erase(due);
 }
 
@@ -51,18 +98,12 @@ void BodyAudit::check_cache(replica::ReplicaHost& host, GroupId group, LogIndex 
 }
 
 void BodyAudit::check(replica::ReplicaHost& host, GroupId group, LogIndex snapshot) {
-    constexpr size_t at_once = 1024;
-    const auto state = host.groups().at(group)->machine().freeze();
-    for (auto bodies = state->next_bodies(at_once); !bodies.empty(); bodies = state->next_bodies(at_once)) {
-        for (const BodyRef& body : bodies) {
-            if (body.size_bytes == 0 || body.index > snapshot || host.node_storage()->stores_body(group, body))
-                continue;
-            if (never_had_.contains({host.self(), group, body})) continue;
-            return cluster_.found("R17",
-                                  fmt::format("{} has the snapshot {}, but not a live body of the entry {}",
-                                              replica_name(host.self(), group), snapshot.value, body.index.value));
-        }
-    }
+    const auto lost = find_live_body(host, group, snapshot, [&](const BodyRef& body) {
+        return !host.node_storage()->stores_body(group, body) && !never_had_.contains({host.self(), group, body});
+    });
+    if (!lost) return;
+    cluster_.found("R17", fmt::format("{} has the snapshot {}, but not a live body of the entry {}",
+                                      replica_name(host.self(), group), snapshot.value, lost->index.value));
 }
 
 }  // namespace quern::harness

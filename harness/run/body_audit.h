@@ -8,6 +8,9 @@
 // The snapshot is sent all the same, or else one bad sector would stop the whole group. That excuses the replicas which
 // had no copy of their own; L18 demands that they get one.
 //
+// A power cut at the wrong instant is rare. So the audit also looks at the disk after each entry, as if one came then:
+// the stored bodies of the snapshot that the log names must survive it, and no footer may name records that might not.
+//
 // R15: what such a replica has cached up to the snapshot's index is what was committed there. Reads of bodies ask the
 // cache first, but a client would see wrong bytes only if this replica came to lead before they are evicted.
 #pragma once
@@ -32,12 +35,16 @@ private:
         LogIndex snapshot;
         LogIndex from;
     };
+    void check_loaded(NodeId self, GroupId group, LogIndex index);
+    void check_disk(NodeId self, GroupId group);
     void check_cache(replica::ReplicaHost& host, GroupId group, LogIndex snapshot);
     void check(replica::ReplicaHost& host, GroupId group, LogIndex snapshot);
 
     AuditedCluster& cluster_;
     Callback<bool(NodeId)> damaged_;
     std::map<std::pair<NodeId, GroupId>, Due> due_;
+    // The snapshot and the point of the disk's names when its bodies were last read. Nothing else takes one away.
+    std::map<std::pair<NodeId, GroupId>, std::pair<LogIndex, uint64_t>> read_at_;
     std::set<std::tuple<NodeId, GroupId, BodyRef>> never_had_;  // when a sender of a snapshot had lost them
 };
 

@@ -1,0 +1,38 @@
+// Reads from a simulated disk which of a group's stored bodies survive every power cut that could come now. Damage
+// that lies over the bytes does not count. It shares storage's format of records, but not its notion of what is durable.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/world/platter.h"
+#include "system/base/body_ref.h"
+
+namespace quern::harness {
+
+class DurableBodies {
+public:
+    // The platter must not change while this object lives.
+    DurableBodies(const sim::Platter& platter, GroupId group);
+
+    // True if a power cut could not change any of the group's files.
+    bool settled() const;
+    // Returns a file that has a footer although its records are not durable; empty if there is none. A start would
+    // believe that footer.
+    std::string early_footer() const;
+    // Reads all files, so it is slow.
+    std::set<BodyRef> safe() const;
+
+private:
+    struct File {
+        std::string path;
+        sim::InodeRef inode;
+        bool name_is_durable = false;
+    };
+
+    const sim::Platter& platter_;
+    std::vector<File> files_;  // without those whose removal has begun, since it may be durable at any time
+};
+
+}  // namespace quern::harness
