@@ -34,14 +34,15 @@ void Raft::on_timeout_now(const Message& request) {
     if (willing) start_election(true);
 }
 
-// Steps down, since our removal is committed, and tells a voter that has the whole log to campaign.
+// Steps down, since our removal is committed, and tells the voter that is furthest to campaign. Under load none
+// has acknowledged the whole log, but what was sent to it arrives first.
 void Raft::resign_in_favour() {
+    const Progress* best = nullptr;
     for (const Progress& peer : peers_) {
-        if (peer.match != log_.last() || peer.recovering) continue;
-        if (!contains(configuration().voters, peer.id)) continue;
-        out_.messages.push_back(make(MessageKind::timeout_now, peer.id));
-        break;
+        if (peer.recovering || !contains(configuration().voters, peer.id)) continue;
+        if (best == nullptr || peer.match > best->match) best = &peer;
     }
+    if (best != nullptr) out_.messages.push_back(make(MessageKind::timeout_now, best->id));
     become_follower(hard_.term, NodeId{});
 }
 

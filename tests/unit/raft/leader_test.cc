@@ -45,6 +45,19 @@ TEST_F(Leader, batches_proposals_of_one_turn) {
     EXPECT_EQ(cluster.node(one).unwritten.size(), 1u);
 }
 
+// The group once waited for an election timeout, since no follower had acknowledged the last entry.
+TEST_F(Leader, that_removes_itself_under_load_has_a_successor_at_once) {
+    ASSERT_TRUE(cluster.raft(one).propose_configuration({ids({2, 3}), {}, {}}, cluster.now()).has_value());
+    for (int step = 0; cluster.raft(one).role() == Role::leader; ++step) {
+        ASSERT_LT(step, 100);
+        ASSERT_TRUE(cluster.propose(one, "x").has_value());
+        for (const NodeId id : cluster.all()) cluster.persist_all(id);
+        cluster.deliver(0);
+    }
+    cluster.settle();
+    EXPECT_GT(cluster.leader(), one);
+}
+
 // Payloads are shared and never copied, since the leader's bandwidth is the bottleneck (thesis 10.2).
 TEST_F(Leader, shares_payloads) {
     const Buffer payload = Buffer::copy_of("payload");
