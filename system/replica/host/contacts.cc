@@ -44,8 +44,10 @@ void Contacts::add_known(const metadata::NodeRecord& own) {
 }
 
 void Contacts::ask_again() {
+    if (env_.clock.now() < ask_again_from_) return;
+    ask_again_from_ = env_.clock.now() + env_.tuning.join_answer_timeout;
     for (const Contact& contact : contacts_) {
-        if (contact.link->up() && !contact.asking) ask(*contact.link);
+        if (contact.link->up() && contact.ours && !contact.asking) ask(*contact.link);
     }
 }
 
@@ -55,7 +57,8 @@ Contacts::Contact& Contacts::contact_of(const link::Link& link) {
 
 void Contacts::on_link_up(link::Link& link, const wire::HelloReply& server) {
     Contact& contact = contact_of(link);
-    if (server.cluster == cluster_) {
+    contact.ours = server.cluster == cluster_;
+    if (contact.ours) {
         contact.node = server.node;
         return ask(link);
     }

@@ -20,6 +20,7 @@ public:
         std::unique_ptr<link::Link> link;
         bool founder = false;  // it is in the configured list
         NodeId node{};         // who answers there; 0: nobody, or a node without an id
+        bool ours = false;     // its last greeting named this cluster
         bool answered = false;
         bool asking = false;             // a question is under way
         std::optional<Error> failure{};  // of the last attempt to ask it
@@ -35,6 +36,7 @@ public:
     // Dials all nodes that were named in answers, except those at this node's own address.
     void add_known(const metadata::NodeRecord& own);
     // Asks everybody once more. That finds nodes that have joined since, and connections whose other end is gone.
+    // Each answer lists all nodes, so calls within Tuning::join_answer_timeout of the last round do nothing.
     void ask_again();
 
     const std::vector<Contact>& all() const { return contacts_; }
@@ -68,6 +70,7 @@ private:
     uint32_t level_ = metadata::fixed_level;
     std::unique_ptr<link::Acceptor> acceptor_;
     std::vector<std::unique_ptr<link::FrameConnection>> askers_;
+    Instant ask_again_from_;
     OwnedTimer timer_;
     LifeGuard guard_;
 };
