@@ -5,11 +5,10 @@
 namespace quern::daemon {
 
 int status_after(const Error& error, Phase phase) {
-    // Removal shares its codes with other errors, so only the words tell it apart. The second ones are the catalogue's,
-    // to a node that was removed before it learned its id.
-    for (const char* words : {" was removed from the cluster", " was removed, and never comes back"}) {
-        if (error.detail.find(words) != std::string::npos) return status_removed;
-    }
+    // Removal shares its codes with other errors, so only the words tell it apart. The second code is the catalogue's,
+    // to a node that was removed before it learned its id. Under other codes the words may be a stranger's.
+    const bool proved = error.code == ErrorCode::data_foreign || error.code == ErrorCode::invalid_argument;
+    if (proved && error.detail.find(" was removed from the cluster") != std::string::npos) return status_removed;
     switch (error.code) {
         case ErrorCode::data_foreign:
         case ErrorCode::data_version_unknown: return status_hopeless;

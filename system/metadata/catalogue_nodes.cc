@@ -12,8 +12,8 @@ namespace {
 
 Error was_removed(NodeId node) {
     return Error(ErrorCode::invalid_argument,
-                 fmt::format("node {} was removed, and never comes back: empty its data directory and name a "
-                             "running node in `join`",
+                 fmt::format("node {} was removed from the cluster, and never comes back: empty its data directory "
+                             "and name a running node in `join`",
                              node.value));
 }
 

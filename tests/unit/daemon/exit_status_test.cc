@@ -14,8 +14,10 @@ bool restarts(const Error& error, Phase phase) { return is_worth_a_restart({stat
 TEST(ExitStatus, only_a_removal_counts_as_one) {
     EXPECT_EQ(status_after(replica::was_removed(NodeId(4)), Phase::running), status_removed);
     EXPECT_EQ(status_after(replica::has_another_disk(NodeId(4)), Phase::running), status_hopeless);
-    const Error refused_join(ErrorCode::invalid_argument, "node 4 was removed, and never comes back: empty its disk");
+    const Error refused_join(ErrorCode::invalid_argument, "node 4 was removed from the cluster, and never comes back");
     EXPECT_EQ(status_after(refused_join, Phase::starting), status_removed);
+    const Error strangers_words(ErrorCode::unauthenticated, replica::was_removed(NodeId(4)).detail);
+    EXPECT_EQ(status_after(strangers_words, Phase::starting), status_hopeless);
 }
 
 TEST(ExitStatus, a_child_is_started_again_only_if_that_may_help) {

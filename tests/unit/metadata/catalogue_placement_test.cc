@@ -106,6 +106,8 @@ TEST_F(Placement, removal_is_final_and_needs_an_empty_node) {
     EXPECT_EQ(make(1, removed), ok);
     for (const NodeStateKind kind : {active, draining, lost}) EXPECT_EQ(make(1, kind), invalid);
     EXPECT_EQ(join(1), invalid);
+    const std::string said = std::get<Error>(run(Join{make_node(1)}).result).detail;
+    EXPECT_TRUE(said.starts_with("node 1 was removed from the cluster")) << "quernd's exit status rests on these words";
     NodeRecord moved = make_node(1);
     moved.host = "elsewhere";
     EXPECT_EQ(code(UpdateNode{moved}), invalid);
