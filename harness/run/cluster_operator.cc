@@ -17,6 +17,21 @@ using metadata::Setting;
 constexpr Duration call_timeout = Duration::seconds(3);
 constexpr Duration moved_within = Duration::seconds(120);
 
+// Returns the most voters of group 0 that survive the loss of any zone, or `most` if no number from `least` on does.
+// They are dealt to the zones in turns, so after `round` rounds no zone has more than that.
+int64_t voters_for_zones(const std::vector<metadata::NodeRecord>& nodes, int64_t most, int64_t least) {
+    std::map<std::string, int64_t> in_zone;
+    for (const metadata::NodeRecord& node : nodes) in_zone[node.zone] += node.state == NodeStateKind::active;
+    int64_t best = most;
+    int64_t dealt = 0;
+    for (int64_t round = 1; round <= most; ++round) {
+        for (const auto& [zone, active] : in_zone) {
+            if (active >= round && ++dealt > 2 * round && dealt >= least && dealt <= most) best = dealt;
+        }
+    }
+    return best;
+}
+
 wire::Request setting(Setting which, int64_t value) {
     wire::Request request;
     request.operation = wire::SetClusterRequest{{which, value}};
@@ -138,8 +153,10 @@ std::string ClusterOperator::misplaced(const metadata::GroupRecord& group) {
     const auto active = std::ranges::count_if(nodes, [&](const auto& node) { return is_active(node.id); });
     const auto fit = std::ranges::count_if(nodes, [&](const auto& node) { return is_active(node.id) && runs(node); });
     int64_t voters = now.settings().replication;
-    if (group.id == metadata_group)
+    if (group.id == metadata_group) {
         voters = std::min<int64_t>(now.settings().metadata_replicas, std::max(voters, active));
+        voters = voters_for_zones(nodes, voters, now.settings().replication);
+    }
     for (const NodeId node : group.leaving) {
         if (runs(*now.find_node(node))) return fmt::format("is not erased on node {}", node.value);
     }

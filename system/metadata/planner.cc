@@ -13,21 +13,40 @@ std::string nodes_text(const Nodes& nodes) {
     return text;
 }
 
+namespace {
+
+// True if so many voters can be placed so that no zone has half of them. `places`: how many each zone could have.
+bool can_spare_each_zone(size_t voters, const std::map<std::string_view, size_t>& places) {
+    size_t safe = 0;
+    for (const auto& [zone, in_zone] : places) safe += std::min(in_zone, (voters - 1) / 2);
+    return safe >= voters;
+}
+
+}  // namespace
+
 size_t voters_wanted(const PlannerInput& input, GroupId group) {
     const size_t replication = input.settings.replication;
     if (group != metadata_group) return replication;
-    size_t active = 0;
-    std::set<std::string_view> hosts;
+    std::vector<const NodeRecord*> active;
+    std::map<std::string_view, const NodeRecord*> hosts;
     for (const NodeRecord& node : input.nodes) {
         if (!node.storage || node.state != NodeStateKind::active) continue;
         if (PLANTED(factor_from_live_nodes) && input.reports.at(node.id).silent_ms > 0) continue;
-        ++active;
-        hosts.insert(node.host);
+        active.push_back(&node);
+        hosts.emplace(node.host, &node);
     }
     // Three hosts can spare one, unless that one has several voters.
-    if (hosts.size() >= 3) active = hosts.size();
-    if (PLANTED(factor_from_live_nodes)) return std::clamp<size_t>(active, 1, input.settings.metadata_replicas);
-    return std::min<size_t>(input.settings.metadata_replicas, std::max(active, replication));
+    if (hosts.size() >= 3) std::erase_if(active, [&](const NodeRecord* node) { return hosts[node->host] != node; });
+    if (PLANTED(factor_from_live_nodes)) return std::clamp<size_t>(active.size(), 1, input.settings.metadata_replicas);
+    const size_t most = std::min<size_t>(input.settings.metadata_replicas, std::max(active.size(), replication));
+    // Three zones can spare one with three voters, but not with four.
+    std::map<std::string_view, size_t> zones;
+    for (const NodeRecord* node : active) ++zones[node->zone];
+    if (zones.contains("")) return most;
+    for (size_t voters = most; voters >= std::max<size_t>(replication, 3); --voters) {
+        if (can_spare_each_zone(voters, zones)) return voters;
+    }
+    return most;
 }
 
 Plan make_plan(const PlannerInput& input) {

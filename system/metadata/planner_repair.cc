@@ -97,12 +97,14 @@ std::string reason_for_no_place(const Layout& layout, const GroupRecord& group, 
     for (const Layout::Node& node : layout.nodes()) {
         const uint32_t id = node.id.value;
         if (has(others, node.id) || node.state != NodeStateKind::active) continue;
+        if (!node.answers() && node.report.silent_ms < layout.input().newcomer_patience_ms / 10)
+            return fmt::format("node {} has not answered yet", id);
         if (!node.answers())
             return fmt::format("node {0} does not answer: start it, add a node, or `quern cluster remove {0} --lost`",
                                id);
         if (has(group.leaving, node.id)) return fmt::format("node {} is still erasing its earlier replica", id);
         if (!node.report.has_room)
-            return fmt::format("node {} has no room: free its disk, which is nearly full, or add a node", id);
+            return fmt::format("node {} has no room: free its disk (a node needs 1 GiB free), or add a node", id);
         return fmt::format("node {} has no room: free its disk or memory, or add a node", id);
     }
     return "no other node is active: add one";

@@ -110,6 +110,22 @@ TEST_F(Planner, replicas_spread_over_zones_and_over_hosts) {
     }
 }
 
+// A fourth node once gave one zone two of four voters, so that the cluster stopped without that zone.
+TEST_F(Planner, group_0_has_only_so_many_voters_that_it_can_spare_each_zone) {
+    const std::pair<std::string, size_t> cases[] = {{"abbc", 3},  {"abcd", 4},    {"aaabc", 3}, {"aabbc", 5},
+                                                    {"aabcd", 5}, {"aaaabcd", 5}, {"aabb", 4}};
+    for (const auto& [zones, voters] : cases) {
+        begin(static_cast<uint32_t>(zones.size()), 1);
+        for (uint32_t id = 1; id <= zones.size(); ++id) place(id, node(id).host, zones.substr(id - 1, 1));
+        run_to_rest();
+        const Nodes replicas = group(0).replicas;
+        EXPECT_EQ(replicas.size(), voters) << zones;
+        std::map<char, size_t> in_zone;
+        for (const NodeId id : replicas) ++in_zone[zones[id.value - 1]];
+        for (const auto& [zone, count] : in_zone) EXPECT_TRUE(count * 2 < voters || zones == "aabb") << zones;
+    }
+}
+
 TEST_F(Planner, sharing_a_zone_is_better_than_sharing_a_host) {
     begin(4, 1);
     place(1, "x", "c");
@@ -187,7 +203,9 @@ TEST_F(Planner, what_cannot_move_says_why) {
     ASSERT_TRUE(aim(1, {1, 2, 3}) == ok && settle(1) == ok && make(3, draining) == ok);
     EXPECT_EQ(waits(), "group 1 has to move (node 3 is draining), but node 4 is still erasing its earlier replica\n");
     ASSERT_EQ(forget(1, 4), ok);
-    reports[4] = {1, true};
+    reports[4] = {5'999, true};  // it may have just joined
+    EXPECT_TRUE(waits_for("node 4 has not answered yet")) << waits();
+    reports[4] = {6'000, true};
     EXPECT_TRUE(waits_for("node 4 does not answer")) << waits();
     reports[4] = {0, false};
     EXPECT_TRUE(waits_for("node 4 has no room")) << waits();
@@ -198,7 +216,7 @@ TEST_F(Planner, what_cannot_move_says_why) {
 TEST_F(Planner, a_silent_node_that_group_0_would_like_holds_up_no_drain) {
     begin(4, 1);
     ASSERT_EQ(join(5), ok);
-    reports[5] = {1, true};
+    reports[5] = {6'000, true};
     run_to_rest();
     ASSERT_EQ(group(0).replicas, node_ids({1, 2, 3, 4}));
     ASSERT_EQ(make(2, draining), ok);
