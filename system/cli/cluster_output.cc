@@ -137,6 +137,29 @@ void print_groups(const Status& status) {
     print_table(rows);
 }
 
+// Names the zones without which a group at rest would have no majority, if the cluster has several.
+void print_needed_zones(const Status& status) {
+    std::map<NodeId, std::string_view> zone_of;
+    std::map<std::string_view, size_t> needed_by;
+    for (const Status::Node& node : status.nodes) {
+        if (node.record.zone.empty() || !node.record.storage) continue;
+        zone_of[node.record.id] = node.record.zone;
+        needed_by[node.record.zone] = 0;
+    }
+    if (needed_by.size() < 2) return;
+    for (const Status::Group& group : status.groups) {
+        if (!group.target.empty() || group.replicas.size() < 3) continue;
+        std::map<std::string_view, size_t> in_zone;
+        for (const Status::Replica& replica : group.replicas) ++in_zone[zone_of[replica.node]];
+        for (const auto& [zone, count] : in_zone) needed_by[zone] += count * 2 >= group.replicas.size();
+    }
+    for (const auto& [zone, groups] : needed_by) {
+        if (zone.empty() || groups == 0) continue;
+        fmt::print("\nWithout zone {}, {} of {} groups would have no majority. Nodes in further zones mend that.\n",
+                   printable(zone), groups, status.groups.size());
+    }
+}
+
 // Says why the cluster is not healthy, if the tables do not show it.
 void print_hidden_trouble(const Status& status) {
     const auto looks_well = [](const Status::Group& group) {
@@ -167,6 +190,7 @@ void print_cluster_status(const Status& status, bool json) {
     if (!status.moves.under_way.empty() || !status.moves.waits.empty()) fmt::print("\n");
     print_moves(status.moves);
     if (!status.healthy) print_hidden_trouble(status);
+    print_needed_zones(status);
 }
 
 void print_cluster_plan(const Status& status, bool json) {

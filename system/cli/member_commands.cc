@@ -128,7 +128,11 @@ void add_set(CLI::App& group, Commands& commands) {
         "  quern cluster set balance=repair        on: also spread replicas; off: replace no node by itself\n"
         "  quern cluster set level=3               after an upgrade; there is no way back\n");
     command->add_option("setting", *text, "KEY=VALUE")->required()->check([](const std::string& given) {
-        return parse_setting(given) ? "" : given + " is no setting with a value that it can have";
+        return parse_setting(given)
+                   ? ""
+                   : given +
+                         " is no setting with a value that it can have; the settings are replication=N, "
+                         "metadata_replicas=N, replace_after=30m, balance=on|repair|off and level=N";
     });
     commands.run(command, [text](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
@@ -137,7 +141,10 @@ void add_set(CLI::App& group, Commands& commands) {
         Result<void> done = change_cluster(**session, wire::SetClusterRequest{set});
         if (!done) return fail(std::move(done.error()));
         const std::string_view name = metadata::setting_names[static_cast<size_t>(set.setting)];
-        global.json ? fmt::print("{{\"{}\":{}}}\n", name, set.value) : fmt::print("{} is set\n", *text);
+        // A number without a unit means seconds, which people have to see.
+        const bool is_time = set.setting == Setting::replace_after_ms;
+        const std::string said = is_time ? "replace_after=" + typed_duration(set.value) : *text;
+        global.json ? fmt::print("{{\"{}\":{}}}\n", name, set.value) : fmt::print("{} is set\n", said);
         return 0;
     });
 }

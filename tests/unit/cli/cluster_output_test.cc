@@ -34,5 +34,26 @@ TEST(ClusterOutput, the_links_are_named_beside_moves_and_waits) {
     EXPECT_NE(printed(GroupId(1), 1, {NodeId(2)}).find("yet, or a replica does not hear"), std::string::npos);
 }
 
+TEST(ClusterOutput, a_zone_that_a_majority_needs_is_named) {
+    const auto warns = [](const std::string& zones) {
+        wire::ClusterStatusResponse status;
+        status.healthy = true;
+        wire::ClusterStatusResponse::Group& group = status.groups.emplace_back();
+        for (uint32_t id = 1; id <= zones.size(); ++id) {
+            metadata::NodeRecord& node = status.nodes.emplace_back().record;
+            node.id = NodeId(id);
+            node.zone = zones.substr(id - 1, 1);
+            group.replicas.push_back({node.id, true, true, LogIndex(0)});
+        }
+        testing::internal::CaptureStdout();
+        print_cluster_status(status, false);
+        return testing::internal::GetCapturedStdout().find("Without zone b, 1 of 1 groups") != std::string::npos;
+    };
+    EXPECT_TRUE(warns("abb"));
+    EXPECT_TRUE(warns("abbc"));
+    EXPECT_FALSE(warns("abc"));
+    EXPECT_FALSE(warns("bbb"));  // nobody expects that to be spared
+}
+
 }  // namespace
 }  // namespace quern::cli
