@@ -54,6 +54,16 @@ TEST_F(DeafNewcomer, is_named_if_there_is_no_other_and_gets_its_copy_in_the_end)
     expect_messages();
 }
 
+// A status has a capacity only while the planner asks for reports.
+TEST(Copies, without_any_the_planner_asks_for_no_reports_however_long_it_has_led) {
+    ClusterShape shape{.storage_nodes = 3, .balancers = 0};
+    shape.tuning.newcomer_patience = Duration::seconds(5);
+    Site site(shape);
+    ASSERT_TRUE(site.settle());
+    site.world.run_for(Duration::seconds(20));
+    EXPECT_FALSE(moves_of(site).capacity.has_value());
+}
+
 TEST(Copies, a_node_sends_two_groups_at_a_time_however_many_could_receive) {
     Site site({.storage_nodes = 4, .founders = 1, .balancers = 0, .data_groups = 8, .replication = 1});
     ASSERT_TRUE(site.settle());

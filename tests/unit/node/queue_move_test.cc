@@ -143,6 +143,22 @@ TEST(SecondMove, is_left_to_its_balancer_by_one_that_still_waits_to_clear_up_aft
     EXPECT_EQ(send->answer.value().group, GroupId(1));
 }
 
+TEST(SecondMove, is_driven_at_once_by_its_balancer_though_that_still_waits_to_clear_up_after_the_first) {
+    Tuning tuning;
+    tuning.closed_copy_time = Duration::seconds(20);  // every janitor finds the copy meanwhile
+    Site site({.storage_nodes = 3, .balancers = 2, .tuning = tuning});
+    ASSERT_TRUE(site.settle());
+    DirectClient first(site.world, "first", site.cluster.client_endpoints()[0]);
+    DirectClient second(site.world, "second", site.cluster.client_endpoints()[1]);
+    ASSERT_TRUE(first.connect() && second.connect());
+    const QueueId id = second.call("orders", wire::CreateQueueRequest{})->queue;
+    ASSERT_EQ(first.call("orders", wire::MoveQueueRequest{GroupId(2)})->error.code, ErrorCode::ok);
+    ASSERT_TRUE(site.world.run_until([&] { return !site.catalogue().find_queue(id)->other; }, Duration::seconds(21)));
+    const SimTime asked = site.world.now();
+    ASSERT_EQ(second.call("orders", wire::MoveQueueRequest{GroupId(1)})->error.code, ErrorCode::ok);
+    EXPECT_LT(site.world.now() - asked, tuning.mover_patience);
+}
+
 TEST_F(MovingQueue, bad_orders_get_their_reasons) {
     EXPECT_EQ(move(7).code, ErrorCode::invalid_argument);
     EXPECT_EQ(ask("nothing", wire::MoveQueueRequest{GroupId(2)}).error.code, ErrorCode::queue_does_not_exist);
