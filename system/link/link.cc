@@ -5,12 +5,23 @@
 #include <fmt/format.h>
 
 #include "system/base/client_limits.h"
+#include "system/base/log.h"
 #include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/link/node_name.h"
 #include "system/wire/peer_messages.h"
 
 namespace quern::link {
+
+namespace {
+
+// What a server says before it has proved itself ends up in logs and on terminals.
+Error from_a_stranger(Error error) {
+    error.detail = printable(error.detail, 500);
+    return error;
+}
+
+}  // namespace
 
 Link::Link(Env& env, Options options, LinkHandler& handler)
     : env_(env),
@@ -88,7 +99,7 @@ void Link::connected(Result<std::unique_ptr<Connection>> result) {
 void Link::handshake_frame(const wire::Frame& frame) {
     if (frame.kind == wire::FrameKind::goodbye) {
         Result<Error> reason = wire::decode_goodbye(frame);
-        Error why = reason ? std::move(*reason) : std::move(reason.error());
+        Error why = reason ? from_a_stranger(std::move(*reason)) : std::move(reason.error());
         if (why.code == ErrorCode::data_foreign) why.code = ErrorCode::unauthenticated;  // anybody may have said it
         // A client gives up after a few protocol errors in a row, so it may have them soon.
         const bool misunderstood = options_.port == wire::Port::client && why.code == ErrorCode::protocol_error;
@@ -144,7 +155,7 @@ void Link::authenticate_reply(const wire::Frame& frame) {
     Result<wire::AuthenticateReply> reply = wire::decode_authenticate_reply(frame);
     if (!reply) return drop(std::move(reply.error()), true);
     const bool needs_proof = reply->error.code == ErrorCode::ok || reply->error.code == ErrorCode::data_foreign;
-    if (!needs_proof) return drop(std::move(reply->error), true);
+    if (!needs_proof) return drop(from_a_stranger(std::move(reply->error)), true);
     const Digest expected = wire::server_proof(options_.secret, login());
     if (!equal_constant_time(expected, reply->proof)) {
         return drop(Error(ErrorCode::unauthenticated, "the server at " + options_.endpoint.to_string() +

@@ -174,8 +174,7 @@ Result<void> Joiner::check_refusals() {
         hopeful = hopeful || !contact.failure;
         if (!contact.failure) continue;
         const std::string where = contact.link->options().endpoint.to_string() + ": ";
-        const std::string said = printable(contact.failure->detail, 500);  // a stranger may have said it
-        std::string text = (said.starts_with(where) ? "" : where) + said;
+        std::string text = (contact.failure->detail.starts_with(where) ? "" : where) + contact.failure->detail;
         // The refusal is worded for clients. A node has no access key.
         if (text.find("access key") != std::string::npos) text = where + "it refuses this node's secret";
         const char* advice = advice_on(contact.failure->code);

@@ -113,8 +113,10 @@ struct Session : testing::Test {
         Link link(a.env(), options, one);
         link.start();
         EXPECT_TRUE(wait([&] { return link.up() || !one.downs.empty(); }));
+        refused_with = link.up() ? "" : one.downs.at(0).detail;
         return link.up() ? ErrorCode::ok : one.downs.at(0).code;
     }
+    std::string refused_with;  // in the last attempt
     // Bytes a stranger sends, and what he gets back until the end.
     std::string stranger(std::string_view bytes) {
         std::unique_ptr<Connection> raw;
@@ -229,15 +231,16 @@ TEST_F(Session, a_server_that_proves_itself_may_call_the_data_foreign) {
 }
 
 // A node stops when it hears data_foreign, so whoever has got a peer's address must not be able to say it.
-TEST_F(Session, a_stranger_may_not_call_the_data_foreign) {
+TEST_F(Session, a_stranger_may_neither_call_the_data_foreign_nor_forge_log_lines) {
     struct Impostor final : FrameHandler {
         std::unique_ptr<FrameConnection> connection;
         bool by_goodbye = false;
+        Error error{ErrorCode::data_foreign, "you were removed"};
         void on_frame(FrameConnection& c, wire::Frame frame) override {
             wire::HelloReply greeting;
             greeting.version = 1;
             wire::AuthenticateReply refusal;
-            refusal.error = Error(ErrorCode::data_foreign, "you were removed");
+            refusal.error = error;
             if (frame.kind == wire::FrameKind::hello) {
                 c.send(wire::encode(greeting));
             } else {
@@ -255,6 +258,12 @@ TEST_F(Session, a_stranger_may_not_call_the_data_foreign) {
     EXPECT_EQ(attempt(link_options()), ErrorCode::unauthenticated);
     impostor.by_goodbye = true;
     EXPECT_EQ(attempt(link_options()), ErrorCode::unauthenticated);
+    impostor.error = Error(ErrorCode::unauthenticated, "no\nforged");
+    for (const bool by_goodbye : {false, true}) {
+        impostor.by_goodbye = by_goodbye;
+        attempt(link_options());
+        EXPECT_EQ(refused_with, "no\\x0aforged");
+    }
 }
 
 TEST_F(Session, a_client_on_the_peer_port_is_told_so) {
