@@ -34,9 +34,9 @@ void GroupBodies::add_recovered(uint64_t number, std::shared_ptr<File> file, uin
     for (const BodyLine& line : lines) {
         const BodySlot slot{line.body.index.value, line.body.offset_bytes, line.body.size_bytes, n, line.unit};
         if (!index_.insert(slot)) {
-            BodySlot& other = *index_.find(line.body);
-            if (other.segment > n) continue;
-            release(std::exchange(other, slot));
+            BodySlot* other = index_.find(line.body);  // null if it has the same place and another size
+            if (other == nullptr || other->segment > n) continue;
+            release(std::exchange(*other, slot));
             copies_unsynced_ = true;
         }
         segment.live_bytes += body_record_bytes(slot.size_bytes);

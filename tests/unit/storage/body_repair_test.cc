@@ -141,5 +141,13 @@ TEST(BodyRepair, a_removed_segment_that_comes_back_does_not_undo_a_repair) {
     }
 }
 
+TEST(BodyRepair, a_copy_of_another_size_does_not_replace_a_body) {
+    HundredBodies node;
+    node.keep_only_in_segments(1);
+    node.store_with_another_size(1);
+    node.restart();
+    EXPECT_TRUE(node.can_read(1));
+}
+
 }  // namespace
 }  // namespace quern::test

@@ -24,6 +24,10 @@ public:
         node_->store_body(GroupId(1), ref(index), Buffer::copy_of(content(index)), [](const Result<void>&) {});
         world.run();
     }
+    void store_with_another_size(uint64_t index) {
+        node_->store_body(GroupId(1), {LogIndex(index), 0, 1}, Buffer::copy_of("x"), [](const Result<void>&) {});
+        world.run();
+    }
     void drop(uint64_t index) { node_->drop_body(GroupId(1), ref(index)); }
     // Carries all bodies over, and lets the log go.
     void take_snapshot() {
