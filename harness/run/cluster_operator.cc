@@ -154,8 +154,13 @@ std::string ClusterOperator::misplaced(const metadata::GroupRecord& group) {
     const auto fit = std::ranges::count_if(nodes, [&](const auto& node) { return is_active(node.id) && runs(node); });
     int64_t voters = now.settings().replication;
     if (group.id == metadata_group) {
-        voters = std::min<int64_t>(now.settings().metadata_replicas, std::max(voters, active));
-        voters = voters_for_zones(nodes, voters, now.settings().replication);
+        const int64_t least = voters;
+        const int64_t most = std::min<int64_t>(now.settings().metadata_replicas, std::max(least, active));
+        voters = voters_for_zones(nodes, most, least);
+        // The group keeps more voters for as long as fewer of them could not spare each zone.
+        std::vector<metadata::NodeRecord> held;
+        for (const NodeId node : group.replicas) held.push_back(*now.find_node(node));
+        if (voters_for_zones(held, most, least) != voters) voters = std::clamp(std::ssize(held), voters, most);
     }
     for (const NodeId node : group.leaving) {
         if (runs(*now.find_node(node))) return fmt::format("is not erased on node {}", node.value);

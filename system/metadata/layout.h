@@ -89,6 +89,8 @@ private:
 Nodes without(Nodes nodes, NodeId node);
 Nodes with(Nodes nodes, NodeId node);
 
+// Returns how many voters group 0 would have if zones did not count (planner.cc).
+size_t metadata_voters_max(const PlannerInput& input);
 // Adds the steps that change the states of nodes (planner_nodes.cc).
 void plan_node_states(const PlannerInput& input, Plan& plan);
 // Gives the group the right number of active nodes. Returns false if it has them, or cannot change its voters

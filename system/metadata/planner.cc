@@ -22,11 +22,8 @@ bool can_spare_each_zone(size_t voters, const std::map<std::string_view, size_t>
     return safe >= voters;
 }
 
-}  // namespace
-
-size_t voters_wanted(const PlannerInput& input, GroupId group) {
-    const size_t replication = input.settings.replication;
-    if (group != metadata_group) return replication;
+// Returns a node for each voter that group 0 could have.
+std::vector<const NodeRecord*> places_for_voters(const PlannerInput& input) {
     std::vector<const NodeRecord*> active;
     std::map<std::string_view, const NodeRecord*> hosts;
     for (const NodeRecord& node : input.nodes) {
@@ -37,11 +34,23 @@ size_t voters_wanted(const PlannerInput& input, GroupId group) {
     }
     // Three hosts can spare one, unless that one has several voters.
     if (hosts.size() >= 3) std::erase_if(active, [&](const NodeRecord* node) { return hosts[node->host] != node; });
-    if (PLANTED(factor_from_live_nodes)) return std::clamp<size_t>(active.size(), 1, input.settings.metadata_replicas);
-    const size_t most = std::min<size_t>(input.settings.metadata_replicas, std::max(active.size(), replication));
+    return active;
+}
+
+}  // namespace
+
+size_t metadata_voters_max(const PlannerInput& input) {
+    const size_t least = PLANTED(factor_from_live_nodes) ? 1 : input.settings.replication;
+    return std::min<size_t>(input.settings.metadata_replicas, std::max(places_for_voters(input).size(), least));
+}
+
+size_t voters_wanted(const PlannerInput& input, GroupId group) {
+    const size_t replication = input.settings.replication;
+    if (group != metadata_group) return replication;
+    const size_t most = metadata_voters_max(input);
     // Three zones can spare one with three voters, but not with four.
     std::map<std::string_view, size_t> zones;
-    for (const NodeRecord* node : active) ++zones[node->zone];
+    for (const NodeRecord* node : places_for_voters(input)) ++zones[node->zone];
     if (zones.contains("")) return most;
     for (size_t voters = most; voters >= std::max<size_t>(replication, 3); --voters) {
         if (can_spare_each_zone(voters, zones)) return voters;

@@ -50,6 +50,23 @@ NodeId worst_of(const Layout& layout, const GroupRecord& group, const Nodes& nod
     });
 }
 
+Nodes trimmed(const Layout& layout, const GroupRecord& group, Nodes nodes, size_t size) {
+    while (nodes.size() > size) nodes = without(nodes, worst_of(layout, group, nodes));
+    return nodes;
+}
+
+// Group 0 gives up voters for the sake of zones only if those that stay can spare each zone.
+size_t voters_for_now(const Layout& layout, const GroupRecord& group, const Nodes& staying) {
+    const size_t wanted = voters_wanted(layout.input(), group.id);
+    if (group.id != metadata_group || staying.size() <= wanted) return wanted;
+    std::map<size_t, size_t> in_zone;
+    for (const NodeId node : trimmed(layout, group, staying, wanted)) {
+        if (++in_zone[layout.node(node).zone] * 2 >= wanted)
+            return std::min(staying.size(), metadata_voters_max(layout.input()));
+    }
+    return wanted;
+}
+
 // Returns the best node to add to these; 0 if there is none. One that has the data goes first among equals.
 NodeId best_within(const Layout& layout, const GroupRecord& group, const Nodes& others, bool in_its_turn,
                    uint64_t percent) {
@@ -131,7 +148,7 @@ bool plan_repair(Layout& layout, const GroupRecord& group, Plan& plan) {
         if (!reason.empty()) why = reason;
         return !reason.empty();
     });
-    const size_t wanted = voters_wanted(layout.input(), group.id);
+    const size_t wanted = voters_for_now(layout, group, target);
     if (why.empty() && target.size() == wanted) return false;
     if (why.empty()) why = fmt::format("it should have {} replicas", wanted);
     // A target that is set can still be mended: the group's log may be past the voters that the catalogue knows.
@@ -140,7 +157,7 @@ bool plan_repair(Layout& layout, const GroupRecord& group, Plan& plan) {
                                          group.id.value, why, silent.value));
         return false;
     }
-    while (target.size() > wanted) target = without(target, worst_of(layout, group, target));
+    target = trimmed(layout, group, std::move(target), wanted);
     while (target.size() < wanted) {
         if (does_without_more(layout, group, target)) break;
         const NodeId next = next_for(layout, group, target);

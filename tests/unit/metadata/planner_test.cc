@@ -126,6 +126,18 @@ TEST_F(Planner, group_0_has_only_so_many_voters_that_it_can_spare_each_zone) {
     }
 }
 
+TEST_F(Planner, group_0_keeps_its_voters_until_fewer_can_spare_each_zone) {
+    begin(5, 1);
+    ASSERT_TRUE(set(Setting::balance, 1) == ok && join(6) == ok && join(7) == ok);
+    for (uint32_t id = 1; id <= 7; ++id) place(id, node(id).host, id == 6 ? "b" : id == 7 ? "c" : "a");
+    run_to_rest();
+    EXPECT_EQ(group(0).replicas, node_ids({1, 2, 3, 4, 5}));
+    ASSERT_EQ(set(Setting::balance, 2), ok);
+    run_to_rest();
+    const Nodes replicas = group(0).replicas;
+    EXPECT_TRUE(replicas.size() == 3 && replicas[1] == NodeId(6)) << nodes_text(replicas);
+}
+
 TEST_F(Planner, sharing_a_zone_is_better_than_sharing_a_host) {
     begin(4, 1);
     place(1, "x", "c");
