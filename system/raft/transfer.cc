@@ -35,7 +35,7 @@ void Raft::on_timeout_now(const Message& request) {
 }
 
 // Steps down, since our removal is committed, and tells the voter that is furthest to campaign. Under load none
-// has acknowledged the whole log, but what was sent to it arrives first.
+// has acknowledged the whole log, but what was sent to it usually arrives first.
 void Raft::resign_in_favour() {
     const Progress* best = nullptr;
     for (const Progress& peer : peers_) {

@@ -133,7 +133,7 @@ const std::vector<Room>& test_bed_rooms() {
          {}},
         {"harness/invariants",
          {"system/base", "harness/history", "sim/world"},
-         {QUERN_QUEUE_TYPES, QUERN_RAFT_TYPES, "system/storage/wal_format.h"},
+         {QUERN_QUEUE_TYPES, QUERN_RAFT_TYPES, "system/storage/wal_format.h", "system/storage/body_format.h"},
          {}},
         {"harness/plan", {"system/base", "harness/history", "harness/hostile", "sim/world", "sim/faults"}, {}, {}},
         {"harness/workload",
