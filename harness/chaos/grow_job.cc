@@ -22,6 +22,16 @@ private:
     static constexpr uint32_t queues = 4;  // that carry the first rate together
     static constexpr uint32_t batch = 10;
 
+    // A queue was untouched by a phase if this is the same before and after.
+    struct Place {
+        GroupId group;
+        Term term;
+        std::vector<NodeId> replicas;
+        bool operator==(const Place&) const = default;
+    };
+
+    static std::string queue_name(size_t load) { return fmt::format("flow{}", load); }
+    std::vector<Place> places();
     void add_loads();
     void drop_loads(size_t kept);
     void phase(const char* name, void (GrowJob::*change)());
@@ -47,7 +57,8 @@ void GrowJob::run() {
     leases.sends_per_second = 20;
     leases.producers = leases.consumers = leases.in_flight = 1;
     const cli::Load* leased = cluster_.add_load(std::move(leases));
-    fmt::print("{:<20}{:>8}{:>8}{:>8}{:>9}{:>12}\n", "phase", "seconds", "asked", "rate", "p99_ms", "silence_ms");
+    fmt::print("{:<20}{:>8}{:>8}{:>8}{:>9}{:>12}{:>11}{:>14}\n", "phase", "seconds", "asked", "rate", "p99_ms",
+               "silence_ms", "untouched", "their_p99_ms");
     add_loads();
     phase("three nodes", nullptr);
     phase("three more join", &GrowJob::join);
@@ -67,7 +78,7 @@ void GrowJob::run() {
 void GrowJob::add_loads() {
     for (uint32_t i = 0; i < queues && cluster_.good(); ++i) {
         cli::LoadOptions load;
-        load.queue = fmt::format("flow{}", loads_.size());
+        load.queue = queue_name(loads_.size());
         load.size_bytes = options_.size_bytes;
         load.sends_per_second = static_cast<double>(options_.rate) / queues / batch;
         load.batch = batch;
@@ -83,9 +94,25 @@ void GrowJob::drop_loads(size_t kept) {
     for (; loads_.size() > kept; loads_.pop_back()) loads_.back()->stop_sending();
 }
 
+// Returns one for each load.
+std::vector<GrowJob::Place> GrowJob::places() {
+    std::vector<Place> places(loads_.size());
+    const std::optional<wire::Response> cluster = cluster_.ask("", wire::ClusterStatusRequest{});
+    for (size_t i = 0; i < places.size() && cluster; ++i) {
+        const std::optional<wire::Response> queue = cluster_.ask(queue_name(i), wire::QueueStatusRequest{});
+        for (const auto& group : std::get<wire::ClusterStatusResponse>(cluster->body).groups) {
+            if (!queue || group.id != queue->group) continue;
+            places[i] = {group.id, group.term, {}};
+            for (const auto& replica : group.replicas) places[i].replicas.push_back(replica.node);
+        }
+    }
+    return places;
+}
+
 // The p99 and the silence are those of the worst queue.
 void GrowJob::phase(const char* name, void (GrowJob::*change)()) {
     if (!cluster_.good()) return;
+    const std::vector<Place> before = places();
     const int64_t began_ns = cluster_.host().now_ns();
     for (cli::Load* load : loads_) load->begin_measuring();
     if (change != nullptr) (this->*change)();
@@ -101,8 +128,17 @@ void GrowJob::phase(const char* name, void (GrowJob::*change)()) {
         silence = std::max(silence, load->longest_silence());
     }
     const auto rate = static_cast<uint64_t>(static_cast<double>(messages) / seconds);
-    fmt::print("{:<20}{:>8.1f}{:>8}{:>8}{:>9.1f}{:>12}\n", name, seconds, options_.rate * loads_.size() / queues, rate,
-               static_cast<double>(p99_ns) / 1e6, silence.to_milliseconds());
+    const std::vector<Place> after = places();
+    size_t untouched = 0;
+    uint64_t their_p99_ns = 0;
+    for (size_t i = 0; i < loads_.size(); ++i) {
+        if (before[i] != after[i]) continue;
+        ++untouched;
+        their_p99_ns = std::max(their_p99_ns, loads_[i]->latency_ns().quantile(990'000));
+    }
+    fmt::print("{:<20}{:>8.1f}{:>8}{:>8}{:>9.1f}{:>12}{:>11}{:>14.1f}\n", name, seconds,
+               options_.rate * loads_.size() / queues, rate, static_cast<double>(p99_ns) / 1e6,
+               silence.to_milliseconds(), untouched, static_cast<double>(their_p99_ns) / 1e6);
     std::fflush(stdout);
     if (first_p99_ns_ == 0) first_p99_ns_ = p99_ns;
     if (cluster_.good()) judge(name, change == &GrowJob::cut_a_zone, rate, p99_ns);

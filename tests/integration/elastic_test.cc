@@ -124,6 +124,7 @@ TEST(Elastic, what_would_do_harm_is_refused) {
     ASSERT_TRUE(eventually(30, [&] { return (status = cluster.run({"cluster", "status", "--json"})).status == 0; }));
     EXPECT_EQ(node_status(status.out, 4), "");
 
+    EXPECT_EQ(cluster.ok({"cluster", "set", "replace_after=600"}), "replace_after=10m is set\n");
     // Node 1 cannot be emptied while the only node that could take its replicas stands still.
     cluster.ok({"cluster", "set", "balance=repair"});
     ASSERT_TRUE(cluster.start(4).wait_for("node 4 is up", 30)) << cluster.node(4).output();
