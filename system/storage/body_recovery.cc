@@ -42,11 +42,18 @@ private:
                      store_.guard_.wrap(
                          [self = shared_from_this()](Result<void> removed) { self->on_removed(std::move(removed)); }));
     }
+    // What was found counts as held, and a peer may then erase its copy. So the start waits until it is durable.
     void on_removed(Result<void> removed) {
-        if (removed) {
-            for (auto& [group, bodies] : store_.bodies_) bodies->finish_recovery();
+        if (!removed || store_.bodies_.empty()) return finish(std::move(removed));
+        unsynced_groups_ = store_.bodies_.size();
+        for (auto& [group, bodies] : store_.bodies_) {
+            bodies->finish_recovery();
+            bodies->sync([self = shared_from_this()](Result<void> synced) { self->on_synced(std::move(synced)); });
         }
-        finish(std::move(removed));
+    }
+    void on_synced(Result<void> synced) {
+        if (all_synced_) all_synced_ = std::move(synced);
+        if (--unsynced_groups_ == 0) finish(std::move(all_synced_));
     }
     std::string path() const { return std::string(body_folder) + "/" + names_[next_]; }
     void on_opened(Result<std::unique_ptr<File>> file) {
@@ -110,6 +117,8 @@ private:
     BodySegmentId id_;
     std::shared_ptr<File> file_;
     uint64_t size_ = 0;
+    size_t unsynced_groups_ = 0;
+    Result<void> all_synced_;
 };
 
 void BodyStore::recover(Callback<void(Result<void>)> done) {

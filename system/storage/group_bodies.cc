@@ -29,7 +29,7 @@ void GroupBodies::add_recovered(uint64_t number, std::shared_ptr<File> file, uin
     segment.tag = body_tag(id);
     segment.bytes = bytes;
     segment.sealed = true;
-    segment.dirty = true;  // a killed process may have left it in the page cache alone
+    segment.dirty = copies_unsynced_ = true;  // a killed process may have left it in the page cache alone
     segment.unread = found == Found::unreadable;
     for (const BodyLine& line : lines) {
         const BodySlot slot{line.body.index.value, line.body.offset_bytes, line.body.size_bytes, n, line.unit};
@@ -37,7 +37,6 @@ void GroupBodies::add_recovered(uint64_t number, std::shared_ptr<File> file, uin
             BodySlot* other = index_.find(line.body);  // null if it has the same place and another size
             if (other == nullptr || other->segment > n) continue;
             release(std::exchange(*other, slot));
-            copies_unsynced_ = true;
         }
         segment.live_bytes += body_record_bytes(slot.size_bytes);
     }
@@ -45,7 +44,7 @@ void GroupBodies::add_recovered(uint64_t number, std::shared_ptr<File> file, uin
 
 void GroupBodies::finish_recovery() {
     folder_dirty_ = !segments_.empty();
-    if (!copies_unsynced_) return release_all();
+    if (!copies_unsynced_) return;
     sync([this](const Result<void>&) {  // after an error no segment goes
         copies_unsynced_ = false;
         release_all();

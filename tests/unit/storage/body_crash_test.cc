@@ -64,6 +64,19 @@ TEST(BodyCrash, what_a_write_to_a_full_disk_has_left_is_synced) {
     EXPECT_EQ(node.world.disk.changes, changes + 1);
 }
 
+// Seed 17386: a node was killed while it repaired a body. The next process no longer missed it, and synced nothing.
+TEST(BodyCrash, what_a_start_finds_is_durable) {
+    for (uint64_t seed = 0; seed < 10; ++seed) {
+        HundredBodies node;
+        node.forget_log(1);
+        node.store(1);
+        node.restart();
+        ASSERT_TRUE(node.can_read(1));
+        node.lose_power(seed);
+        ASSERT_TRUE(node.can_read(1)) << "seed " << seed;
+    }
+}
+
 // The start finds two copies of the body, and the newer one may be in the page cache alone.
 TEST(BodyCrash, a_kill_during_a_rewrite_and_then_a_power_loss_take_no_body) {
     for (uint64_t seed = 0; seed < 60; ++seed) {
