@@ -12,6 +12,8 @@ struct RoundPlanOptions {
     uint32_t nodes = 3;
     int64_t length_ms = 30'000;
     std::set<FaultClass> classes;
+    // Segments are so large that a short round removes none. Each snapshot can then be held against its log.
+    bool whole_logs = false;
 };
 
 // Each node that joins adds a storage machine to the plan, which the other faults may strike as well.

@@ -38,6 +38,7 @@ struct RunCommand {
     bool json = false;
     bool loopback = false;
     bool all_must_strike = false;
+    bool whole_logs = false;
 };
 
 // Returns the path of a program in this program's folder, such as quernd-chaos.
@@ -147,6 +148,7 @@ private:
         plan.nodes = command_.nodes;
         plan.length_ms = command_.seconds * 1'000;
         plan.classes = abilities.classes;
+        plan.whole_logs = command_.whole_logs;
         RoundOptions options;
         options.plan = make_round_plan(plan);
         options.changes = make_member_changes(plan);
@@ -193,6 +195,7 @@ void add_run(CLI::App& app, RunCommand& command) {
     run->add_flag("--loopback", command.loopback, "no namespaces: relays stand in for links");
     run->add_flag("--all-must-strike", command.all_must_strike,
                   "fail unless every fault that this machine allows struck in some round");
+    run->add_flag("--whole-logs", command.whole_logs, "large segments, so that each snapshot is held against its log");
     run->add_flag("--json", command.json, "one JSON object, the rest on stderr");
 }
 

@@ -60,9 +60,10 @@ add_test(NAME chaos.an_answer_against_the_log_is_found
                  --bug apply_by_local_clock)
 set_tests_properties(chaos.an_answer_against_the_log_is_found PROPERTIES PASS_REGULAR_EXPRESSION
                      "VIOLATION Q4 [^\n]*a lease ends at another time than its holder was told")
-# They do, too, if a node restores its state without the tokens that it remembered.
+# They do, too, if a node restores its state without the tokens that it remembered. With small segments it is
+# luck whether entries are left between two snapshots.
 add_test(NAME chaos.a_snapshot_against_the_log_is_found
-         COMMAND quern-chaos run --rounds 1 --seconds 8 --seed 4 --faults kill
+         COMMAND quern-chaos run --rounds 1 --seconds 8 --seed 4 --faults kill --whole-logs
                  --keep ${CMAKE_BINARY_DIR}/chaos_snapshot --program $<TARGET_FILE:quernd-planted>
                  --bug tokens_not_in_snapshot)
 set_tests_properties(chaos.a_snapshot_against_the_log_is_found PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION R14")
