@@ -1,11 +1,15 @@
 #include "system/metadata/byte_codec.h"
 
+#include <array>
+
 namespace quern::metadata {
 
 ByteWriter::ByteWriter(size_t chunk_bytes) : chunk_bytes_(chunk_bytes) { QUERN_ASSERT(chunk_bytes > 0); }
 
 void ByteWriter::number(uint64_t value, int bytes) {
-    for (int i = 0; i < bytes; ++i) pending_.push_back(static_cast<uint8_t>(value >> (8 * i)));
+    std::array<uint8_t, sizeof value> digits;
+    for (size_t i = 0; i < digits.size(); ++i) digits[i] = static_cast<uint8_t>(value >> (8 * i));
+    pending_.insert(pending_.end(), digits.begin(), digits.begin() + bytes);
 }
 
 void ByteWriter::text(std::string_view value) {

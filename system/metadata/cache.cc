@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "system/base/checksum.h"
 #include "system/base/limits.h"
 #include "system/base/planted_bug.h"
 #include "system/metadata/record_codec.h"
@@ -18,6 +19,7 @@ struct QueueIndex {
     std::map<QueueId, QueueName> names;
     void added(const QueueName& name, const QueueRecord& record) { names[record.id] = name; }
     void removed(const QueueName&, const QueueRecord& record) { names.erase(record.id); }
+    static uint64_t hash(const QueueName& name) { return hash64(as_bytes(name.name), hash64(as_bytes(name.account))); }
     static size_t bytes(const QueueRecord& record) {
         return record_bytes(record) + item_bytes * (4 + record.tags.size());
     }
@@ -32,6 +34,7 @@ struct UserIndex {
         found->second.erase(key_id);
         if (found->second.empty()) keys.erase(found);
     }
+    static uint64_t hash(const std::string& key_id) { return hash64(as_bytes(key_id)); }
     static size_t bytes(const UserRecord& record) {
         return record_bytes(record) + item_bytes * (4 + record.grants.size());
     }

@@ -3,6 +3,9 @@
 // versions, and those of changes to keys that it does not hold, are remembered in a bounded table of tombstones. When
 // that overflows, answers for keys that are not held are refused below the version of the oldest tombstone (a refused
 // answer is asked for again). Order of use alone decides what is dropped.
+//
+// Every change of the catalogue leaves a tombstone in every balancer, so these hold only a hash of their key. If two
+// keys share one, an answer may be refused needlessly, but no old one is taken.
 #pragma once
 
 #include <deque>
@@ -16,7 +19,7 @@
 namespace quern::metadata {
 
 // Observer: added(const Key&, const Value&) and removed(const Key&, const Value&), for each value
-// held; bytes(const Value&), what it counts for.
+// held; bytes(const Value&), what it counts for; hash(const Key&), 64 bits.
 template <typename Key, typename Value, typename Observer>
 class VersionedLru {
 public:
@@ -50,8 +53,7 @@ public:
     // that is held: it may be ahead of the changes that are still to come, and the held answer must follow those.
     CatalogueVersion seen(const Key& key) const {
         if (const auto found = entries_.find(key); found != entries_.end()) return found->second.as_of;
-        const auto tombstone = tombstones_.find(key);
-        return tombstone == tombstones_.end() ? floor_ : std::max(tombstone->second, floor_);
+        return last_change(Observer::hash(key));
     }
 
     // Takes an answer as of `version`. False: something newer was seen; nothing is changed.
@@ -71,11 +73,14 @@ public:
 
     // Notes that `key` changed at `version`: an older answer that is held is dropped, and none is taken any more.
     void invalidate(const Key& key, CatalogueVersion version) {
-        const auto held = entries_.find(key);
-        if (held != entries_.end() && held->second.as_of >= version) return;
-        if (version < seen(key)) return;
-        remove(key);
-        remember(key, version);
+        const uint64_t hash = Observer::hash(key);
+        if (const auto held = entries_.find(key); held == entries_.end()) {
+            if (version < last_change(hash)) return;
+        } else {
+            if (held->second.as_of >= version) return;
+            remove(key);
+        }
+        remember(hash, version);
     }
     // Drops the answer that is held for `key`. Answers of the same version or a later one are still taken.
     void drop(Key key) {
@@ -83,7 +88,7 @@ public:
         if (found == entries_.end()) return;
         const CatalogueVersion as_of = found->second.as_of;
         remove(key);
-        remember(key, as_of);
+        remember(Observer::hash(key), as_of);
     }
     // Takes no answer below `floor` any more, except for keys that are held.
     void raise_floor(CatalogueVersion floor) { floor_ = std::max(floor_, floor); }
@@ -116,10 +121,16 @@ private:
         order_.erase(position);
     }
 
-    void remember(const Key& key, CatalogueVersion version) {
-        CatalogueVersion& known = tombstones_[key];
+    // Returns the newest version of a key that is not held, or a bound above it.
+    CatalogueVersion last_change(uint64_t hash) const {
+        const auto tombstone = tombstones_.find(hash);
+        return tombstone == tombstones_.end() ? floor_ : std::max(tombstone->second, floor_);
+    }
+
+    void remember(uint64_t hash, CatalogueVersion version) {
+        CatalogueVersion& known = tombstones_[hash];
         known = std::max(known, version);
-        tombstone_order_.push_back(key);
+        tombstone_order_.push_back(hash);
         while (tombstone_order_.size() > tombstones_max_) {
             const auto oldest = tombstones_.find(tombstone_order_.front());
             if (oldest != tombstones_.end()) {
@@ -138,8 +149,8 @@ private:
     CatalogueVersion floor_;
     std::map<Key, Entry> entries_;
     std::list<Key> order_;  // most recently used first
-    std::map<Key, CatalogueVersion> tombstones_;
-    std::deque<Key> tombstone_order_;  // oldest first; a key may stand here twice
+    std::map<uint64_t, CatalogueVersion> tombstones_;
+    std::deque<uint64_t> tombstone_order_;  // oldest first; a key may stand here twice
 };
 
 }  // namespace quern::metadata
