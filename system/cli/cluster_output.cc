@@ -155,8 +155,10 @@ void print_needed_zones(const Status& status) {
     }
     for (const auto& [zone, groups] : needed_by) {
         if (zone.empty() || groups == 0) continue;
-        fmt::print("\nWithout zone {}, {} of {} groups would have no majority. Nodes in further zones mend that.\n",
-                   printable(zone), groups, status.groups.size());
+        fmt::print(
+            "\nWithout zone {}, {} of {} groups would have no majority. That is mended once there are nodes in "
+            "further zones, and balance is on.\n",
+            printable(zone), groups, status.groups.size());
     }
 }
 
