@@ -19,7 +19,7 @@ public:
 
 private:
     static constexpr uint32_t hosts = 2 * LoadedCluster::founders;
-    static constexpr uint32_t queues = 4;  // that carry the first rate together
+    static constexpr uint32_t wiped = 2;  // only the clients of the first queue use this host's balancer
     static constexpr uint32_t batch = 10;
 
     // A queue was untouched by a phase if this is the same before and after.
@@ -35,7 +35,7 @@ private:
     void add_loads();
     void drop_loads(size_t kept);
     void phase(const char* name, void (GrowJob::*change)());
-    void judge(const char* name, bool cut, uint64_t rate, uint64_t p99_ns);
+    void judge(const char* name, bool cut, uint64_t rate, uint64_t untouched_p99_ns);
 
     // The changes. Each returns when it has ended.
     void join();
@@ -50,7 +50,7 @@ private:
 };
 
 void GrowJob::run() {
-    if (!cluster_.start(hosts)) return;
+    if (!cluster_.start(hosts, options_.queues)) return;
     cli::LoadOptions leases;
     leases.operation = cli::LoadOperation::receive;
     leases.queue = "leased";
@@ -66,7 +66,7 @@ void GrowJob::run() {
     phase("twice the load", nullptr);
     phase("a disk is wiped", &GrowJob::wipe);
     phase("a zone is cut off", &GrowJob::cut_a_zone);
-    drop_loads(queues / 2);
+    drop_loads(options_.queues / 2);
     phase("three nodes leave", &GrowJob::leave);
     cluster_.finish();
     if (!cluster_.good()) return;
@@ -76,16 +76,17 @@ void GrowJob::run() {
 }
 
 void GrowJob::add_loads() {
-    for (uint32_t i = 0; i < queues && cluster_.good(); ++i) {
+    for (uint32_t i = 0; i < options_.queues && cluster_.good(); ++i) {
         cli::LoadOptions load;
         load.queue = queue_name(loads_.size());
         load.size_bytes = options_.size_bytes;
-        load.sends_per_second = static_cast<double>(options_.rate) / queues / batch;
+        load.sends_per_second = static_cast<double>(options_.rate) / options_.queues / batch;
         load.batch = batch;
         load.in_flight = 256;
         load.producers = 1;
         load.consumers = 2;
-        if (cli::Load* added = cluster_.add_load(std::move(load))) loads_.push_back(added);
+        const auto avoided = loads_.empty() ? std::nullopt : std::optional(wiped);
+        if (cli::Load* added = cluster_.add_load(std::move(load), avoided)) loads_.push_back(added);
     }
     cluster_.host().run_for(Duration::seconds(1));
 }
@@ -132,25 +133,26 @@ void GrowJob::phase(const char* name, void (GrowJob::*change)()) {
     size_t untouched = 0;
     uint64_t their_p99_ns = 0;
     for (size_t i = 0; i < loads_.size(); ++i) {
-        if (before[i] != after[i]) continue;
+        if (before[i] != after[i] || (i == 0 && change == &GrowJob::wipe)) continue;
         ++untouched;
         their_p99_ns = std::max(their_p99_ns, loads_[i]->latency_ns().quantile(990'000));
     }
-    fmt::print("{:<20}{:>8.1f}{:>8}{:>8}{:>9.1f}{:>12}{:>11}{:>14.1f}\n", name, seconds,
-               options_.rate * loads_.size() / queues, rate, static_cast<double>(p99_ns) / 1e6,
-               silence.to_milliseconds(), untouched, static_cast<double>(their_p99_ns) / 1e6);
+    fmt::print("{:<20}{:>8.1f}{:>8}{:>8}{:>9.1f}{:>12}{:>11}{:>14}\n", name, seconds,
+               options_.rate * loads_.size() / options_.queues, rate, static_cast<double>(p99_ns) / 1e6,
+               silence.to_milliseconds(), untouched,
+               untouched == 0 ? "-" : fmt::format("{:.1f}", static_cast<double>(their_p99_ns) / 1e6));
     std::fflush(stdout);
     if (first_p99_ns_ == 0) first_p99_ns_ = p99_ns;
-    if (cluster_.good()) judge(name, change == &GrowJob::cut_a_zone, rate, p99_ns);
+    if (cluster_.good()) judge(name, change == &GrowJob::cut_a_zone, rate, their_p99_ns);
 }
 
-void GrowJob::judge(const char* name, bool cut, uint64_t rate, uint64_t p99_ns) {
-    const uint64_t asked = options_.rate * loads_.size() / queues;
+void GrowJob::judge(const char* name, bool cut, uint64_t rate, uint64_t untouched_p99_ns) {
+    const uint64_t asked = options_.rate * loads_.size() / options_.queues;
     const bool strict = options_.judge_speed && !cut;
     const uint64_t least = strict ? asked * 9 / 10 : std::min<uint64_t>(asked, options_.rate) / 4;
     if (rate < least) cluster_.failed(fmt::format("{}: {} messages a second are less than {}", name, rate, least));
-    if (!strict || p99_ns <= std::max<uint64_t>(2 * first_p99_ns_, 20'000'000)) return;
-    cluster_.failed(fmt::format("{}: the p99 is more than twice that of the first phase", name));
+    if (!strict || untouched_p99_ns <= std::max<uint64_t>(2 * first_p99_ns_, 20'000'000)) return;
+    cluster_.failed(fmt::format("{}: the p99 of an untouched queue is more than twice that of the first phase", name));
 }
 
 void GrowJob::join() {
@@ -164,17 +166,16 @@ void GrowJob::join() {
 
 // The node writes into files that are gone, until it stops by itself or its machine is restarted.
 void GrowJob::wipe() {
-    constexpr uint32_t node = 2;
     NodeProcesses& nodes = cluster_.nodes();
-    nodes.expect_end(node);
-    nodes.halt(node);  // or it might make a file in a folder that is about to be removed
-    cluster_.expect(remove_data_folder(cluster_.files().data_folder(node)));
-    nodes.go_on(node);
+    nodes.expect_end(wiped);
+    nodes.halt(wiped);  // or it might make a file in a folder that is about to be removed
+    cluster_.expect(remove_data_folder(cluster_.files().data_folder(wiped)));
+    nodes.go_on(wiped);
     cluster_.host().run_for(Duration::milliseconds(500));
-    nodes.take_down(node);
-    nodes.expect_end(node, false);
-    const bool begun = cluster_.expect(cluster_.members().begin({FaultClass::wipe, 0, node}, cluster_.limit_ns()));
-    nodes.bring_up(node);
+    nodes.take_down(wiped);
+    nodes.expect_end(wiped, false);
+    const bool begun = cluster_.expect(cluster_.members().begin({FaultClass::wipe, 0, wiped}, cluster_.limit_ns()));
+    nodes.bring_up(wiped);
     if (begun) cluster_.expect(cluster_.members().await_rest(cluster_.limit_ns()));
 }
 

@@ -14,12 +14,12 @@ namespace {
 constexpr Duration job_step_within = Duration::seconds(120);
 
 // The times are those of a node's default configuration.
-RunPlan plan_of_a_job(uint32_t hosts) {
+RunPlan plan_of_a_job(uint32_t hosts, uint32_t data_groups) {
     RunPlan plan;
     plan.storage_nodes = hosts;
     plan.founders = LoadedCluster::founders;
     plan.zones = LoadedCluster::zones;
-    plan.data_groups = LoadedCluster::data_groups;
+    plan.data_groups = data_groups;
     plan.election_ms = 1'000;
     plan.heartbeat_ms = 100;
     QUERN_ASSERT(!small_storage(plan));
@@ -38,7 +38,7 @@ bool LoadedCluster::expect(const Result<void>& result) {
     return good();
 }
 
-bool LoadedCluster::start(uint32_t hosts) {
+bool LoadedCluster::start(uint32_t hosts, uint32_t data_groups) {
     Result<std::unique_ptr<Hosts>> made = options_.abilities.namespaces
                                               ? NamespaceHosts::make(host_.os(), hosts, options_.abilities.network)
                                               : RelayHosts::make(host_.os(), hosts);
@@ -51,7 +51,7 @@ bool LoadedCluster::start(uint32_t hosts) {
         std::filesystem::create_directories(files_.disk_folder(node), ignored);
         client_options_.endpoints.push_back(hosts_->client_endpoint_for_all(node));
     }
-    if (!expect(write_cluster_files(files_, *hosts_, plan_of_a_job(hosts)))) return false;
+    if (!expect(write_cluster_files(files_, *hosts_, plan_of_a_job(hosts, data_groups)))) return false;
     nodes_ = std::make_unique<NodeProcesses>(
         host_, *hosts_, files_, hosts, options_.nodes, [this](uint32_t node, const std::string& how) {
             failed(
@@ -79,13 +79,14 @@ queue::Counters LoadedCluster::counters(const std::string& queue) {
     return status ? std::get<wire::QueueStatusResponse>(status->body).counters : queue::Counters{};
 }
 
-cli::Load* LoadedCluster::add_load(cli::LoadOptions options) {
+cli::Load* LoadedCluster::add_load(cli::LoadOptions options, std::optional<uint32_t> avoided) {
     wire::CreateQueueRequest creation;
     creation.attributes.visibility_ms = 12LL * 3600 * 1000;
     creation.attributes.leased_messages_max = 1'000'000'000;
     const std::string queue = options.queue;
     if (!ask(queue, creation)) return nullptr;
     options.client = client_options_;
+    if (avoided) std::erase(options.client.endpoints, hosts_->client_endpoint_for_all(*avoided));
     cli::Load& load =
         *loads_.emplace_back(queue, std::make_unique<cli::Load>(host_.client_env(0), std::move(options))).second;
     load.start_sending();

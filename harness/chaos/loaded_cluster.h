@@ -24,15 +24,15 @@ class LoadedCluster {
 public:
     static constexpr uint32_t founders = 3;
     static constexpr uint32_t zones = 3;
-    static constexpr uint32_t data_groups = 4;
 
     // Both must outlive this object.
     LoadedCluster(os::OsEnv& os, const JobOptions& options);
 
     // Makes so many hosts, starts the founders, and waits until they rest. Returns false after a failure.
-    bool start(uint32_t hosts);
-    // Creates the queue of `options`, and starts its producers and consumers. Returns null after a failure.
-    cli::Load* add_load(cli::LoadOptions options);
+    bool start(uint32_t hosts, uint32_t data_groups);
+    // Creates the queue of `options`, and starts its producers and consumers. Returns null after a failure. Its
+    // clients are not told of the host `avoided`.
+    cli::Load* add_load(cli::LoadOptions options, std::optional<uint32_t> avoided = std::nullopt);
     // Stops all loads, waits until their messages are received, and judges them.
     void finish();
     // Returns the answer. Anything but ok is a failure.

@@ -9,6 +9,7 @@ namespace quern::harness::chaos {
 namespace {
 
 constexpr const char* moved_queue = "moved";
+constexpr uint32_t data_groups = 4;
 constexpr Duration around_a_move = Duration::milliseconds(100);
 constexpr Duration old_copy_stays = Duration::milliseconds(1'100);
 
@@ -50,7 +51,7 @@ Duration print_silences(const char* what, std::vector<Duration> all) {
 }  // namespace
 
 void run_move_job(LoadedCluster& cluster, const MoveOptions& options) {
-    if (!cluster.start(LoadedCluster::founders)) return;
+    if (!cluster.start(LoadedCluster::founders, data_groups)) return;
     cli::LoadOptions flow;
     flow.queue = moved_queue;
     flow.sends_per_second = options.rate;
@@ -65,7 +66,7 @@ void run_move_job(LoadedCluster& cluster, const MoveOptions& options) {
         measure_around(cluster, *load, staying, [] {});
         const std::optional<wire::Response> status = cluster.ask(moved_queue, wire::QueueStatusRequest{});
         if (!status) break;
-        const wire::MoveQueueRequest request{GroupId(status->group.value % LoadedCluster::data_groups + 1)};
+        const wire::MoveQueueRequest request{GroupId(status->group.value % data_groups + 1)};
         measure_around(cluster, *load, moving, [&] { cluster.ask(moved_queue, request); });
     }
     cluster.finish();

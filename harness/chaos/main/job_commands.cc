@@ -31,11 +31,11 @@ JobCommands::JobCommands(CLI::App& app)
         command->add_option(name, value, help)->check(CLI::Range(least, most))->capture_default_str();
     };
     number(grow_command_, "--rate", grow_.rate, "messages a second at first", 400, 1'000'000);
+    number(grow_command_, "--queues", grow_.queues, "and groups at first", 2, 32);
     number(grow_command_, "--size", grow_.size_bytes, "of a message, in bytes", 8, 65'536);
     number(grow_command_, "--seconds", grow_.seconds, "of each phase, at least", 1, 3'600);
-    grow_command_->add_flag(
-        "--judge-speed", grow_.judge_speed,
-        "fail unless the rate follows and the p99 stays within twice; for a core and a disk a node");
+    grow_command_->add_flag("--judge-speed", grow_.judge_speed,
+                            "fail unless the rate follows and untouched queues keep their p99 within twice");
     number(move_command_, "--moves", move_.moves, "how many; each takes 1.2 s", 1, 10'000);
     number(move_command_, "--rate", move_.rate, "messages of 1 KiB a second", 100, 1'000'000);
     number(move_command_, "--backlog", move_.backlog, "messages of 1 KiB that wait in the queue", 0, 3'500);
