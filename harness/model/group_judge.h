@@ -80,7 +80,7 @@ private:
     // judge_moves.cc
     bool judge_move(const queue::Command& command, const queue::Reply& reply);
     void seal(QueueId id, CatalogueVersion move);
-    void adopt(QueueId id, CatalogueVersion move, CatalogueVersion as_of);
+    void adopt(QueueId id, CatalogueVersion move, const queue::AdoptQueue& adoption);
     void take_past(QueueId id, const GroupJudge& from);
     void drop_copy(QueueId id, CatalogueVersion home);
     bool open(QueueId id, CatalogueVersion home);

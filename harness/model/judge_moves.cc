@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "harness/model/group_judge.h"
+#include "system/queue/queue_image.h"
 
 namespace quern::harness {
 
@@ -13,7 +14,7 @@ bool GroupJudge::judge_move(const queue::Command& command, const queue::Reply& r
     if (std::holds_alternative<queue::SealQueue>(command.operation)) {
         if (error == nullptr) seal(id, command.record_version);
     } else if (const auto* adoption = std::get_if<queue::AdoptQueue>(&command.operation)) {
-        if (error == nullptr) adopt(id, command.record_version, adoption->as_of);
+        if (error == nullptr) adopt(id, command.record_version, *adoption);
     } else if (std::holds_alternative<queue::DropCopy>(command.operation)) {
         drop_copy(id, command.record_version);
     } else {
@@ -28,8 +29,9 @@ bool GroupJudge::judge_move(const queue::Command& command, const queue::Reply& r
 }
 
 bool GroupJudge::is_early(const queue::Command& command) const {
-    return std::holds_alternative<queue::AdoptQueue>(command.operation) &&
-           !effects_.seals.contains({command.queue, command.record_version});
+    const auto* adoption = std::get_if<queue::AdoptQueue>(&command.operation);
+    return adoption != nullptr && !effects_.seals.contains({command.queue, command.record_version}) &&
+           !queue::is_precopy(adoption->image, command.queue);
 }
 
 void GroupJudge::seal(QueueId id, CatalogueVersion move) {
@@ -46,17 +48,23 @@ void GroupJudge::seal(QueueId id, CatalogueVersion move) {
     queues_.erase(queue);
 }
 
-void GroupJudge::adopt(QueueId id, CatalogueVersion move, CatalogueVersion as_of) {
+void GroupJudge::adopt(QueueId id, CatalogueVersion move, const queue::AdoptQueue& adoption) {
     const auto copy = closed_.find(id);
     if (copy != closed_.end() && copy->second.move == move) return;
     const auto seal = effects_.seals.find({id, move});
     const char* wrong = nullptr;
-    if (as_of < floor_) wrong = "its copy may have been dropped since";
+    const bool precopy = queue::is_precopy(adoption.image, id);
+    if (adoption.as_of < floor_) wrong = "its copy may have been dropped since";
     if (queues_.contains(id) || (copy != closed_.end() && copy->second.move > move))
         wrong = "the group has a later one";
-    if (seal == effects_.seals.end() || seal->second.time > time_) wrong = "no group had closed it by then";
+    if (!precopy && (seal == effects_.seals.end() || seal->second.time > time_))
+        wrong = "no group had closed it by then";
     if (wrong != nullptr) {
         return found("Q26", fmt::format("queue {} is adopted for move {}, but {}", id.value, move.value, wrong));
+    }
+    if (precopy) {
+        closed_[id] = {move.prev(), {}};  // it must never open
+        return;
     }
     closed_[id] = {move, seal->second.queue};
     old_turns_.erase(id);

@@ -241,6 +241,7 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(move_look_max, 5),
     QUERN_LIMIT(mover_patience, 1),
     QUERN_LIMIT(adoption_patience, 20),
+    QUERN_LIMIT(precopy_bytes_min, 1),
     QUERN_LIMIT(closed_copy_time, 1),
     QUERN_LIMIT(moves_at_once, 1),
     QUERN_LIMIT(part_load_max, 1),

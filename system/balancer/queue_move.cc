@@ -67,8 +67,7 @@ void QueueMove::on_catalogue_reply(Result<GroupReply> result) {
     if (record->move != record_.move || record->home != record_.home) {
         if (record->move) refusal_ = {};
         changed_ = now();
-        image_ = {};
-        done_at_.reset();
+        step_ = {};
     }
     record_ = *record;
     go_on();
@@ -82,12 +81,12 @@ void QueueMove::go_on() {
     }
     if (!record_.move) {
         context_.catalogue.learned_queue(record_, as_of_);
-        if (!record_.other || done_at_ || PLANTED(owner_not_told)) return opened({}, {});
+        if (!record_.other || step_.done_at || PLANTED(owner_not_told)) return opened({}, {});
         return tell(record_.group, Kind::ensure_queue, record_.version, &QueueMove::opened);
     }
     if (!drives_ && now() < changed_ + context_.env.tuning.mover_patience) return pause();
     drives_ = true;
-    if (image_.empty()) return seal();
+    if (step_.image.empty()) return seal();
     tell(record_.other, Kind::adopt_queue, record_.move, &QueueMove::adopted);
 }
 
@@ -114,13 +113,16 @@ void QueueMove::tell(GroupId group, Kind kind, CatalogueVersion version, Answere
     forward.header.attributes = record_.attributes_in_group();
     forward.header.owner = record_.owner;
     forward.header.home = record_.home;
+    // A part that ends takes nothing along.
+    if (kind == Kind::seal_queue)
+        forward.header.contents_from = record_.is_ending() ? MessageSeq{UINT64_MAX} : step_.contents_from;
     GroupCall::Options options;
     options.group = group;
     options.deadline = now() + context_.env.tuning.janitor_step_timeout;
     options.mutates = true;
     if (kind == Kind::adopt_queue) {
-        forward.request = image_;
-        options.deadline = *done_at_ + context_.env.tuning.adoption_patience;
+        forward.request = step_.image;
+        options.deadline = *step_.done_at + context_.env.tuning.adoption_patience;
     }
     call_.forward(options, std::move(forward), [this, answered](const Result<GroupReply>& result) {
         result ? (this->*answered)(result->answer.summary.error, result->answer)
@@ -150,8 +152,9 @@ void QueueMove::sealed(const Error& error, const Answer& answer) {
         return change(
             metadata::DecideMove{record_.id, record_.move, closed->unused || PLANTED(part_ends_with_messages)});
     }
-    image_ = std::move(closed->image);
-    done_at_ = now();
+    step_.image = std::move(closed->image);
+    step_.precopy_end = closed->precopy_end;
+    step_.done_at = now();
     go_on();
 }
 
@@ -164,9 +167,15 @@ void QueueMove::given_up(const Error& error, const Answer&) {
 }
 
 void QueueMove::adopted(const Error& error, const Answer&) {
+    if (error.code == ErrorCode::ok && step_.precopy_end) {
+        step_.contents_from = step_.precopy_end;
+        step_.image = {};
+        changed_ = now();
+        return seal();
+    }
     if (error.code == ErrorCode::ok) return change(metadata::DecideMove{record_.id, record_.move, true});
     const bool may_pass = error.code == ErrorCode::stale_catalogue || error.code == ErrorCode::overloaded;
-    if (may_pass && now() < *done_at_ + context_.env.tuning.adoption_patience) return pause();
+    if (may_pass && now() < *step_.done_at + context_.env.tuning.adoption_patience) return pause();
     stay(record_.other, error);
 }
 
@@ -182,14 +191,14 @@ void QueueMove::stay(GroupId refuser, const Error& why) {
 void QueueMove::opened(const Error& error, const Answer&) {
     if (error.code != ErrorCode::ok) return pause();
     if (!drives_ || !record_.other) return owner_.on_end(record_.id);
-    if (!done_at_) done_at_ = now();
+    if (!step_.done_at) step_.done_at = now();
     only_clears_ = true;
     owner_.on_open(record_.id);
     rest_or_clear();
 }
 
 void QueueMove::rest_or_clear() {
-    const Instant due = *done_at_ + context_.env.tuning.closed_copy_time;
+    const Instant due = *step_.done_at + context_.env.tuning.closed_copy_time;
     state_ = now() < due ? State::resting : State::clearing;
     if (state_ == State::resting) return timer_.start(due, [this] { rest_or_clear(); });
     tell(record_.other, Kind::drop_copy, record_.home, &QueueMove::dropped);

@@ -3,6 +3,7 @@
 //
 //   the record says               steps
 //   a move is under way           seal at the queue's group → adopt at the other → decide
+//                                 (a long queue first answers with a pre-copy, which is adopted before the real seal)
 //   a part is to end              seal → decide: it ends if it is unused, else it stays
 //   decided, and a copy is left   open at the queue's group → rest → drop the copy → forget it
 //
@@ -67,9 +68,13 @@ private:
     metadata::QueueRecord record_;
     CatalogueVersion as_of_;  // the record was the newest at this version
     Instant changed_;         // when the record was first seen at its present step
-    // These two belong to the record's present step.
-    Buffer image_;
-    std::optional<Instant> done_at_;  // when the queue was closed, or opened
+    // These belong to the record's present step.
+    struct Progress {
+        Buffer image;
+        MessageSeq precopy_end{};        // 0 unless `image` is a pre-copy
+        MessageSeq contents_from{};      // the other group has those of earlier messages
+        std::optional<Instant> done_at;  // when the image came, or the queue was opened
+    } step_;
     Error refusal_;
 };
 

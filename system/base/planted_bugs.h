@@ -461,6 +461,10 @@
       "a group adopts a queue whose copy it has dropped since") \
     X(late_drop_takes_all, "queue", \
       "a late DropCopy removes a queue that has come back") \
+    X(precopy_counts_as_image, "queue", \
+      "a group that has the pre-copy of a queue takes its image for a repetition") \
+    X(precopied_bodies_freed, "queue", \
+      "the bodies that an image takes over are freed with its pre-copy") \
     X(both_decisions_win, "metadata", \
       "a move that was decided is decided again") \
     X(owner_not_told, "balancer", \

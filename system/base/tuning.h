@@ -125,6 +125,7 @@ struct Tuning {
     Duration move_look_max = Duration::milliseconds(100);
     Duration mover_patience = Duration::milliseconds(200);  // then a balancer that waits for a move takes it over
     Duration adoption_patience = Duration::seconds(2);      // then the queue stays where it was
+    size_t precopy_bytes_min = 64 * 1024;                   // so many contents go ahead, while the queue is open
     // The old group keeps its closed copy so long. Balancers that have not heard of the move learn of it there.
     Duration closed_copy_time = Duration::seconds(1);
     size_t moves_at_once = 4;  // that one balancer's janitor begins; each may hold an image of some MiB

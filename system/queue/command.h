@@ -71,7 +71,7 @@ struct Tick {};
 // does not pass in it. over_limit: it is too long to move, and stays open.
 struct SealQueue {};
 // Makes a closed copy of the queue, for the move that began at `record_version`. overloaded: this group's time has not
-// reached that of the image yet.
+// reached that of the image yet. A pre-copy is adopted in the same way; it never opens, and the image replaces it.
 struct AdoptQueue {
     ByteSpan image;          // see queue_image.h
     CatalogueVersion as_of;  // the move was still under way at this version; it is compared with the floor

@@ -43,7 +43,13 @@ ErrorCode GroupState::absence(QueueId queue) const {
     return may_live ? ErrorCode::queue_moving : ErrorCode::queue_does_not_exist;
 }
 
-Result<QueueImageParts> GroupState::image_of(QueueId queue) const { return impl_->image_of(queue); }
+Result<QueueImageParts> GroupState::image_of(QueueId queue, MessageSeq contents_from) const {
+    return impl_->image_of(queue, contents_from);
+}
+
+std::optional<QueueImageParts> GroupState::precopy_of(QueueId queue, MessageSeq end) const {
+    return impl_->precopy_of(queue, end);
+}
 
 bool GroupState::remembers(UserId principal, const Token& token) const {
     return token.session && impl_->sessions.remembers(principal, token);

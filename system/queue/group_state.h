@@ -77,8 +77,11 @@ public:
     // Returns what to tell a request that has lost its queue here: queue_moving if the queue may live on, in this group
     // or another; else queue_does_not_exist.
     ErrorCode absence(QueueId queue) const;
-    // Returns the image of a closed copy. over_limit if it would be too large. O(remembered replies).
-    Result<QueueImageParts> image_of(QueueId queue) const;
+    // Returns the image of a closed copy, without the contents of messages before `contents_from`. over_limit if the
+    // whole would be too large. O(messages + remembered replies).
+    Result<QueueImageParts> image_of(QueueId queue, MessageSeq contents_from = {}) const;
+    // Returns the pre-copy of the messages before `end`; nothing unless the queue is open, and short enough to move.
+    std::optional<QueueImageParts> precopy_of(QueueId queue, MessageSeq end = MessageSeq{UINT64_MAX}) const;
     // True if a receive now would hand out something, or be refused because of the limit of leased messages.
     bool has_ready(QueueId queue) const;
     // True if the result of a command with this token is still remembered.

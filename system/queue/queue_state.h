@@ -94,6 +94,8 @@ public:
     void set_attributes(CatalogueVersion version, const Attributes& attributes);
     // Retires all messages; the queue is about to go.
     void retire(ApplyContext& ctx);
+    // Takes out a live message whose body another copy of the queue keeps. Only retire() may follow.
+    void give_away(MessageSeq seq) { data_.edit().table.erase(seq); }
     // Returns the deliveries of an earlier receive whose leases still stand.
     ReceiveReply redeliver(ClusterTime now, const ReceiveReply& first) const;
 

@@ -1,72 +1,45 @@
 // A queue leaves this group, or comes to it. tests/models/queue_move shows what goes wrong without each guard.
 #include "system/base/planted_bug.h"
-#include "system/queue/encoding.h"
+#include "system/queue/decoded_queue_image.h"
 #include "system/queue/group_impl.h"
 
 namespace quern::queue {
 
 namespace {
 
-constexpr size_t state_size_bytes = 4;
-
 CatalogueVersion last_decision(const QueueData& data) { return std::max(data.home, data.move); }
 
-Error too_long(const char* what, uint64_t limit, uint64_t actual) {
-    return Error(ErrorCode::over_limit, std::string("the queue cannot move, since it has too many ") + what,
-                 static_cast<int64_t>(limit), static_cast<int64_t>(actual));
-}
-
-// Forgets the sessions whose tokens have all expired. They would take the places of live ones in the other group.
-void forget_expired(SessionImage& sessions, ClusterTime now) {
-    std::erase_if(sessions.sessions, [&](const Shared<SessionData>& session) {
-        const bool expired = session->expires_max.ms != 0 && session->expires_max < now;
-        if (expired) sessions.floor = std::max(sessions.floor, session->expires_max);
-        return expired;
-    });
-}
-
-// Leaves all sessions in, also those without a reply of the queue: a token that they have acknowledged may come again.
-SessionImage sessions_for(QueueId queue, SessionImage sessions) {
-    for (Shared<SessionData>& session : sessions.sessions) {
-        auto* own = new SessionData;
-        Shared<SessionData> shared(own);
-        own->id = session->id;
-        own->user = session->user;
-        own->low = PLANTED(acknowledged_left_behind) ? 0 : session->low;
-        own->floor = session->floor;
-        own->last_used = session->last_used;
-        own->expires_max = session->expires_max;
-        for (const StoredResult& result : session->results) {
-            if (queue_of_reply(result.reply) == queue && !PLANTED(results_left_behind)) own->results.push_back(result);
+// Returns the first message whose contents come with the image. The older copy must have all those before it.
+Result<MessageSeq> first_with_contents(const DecodedQueueImage& image, const QueueState* older) {
+    const MessageTable& table = image.queue().table;
+    MessageSeq seq = table.next(MessageSeq{0});
+    for (uint64_t left = image.queue().counters.live_bytes - image.contents.size(); left > 0;) {
+        const uint32_t size_bytes = table.find(seq)->size_bytes;
+        const MessageRecord* ahead = older == nullptr ? nullptr : older->data().table.find(seq);
+        if (ahead == nullptr || ahead->size_bytes != size_bytes || size_bytes > left) {
+            return fail(ErrorCode::corrupt, "the image leaves out contents that no pre-copy has brought");
         }
-        session = std::move(shared);
+        left -= size_bytes;
+        seq = table.next(seq.next());
     }
-    return sessions;
+    return seq;
 }
 
-struct DecodedImage {
-    GroupImage state;
-    ByteSpan contents;
-};
-
-Result<DecodedImage> decode_queue_image(ByteSpan image, QueueId queue) {
-    ByteReader in(image);
-    const size_t state_bytes = in.u32();
-    if (!in.ok() || state_bytes > image.size() - state_size_bytes) {
-        return fail(ErrorCode::corrupt, "the image of the queue is cut off");
+// Gives the messages before `end` the bodies that they have in the older copy.
+void take_bodies(MessageTable& table, MessageSeq end, QueueState& older) {
+    for (MessageSeq seq = table.next(MessageSeq{0}); seq < end; seq = table.next(seq.next())) {
+        const MessageRecord& ahead = *older.data().table.find(seq);
+        MessageRecord& record = table.edit(seq, table.state(seq));
+        record.index = ahead.index;
+        record.offset_bytes = ahead.offset_bytes;
+        if (!PLANTED(precopied_bodies_freed)) older.give_away(seq);
     }
-    Result<GroupImage> state = decode_image({Buffer::copy_of(image.subspan(state_size_bytes, state_bytes))});
-    if (!state) return fail(std::move(state.error()));
-    const ByteSpan contents = image.subspan(state_size_bytes + state_bytes);
-    const bool whole = state->queues.size() == 1 && state->queues[0].id == queue && state->retired.empty() &&
-                       state->queues[0].data->counters.live_bytes == contents.size();
-    if (!whole) return fail(ErrorCode::corrupt, "the image is not that of this queue with its contents");
-    return DecodedImage{std::move(*state), contents};
 }
 
-// Lets the messages refer to their contents in the entry `index`, where they stand in a row from `offset` on.
-void set_bodies(MessageTable& table, LogIndex index, uint32_t offset) {
-    for (MessageSeq seq = table.next(MessageSeq{0}); seq != no_message; seq = table.next(seq.next())) {
+// Lets the messages from `first` on refer to their contents in the entry `index`, where they stand in a row from
+// `offset` on.
+void set_bodies(MessageTable& table, MessageSeq first, LogIndex index, uint32_t offset) {
+    for (MessageSeq seq = first; seq != no_message; seq = table.next(seq.next())) {
         MessageRecord& record = table.edit(seq, table.state(seq));
         record.index = index.value;
         record.offset_bytes = record.size_bytes == 0 ? 0 : offset;
@@ -76,49 +49,33 @@ void set_bodies(MessageTable& table, LogIndex index, uint32_t offset) {
 
 }  // namespace
 
+Error too_long_to_move(const char* what, uint64_t limit, uint64_t actual) {
+    return Error(ErrorCode::over_limit, std::string("the queue cannot move, since it has too many ") + what,
+                 static_cast<int64_t>(limit), static_cast<int64_t>(actual));
+}
+
+Result<void> GroupState::Impl::check_movable(const QueueState& queue) const {
+    const Usage held = queue.usage();
+    if (held.messages > bounds_.moved_messages_max) {
+        return fail(too_long_to_move("messages", bounds_.moved_messages_max, held.messages));
+    }
+    if (held.bytes > bounds_.moved_bytes_max)
+        return fail(too_long_to_move("bytes", bounds_.moved_bytes_max, held.bytes));
+    return {};
+}
+
 Reply GroupState::Impl::seal(const Command& command) {
     const CatalogueVersion move = command.record_version;
     QueueState* queue = find(command.queue);
     if (queue == nullptr) return {Error(ErrorCode::needs_attributes)};
     if (!move || move < last_decision(queue->data())) return {Error(ErrorCode::stale_catalogue, "that move is over")};
     if (move == queue->data().move) return {Done{}};
-    const Usage held = queue->usage();
-    if (held.messages > bounds_.moved_messages_max) {
-        return {too_long("messages", bounds_.moved_messages_max, held.messages)};
-    }
-    if (held.bytes > bounds_.moved_bytes_max) return {too_long("bytes", bounds_.moved_bytes_max, held.bytes)};
+    if (Result<void> movable = check_movable(*queue); !movable) return {std::move(movable.error())};
     queue->set_place(queue->data().home, move);
     dropped.push_back(command.queue);
     hash.add(command.queue.value);
     hash.add(move.value);
     return {Done{}};
-}
-
-// The sessions are taken as they are now, not as they were at the seal. They can only have lost replies of the queue
-// since, and then they say so by their floors.
-Result<QueueImageParts> GroupState::Impl::image_of(QueueId id) const {
-    const QueueState* queue = find(id);
-    QUERN_ASSERT(queue != nullptr && queue->data().move);
-    GroupImage state;
-    state.time = time;
-    SessionImage remembered = sessions.image();
-    forget_expired(remembered, time);
-    state.sessions = sessions_for(id, std::move(remembered));
-    const auto may_repeat = [this](const Shared<SessionData>& session) {
-        return !session->results.empty() && session->expires_max >= time;
-    };
-    const bool unused = queue->usage().messages == 0 && std::ranges::none_of(state.sessions.sessions, may_repeat);
-    state.queues.push_back({id, queue->share()});
-    const std::unique_ptr<FrozenGroup> frozen = make_frozen(std::move(state));
-    const Buffer encoded = frozen->next_chunk(limits::queue_image_bytes_max);
-    const uint64_t bytes = state_size_bytes + encoded.size() + queue->usage().bytes;
-    if (bytes > limits::queue_image_bytes_max) {
-        return fail(too_long("bytes with the replies that are remembered", limits::queue_image_bytes_max, bytes));
-    }
-    std::string head;
-    ByteWriter(head).u32(static_cast<uint32_t>(encoded.size()));
-    head += encoded.text();
-    return QueueImageParts{Buffer::copy_of(head), frozen->next_bodies(SIZE_MAX), unused};
 }
 
 Reply GroupState::Impl::adopt(const Command& command, const AdoptQueue& operation, const uint8_t* payload) {
@@ -128,24 +85,35 @@ Reply GroupState::Impl::adopt(const Command& command, const AdoptQueue& operatio
     }
     QueueState* older = find(command.queue);
     if (older != nullptr && move && older->data().move == move) return {Done{}};
-    if (!move || (older != nullptr && (!older->data().move || last_decision(older->data()) > move))) {
+    if (move.value <= 1 || (older != nullptr && (!older->data().move || last_decision(older->data()) > move))) {
         return {Error(ErrorCode::stale_catalogue, "that move is over")};
     }
-    Result<DecodedImage> image = decode_queue_image(operation.image, command.queue);
+    Result<DecodedQueueImage> image = decode_queue_image(operation.image, command.queue);
     if (!image) return {std::move(image.error())};
     // Otherwise time would go back for the queue, and a token that has expired there could be applied here.
     if (image->state.time > time) {
         return {Error(ErrorCode::overloaded, "the group's time is behind that of the queue", image->state.time.ms,
                       time.ms)};
     }
-    if (older != nullptr) remove(*older);
+    // A pre-copy counts as closed just before the move. So no earlier decision drops it, and the image replaces it.
+    const CatalogueVersion closed_by = image->is_precopy() && !PLANTED(precopy_counts_as_image) ? move.prev() : move;
+    // Of two pre-copies the later one stays. It has whatever the image of either mover leaves out.
+    if (older != nullptr && older->data().move == closed_by && older->data().next_seq >= image->queue().next_seq) {
+        return {Done{}};
+    }
+    const Result<MessageSeq> first = first_with_contents(*image, older);
+    if (!first) return {first.error()};
     Shared<QueueData> data = std::move(image->state.queues[0].data);
-    data.edit().move = move;
-    set_bodies(data.edit().table, index, static_cast<uint32_t>(image->contents.data() - payload));
+    data.edit().move = closed_by;
+    if (older != nullptr) {
+        take_bodies(data.edit().table, *first, *older);
+        remove(*older);
+    }
+    set_bodies(data.edit().table, *first, index, static_cast<uint32_t>(image->contents.data() - payload));
     QueueState& queue = queues.try_emplace(command.queue, command.queue, std::move(data), bounds_).first->second;
     sessions.join(image->state.sessions, time);
     hash.add(command.queue.value);
-    hash.add(move.value);
+    hash.add(closed_by.value);
     hash.add(queue.data().next_seq.value);
     changed(queue);
     return {Done{}};

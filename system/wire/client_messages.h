@@ -263,10 +263,11 @@ struct ClusterStatusResponse {
     }
 };
 struct OkResponse {};
-// For the balancer that has closed a queue. No client gets it.
+// For the balancer that moves a queue. No client gets it.
 struct QueueImageResponse {
-    Buffer image;         // queue/queue_image.h
-    bool unused = false;  // see QueueImageParts
+    Buffer image;              // queue/queue_image.h
+    bool unused = false;       // see QueueImageParts
+    MessageSeq precopy_end{};  // likewise
 };
 // Comes with the error parts_changed.
 struct PartsResponse {

@@ -72,7 +72,8 @@ EncodedBody make_body(FlatBufferBuilder& builder, const PurgeResponse& purge) {
 
 EncodedBody make_body(FlatBufferBuilder& builder, const QueueImageResponse& closed) {
     const auto bytes = static_cast<uint32_t>(closed.image.size());
-    return {fb::ResponseBody::QueueImageResponse, fb::CreateQueueImageResponse(builder, bytes, closed.unused).Union()};
+    return {fb::ResponseBody::QueueImageResponse,
+            fb::CreateQueueImageResponse(builder, bytes, closed.unused, closed.precopy_end.value).Union()};
 }
 
 EncodedBody make_body(FlatBufferBuilder& builder, const PartsResponse& told) {
@@ -155,7 +156,7 @@ std::vector<ErrorCode> read_codes(Reader& reader, const flatbuffers::Vector<uint
 
 QueueImageResponse read(Reader& reader, const fb::QueueImageResponse& from, Pieces& contents) {
     reader.require(contents.can_take(from.image_bytes()), "the image is too short");
-    return {reader.ok() ? contents.take(from.image_bytes()) : Buffer(), from.unused()};
+    return {reader.ok() ? contents.take(from.image_bytes()) : Buffer(), from.unused(), MessageSeq(from.precopy_end())};
 }
 
 PartsResponse read(Reader& reader, const fb::PartsResponse& from) {

@@ -86,10 +86,11 @@ Encoded encode(const Forward& message) {
     FlatBufferBuilder builder(256);
     Offset<fb::QueueAttributes> attributes;
     if (ensure) attributes = make_attributes(builder, header.attributes);
-    const auto root = fb::CreateForward(
-        builder, header.group.value, header.queue.value, header.record_version.value, header.authorised_at.value,
-        header.principal.value, header.deadline_ms, header.request_head_bytes, static_cast<uint8_t>(header.kind),
-        attributes, static_cast<uint8_t>(header.answer), header.owner.value, header.first_attempt, header.home.value);
+    const auto root = fb::CreateForward(builder, header.group.value, header.queue.value, header.record_version.value,
+                                        header.authorised_at.value, header.principal.value, header.deadline_ms,
+                                        header.request_head_bytes, static_cast<uint8_t>(header.kind), attributes,
+                                        static_cast<uint8_t>(header.answer), header.owner.value, header.first_attempt,
+                                        header.home.value, header.contents_from.value);
     return {finish(builder, root, forward_identifier), BufferChain(message.request)};
 }
 
@@ -112,6 +113,7 @@ Result<Forward> decode_forward(const Frame& frame) {
         reader.in_range(from.kind(), ForwardHeader::Kind::drop_copy, "what is forwarded is of an unknown kind");
     header.first_attempt = from.first_attempt();
     header.home = CatalogueVersion(from.home());
+    header.contents_from = MessageSeq(from.contents_from());
     header.answer =
         reader.in_range(from.answer(), ForwardHeader::Answer::received_messages, "the answer is of an unknown kind");
     if (header.kind == ForwardHeader::Kind::ensure_queue) {

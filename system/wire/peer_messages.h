@@ -76,6 +76,9 @@ struct ForwardHeader {
     // False if the balancer has sent this request before, and it may have been done, or be done later.
     bool first_attempt = false;
     CatalogueVersion home{};  // of the queue's record
+    // seal_queue: the image leaves out the contents of earlier messages. With 0 the group may leave the queue open, and
+    // answer with a pre-copy.
+    MessageSeq contents_from{};
 };
 struct Forward {
     ForwardHeader header;

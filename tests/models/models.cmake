@@ -68,6 +68,7 @@ quern_model_test(queue_move moves_three_times "--moves 3")
 quern_model_test(queue_move is_deleted_and_made_anew "--moves 2 --deletions 1 --requests 3")
 quern_model_test(queue_move sessions_are_forgotten "--moves 1 --forgetting 1")
 quern_model_test(queue_move floors_rise_and_attributes_change "--moves 1 --other-drops 1 --edits 1")
+quern_model_test(queue_move contents_go_ahead "--moves 2 --deletions 1 --precopies 1")
 quern_model_test(queue_move a_late_seal_heals "--moves 2 --with late_seal_may_close --with owner_not_told")
 
 # With one flaw something breaks.
@@ -93,6 +94,7 @@ quern_queue_move_flaw(adopt_without_as_of "--moves 2 --other-drops 1" "a healthy
 quern_queue_move_flaw(older_adoption_taken "--moves 1" "an adoption replaces an open queue")
 quern_queue_move_flaw(adopted_too_early "--moves 1 --forgetting 1" "a request is done after .too late, and never done. was said of it")
 quern_queue_move_flaw(late_drop_takes_all "--moves 2" "${model_closed}")
+quern_queue_move_flaw(precopy_counts_as_image "--moves 1 --precopies 1" "a queue opens without what was done to it")
 quern_queue_move_flaw(results_left_behind "--moves 1" "${model_twice}")
 quern_queue_move_flaw(acknowledged_left_behind "--moves 1" "${model_twice}")
 quern_queue_move_flaw(forgotten_left_behind "--moves 1 --forgetting 1" ".too late, and never done. is said of a request that was done")

@@ -1,5 +1,7 @@
 // How a data group's leader carries out what the catalogue has decided about a queue: it is made, changed, moved or
 // dropped. Balancers ask for that of themselves.
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "system/replica/service/queue_service.h"
@@ -8,14 +10,20 @@ namespace quern::replica {
 
 namespace {
 
-// The replica ends before its service does, and takes the reads under way with it.
-void give_image(const queue::GroupState& state, GroupReplica& replica, Answers& answers, uint64_t id, QueueId queue,
-                Callback<bool()> gone) {
-    Result<queue::QueueImageParts> parts = state.image_of(queue);
-    if (!parts) return answers.refuse(id, queue, std::move(parts.error()));
-    auto gathered = [&answers, id, queue, head = std::move(parts->head),
-                     unused = parts->unused](std::vector<Result<Buffer>> found) {
-        BufferChain image(head);
+// Answers one seal_queue. The replica ends before its service does, and takes the reads under way with it.
+struct ImageAnswer {
+    const queue::GroupState& state;
+    Answers& answers;
+    uint64_t id;
+    QueueId queue;
+    queue::QueueImageParts parts;
+
+    void operator()(std::vector<Result<Buffer>> found) {
+        const bool complete = std::ranges::all_of(found, [](const Result<Buffer>& body) { return body.has_value(); });
+        if (!complete && parts.precopy_end && !leave_out_deleted(found)) {
+            return answers.refuse(id, queue, Error(ErrorCode::stale_catalogue));
+        }
+        BufferChain image(parts.head);
         for (Result<Buffer>& content : found) {
             if (!content) {
                 const std::string why = fmt::format("a message cannot be read: {}", content.error().detail);
@@ -24,13 +32,51 @@ void give_image(const queue::GroupState& state, GroupReplica& replica, Answers& 
             image.append(std::move(*content));
         }
         wire::Response response = answers.at_now(queue);
-        response.body = wire::QueueImageResponse{image.flatten(), unused};
+        response.body = wire::QueueImageResponse{image.flatten(), parts.unused, parts.precopy_end};
         answers.give(id, std::move(response));
-    };
-    replica.bodies().gather(parts->bodies, {UserId{}, nullptr, std::move(gone)}, false, std::move(gathered));
-}
+    }
+
+    // The queue was open while its bodies were read. Returns false if more has happened to it than that messages went.
+    bool leave_out_deleted(std::vector<Result<Buffer>>& found) {
+        std::optional<queue::QueueImageParts> now = state.precopy_of(queue, parts.precopy_end);
+        if (!now) return false;
+        std::vector<Result<Buffer>> kept;
+        for (size_t i = 0; i < found.size() && kept.size() < now->bodies.size(); ++i) {
+            if (parts.bodies[i] == now->bodies[kept.size()]) kept.push_back(std::move(found[i]));
+        }
+        found = std::move(kept);
+        parts = std::move(*now);
+        return found.size() == parts.bodies.size();
+    }
+};
 
 }  // namespace
+
+void QueueService::handle_seal(IncomingRequest call, const wire::ForwardHeader& header) {
+    const uint64_t id = call.id;
+    const QueueId queue = header.queue;
+    const auto give = [this, id, queue](queue::QueueImageParts parts) {
+        const std::vector<BodyRef> bodies = parts.bodies;
+        replica_->bodies().gather(bodies, {UserId{}, nullptr, [this, id] { return !awaited(id); }}, false,
+                                  ImageAnswer{state_, answers_, id, queue, std::move(parts)});
+    };
+    if (!header.contents_from && state_.has_queue(queue) &&
+        state_.counters(queue).live_bytes >= host_.env().tuning.precopy_bytes_min) {
+        if (std::optional<queue::QueueImageParts> parts = state_.precopy_of(queue)) return give(std::move(*parts));
+    }
+    call.base.operation = queue::SealQueue{};
+    auto sealed = [this, id, queue, give, move = header.record_version,
+                   from = header.contents_from](Result<queue::Reply> reply) {
+        const Error* error = reply ? std::get_if<Error>(&reply->result) : &reply.error();
+        if (error != nullptr) return respond_error(id, queue, *error);
+        // A later command of the same entry may have opened the queue again.
+        if (state_.closed_by(queue) != move) return respond_error(id, queue, Error(ErrorCode::stale_catalogue));
+        if (!awaited(id)) return;
+        Result<queue::QueueImageParts> parts = state_.image_of(queue, from);
+        parts ? give(std::move(*parts)) : respond_error(id, queue, std::move(parts.error()));
+    };
+    proposals_.submit(std::move(call.base), {}, call.deadline, std::move(sealed));
+}
 
 void QueueService::handle_catalogue(IncomingRequest call, const wire::Forward& request) {
     using Kind = wire::ForwardHeader::Kind;
@@ -41,19 +87,7 @@ void QueueService::handle_catalogue(IncomingRequest call, const wire::Forward& r
                 queue::EnsureQueue{header.attributes, header.authorised_at, header.owner, header.home};
             break;
         case Kind::drop_queue: call.base.operation = queue::DropQueue{}; break;
-        case Kind::seal_queue: {
-            call.base.operation = queue::SealQueue{};
-            auto sealed = [this, id = call.id, queue = header.queue,
-                           move = header.record_version](Result<queue::Reply> reply) {
-                const Error* error = reply ? std::get_if<Error>(&reply->result) : &reply.error();
-                if (error != nullptr) return respond_error(id, queue, *error);
-                // A later command of the same entry may have opened the queue again.
-                if (state_.closed_by(queue) != move) return respond_error(id, queue, Error(ErrorCode::stale_catalogue));
-                if (awaited(id))
-                    give_image(state_, *replica_, answers_, id, queue, [this, id] { return !awaited(id); });
-            };
-            return proposals_.submit(std::move(call.base), {}, call.deadline, std::move(sealed));
-        }
+        case Kind::seal_queue: return handle_seal(std::move(call), header);
         case Kind::adopt_queue: {
             std::optional<Error> refusal = space_.refusal_of_image(header.owner, request.request.size());
             if (request.request.size() > limits::queue_image_bytes_max) {

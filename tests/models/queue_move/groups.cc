@@ -38,6 +38,9 @@ void add_commands_by_record(const Expansion& expansion, Version as_of) {
     if (seen.move != 0) {
         add_seal_queue(expansion, as_of);
         add_adopt_queue(expansion, as_of);
+        if (expansion.bounds.precopies && seen.other != no_group) {
+            adopt_precopy(expansion.flaws, add_message(expansion, Kind::adopt_precopy, as_of), as_of);
+        }
     } else if (seen.other != no_group) {
         State& next = add_message(expansion, Kind::drop_copy, as_of);
         drop_copy(expansion.flaws, next, as_of);

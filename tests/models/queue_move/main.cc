@@ -79,6 +79,7 @@ std::vector<Options::Word> words_of(Flaws& flaws) {
         {"older_adoption_taken", &flaws.older_adoption_taken},
         {"adopted_too_early", &flaws.adopted_too_early},
         {"late_drop_takes_all", &flaws.late_drop_takes_all},
+        {"precopy_counts_as_image", &flaws.precopy_counts_as_image},
         {"results_left_behind", &flaws.results_left_behind},
         {"acknowledged_left_behind", &flaws.acknowledged_left_behind},
         {"forgotten_left_behind", &flaws.forgotten_left_behind},
@@ -98,6 +99,7 @@ int run(std::span<char*> arguments) {
     options.add_number("--requests", setup.bounds.requests, requests_max);
     options.add_number("--edits", setup.bounds.edits, versions_max);
     options.add_number("--forgetting", setup.bounds.forgetting, 1);
+    options.add_number("--precopies", setup.bounds.precopies, 1);
     options.add_number("--states", states_max, states_limit);
     options.add_words("--with", true, words_of(setup.flaws));
     if (!options.parse(arguments)) return exit_wrong_arguments;

@@ -63,6 +63,21 @@ Answer seal_queue(const Flaws& flaws, State& state, Version as_of) {
     return {.done = true, .harm = differs ? "two seals of one move give different images" : ""};
 }
 
+// What a pre-copy holds does not matter, since it must never open. Here it holds nothing, so it would show if it did.
+Answer adopt_precopy(const Flaws& flaws, State& state, Version as_of) {
+    const Record& seen = state.records[as_of];
+    Group& group = state.groups[seen.other];
+    Copy& copy = group.copies[seen.queue];
+    if (as_of < group.floor && !flaws.late_adoption_taken) return refused;
+    if (copy.exists && copy.move == seen.move) return done;
+    if (copy.exists && (copy.is_open() || copy.last_version() > seen.move)) return refused;
+    copy = {};
+    copy.exists = true;
+    copy.home = seen.home;
+    copy.move = flaws.precopy_counts_as_image ? seen.move : static_cast<Version>(seen.move - 1);
+    return done;
+}
+
 Answer adopt_queue(const Flaws& flaws, State& state, Version as_of) {
     const Record& seen = state.records[as_of];
     const Image& image = state.images[state.image_index(seen.move)];

@@ -20,6 +20,7 @@ struct Answer {
 // The sender has read the record at the version `as_of`.
 Answer ensure_queue(const Flaws& flaws, State& state, Version as_of);
 Answer seal_queue(const Flaws& flaws, State& state, Version as_of);
+Answer adopt_precopy(const Flaws& flaws, State& state, Version as_of);
 Answer adopt_queue(const Flaws& flaws, State& state, Version as_of);
 void drop_copy(const Flaws& flaws, State& state, Version as_of);
 void drop_queue(State& state, Version as_of);

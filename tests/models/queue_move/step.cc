@@ -40,6 +40,9 @@ std::string describe(const Step& step) {
         case Kind::ensure_queue:
             return fmt::format("{}: EnsureQueue({}, home {}, as of {})", owner, queue, record.home, step.as_of);
         case Kind::seal_queue: return fmt::format("{}: SealQueue({}, move {})", owner, queue, record.move);
+        case Kind::adopt_precopy:
+            return fmt::format("{}: AdoptQueue(pre-copy of {}, move {}, as of {})", other, queue, record.move,
+                               step.as_of);
         case Kind::adopt_queue:
             return fmt::format("{}: AdoptQueue({}, move {}, as of {})", other, queue, record.move, step.as_of);
         case Kind::drop_copy: return fmt::format("{}: DropCopy({}, home {})", other, queue, record.home);

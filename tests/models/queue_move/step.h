@@ -24,6 +24,7 @@ enum class Kind {
     // These are commands for a group.
     ensure_queue,
     seal_queue,
+    adopt_precopy,
     adopt_queue,
     drop_copy,
     drop_queue,

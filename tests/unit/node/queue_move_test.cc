@@ -99,7 +99,9 @@ TEST_F(MovingQueue, it_stays_if_the_other_group_does_not_answer) {
 }
 
 TEST(SlowMove, a_queue_whose_image_never_arrives_in_time_opens_again) {
-    Site site({.storage_nodes = 3, .balancers = 1});
+    Tuning tuning;
+    tuning.precopy_bytes_min = SIZE_MAX;  // as if all had come since the pre-copy
+    Site site({.storage_nodes = 3, .balancers = 1, .tuning = tuning});
     ASSERT_TRUE(site.settle());
     Machine& balancer = *site.cluster.machines().back();
     DirectClient client(site.world, "c", {balancer.name(), client_port});

@@ -19,8 +19,11 @@ struct Relocation : testing::Test {
         b.group = GroupState();
         for (size_t i = 0; i < 1000; ++i) a.contents[i] = b.contents[i] = static_cast<char>('a' + i % 26);
     }
-    static std::string image_of(GroupFixture& f) {
-        const QueueImageParts parts = f.group.image_of(orders).value();
+    static std::string image_of(GroupFixture& f, uint64_t contents_from = 0) {
+        return bytes_of(f, f.group.image_of(orders, MessageSeq(contents_from)).value());
+    }
+    static std::string precopy_of(GroupFixture& f) { return bytes_of(f, f.group.precopy_of(orders).value()); }
+    static std::string bytes_of(GroupFixture& f, const QueueImageParts& parts) {
         std::string image(parts.head.text());
         for (const BodyRef& body : parts.bodies) image += f.contents.substr(body.offset_bytes, body.size_bytes);
         return image;
@@ -70,6 +73,76 @@ TEST_F(Relocation, messages_leases_delays_and_counts_arrive_as_they_were) {
     EXPECT_EQ(b.send().seq, MessageSeq(5));
     a.tick();
     EXPECT_EQ(a.group.take_dead_bodies().size(), 4u);
+}
+
+TEST_F(Relocation, an_image_takes_over_the_bodies_of_its_precopy_and_frees_the_others) {
+    a.send(3);
+    a.send(0);
+    a.send(7);
+    const std::string precopy = precopy_of(a);
+    ASSERT_EQ(adopt(b, precopy, 10), ok);
+    const LogIndex ahead = b.group.index();
+    a.remove(a.receipt(a.receive().at(0)));
+    a.send(5);
+    ASSERT_EQ(at(a, 10, SealQueue{}), ok);
+    const std::string image = image_of(a, 4);
+    EXPECT_EQ(image.size(), image_of(a).size() - 7);
+    ASSERT_EQ(adopt(b, image, 10), ok);
+    const LogIndex last = b.group.index();
+    ASSERT_EQ(open(b, 11), ok);
+    const auto end_of = [](const std::string& bytes) { return static_cast<uint32_t>(image_offset + bytes.size()); };
+    const std::vector<Delivery> left = b.receive(10);
+    ASSERT_EQ(seqs(left), (std::vector<uint64_t>{2, 3, 4}));
+    EXPECT_EQ(left[1].content, (BodyRef{ahead, end_of(precopy) - 7, 7}));
+    EXPECT_EQ(left[2].content, (BodyRef{last, end_of(image) - 5, 5}));
+    EXPECT_EQ(b.group.take_dead_bodies(), (std::vector<BodyRef>{{ahead, end_of(precopy) - 10, 3}}));
+}
+
+TEST_F(Relocation, an_image_is_refused_without_the_precopy_that_it_needs) {
+    a.send(3);
+    const std::string early = precopy_of(a);
+    a.send(4);
+    const std::string late = precopy_of(a);
+    ASSERT_EQ(at(a, 10, SealQueue{}), ok);
+    EXPECT_EQ(adopt(b, image_of(a, 3), 10), ErrorCode::corrupt);
+    ASSERT_EQ(adopt(b, early, 10), ok);
+    EXPECT_EQ(adopt(b, image_of(a, 3), 10), ErrorCode::corrupt);
+    ASSERT_EQ(adopt(b, late, 10), ok);
+    ASSERT_EQ(adopt(b, early, 10), ok);  // of a slower mover
+    EXPECT_EQ(adopt(b, image_of(a, 3), 10), ok);
+    EXPECT_EQ(b.group.closed_by(orders), CatalogueVersion(10));
+}
+
+TEST_F(Relocation, a_precopy_outlasts_earlier_decisions_replaces_no_image_and_goes_if_the_queue_stays) {
+    a.send(3);
+    const std::string precopy = precopy_of(a);
+    EXPECT_EQ(adopt(b, precopy, 1), ErrorCode::stale_catalogue);  // it would count as open
+    ASSERT_EQ(adopt(b, precopy, 10), ok);
+    EXPECT_EQ(open(b, 9), ok);
+    EXPECT_EQ(at(b, 9, DropCopy{}), ok);
+    EXPECT_EQ(b.group.closed_by(orders), CatalogueVersion(9));
+    EXPECT_EQ(at(b, 11, DropCopy{}), ok);
+    EXPECT_EQ(adopt(b, precopy, 10), ErrorCode::stale_catalogue);
+    EXPECT_EQ(b.group.queue_count(), 0u);
+
+    a.send(4);
+    ASSERT_EQ(at(a, 20, SealQueue{}), ok);
+    ASSERT_EQ(adopt(b, image_of(a), 20), ok);
+    EXPECT_EQ(adopt(b, precopy, 20), ok);
+    ASSERT_EQ(open(b, 21), ok);
+    EXPECT_EQ(adopt(b, precopy, 20), ErrorCode::stale_catalogue);
+    EXPECT_EQ(b.receive(10).size(), 2u);
+}
+
+TEST_F(Relocation, only_an_open_queue_that_may_move_has_a_precopy) {
+    a.send_many(limits::moved_messages_max + 1, 1);
+    EXPECT_FALSE(a.group.precopy_of(orders));
+    a.remove(a.receipt(a.receive().at(0)));
+    EXPECT_EQ(a.group.precopy_of(orders).value().bodies.size(), limits::moved_messages_max);
+    EXPECT_EQ(a.group.precopy_of(orders, MessageSeq(4)).value().bodies.size(), 2u);
+    ASSERT_EQ(at(a, 10, SealQueue{}), ok);
+    EXPECT_FALSE(a.group.precopy_of(orders));
+    EXPECT_FALSE(b.group.precopy_of(orders));
 }
 
 TEST_F(Relocation, a_closed_queue_answers_nobody_and_time_does_not_pass_in_it) {

@@ -216,6 +216,14 @@ TEST(PeerRoundTrip, a_forwarded_request_arrives_unchanged) {
     EXPECT_TRUE(decode_request(out->request, out->header.request_head_bytes));
 }
 
+TEST(PeerRoundTrip, a_seal_says_which_contents_went_ahead) {
+    Forward seal;
+    seal.header.kind = ForwardHeader::Kind::seal_queue;
+    seal.header.contents_from = MessageSeq(12);
+    EXPECT_EQ(decode_forward(samples::frame_of(FrameKind::forward, encode(seal)))->header.contents_from,
+              MessageSeq(12));
+}
+
 TEST(PeerRoundTrip, forwarded_ensure_and_drop) {
     Prng prng(4);
     Forward ensure;

@@ -132,7 +132,7 @@ ResponseBody response_body(Prng& prng, size_t alternative) {
                                           }),
                                      prng.chance(1, 2)};
         case 12: return cluster_status(prng);
-        case 13: return QueueImageResponse{bytes(prng), prng.chance(1, 2)};
+        case 13: return QueueImageResponse{bytes(prng), prng.chance(1, 2), MessageSeq(prng.next())};
         default:
             return PartsResponse{{CatalogueVersion(prng.next()), {{QueueId(3)}, {QueueId(9), true}}},
                                  CatalogueVersion(prng.next()),

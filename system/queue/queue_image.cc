@@ -1,0 +1,139 @@
+// Making and reading the images and pre-copies of queues that move.
+#include "system/queue/queue_image.h"
+
+#include "system/base/planted_bug.h"
+#include "system/queue/decoded_queue_image.h"
+#include "system/queue/encoding.h"
+#include "system/queue/group_impl.h"
+
+namespace quern::queue {
+
+namespace {
+
+constexpr size_t state_size_bytes = 4;
+
+// Forgets the sessions whose tokens have all expired. They would take the places of live ones in the other group.
+void forget_expired(SessionImage& sessions, ClusterTime now) {
+    std::erase_if(sessions.sessions, [&](const Shared<SessionData>& session) {
+        const bool expired = session->expires_max.ms != 0 && session->expires_max < now;
+        if (expired) sessions.floor = std::max(sessions.floor, session->expires_max);
+        return expired;
+    });
+}
+
+// Leaves all sessions in, also those without a reply of the queue: a token that they have acknowledged may come again.
+SessionImage sessions_for(QueueId queue, SessionImage sessions) {
+    for (Shared<SessionData>& session : sessions.sessions) {
+        auto* own = new SessionData;
+        Shared<SessionData> shared(own);
+        own->id = session->id;
+        own->user = session->user;
+        own->low = PLANTED(acknowledged_left_behind) ? 0 : session->low;
+        own->floor = session->floor;
+        own->last_used = session->last_used;
+        own->expires_max = session->expires_max;
+        for (const StoredResult& result : session->results) {
+            if (queue_of_reply(result.reply) == queue && !PLANTED(results_left_behind)) own->results.push_back(result);
+        }
+        session = std::move(shared);
+    }
+    return sessions;
+}
+
+// Lists the bodies of the state's one queue from `contents_from` on. The limit counts all of them.
+Result<QueueImageParts> encode_parts(GroupImage state, MessageSeq contents_from) {
+    const Shared<QueueData> queue = state.queues[0].data;
+    const Buffer encoded = make_frozen(std::move(state))->next_chunk(limits::queue_image_bytes_max);
+    const uint64_t bytes = state_size_bytes + encoded.size() + queue->counters.live_bytes;
+    if (bytes > limits::queue_image_bytes_max) {
+        return fail(
+            too_long_to_move("bytes with the replies that are remembered", limits::queue_image_bytes_max, bytes));
+    }
+    std::string head;
+    ByteWriter(head).u32(static_cast<uint32_t>(encoded.size()));
+    head += encoded.text();
+    QueueImageParts parts{Buffer::copy_of(head), {}};
+    const MessageTable& table = queue->table;
+    for (MessageSeq seq = table.next(contents_from); seq != no_message; seq = table.next(seq.next())) {
+        parts.bodies.push_back(delivery_of(seq, *table.find(seq)).content);
+    }
+    return parts;
+}
+
+// Returns an open queue that has only the numbers and the sizes of the messages before `end`. It holds no time, so any
+// group can adopt it at once.
+Shared<QueueData> outline_of(const QueueData& queue, MessageSeq end) {
+    Shared<QueueData> shared(new QueueData);
+    QueueData& outline = shared.edit();
+    outline.attributes = queue.attributes;
+    outline.version = queue.version;
+    outline.owner = queue.owner;
+    outline.home = queue.home;
+    outline.next_seq = end;
+    for (MessageSeq seq = queue.table.next(MessageSeq{0}); seq < end; seq = queue.table.next(seq.next())) {
+        const MessageRecord& from = *queue.table.find(seq);
+        outline.table.append(seq, MessageState::ready) = {
+            .index = from.index, .offset_bytes = from.offset_bytes, .size_bytes = from.size_bytes};
+        outline.counters.live_bytes += from.size_bytes;
+    }
+    outline.counters.ready = outline.table.size();
+    outline.counters.sent = end.value - 1;
+    outline.counters.deleted = outline.counters.sent - outline.counters.ready;
+    return shared;
+}
+
+}  // namespace
+
+// The sessions are taken as they are now, not as they were at the seal. They can only have lost replies of the queue
+// since, and then they say so by their floors.
+Result<QueueImageParts> GroupState::Impl::image_of(QueueId id, MessageSeq contents_from) const {
+    const QueueState* queue = find(id);
+    QUERN_ASSERT(queue != nullptr && queue->data().move);
+    GroupImage state;
+    state.time = time;
+    SessionImage remembered = sessions.image();
+    forget_expired(remembered, time);
+    state.sessions = sessions_for(id, std::move(remembered));
+    const auto may_repeat = [this](const Shared<SessionData>& session) {
+        return !session->results.empty() && session->expires_max >= time;
+    };
+    const bool unused = queue->usage().messages == 0 && std::ranges::none_of(state.sessions.sessions, may_repeat);
+    state.queues.push_back({id, queue->share()});
+    Result<QueueImageParts> parts = encode_parts(std::move(state), contents_from);
+    if (parts) parts->unused = unused;
+    return parts;
+}
+
+std::optional<QueueImageParts> GroupState::Impl::precopy_of(QueueId id, MessageSeq end) const {
+    const QueueState* queue = find_open(id);
+    if (queue == nullptr || !check_movable(*queue)) return std::nullopt;
+    end = std::clamp(end, MessageSeq{1}, queue->data().next_seq);
+    GroupImage state;
+    state.queues.push_back({id, outline_of(queue->data(), end)});
+    Result<QueueImageParts> parts = encode_parts(std::move(state), MessageSeq{0});
+    if (!parts) return std::nullopt;
+    parts->precopy_end = end;
+    return std::move(*parts);
+}
+
+Result<DecodedQueueImage> decode_queue_image(ByteSpan image, QueueId queue) {
+    ByteReader in(image);
+    const size_t state_bytes = in.u32();
+    if (!in.ok() || state_bytes > image.size() - state_size_bytes) {
+        return fail(ErrorCode::corrupt, "the image of the queue is cut off");
+    }
+    Result<GroupImage> state = decode_image({Buffer::copy_of(image.subspan(state_size_bytes, state_bytes))});
+    if (!state) return fail(std::move(state.error()));
+    const ByteSpan contents = image.subspan(state_size_bytes + state_bytes);
+    const bool fits = state->queues.size() == 1 && state->queues[0].id == queue && state->retired.empty() &&
+                      state->queues[0].data->counters.live_bytes >= contents.size();
+    if (!fits) return fail(ErrorCode::corrupt, "the image is not that of this queue with its contents");
+    return DecodedQueueImage{std::move(*state), contents};
+}
+
+bool is_precopy(ByteSpan image, QueueId queue) {
+    const Result<DecodedQueueImage> decoded = decode_queue_image(image, queue);
+    return decoded && decoded->is_precopy();
+}
+
+}  // namespace quern::queue
