@@ -47,6 +47,7 @@ private:
     const GrowOptions& options_;
     std::vector<cli::Load*> loads_;  // those that send
     uint64_t first_p99_ns_ = 0;
+    size_t untouched_by_changes_ = 0;  // queues, of all phases whose p99 is judged
 };
 
 void GrowJob::run() {
@@ -70,6 +71,7 @@ void GrowJob::run() {
     phase("three nodes leave", &GrowJob::leave);
     cluster_.finish();
     if (!cluster_.good()) return;
+    if (options_.judge_speed && untouched_by_changes_ == 0) cluster_.failed("no queue was untouched; raise --queues");
     const uint64_t left = cluster_.counters("leased").leased;
     if (left == 0 || left != leased->sent())
         cluster_.failed(fmt::format("{} of {} leases are left", left, leased->sent()));
@@ -142,6 +144,7 @@ void GrowJob::phase(const char* name, void (GrowJob::*change)()) {
                silence.to_milliseconds(), untouched,
                untouched == 0 ? "-" : fmt::format("{:.1f}", static_cast<double>(their_p99_ns) / 1e6));
     std::fflush(stdout);
+    if (change != nullptr && change != &GrowJob::cut_a_zone) untouched_by_changes_ += untouched;
     if (first_p99_ns_ == 0) first_p99_ns_ = p99_ns;
     if (cluster_.good()) judge(name, change == &GrowJob::cut_a_zone, rate, their_p99_ns);
 }

@@ -32,7 +32,7 @@ private:
     };
 
     const sim::Platter& platter_;
-    std::vector<File> files_;  // without those whose removal has completed, since it may be durable at any time
+    std::vector<File> files_;  // without removed ones, even if the removal is not durable yet
 };
 
 }  // namespace quern::harness

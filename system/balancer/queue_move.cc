@@ -171,7 +171,7 @@ void QueueMove::adopted(const Error& error, const Answer&) {
         step_.contents_from = step_.precopy_end;
         step_.image = {};
         changed_ = now();
-        return seal();
+        return read();  // the other group may have dropped queues meanwhile, and would refuse the old version
     }
     if (error.code == ErrorCode::ok) return change(metadata::DecideMove{record_.id, record_.move, true});
     const bool may_pass = error.code == ErrorCode::stale_catalogue || error.code == ErrorCode::overloaded;

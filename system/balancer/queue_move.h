@@ -72,7 +72,7 @@ private:
     struct Progress {
         Buffer image;
         MessageSeq precopy_end{};        // 0 unless `image` is a pre-copy
-        MessageSeq contents_from{};      // the other group has those of earlier messages
+        MessageSeq contents_from{1};     // the other group has those of earlier messages
         std::optional<Instant> done_at;  // when the image came, or the queue was opened
     } step_;
     Error refusal_;

@@ -8,8 +8,6 @@
 
 namespace quern::queue {
 
-Error too_long_to_move(const char* what, uint64_t limit, uint64_t actual);
-
 class GroupState::Impl {
 public:
     explicit Impl(const GroupBounds& bounds) : sessions(bounds.sessions), bounds_(bounds) {}
@@ -21,6 +19,7 @@ public:
     QueueState* find(QueueId id) const;
     QueueState* find_open(QueueId id) const;
     // queue_image.cc
+    Result<void> check_movable(const QueueState& queue) const;
     Result<QueueImageParts> image_of(QueueId id, MessageSeq contents_from) const;
     std::optional<QueueImageParts> precopy_of(QueueId id, MessageSeq end) const;
 
@@ -51,7 +50,6 @@ private:
     Reply drop(const Command& command);
     void remove(QueueState& queue);
     // relocation.cc
-    Result<void> check_movable(const QueueState& queue) const;
     Reply seal(const Command& command);
     Reply adopt(const Command& command, const AdoptQueue& operation, const uint8_t* payload);
     Reply drop_copy(const Command& command);

@@ -12,6 +12,11 @@ namespace {
 
 constexpr size_t state_size_bytes = 4;
 
+Error too_long_to_move(const char* what, uint64_t limit, uint64_t actual) {
+    return Error(ErrorCode::over_limit, std::string("the queue cannot move, since it has too many ") + what,
+                 static_cast<int64_t>(limit), static_cast<int64_t>(actual));
+}
+
 // Forgets the sessions whose tokens have all expired. They would take the places of live ones in the other group.
 void forget_expired(SessionImage& sessions, ClusterTime now) {
     std::erase_if(sessions.sessions, [&](const Shared<SessionData>& session) {
@@ -84,6 +89,16 @@ Shared<QueueData> outline_of(const QueueData& queue, MessageSeq end) {
 
 }  // namespace
 
+Result<void> GroupState::Impl::check_movable(const QueueState& queue) const {
+    const Usage held = queue.usage();
+    if (held.messages > bounds_.moved_messages_max) {
+        return fail(too_long_to_move("messages", bounds_.moved_messages_max, held.messages));
+    }
+    if (held.bytes > bounds_.moved_bytes_max)
+        return fail(too_long_to_move("bytes", bounds_.moved_bytes_max, held.bytes));
+    return {};
+}
+
 // The sessions are taken as they are now, not as they were at the seal. They can only have lost replies of the queue
 // since, and then they say so by their floors.
 Result<QueueImageParts> GroupState::Impl::image_of(QueueId id, MessageSeq contents_from) const {
@@ -107,7 +122,8 @@ Result<QueueImageParts> GroupState::Impl::image_of(QueueId id, MessageSeq conten
 std::optional<QueueImageParts> GroupState::Impl::precopy_of(QueueId id, MessageSeq end) const {
     const QueueState* queue = find_open(id);
     if (queue == nullptr || !check_movable(*queue)) return std::nullopt;
-    end = std::clamp(end, MessageSeq{1}, queue->data().next_seq);
+    QUERN_ASSERT(end.value > 0);
+    end = std::min(end, queue->data().next_seq);
     GroupImage state;
     state.queues.push_back({id, outline_of(queue->data(), end)});
     Result<QueueImageParts> parts = encode_parts(std::move(state), MessageSeq{0});

@@ -49,21 +49,6 @@ void set_bodies(MessageTable& table, MessageSeq first, LogIndex index, uint32_t 
 
 }  // namespace
 
-Error too_long_to_move(const char* what, uint64_t limit, uint64_t actual) {
-    return Error(ErrorCode::over_limit, std::string("the queue cannot move, since it has too many ") + what,
-                 static_cast<int64_t>(limit), static_cast<int64_t>(actual));
-}
-
-Result<void> GroupState::Impl::check_movable(const QueueState& queue) const {
-    const Usage held = queue.usage();
-    if (held.messages > bounds_.moved_messages_max) {
-        return fail(too_long_to_move("messages", bounds_.moved_messages_max, held.messages));
-    }
-    if (held.bytes > bounds_.moved_bytes_max)
-        return fail(too_long_to_move("bytes", bounds_.moved_bytes_max, held.bytes));
-    return {};
-}
-
 Reply GroupState::Impl::seal(const Command& command) {
     const CatalogueVersion move = command.record_version;
     QueueState* queue = find(command.queue);

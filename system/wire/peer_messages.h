@@ -65,7 +65,7 @@ struct ForwardHeader {
     int64_t deadline_ms = 0;  // left at sending
     uint32_t request_head_bytes = 0;
     // Commands that a balancer adds of itself; then there is no client request. queue/command.h says what their
-    // `record_version` means; `authorised_at` is their `as_of`. The answer to seal_queue is the queue's image.
+    // `record_version` means; `authorised_at` is their `as_of`. seal_queue is answered with an image or a pre-copy.
     enum class Kind : uint8_t { client_request = 0, ensure_queue, drop_queue, seal_queue, adopt_queue, drop_copy };
     Kind kind = Kind::client_request;
     QueueAttributes attributes;  // ensure_queue
@@ -76,8 +76,8 @@ struct ForwardHeader {
     // False if the balancer has sent this request before, and it may have been done, or be done later.
     bool first_attempt = false;
     CatalogueVersion home{};  // of the queue's record
-    // seal_queue: the image leaves out the contents of earlier messages. With 0 the group may leave the queue open, and
-    // answer with a pre-copy.
+    // seal_queue: the image leaves out the contents of earlier messages. With 1, and not with 0, the group may leave
+    // the queue open and answer with a pre-copy.
     MessageSeq contents_from{};
 };
 struct Forward {

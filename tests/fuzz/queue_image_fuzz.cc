@@ -1,5 +1,5 @@
 // Fuzzes the images of queues, which come from another group by way of a balancer. A group that has adopted one must
-// hold its invariants, survive a snapshot, and hand out only bytes of the image.
+// hold its invariants, survive a snapshot, and hand out only bytes of the image or of the pre-copy before it.
 #include <cstdlib>
 
 #include "system/queue/group_state.h"
@@ -7,22 +7,46 @@
 using namespace quern;
 using namespace quern::queue;
 
+namespace {
+
+constexpr QueueId fuzzed{7};
+constexpr uint32_t precopied_bytes = 10;  // of each message, as in the corpus
+
+// Returns the pre-copy of a queue with some messages.
+std::string make_precopy() {
+    static const std::vector<uint8_t> content(precopied_bytes, 'p');
+    GroupState group;
+    group.begin_entry(LogIndex(1), ClusterTime{1});
+    (void)group.apply({fuzzed, CatalogueVersion(1), {}, {}, EnsureQueue{}}, nullptr);
+    const Send send{std::vector<SendEntry>(100, {content, precopied_bytes, -1})};
+    (void)group.apply({fuzzed, CatalogueVersion(1), {}, {}, send}, content.data());
+    return std::string(group.precopy_of(fuzzed).value().head.text()) + std::string(100 * precopied_bytes, 'p');
+}
+
+}  // namespace
+
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-    constexpr QueueId queue{7};
+    static const std::string precopy = make_precopy();
+    constexpr QueueId queue = fuzzed;
     constexpr CatalogueVersion move{10};
     constexpr CatalogueVersion home{11};
     GroupState group;
     group.begin_entry(LogIndex(1), ClusterTime{1'000'500});
+    (void)group.apply({queue, move, {}, {}, AdoptQueue{as_bytes(precopy), move}}, as_bytes(precopy).data());
+    if (!group.closed_by(queue)) std::abort();
+    group.begin_entry(LogIndex(2), ClusterTime{1'000'500});
     const Reply adopted = group.apply({queue, move, {}, {}, AdoptQueue{ByteSpan(data, size), move}}, data);
     group.check_invariants();
     if (!std::holds_alternative<Done>(adopted.result)) return 0;
     if (!GroupState::restore({group.freeze()->next_chunk(SIZE_MAX)})) std::abort();
     (void)group.apply({queue, home, {}, {}, EnsureQueue{{}, home, {}, home}}, data);
-    group.begin_entry(LogIndex(2), ClusterTime{1'060'000});
+    group.begin_entry(LogIndex(3), ClusterTime{1'060'000});
     (void)group.apply({queue, group.record_version(queue), {}, {}, Receive{}}, data);
     for (const GroupState::Peeked& peeked : group.peek(queue, {}, SIZE_MAX)) {
         const BodyRef& content = peeked.message.content;
-        if (content.index != LogIndex(1) || size_t{content.offset_bytes} + content.size_bytes > size) std::abort();
+        const size_t entry_bytes = content.index == LogIndex(1) ? precopy.size() : size;
+        if (!content.index || content.index > LogIndex(2)) std::abort();
+        if (size_t{content.offset_bytes} + content.size_bytes > entry_bytes) std::abort();
     }
     group.check_invariants();
     return 0;

@@ -60,7 +60,7 @@ void QueueService::handle_seal(IncomingRequest call, const wire::ForwardHeader& 
         replica_->bodies().gather(bodies, {UserId{}, nullptr, [this, id] { return !awaited(id); }}, false,
                                   ImageAnswer{state_, answers_, id, queue, std::move(parts)});
     };
-    if (!header.contents_from && state_.has_queue(queue) &&
+    if (header.contents_from == MessageSeq{1} && state_.has_queue(queue) &&
         state_.counters(queue).live_bytes >= host_.env().tuning.precopy_bytes_min) {
         if (std::optional<queue::QueueImageParts> parts = state_.precopy_of(queue)) return give(std::move(*parts));
     }
@@ -89,7 +89,10 @@ void QueueService::handle_catalogue(IncomingRequest call, const wire::Forward& r
         case Kind::drop_queue: call.base.operation = queue::DropQueue{}; break;
         case Kind::seal_queue: return handle_seal(std::move(call), header);
         case Kind::adopt_queue: {
-            std::optional<Error> refusal = space_.refusal_of_image(header.owner, request.request.size());
+            // A pre-copy that was let in counts for the owner already, and must not keep its own image out.
+            const bool precopied = state_.closed_by(header.queue).next() == header.record_version;
+            std::optional<Error> refusal =
+                precopied ? space_.check_disks() : space_.refusal_of_image(header.owner, request.request.size());
             if (request.request.size() > limits::queue_image_bytes_max) {
                 refusal = Error(ErrorCode::over_limit, "the image of the queue is too large");
             }

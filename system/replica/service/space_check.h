@@ -21,11 +21,12 @@ public:
     std::optional<Error> refusal(QueueId queue) const;
     // Likewise for a queue that is to come from another group.
     std::optional<Error> refusal_of_image(UserId owner, uint64_t bytes) const;
+    // Returns why the group takes no new message at all.
+    std::optional<Error> check_disks() const;
     // Counts the group's messages anew. Call it after each change of the state.
     void count_messages();
 
 private:
-    std::optional<Error> check_disks() const;
     std::optional<Error> check_shares(const Room& room, UserId owner, queue::Usage held) const;
     Room least_room() const;
 

@@ -94,6 +94,16 @@ TEST_F(Precopy, that_the_other_group_does_not_take_never_closes_the_queue) {
     EXPECT_NE(move->answer.value().error.detail.find("stays in group 1"), std::string::npos);
 }
 
+TEST_F(Precopy, of_a_move_that_ended_is_not_taken_for_that_of_the_next) {
+    send(std::string(200'000, 'x'));
+    ASSERT_TRUE(went_ahead());
+    send("between");
+    for (const uint32_t to : {1u, 2u}) {
+        ASSERT_EQ(mover.call("orders", wire::MoveQueueRequest{GroupId(to)})->error.code, ErrorCode::ok);
+    }
+    EXPECT_TRUE(receive_all() == sent);
+}
+
 // Bodies are soon out of the log and of memory, and are read one after the other.
 struct PrecopyFromDisk : Precopy {
     PrecopyFromDisk() : Precopy(shape()) {}
@@ -102,26 +112,35 @@ struct PrecopyFromDisk : Precopy {
         shape.tuning.body_reads_at_once = 1;
         return shape;
     }
+    // Leases twenty messages, and begins a move whose pre-copy takes 400 ms to read. Returns in the middle of that.
+    void begin_a_slow_move() {
+        for (char letter = 'a'; letter <= 't'; ++letter) send(std::string(4'000, letter));
+        leased = std::get<wire::ReceiveResponse>(user.call("orders", wire::ReceiveRequest{20})->body).messages;
+        ASSERT_EQ(leased.size(), 20u);
+        ASSERT_EQ(user.call("others", wire::CreateQueueRequest{})->error.code, ErrorCode::ok);
+        ASSERT_EQ(user.call("others", wire::MoveQueueRequest{GroupId(1)})->error.code, ErrorCode::ok);
+        const std::string large(100'000, 'x');
+        for (int i = 0; i < 80; ++i) ASSERT_EQ(user.call("others", send_request(large))->error.code, ErrorCode::ok);
+        world.run_for(Duration::seconds(1));
+        for (const uint32_t number : {1u, 2u, 3u}) machine(number).disk().set_slow_extra(Duration::milliseconds(20));
+        move = mover.begin("orders", wire::MoveQueueRequest{GroupId(2)});
+        world.run_for(Duration::milliseconds(150));
+    }
+
+    decltype(wire::ReceiveResponse::messages) leased;
+    std::shared_ptr<DirectClient::Call> move;
 };
 
-TEST_F(PrecopyFromDisk, leaves_out_a_message_that_is_deleted_before_its_body_is_read) {
-    for (char letter = 'a'; letter <= 't'; ++letter) send(std::string(4'000, letter));
-    const auto leased = std::get<wire::ReceiveResponse>(user.call("orders", wire::ReceiveRequest{20})->body).messages;
-    ASSERT_EQ(leased.size(), 20u);
-    ASSERT_EQ(user.call("others", wire::CreateQueueRequest{})->error.code, ErrorCode::ok);
-    ASSERT_EQ(user.call("others", wire::MoveQueueRequest{GroupId(1)})->error.code, ErrorCode::ok);
-    const std::string large(100'000, 'x');
-    for (int i = 0; i < 80; ++i) ASSERT_EQ(user.call("others", send_request(large))->error.code, ErrorCode::ok);
-    world.run_for(Duration::seconds(1));
-    for (const uint32_t number : {1u, 2u, 3u}) machine(number).disk().set_slow_extra(Duration::milliseconds(20));
-    const auto move = mover.begin("orders", wire::MoveQueueRequest{GroupId(2)});
-    world.run_for(Duration::milliseconds(150));
-    ASSERT_EQ(user.call("orders", wire::DeleteRequest{{leased.back().receipt}})->group, GroupId(1));
+TEST_F(PrecopyFromDisk, leaves_out_messages_that_are_deleted_while_the_bodies_are_read) {
+    ASSERT_NO_FATAL_FAILURE(begin_a_slow_move());
+    const wire::DeleteRequest read_and_unread{{leased.front().receipt, leased.back().receipt}};
+    ASSERT_EQ(user.call("orders", read_and_unread)->group, GroupId(1));
+    // There is no time to read all bodies a second time.
+    ASSERT_TRUE(world.run_until([&] { return bool(state_of(2).closed_by(id)); }, Duration::milliseconds(500)));
     ASSERT_TRUE(until([&] { return move->done; }));
     ASSERT_EQ(move->answer.value().error.code, ErrorCode::ok) << move->answer->error.to_string();
     world.run_for(Duration::seconds(31));  // the leases end
-    sent.pop_back();
-    EXPECT_TRUE(receive_all() == sent);
+    EXPECT_TRUE(receive_all() == std::vector(sent.begin() + 1, sent.end() - 1));
 }
 
 }  // namespace

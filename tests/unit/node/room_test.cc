@@ -88,6 +88,13 @@ TEST_F(MessageMemory, is_not_taken_by_many_queues_of_one_user) {
     EXPECT_EQ(send_many("orders", 100, 0).error.code, ErrorCode::ok);
 }
 
+TEST_F(MessageMemory, that_a_precopy_takes_does_not_keep_its_image_out) {
+    ASSERT_GT(fill(10, 200, 1'000) * 200, usual_tuning.precopy_bytes_min);
+    const GroupId from = client.call("orders", wire::QueueStatusRequest{})->group;
+    const Error error = client.call("orders", wire::MoveQueueRequest{GroupId(from == GroupId(1) ? 2 : 1)})->error;
+    EXPECT_EQ(error.code, ErrorCode::ok) << error.to_string();
+}
+
 TEST_F(MessageMemory, is_shared_by_owners_of_queues) {
     ASSERT_TRUE(client.call("", wire::CreateUserRequest{"team", ""}).has_value());
     for (int i = 0; i < 40; ++i) {

@@ -113,6 +113,33 @@ TEST_F(Relocation, an_image_is_refused_without_the_precopy_that_it_needs) {
     EXPECT_EQ(b.group.closed_by(orders), CatalogueVersion(10));
 }
 
+TEST_F(Relocation, an_image_whose_contents_do_not_fit_its_messages_or_its_precopy_is_refused) {
+    GroupFixture empty;
+    ASSERT_EQ(at(empty, 10, SealQueue{}), ok);
+    EXPECT_EQ(adopt(b, image_of(empty) + "x", 10), ErrorCode::corrupt);
+
+    GroupFixture other;
+    other.send(4);
+    a.send(3);
+    const std::string precopy = precopy_of(a);
+    ASSERT_EQ(at(a, 10, SealQueue{}), ok);
+    ASSERT_EQ(adopt(b, precopy_of(other), 10), ok);
+    EXPECT_EQ(adopt(b, image_of(a, 2), 10), ErrorCode::corrupt);
+
+    b.group = GroupState();
+    ASSERT_EQ(adopt(b, precopy, 10), ok);
+    EXPECT_EQ(adopt(b, image_of(a, 2) + "x", 10), ErrorCode::corrupt);
+    EXPECT_EQ(adopt(b, image_of(a, 2), 10), ok);
+}
+
+TEST_F(Relocation, a_precopy_counts_for_the_owner_of_its_queue) {
+    a.version = a.version.next();
+    ASSERT_EQ(error_of(a.apply(orders, EnsureQueue{{}, {}, alice})), ok);
+    a.send(3);
+    ASSERT_EQ(adopt(b, precopy_of(a), 10), ok);
+    EXPECT_EQ(b.group.usage(alice), (Usage{1, 3}));
+}
+
 TEST_F(Relocation, a_precopy_outlasts_earlier_decisions_replaces_no_image_and_goes_if_the_queue_stays) {
     a.send(3);
     const std::string precopy = precopy_of(a);
