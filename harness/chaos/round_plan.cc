@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "system/storage/types.h"
-
 namespace quern::harness::chaos {
 
 std::vector<MemberChange> make_member_changes(const RoundPlanOptions& options) {
@@ -28,7 +26,7 @@ RunPlan make_round_plan(const RoundPlanOptions& options) {
     // Real time is expensive, so clients pause less between calls.
     plan.think_ms = std::clamp<int64_t>(plan.think_ms / 5, 10, 100);
     plan.clients = std::max<int64_t>(plan.clients, 4);
-    if (options.whole_logs) plan.segment_kib = static_cast<int64_t>(storage::Options().segment_bytes / 1024);
+    if (options.whole_logs) plan.segment_kib = 64 * 1024;
     ScheduleOptions schedule;
     schedule.seed = options.seed;
     schedule.nodes = static_cast<uint32_t>(plan.storage_nodes);

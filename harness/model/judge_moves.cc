@@ -1,11 +1,23 @@
 // Q26: a queue is open in one group at a time, and opens as it was closed. The judge of the new group goes on with the
 // reference queue of the old one, so all other promises are checked across the move.
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "harness/model/group_judge.h"
-#include "system/queue/queue_image.h"
 
 namespace quern::harness {
+
+namespace {
+
+// Only a pre-copy has no time. That stands behind the state's size, and the kind, size, version and index of its first
+// item (docs/formats/group_state.md).
+bool is_precopy(const queue::AdoptQueue& adoption) {
+    constexpr size_t time_at = 4 + 1 + 4 + 4 + 8;
+    return adoption.image.size() >= time_at + 8 && std::ranges::count(adoption.image.subspan(time_at, 8), 0) == 8;
+}
+
+}  // namespace
 
 // Returns true if nothing else is to be judged of the command.
 bool GroupJudge::judge_move(const queue::Command& command, const queue::Reply& reply) {
@@ -31,7 +43,7 @@ bool GroupJudge::judge_move(const queue::Command& command, const queue::Reply& r
 bool GroupJudge::is_early(const queue::Command& command) const {
     const auto* adoption = std::get_if<queue::AdoptQueue>(&command.operation);
     return adoption != nullptr && !effects_.seals.contains({command.queue, command.record_version}) &&
-           !queue::is_precopy(adoption->image, command.queue);
+           !is_precopy(*adoption);
 }
 
 void GroupJudge::seal(QueueId id, CatalogueVersion move) {
@@ -53,7 +65,7 @@ void GroupJudge::adopt(QueueId id, CatalogueVersion move, const queue::AdoptQueu
     if (copy != closed_.end() && copy->second.move == move) return;
     const auto seal = effects_.seals.find({id, move});
     const char* wrong = nullptr;
-    const bool precopy = queue::is_precopy(adoption.image, id);
+    const bool precopy = is_precopy(adoption);
     if (adoption.as_of < floor_) wrong = "its copy may have been dropped since";
     if (queues_.contains(id) || (copy != closed_.end() && copy->second.move > move))
         wrong = "the group has a later one";

@@ -147,9 +147,4 @@ Result<DecodedQueueImage> decode_queue_image(ByteSpan image, QueueId queue) {
     return DecodedQueueImage{std::move(*state), contents};
 }
 
-bool is_precopy(ByteSpan image, QueueId queue) {
-    const Result<DecodedQueueImage> decoded = decode_queue_image(image, queue);
-    return decoded && decoded->is_precopy();
-}
-
 }  // namespace quern::queue

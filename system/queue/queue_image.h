@@ -21,7 +21,4 @@ struct QueueImageParts {
     MessageSeq precopy_end{};     // a pre-copy has all live messages before this one; 0: it is an image
 };
 
-// True if the bytes are a valid pre-copy of the queue.
-bool is_precopy(ByteSpan image, QueueId queue);
-
 }  // namespace quern::queue

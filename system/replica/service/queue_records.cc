@@ -50,33 +50,15 @@ struct ImageAnswer {
     }
 };
 
-}  // namespace
-
-void QueueService::handle_seal(IncomingRequest call, const wire::ForwardHeader& header) {
-    const uint64_t id = call.id;
-    const QueueId queue = header.queue;
-    const auto give = [this, id, queue](queue::QueueImageParts parts) {
-        const std::vector<BodyRef> bodies = parts.bodies;
-        replica_->bodies().gather(bodies, {UserId{}, nullptr, [this, id] { return !awaited(id); }}, false,
-                                  ImageAnswer{state_, answers_, id, queue, std::move(parts)});
-    };
-    if (header.contents_from == MessageSeq{1} && state_.has_queue(queue) &&
-        state_.counters(queue).live_bytes >= host_.env().tuning.precopy_bytes_min) {
-        if (std::optional<queue::QueueImageParts> parts = state_.precopy_of(queue)) return give(std::move(*parts));
-    }
-    call.base.operation = queue::SealQueue{};
-    auto sealed = [this, id, queue, give, move = header.record_version,
-                   from = header.contents_from](Result<queue::Reply> reply) {
-        const Error* error = reply ? std::get_if<Error>(&reply->result) : &reply.error();
-        if (error != nullptr) return respond_error(id, queue, *error);
-        // A later command of the same entry may have opened the queue again.
-        if (state_.closed_by(queue) != move) return respond_error(id, queue, Error(ErrorCode::stale_catalogue));
-        if (!awaited(id)) return;
-        Result<queue::QueueImageParts> parts = state_.image_of(queue, from);
-        parts ? give(std::move(*parts)) : respond_error(id, queue, std::move(parts.error()));
-    };
-    proposals_.submit(std::move(call.base), {}, call.deadline, std::move(sealed));
+// Returns nothing if this seal is to close the queue.
+std::optional<queue::QueueImageParts> precopy_for(const wire::ForwardHeader& seal, const queue::GroupState& state,
+                                                  const Tuning& tuning) {
+    if (seal.contents_from != MessageSeq{1} || !state.has_queue(seal.queue)) return std::nullopt;
+    if (state.counters(seal.queue).live_bytes < tuning.precopy_bytes_min) return std::nullopt;
+    return state.precopy_of(seal.queue);
 }
+
+}  // namespace
 
 void QueueService::handle_catalogue(IncomingRequest call, const wire::Forward& request) {
     using Kind = wire::ForwardHeader::Kind;
@@ -87,7 +69,28 @@ void QueueService::handle_catalogue(IncomingRequest call, const wire::Forward& r
                 queue::EnsureQueue{header.attributes, header.authorised_at, header.owner, header.home};
             break;
         case Kind::drop_queue: call.base.operation = queue::DropQueue{}; break;
-        case Kind::seal_queue: return handle_seal(std::move(call), header);
+        case Kind::seal_queue: {
+            const uint64_t id = call.id;
+            const QueueId queue = header.queue;
+            const auto give = [this, id, queue](queue::QueueImageParts parts) {
+                const std::vector<BodyRef> bodies = parts.bodies;
+                replica_->bodies().gather(bodies, {UserId{}, nullptr, [this, id] { return !awaited(id); }}, false,
+                                          ImageAnswer{state_, answers_, id, queue, std::move(parts)});
+            };
+            if (auto parts = precopy_for(header, state_, host_.env().tuning)) return give(std::move(*parts));
+            call.base.operation = queue::SealQueue{};
+            auto sealed = [this, id, queue, give, move = header.record_version,
+                           from = header.contents_from](Result<queue::Reply> reply) {
+                const Error* error = reply ? std::get_if<Error>(&reply->result) : &reply.error();
+                if (error != nullptr) return respond_error(id, queue, *error);
+                // A later command of the same entry may have opened the queue again.
+                if (state_.closed_by(queue) != move) return respond_error(id, queue, Error(ErrorCode::stale_catalogue));
+                if (!awaited(id)) return;
+                Result<queue::QueueImageParts> parts = state_.image_of(queue, from);
+                parts ? give(std::move(*parts)) : respond_error(id, queue, std::move(parts.error()));
+            };
+            return proposals_.submit(std::move(call.base), {}, call.deadline, std::move(sealed));
+        }
         case Kind::adopt_queue: {
             // A pre-copy that was let in counts for the owner already, and must not keep its own image out.
             const bool precopied = state_.closed_by(header.queue).next() == header.record_version;

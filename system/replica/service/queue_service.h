@@ -103,7 +103,6 @@ private:
     void submit_call(IncomingRequest call, Callback<void(queue::Reply&, wire::Response&)> fill);
 
     // --- queue_records.cc -----------------------------------------------------------------------
-    void handle_seal(IncomingRequest call, const wire::ForwardHeader& header);
     void handle_catalogue(IncomingRequest call, const wire::Forward& request);
 
     // --- queue_answers.cc -----------------------------------------------------------------------
