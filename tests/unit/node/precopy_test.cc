@@ -94,7 +94,7 @@ TEST_F(Precopy, that_the_other_group_does_not_take_never_closes_the_queue) {
     EXPECT_NE(move->answer.value().error.detail.find("stays in group 1"), std::string::npos);
 }
 
-TEST_F(Precopy, of_a_move_that_ended_is_not_taken_for_that_of_the_next) {
+TEST_F(Precopy, lets_the_queue_move_there_and_back_and_there_again) {
     send(std::string(200'000, 'x'));
     ASSERT_TRUE(went_ahead());
     send("between");
