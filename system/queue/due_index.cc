@@ -25,22 +25,22 @@ std::vector<DueMessage> waiting(const MessageTable& table) {
 }  // namespace
 
 DueIndex::Runs::iterator DueIndex::run_of(const DueMessage& item) {
-    const auto after = runs_.upper_bound(item);
-    return after == runs_.begin() ? after : std::prev(after);
+    const auto after = runs_->upper_bound(item);
+    return after == runs_->begin() ? after : std::prev(after);
 }
 
 void DueIndex::add(int64_t due_ms, MessageSeq seq) {
     const DueMessage item{due_ms, seq};
-    ++size_;
-    if (runs_.empty()) {
-        runs_.emplace(item, Run{item});
+    if (!runs_) {
+        runs_ = std::make_unique<Runs>();
+        runs_->emplace(item, Run{item});
         return;
     }
     auto at = run_of(item);
     if (item < at->first) {
-        auto first = runs_.extract(at);
+        auto first = runs_->extract(at);
         first.key() = item;
-        at = runs_.insert(std::move(first)).position;
+        at = runs_->insert(std::move(first)).position;
     }
     if (at->second.size() == run_max_) {
         // Most leases end after all others: then the full run stays full.
@@ -49,7 +49,7 @@ void DueIndex::add(int64_t due_ms, MessageSeq seq) {
         Run upper(half, at->second.end());
         at->second.erase(half, at->second.end());
         const DueMessage key = last ? item : upper.front();
-        const auto next = runs_.emplace_hint(std::next(at), key, std::move(upper));
+        const auto next = runs_->emplace_hint(std::next(at), key, std::move(upper));
         if (item >= key) at = next;
     }
     Run& run = at->second;
@@ -57,54 +57,63 @@ void DueIndex::add(int64_t due_ms, MessageSeq seq) {
 }
 
 void DueIndex::remove(int64_t due_ms, MessageSeq seq) {
-    if (runs_.empty() || PLANTED(stale_due_times_stay)) return;
+    if (!runs_ || PLANTED(stale_due_times_stay)) return;
     const DueMessage item{due_ms, seq};
     const auto at = run_of(item);
     Run& run = at->second;
     const auto found = std::lower_bound(run.begin(), run.end(), item);
     if (found == run.end() || *found != item) return;
     run.erase(found);
-    --size_;
     if (run.empty()) {
-        runs_.erase(at);
+        runs_->erase(at);
+        if (runs_->empty()) clear();
         return;
     }
     if (run.size() >= run_max_ / 4) return;
-    if (const auto next = std::next(at); next != runs_.end()) merge_into_previous(next);
-    if (at != runs_.begin()) merge_into_previous(at);
+    if (const auto next = std::next(at); next != runs_->end()) merge_into_previous(next);
+    if (at != runs_->begin()) merge_into_previous(at);
 }
 
 void DueIndex::merge_into_previous(Runs::iterator run) {
     Run& before = std::prev(run)->second;
     if (before.size() + run->second.size() > run_max_ / 2) return;
     before.insert(before.end(), run->second.begin(), run->second.end());
-    runs_.erase(run);
+    runs_->erase(run);
 }
 
 void DueIndex::rebuild(const MessageTable& table) {
     clear();
     const std::vector<DueMessage> all = waiting(table);
+    if (!all.empty()) runs_ = std::make_unique<Runs>();
     for (size_t from = 0; from < all.size(); from += run_max_) {
         const auto first = all.begin() + static_cast<ptrdiff_t>(from);
         const auto count = static_cast<ptrdiff_t>(std::min(run_max_, all.size() - from));
-        runs_.emplace_hint(runs_.end(), *first, Run(first, first + count));
+        runs_->emplace_hint(runs_->end(), *first, Run(first, first + count));
     }
-    size_ = all.size();
+}
+
+size_t DueIndex::size() const {
+    if (!runs_) return 0;
+    size_t count = 0;
+    for (const auto& [key, run] : *runs_) count += run.size();
+    return count;
 }
 
 size_t DueIndex::memory_bytes() const {
-    size_t bytes = 0;
-    for (const auto& [key, run] : runs_) bytes += sizeof(Runs::value_type) + run.capacity() * sizeof(DueMessage);
+    if (!runs_) return 0;
+    size_t bytes = sizeof(Runs);
+    for (const auto& [key, run] : *runs_) bytes += sizeof(Runs::value_type) + run.capacity() * sizeof(DueMessage);
     return bytes;
 }
 
 bool DueIndex::matches(const MessageTable& table) const {
+    if (!runs_) return waiting(table).empty();
     std::vector<DueMessage> all;
-    for (const auto& [key, run] : runs_) {
+    for (const auto& [key, run] : *runs_) {
         if (run.empty() || run.size() > run_max_ || run.front() < key) return false;
         all.insert(all.end(), run.begin(), run.end());
     }
-    return all.size() == size_ && all == waiting(table);
+    return !all.empty() && all == waiting(table);
 }
 
 }  // namespace quern::queue

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "system/queue/message_table.h"
@@ -22,14 +23,12 @@ public:
     void add(int64_t due_ms, MessageSeq seq);
     void remove(int64_t due_ms, MessageSeq seq);
     // Returns the message that is due first, and of several the oldest; nullptr if none waits.
-    const DueMessage* first() const { return runs_.empty() ? nullptr : &runs_.begin()->second.front(); }
+    const DueMessage* first() const { return runs_ ? &runs_->begin()->second.front() : nullptr; }
     // Builds the index of a table that was restored.
     void rebuild(const MessageTable& table);
-    void clear() {
-        runs_.clear();
-        size_ = 0;
-    }
-    size_t size() const { return size_; }
+    void clear() { runs_.reset(); }
+    // Counts the messages. O(runs).
+    size_t size() const;
     size_t memory_bytes() const;
     // True if the index holds exactly the leased and delayed messages of the table. O(messages).
     bool matches(const MessageTable& table) const;
@@ -44,8 +43,7 @@ private:
     void merge_into_previous(Runs::iterator run);
 
     size_t run_max_;
-    Runs runs_;
-    size_t size_ = 0;
+    std::unique_ptr<Runs> runs_;  // null rather than empty, since most queues are idle
 };
 
 }  // namespace quern::queue

@@ -1,6 +1,6 @@
 // The live messages of one queue, by sequence number: pages of 64 messages in directories of 32 pages,
 // in a sorted list of directories. Empty pages and directories are freed, so what lies between two live
-// messages costs nothing, however far apart they are.
+// messages costs nothing, however far apart they are. An empty table is one null pointer, since most queues are idle.
 //
 // A copy of the table shares everything with the original until one of them changes it (copy on
 // write, page by page); making one costs 16 bytes and a count for 2,048 messages.
@@ -9,6 +9,7 @@
 // The first ready (delayed) message is found through bit masks: no heap, nothing stale.
 #pragma once
 
+#include <memory>
 #include <vector>
 
 #include "system/base/ids.h"
@@ -35,6 +36,14 @@ struct PageDirectory {
 
 class MessageTable {
 public:
+    MessageTable() = default;
+    MessageTable(const MessageTable& o) : index_(o.index_ ? std::make_unique<Index>(*o.index_) : nullptr) {}
+    MessageTable(MessageTable&&) = default;
+    MessageTable& operator=(MessageTable o) {
+        index_ = std::move(o.index_);
+        return *this;
+    }
+
     // Adds a message behind all that were ever added. The record is zero.
     MessageRecord& append(MessageSeq seq, MessageState state);
     // Returns a message's record; nullptr if there is no such live message.
@@ -61,7 +70,7 @@ public:
     // Puts a whole page behind all there are (restoring a snapshot).
     void append_page(uint64_t number, Shared<MessagePage> page);
 
-    uint64_t size() const { return size_; }
+    uint64_t size() const { return index_ ? index_->size : 0; }
     size_t memory_bytes() const;
     // True if masks, lists and counts agree with each other.
     bool consistent() const;
@@ -71,11 +80,19 @@ private:
         uint64_t number = 0;  // seq / 2048
         Shared<PageDirectory> directory;
     };
+    struct Index {
+        std::vector<Entry> directories;               // ascending
+        std::array<std::vector<uint64_t>, 2> marked;  // directories with ready (delayed) ones
+        uint64_t size = 0;
+        uint64_t tail_page = 0;  // the page of the last message added
+    };
 
     MessageSeq next_marked(unsigned mark, MessageSeq from) const;
     size_t lower_bound(uint64_t number) const;
-    // Returns the entry's index, or directories_.size().
+    // Returns the entry's index, or the number of directories.
     size_t find_directory(uint64_t number) const;
+    // Returns the index of the entry that has this page, which must have live messages.
+    size_t directory_with(uint64_t page_number) const;
     PageDirectory& directory_for_append(uint64_t number);
     void free_empty_tail(uint64_t new_page);
     void page_mark(uint64_t page_number, PageDirectory& directory, MessagePage& page, unsigned bit, MessageState state);
@@ -83,10 +100,7 @@ private:
     void page_emptied(size_t entry, unsigned page_slot);
     bool is_tail(size_t entry, unsigned page_slot) const;
 
-    std::vector<Entry> directories_;               // ascending
-    std::array<std::vector<uint64_t>, 2> marked_;  // directories with ready (delayed) ones
-    uint64_t size_ = 0;
-    uint64_t tail_page_ = 0;  // the page of the last message added
+    std::unique_ptr<Index> index_;  // null unless there are live messages
 };
 
 }  // namespace quern::queue

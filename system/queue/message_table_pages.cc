@@ -16,12 +16,14 @@ int64_t last_sent(const PageDirectory& directory) { return last_sent(*directory.
 }  // namespace
 
 MessageSeq MessageTable::first_sent_after(int64_t sent_ms) const {
+    if (!index_) return no_message;
     auto later = [sent_ms](const Entry& e) {
         // Only the last directory can be empty; nothing lies behind it.
         return e.directory->live == 0 || last_sent(*e.directory) > sent_ms;
     };
-    auto it = std::partition_point(directories_.begin(), directories_.end(), [&](const Entry& e) { return !later(e); });
-    if (it == directories_.end()) return no_message;
+    auto it = std::partition_point(index_->directories.begin(), index_->directories.end(),
+                                   [&](const Entry& e) { return !later(e); });
+    if (it == index_->directories.end()) return no_message;
     const PageDirectory& directory = *it->directory;
     for (uint32_t pages = directory.live; pages != 0; pages &= pages - 1) {
         const auto slot = static_cast<unsigned>(std::countr_zero(pages));
@@ -37,13 +39,12 @@ MessageSeq MessageTable::first_sent_after(int64_t sent_ms) const {
 }
 
 void MessageTable::erase_page(uint64_t number) {
-    const size_t at = find_directory(number / directory_pages);
-    QUERN_ASSERT(at < directories_.size());
+    const size_t at = directory_with(number);
     const auto slot = static_cast<unsigned>(number % directory_pages);
-    PageDirectory& directory = directories_[at].directory.edit();
+    PageDirectory& directory = index_->directories[at].directory.edit();
     QUERN_ASSERT((directory.live >> slot & 1) != 0);
     MessagePage& page = directory.pages[slot].edit();
-    size_ -= static_cast<uint64_t>(std::popcount(page.live));
+    index_->size -= static_cast<uint64_t>(std::popcount(page.live));
     page.live = 0;
     page.marks = {};
     update_marks(number, directory, page);
@@ -51,20 +52,22 @@ void MessageTable::erase_page(uint64_t number) {
 }
 
 void MessageTable::append_page(uint64_t number, Shared<MessagePage> page) {
-    QUERN_ASSERT(page->live != 0 && (size_ == 0 || number > tail_page_));
+    if (!index_) index_ = std::make_unique<Index>();
+    QUERN_ASSERT(page->live != 0 && (index_->size == 0 || number > index_->tail_page));
     PageDirectory& directory = directory_for_append(number / directory_pages);
     const auto slot = static_cast<unsigned>(number % directory_pages);
-    tail_page_ = number;
-    size_ += static_cast<uint64_t>(std::popcount(page->live));
+    index_->tail_page = number;
+    index_->size += static_cast<uint64_t>(std::popcount(page->live));
     directory.live |= uint32_t{1} << slot;
     directory.pages[slot] = std::move(page);
     update_marks(number, directory, *directory.pages[slot]);
 }
 
 size_t MessageTable::memory_bytes() const {
-    size_t bytes = directories_.capacity() * sizeof(Entry);
-    for (const std::vector<uint64_t>& list : marked_) bytes += list.capacity() * sizeof(uint64_t);
-    for (const Entry& entry : directories_) {
+    if (!index_) return 0;
+    size_t bytes = sizeof(Index) + index_->directories.capacity() * sizeof(Entry);
+    for (const std::vector<uint64_t>& list : index_->marked) bytes += list.capacity() * sizeof(uint64_t);
+    for (const Entry& entry : index_->directories) {
         bytes += sizeof(PageDirectory);
         for (const Shared<MessagePage>& page : entry.directory->pages) {
             if (page) bytes += page->bytes();
@@ -74,11 +77,12 @@ size_t MessageTable::memory_bytes() const {
 }
 
 bool MessageTable::consistent() const {
+    if (!index_) return true;
     uint64_t live = 0;
     std::array<std::vector<uint64_t>, 2> marked;
-    for (size_t i = 0; i < directories_.size(); ++i) {
-        const Entry& entry = directories_[i];
-        if (i > 0 && directories_[i - 1].number >= entry.number) return false;
+    for (size_t i = 0; i < index_->directories.size(); ++i) {
+        const Entry& entry = index_->directories[i];
+        if (i > 0 && index_->directories[i - 1].number >= entry.number) return false;
         const PageDirectory& directory = *entry.directory;
         for (unsigned slot = 0; slot < directory_pages; ++slot) {
             const Shared<MessagePage>& page = directory.pages[slot];
@@ -99,7 +103,7 @@ bool MessageTable::consistent() const {
             if (directory.marks[m] != 0) marked[m].push_back(entry.number);
         }
     }
-    return live == size_ && marked == marked_;
+    return live > 0 && live == index_->size && marked == index_->marked;
 }
 
 }  // namespace quern::queue

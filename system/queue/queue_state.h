@@ -150,10 +150,10 @@ private:
     void take_out(ApplyContext& ctx, MessageSeq seq, uint64_t& gone);
     void drop_oldest(ApplyContext& ctx);
 
+    bool became_ready_ = false;  // next to `announced`, so that both take one word
     QueueId id_;
     Shared<QueueData> data_;
     DueIndex due_;
-    bool became_ready_ = false;
 };
 
 }  // namespace quern::queue

@@ -75,14 +75,28 @@ TEST(MessageTable, search_by_time_finds_the_first_later_message) {
     EXPECT_EQ(table.first_sent_after(2000), no_message);
 }
 
-TEST(MessageTable, alternating_sends_and_deletes_keep_a_small_page) {
+TEST(MessageTable, alternating_sends_and_deletes_leave_nothing) {
     MessageTable table;
     for (uint64_t seq = 1; seq <= 10'000; ++seq) {
         add(table, seq);
         table.erase(MessageSeq{seq});
-        ASSERT_LT(table.memory_bytes(), 1000u);
+        ASSERT_EQ(table.memory_bytes(), 0u);
     }
     EXPECT_TRUE(table.consistent());
+}
+
+TEST(MessageTable, alternating_sends_and_deletes_behind_an_old_message_keep_a_small_page) {
+    MessageTable table;
+    add(table, 1);
+    const size_t old = table.memory_bytes();
+    for (uint64_t seq = 2; seq <= 10'000; ++seq) {
+        add(table, seq);
+        table.erase(MessageSeq{seq});
+        ASSERT_TRUE(table.consistent());
+        if (seq > page_messages) {
+            ASSERT_LT(table.memory_bytes() - old, 1000u);
+        }
+    }
 }
 
 // Compares the table with a map under random changes, while copies are held for some time.
