@@ -1,6 +1,9 @@
 // Watches whether every group has a leader that stays once the core is sound (L1).
 #pragma once
 
+#include <map>
+#include <set>
+
 #include "harness/run/supervisor.h"
 
 namespace quern::harness {
@@ -24,6 +27,7 @@ public:
 private:
     bool led(GroupId group) const;
     void look();
+    bool look_at(GroupId group);
     void judge(Duration reach);
 
     TestBed& bed_;
@@ -32,6 +36,14 @@ private:
     int64_t looked_ns_ = 0;
     int64_t led_ns_ = 0;    // when all groups were last seen to have a leader
     int64_t unled_ns_ = 0;  // when some group was last without one for an election timeout
+
+    // A group that is made after the heal has the time of L1 for its first leader, too. It counts from its making.
+    struct FirstElection {
+        int64_t began_ns = 0;
+        int64_t unled_ns = 0;  // when the group was last seen to wait
+    };
+    std::set<GroupId> must_be_led_;  // they were there at the heal, or have had a leader since
+    std::map<GroupId, FirstElection> first_elections_;
 };
 
 }  // namespace quern::harness
