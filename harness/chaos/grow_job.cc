@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "harness/chaos/data_folder.h"
+#include "system/os/child_process.h"
 
 namespace quern::harness::chaos {
 
@@ -34,6 +34,7 @@ private:
     std::vector<Place> places();
     void add_loads();
     void drop_loads(size_t kept);
+    void remove_aside(const std::string& folder);
     void phase(const char* name, void (GrowJob::*change)());
     void judge(const char* name, bool cut, uint64_t rate, uint64_t untouched_p99_ns);
 
@@ -167,12 +168,24 @@ void GrowJob::join() {
     }
 }
 
+// Lets another process remove the folder. That takes some 80 ms, which the clients in this one would count as latency.
+void GrowJob::remove_aside(const std::string& folder) {
+    os::ChildOptions command;
+    command.program = "rm";
+    command.arguments = {"-rf", "--", folder};
+    bool removed = false;
+    const auto child =
+        os::ChildProcess::start(cluster_.host().os(), command, [&](os::ChildExit how) { removed = how.ok(); });
+    if (child) cluster_.host().run_until([&] { return !(*child)->running(); }, Duration::seconds(60));
+    if (!removed) cluster_.failed(folder + " cannot be removed");
+}
+
 // The node writes into files that are gone, until it stops by itself or its machine is restarted.
 void GrowJob::wipe() {
     NodeProcesses& nodes = cluster_.nodes();
     nodes.expect_end(wiped);
     nodes.halt(wiped);  // or it might make a file in a folder that is about to be removed
-    cluster_.expect(remove_data_folder(cluster_.files().data_folder(wiped)));
+    remove_aside(cluster_.files().data_folder(wiped));
     nodes.go_on(wiped);
     cluster_.host().run_for(Duration::milliseconds(500));
     nodes.take_down(wiped);
