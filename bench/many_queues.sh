@@ -1,17 +1,18 @@
 #!/bin/bash
 # Measures how fast queues are created, and what they cost when they are idle:
 #
-#     bench/many_queues.sh [COUNT] [--bin FOLDER] [--balancers 6] [--in-flight 256] [--seconds 20]
+#     bench/many_queues.sh [COUNT] [--bin FOLDER] [--balancers 6] [--in-flight 1024] [--seconds 20]
 #
 # Starts three nodes and --balancers pure balancers from FOLDER (build/release/bin). Each of them takes 1,000 changes of
 # the catalogue a second. Creates COUNT (1000000) queues through all of them. A user may own half of what others leave
 # free, so further users follow the first. Then the cluster rests for ten seconds, and is watched for --seconds. Prints
 # creations a second, the CPU that an idle node takes, and how much the nodes' resident memory has grown for each queue
-# and replica. That includes the catalogue and the nodes' own balancers.
+# and replica. That includes the catalogue and the nodes' own balancers. Their caches are full before the first user
+# has made its half million. So the growth since then is printed, too: that is what further queues cost.
 set -eu
 . "$(dirname "${BASH_SOURCE[0]}")/cluster.sh"
 
-count=1000000 bin=$root/build/release/bin balancers=6 in_flight=256 seconds=20
+count=1000000 bin=$root/build/release/bin balancers=6 in_flight=1024 seconds=20
 queues_max=1000000 # of a cluster
 [[ $# -eq 0 || $1 = --* ]] || { count=$1 && shift; }
 read_options "bin balancers in-flight seconds" "$@"
@@ -68,6 +69,7 @@ for ((made = 0, user = 1; made < count; made += share, ++user)); do
     share=$(((queues_max - made + 1) / 2))
     [ $share -le $((count - made)) ] || share=$((count - made))
     create "owner$user" $share
+    if [ $user -eq 1 ]; then sleep 10 && first_kib=$(resident_kib) first_count=$share; fi
 done
 rate=$(grep -o '"seconds":[^,]*' "$folder/results" | cut -d: -f2 |
     awk -v count="$count" '{ sum += $1 } END { printf "%.0f", count / sum }')
@@ -77,4 +79,15 @@ echo "idle CPU of the busiest node: $(idle_cpu) % of a core ($empty_cpu % withou
 full_kib=$(resident_kib)
 echo "resident memory for each queue and replica: $(((full_kib - empty_kib) * 1024 / count / 3)) bytes" \
     "(a node has grown from $((empty_kib / 3072)) to $((full_kib / 3072)) MiB)"
+if [ $first_count -lt $count ]; then
+    echo "the same for the queues after the first $first_count:" \
+        "$(((full_kib - first_kib) * 1024 / (count - first_count) / 3)) bytes"
+fi
+# Most of the idle CPU goes into the pings and the watches of balancers. The pure ones were only needed to create.
+if [ "$balancers" -gt 0 ]; then
+    kill_nodes main $(seq 7 $((6 + balancers)))
+    through="1 2 3"
+    sleep 5
+    echo "idle CPU without the pure balancers: $(idle_cpu) % of a core"
+fi
 wait_healthy main
