@@ -54,10 +54,7 @@ void LeaderWatch::judge(Duration reach) {
     const int64_t sound_ns = std::max(healed_ns_, supervisor_.restarted_ns());
     const Duration election = bed_.cluster().shape().election_timeout;
     liveness_rules::leader(sound_ns, unled_ns_, election.ns, reach.ns, bed_.verdict());
-    for (const auto& [group, first] : first_elections_) {
-        liveness_rules::leader(std::max(sound_ns, first.began_ns), first.unled_ns, election.ns, reach.ns,
-                               bed_.verdict());
-    }
+    first_elections_.judge(sound_ns + reach.ns, election.ns, reach_time().ns, bed_.verdict());
 }
 
 void LeaderWatch::await_leaders() {
@@ -74,20 +71,8 @@ void LeaderWatch::await_leaders() {
     unled_ns_ = led() ? led_ns_ : INT64_MAX;
     judge(reach);
     looked_ns_ = led_ns_;
-    for (const GroupId group : bed_.cluster().groups()) must_be_led_.insert(group);
+    for (const GroupId group : bed_.cluster().groups()) first_elections_.see(group, true, led_ns_);
     supervisor_.after_each_run([this] { look(); });
-}
-
-// Returns false if the group has lost its leader.
-bool LeaderWatch::look_at(GroupId group) {
-    if (led(group)) {
-        must_be_led_.insert(group);
-        return true;
-    }
-    if (must_be_led_.contains(group)) return false;
-    const int64_t now_ns = bed_.now().ns;
-    first_elections_.try_emplace(group, FirstElection{now_ns}).first->second.unled_ns = now_ns;
-    return true;
 }
 
 // A lost leader is missing for at least an election timeout. A transfer of leadership takes much less and is ignored.
@@ -95,17 +80,27 @@ void LeaderWatch::look() {
     const int64_t now_ns = bed_.now().ns;
     // A group that had a leader at the last look is not blamed for a long time in which nobody looked.
     if (std::exchange(looked_ns_, now_ns) == led_ns_) led_ns_ = std::max(led_ns_, now_ns - between_looks.ns);
-    bool all_led = true;
-    for (const GroupId group : bed_.cluster().groups()) all_led &= look_at(group);
-    if (all_led) led_ns_ = now_ns;
+    bool kept = true;
+    for (const GroupId group : bed_.cluster().groups()) kept &= first_elections_.see(group, led(group), now_ns);
+    if (kept) led_ns_ = now_ns;
     if (now_ns - std::max(led_ns_, healed_ns_) > bed_.cluster().shape().election_timeout.ns) unled_ns_ = now_ns;
+}
+
+void LeaderWatch::await_first_leaders(Duration within) {
+    const sim::SimTime limit = bed_.now() + within;
+    const auto is_over = [this](GroupId group) { return first_elections_.has_had_leader(group) || led(group); };
+    while (!std::ranges::all_of(bed_.cluster().groups(), is_over) && bed_.now() < limit && bed_.clock().time_left()) {
+        supervisor_.run_until([] { return false; }, Duration::milliseconds(20));
+    }
 }
 
 // Allows one more transfer of leadership, to a node that reaches more of a group's replicas. That takes three pings
 // to miss a node and four to be sure that others do not. After that leaders must stay.
 void LeaderWatch::check_stability() {
+    const Duration reach = reach_time() + bed_.cluster().shape().ping_interval * 7;
+    await_first_leaders(bed_.cluster().shape().election_timeout * 20 + reach);
     supervisor_.after_each_run({});
-    judge(reach_time() + bed_.cluster().shape().ping_interval * 7);
+    judge(reach);
 }
 
 }  // namespace quern::harness

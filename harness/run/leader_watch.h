@@ -1,9 +1,7 @@
 // Watches whether every group has a leader that stays once the core is sound (L1).
 #pragma once
 
-#include <map>
-#include <set>
-
+#include "harness/invariants/first_elections.h"
 #include "harness/run/supervisor.h"
 
 namespace quern::harness {
@@ -21,13 +19,13 @@ public:
     // To be called when the core has just healed. Waits until every group is led, and judges how long that took.
     // From then on it looks at the groups whenever the supervisor has let time pass.
     void await_leaders();
-    // Judges when a group was last without a leader, and stops looking.
+    // Waits for the first leaders of new groups, judges when a group was last without a leader, and stops looking.
     void check_stability();
 
 private:
     bool led(GroupId group) const;
     void look();
-    bool look_at(GroupId group);
+    void await_first_leaders(Duration within);
     void judge(Duration reach);
 
     TestBed& bed_;
@@ -36,14 +34,7 @@ private:
     int64_t looked_ns_ = 0;
     int64_t led_ns_ = 0;    // when all groups were last seen to have a leader
     int64_t unled_ns_ = 0;  // when some group was last without one for an election timeout
-
-    // A group that is made after the heal has the time of L1 for its first leader, too. It counts from its making.
-    struct FirstElection {
-        int64_t began_ns = 0;
-        int64_t unled_ns = 0;  // when the group was last seen to wait
-    };
-    std::set<GroupId> must_be_led_;  // they were there at the heal, or have had a leader since
-    std::map<GroupId, FirstElection> first_elections_;
+    FirstElections first_elections_;
 };
 
 }  // namespace quern::harness

@@ -1,6 +1,7 @@
 // Tests each rule with hand-written records: one that keeps it and one that breaks it.
 #include <gtest/gtest.h>
 
+#include "harness/invariants/first_elections.h"
 #include "harness/invariants/liveness_rules.h"
 #include "harness/invariants/raft_rules.h"
 
@@ -245,6 +246,29 @@ TEST(RaftRules, a_snapshot_is_the_state_at_its_index) {
     t.rules.restored(t.who(3), LogIndex(5), 5);   // from the future
     t.rules.restored(t.who(2), LogIndex(1), 1);   // back in time
     EXPECT_EQ(t.broken, (std::vector<std::string>{"R14", "R14", "R14"}));
+}
+
+TEST(LivenessRules, a_new_group_has_ten_timeouts_for_its_first_leader) {
+    const auto passes = [](int64_t last_unled_ns, int64_t earliest_ns) {
+        FirstElections elections;
+        EXPECT_TRUE(elections.see(GroupId(3), false, 50'000));
+        EXPECT_TRUE(elections.see(GroupId(3), false, last_unled_ns));
+        EXPECT_TRUE(elections.see(GroupId(3), true, 90'000));
+        Verdict verdict;
+        elections.judge(earliest_ns, 500, 200, verdict);
+        return !verdict.names("L1");
+    };
+    EXPECT_TRUE(passes(55'200, 1'000));
+    EXPECT_FALSE(passes(55'201, 1'000));
+    EXPECT_TRUE(passes(65'000, 60'000));
+    EXPECT_FALSE(passes(65'001, 60'000));
+}
+
+TEST(LivenessRules, a_new_group_must_keep_its_first_leader) {
+    FirstElections elections;
+    EXPECT_TRUE(elections.see(GroupId(3), true, 1));
+    EXPECT_FALSE(elections.see(GroupId(3), false, 2));
+    EXPECT_TRUE(elections.see(GroupId(4), false, 2));
 }
 
 TEST(LivenessRules, each_rule_passes_and_fails) {
