@@ -7,8 +7,8 @@
 # the catalogue a second. Creates COUNT (1000000) queues through all of them. A user may own half of what others leave
 # free, so further users follow the first. Then the cluster rests for ten seconds, and is watched for --seconds. Prints
 # creations a second, the CPU that an idle node takes, and how much the nodes' resident memory has grown for each queue
-# and replica. That includes the catalogue and the nodes' own balancers. Their caches are full before the first user
-# has made its half million. So the growth since then is printed, too: that is what further queues cost.
+# and replica. That includes the catalogue and the nodes' own balancers. Caches fill most in the beginning, so the
+# growth after the first user's half million is printed, too.
 set -eu
 . "$(dirname "${BASH_SOURCE[0]}")/cluster.sh"
 
