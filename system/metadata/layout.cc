@@ -123,6 +123,10 @@ void Layout::count(const GroupRecord& group, const Nodes& target, int64_t by) {
 void Layout::decide(const GroupRecord& group, Nodes target, const std::string& why, Plan& plan) {
     count(group, group.wanted(), -1);
     count(group, target, 1);
+    // The catalogue may refuse this step and take later ones. So a newcomer that is given up is free in the next plan.
+    for (const NodeId id : group.target) {
+        if (!has(group.replicas, id) && !has(target, id)) ++nodes_[places_.at(id)].receives;
+    }
     std::string text = fmt::format("group {} moves from nodes {} to {}: {}", group.id.value, nodes_text(group.replicas),
                                    nodes_text(target), why);
     plan.steps.push_back({SetTarget{group.id, std::move(target), group.version}, std::move(text)});

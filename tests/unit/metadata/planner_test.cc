@@ -303,6 +303,22 @@ TEST_F(Planner, groups_without_a_majority_do_not_hold_up_the_others) {
     EXPECT_TRUE(waits_for("has no majority: start node 5")) << waits();
 }
 
+// The catalogue refuses a target whose node was removed meanwhile, and may still take the steps after it.
+TEST_F(Planner, no_step_counts_on_a_place_that_an_earlier_one_frees) {
+    begin(3, 2);
+    at_once = 1;
+    ASSERT_EQ(set(Setting::metadata_replicas, 3), ok);
+    for (const uint32_t id : {4u, 5u, 6u}) ASSERT_EQ(join(id), ok);
+    ASSERT_EQ(code(SetTarget{GroupId(0), node_ids({2, 3, 6}), group(0).version}), ok);
+    ASSERT_EQ(code(SetTarget{GroupId(1), node_ids({2, 3, 4}), group(1).version}), ok);
+    ASSERT_EQ(make(1, draining), ok);
+    group_loads[1].stalled = {NodeId(4)};
+    EXPECT_EQ(plan(), 1u);
+    EXPECT_EQ(group(1).target, node_ids({2, 3, 5}));
+    EXPECT_EQ(plan(), 1u);
+    EXPECT_EQ(group(2).target, node_ids({2, 3, 4}));
+}
+
 TEST_F(Planner, a_removed_node_has_not_replaced_anybody) {
     begin(4, 4);
     NodeRecord mistake = make_node(4);
