@@ -43,6 +43,25 @@ bool LeaderWatch::led() const {
     return std::ranges::all_of(bed_.cluster().groups(), [this](GroupId group) { return led(group); });
 }
 
+// True if each group that is not led has a leader whose copy to a voter has advanced within two election timeouts.
+bool LeaderWatch::waits_for_copies_alone() {
+    const int64_t now_ns = bed_.now().ns;
+    bool all = true;
+    for (const GroupId group : bed_.cluster().groups()) {
+        if (led(group)) continue;
+        for (const sim::Machine* machine : bed_.cluster().storage_machines()) {
+            replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
+            const replica::GroupReplica* replica = started(host, group);
+            if (replica == nullptr || replica->status().leader != host->self()) continue;
+            for (const NodeId voter : replica->configuration().voters) {
+                copies_.see(group, voter, host->copy_state(group, voter).bodies, now_ns);
+            }
+        }
+        all &= copies_.advanced_since(group, now_ns - 2 * bed_.cluster().shape().election_timeout.ns);
+    }
+    return all;
+}
+
 // Adds up an attempt to connect and the pause before the next one.
 Duration LeaderWatch::reach_time() const {
     return std::max(bed_.cluster().shape().election_timeout * 2, Duration::seconds(1)) + Duration::milliseconds(750);
@@ -63,12 +82,16 @@ void LeaderWatch::await_leaders() {
     // Nodes learn from pings who reaches whom.
     const Duration reach = reach_time() + shape.ping_interval;
     const sim::SimTime limit = bed_.now() + shape.election_timeout * 20 + reach;
-    while (!led() && bed_.now() < limit && bed_.clock().time_left()) {
+    int64_t blamed_until_ns = healed_ns_;
+    while (!led() && bed_.clock().time_left()) {
+        const bool excused = waits_for_copies_alone();
+        if (!excused && bed_.now() >= limit) break;
         supervisor_.run_until([] { return false; }, Duration::milliseconds(20));
+        if (!excused) blamed_until_ns = bed_.now().ns;
     }
     if (!bed_.clock().time_left()) return;
     led_ns_ = bed_.now().ns;
-    unled_ns_ = led() ? led_ns_ : INT64_MAX;
+    unled_ns_ = led() ? blamed_until_ns : INT64_MAX;
     judge(reach);
     looked_ns_ = led_ns_;
     for (const GroupId group : bed_.cluster().groups()) first_elections_.see(group, true, led_ns_);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "harness/invariants/first_elections.h"
+#include "harness/invariants/needed_copies.h"
 #include "harness/run/supervisor.h"
 
 namespace quern::harness {
@@ -24,6 +25,7 @@ public:
 
 private:
     bool led(GroupId group) const;
+    bool waits_for_copies_alone();
     void look();
     void await_first_leaders(Duration within);
     void judge(Duration reach);
@@ -35,6 +37,7 @@ private:
     int64_t led_ns_ = 0;    // when all groups were last seen to have a leader
     int64_t unled_ns_ = 0;  // when some group was last without one for an election timeout
     FirstElections first_elections_;
+    NeededCopies copies_;
 };
 
 }  // namespace quern::harness

@@ -71,6 +71,7 @@ public:
     bool is_connected() const { return links_.all_up(); }
     bool is_ready(NodeId peer) const { return links_.is_ready(peer); }
     const QueueService* data(GroupId group) const { return groups_.data(group); }
+    CopyState copy_state(GroupId group, NodeId peer) const { return snapshots_.copy_state(group, peer); }
     const storage::NodeStorage* node_storage() const { return storage_.get(); }
 
     // Holds only between turns of the loop.

@@ -3,6 +3,7 @@
 
 #include "harness/invariants/first_elections.h"
 #include "harness/invariants/liveness_rules.h"
+#include "harness/invariants/needed_copies.h"
 #include "harness/invariants/raft_rules.h"
 
 namespace quern::harness {
@@ -246,6 +247,17 @@ TEST(RaftRules, a_snapshot_is_the_state_at_its_index) {
     t.rules.restored(t.who(3), LogIndex(5), 5);   // from the future
     t.rules.restored(t.who(2), LogIndex(1), 1);   // back in time
     EXPECT_EQ(t.broken, (std::vector<std::string>{"R14", "R14", "R14"}));
+}
+
+TEST(NeededCopies, only_a_copy_that_gets_further_than_any_before_it_excuses_its_group) {
+    NeededCopies copies;
+    copies.see(GroupId(1), NodeId(3), 0, 10);
+    EXPECT_FALSE(copies.advanced_since(GroupId(1), 0));
+    copies.see(GroupId(1), NodeId(3), 5, 20);
+    for (const uint64_t bodies : {5, 0, 4, 5}) copies.see(GroupId(1), NodeId(3), bodies, 30);
+    EXPECT_TRUE(copies.advanced_since(GroupId(1), 20));
+    EXPECT_FALSE(copies.advanced_since(GroupId(1), 21));
+    EXPECT_FALSE(copies.advanced_since(GroupId(2), 0));
 }
 
 TEST(LivenessRules, a_new_group_has_ten_timeouts_for_its_first_leader) {
