@@ -51,6 +51,7 @@ OpKind kind_of(const wire::Request& request) {
         OpKind operator()(const wire::SetNodeStateRequest&) const { return OpKind::count; }
         OpKind operator()(const wire::SetClusterRequest&) const { return OpKind::count; }
         OpKind operator()(const wire::MoveQueueRequest&) const { return OpKind::count; }
+        OpKind operator()(const wire::TagQueueRequest&) const { return OpKind::count; }
     };
     return std::visit(Kind{}, request.operation);
 }

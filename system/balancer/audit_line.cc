@@ -78,6 +78,10 @@ struct Change {
     }
     void operator()(const wire::SetClusterRequest& r) const { fields.number("value", r.change.value); }
     void operator()(const wire::MoveQueueRequest& r) const { fields.number("group", r.to.value); }
+    void operator()(const wire::TagQueueRequest& r) const {
+        fields.number("tags_set", static_cast<int64_t>(r.set.size()));
+        fields.number("tags_removed", static_cast<int64_t>(r.remove.size()));
+    }
     void operator()(const auto&) const {}
 };
 

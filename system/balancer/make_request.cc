@@ -15,6 +15,7 @@ struct HandlerOf {
     Handler operator()(const wire::SetAttributesRequest&) const { return Handler::queue; }
     Handler operator()(const wire::ListQueuesRequest&) const { return Handler::queue; }
     Handler operator()(const wire::SetOwnerRequest&) const { return Handler::queue; }
+    Handler operator()(const wire::TagQueueRequest&) const { return Handler::queue; }
     Handler operator()(const wire::CreateUserRequest&) const { return Handler::user; }
     Handler operator()(const wire::DeleteUserRequest&) const { return Handler::user; }
     Handler operator()(const wire::ListUsersRequest&) const { return Handler::user; }

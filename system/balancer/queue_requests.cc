@@ -25,6 +25,18 @@ Error another_request() {
         .with_outcome(Outcome::unknown);
 }
 
+// Keeps what no queue could have out of the catalogue's log.
+Result<void> check_tags(const wire::TagQueueRequest& request) {
+    std::map<std::string, std::string> removed;
+    for (const std::string& key : request.remove) removed.try_emplace(key);
+    if (request.remove.size() > limits::tags_max) {
+        return fail(Error(ErrorCode::invalid_argument, "too many tags are to be removed", limits::tags_max,
+                          static_cast<int64_t>(request.remove.size())));
+    }
+    Result<void> valid = metadata::validate_tags(removed);
+    return valid ? metadata::validate_tags(request.set) : valid;
+}
+
 // Changes the record of a queue, and then sends the change to the queue's group.
 class QueueChange : public CatalogueChange {
 public:
@@ -192,7 +204,7 @@ private:
     unsigned drops_ = 0;
 };
 
-// Changes a queue's attributes or its owner.
+// Changes a queue's attributes, its tags or its owner.
 class ChangeQueue final : public QueueChange {
 public:
     using QueueChange::QueueChange;
@@ -202,6 +214,10 @@ private:
     void permitted() override {
         if (const auto* owner = std::get_if<wire::SetOwnerRequest>(&arrived_.request.operation)) {
             return change(metadata::SetQueueOwner{name(), owner->user, incarnation()});
+        }
+        if (const auto* tag = std::get_if<wire::TagQueueRequest>(&arrived_.request.operation)) {
+            if (Result<void> valid = check_tags(*tag); !valid) return finish(std::move(valid.error()));
+            return change(metadata::TagQueue{name(), tag->set, tag->remove, incarnation()});
         }
         const auto& set = std::get<wire::SetAttributesRequest>(arrived_.request.operation);
         change(metadata::SetQueueAttributes{name(), set.attributes, set.mask, incarnation()});
@@ -339,6 +355,7 @@ std::unique_ptr<ActiveRequest> make_queue_request(const Context& context, Answer
         return std::make_unique<DeleteQueue>(context, sink, identity, std::move(arrived));
     }
     if (std::holds_alternative<wire::SetAttributesRequest>(operation) ||
+        std::holds_alternative<wire::TagQueueRequest>(operation) ||
         std::holds_alternative<wire::SetOwnerRequest>(operation)) {
         return std::make_unique<ChangeQueue>(context, sink, identity, std::move(arrived));
     }

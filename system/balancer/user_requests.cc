@@ -1,5 +1,7 @@
 #include "system/balancer/user_requests.h"
 
+#include <fmt/format.h>
+
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
 
@@ -42,10 +44,10 @@ public:
     using UserChange::UserChange;
 
 protected:
-    // Makes a key. Returns nothing, and answers with the error, if that fails.
-    std::optional<metadata::AccessKey> make_key() {
+    // Seals the key, or a drawn one if it has no id. Returns nothing, and answers with the error, if that fails.
+    std::optional<metadata::AccessKey> make_key(metadata::GeneratedKey key = {}) {
         const metadata::RandomSource random = [this] { return context_.env.entropy.next(); };
-        metadata::GeneratedKey key = metadata::generate_access_key(random);
+        if (key.id.empty()) key = metadata::generate_access_key(random);
         Result<Buffer> sealed = metadata::seal_secret(context_.options.keys->current().key_encryption,
                                                       metadata::generate_nonce(random), key.id, key.secret);
         metadata::wipe(key.secret);
@@ -72,6 +74,17 @@ private:
     }
 };
 
+// Checks a key that is taken over. Whoever observes a login can try secrets offline, so a short one would be found.
+Result<void> check_given_key(const wire::CreateUserRequest& create) {
+    if (create.key_id.empty() && create.secret.empty()) return {};
+    if (create.secret.size() < limits::secret_bytes_min || create.secret.size() > limits::secret_bytes_max) {
+        return fail(ErrorCode::invalid_argument,
+                    fmt::format("a secret has {} to {} bytes, but this one has {}", limits::secret_bytes_min,
+                                limits::secret_bytes_max, create.secret.size()));
+    }
+    return metadata::validate_access_key({create.key_id, Buffer::zeros(create.secret.size())});
+}
+
 class CreateUser final : public NewKey {
 public:
     using NewKey::NewKey;
@@ -80,6 +93,7 @@ public:
         const auto& create = std::get<wire::CreateUserRequest>(arrived_.request.operation);
         Result<void> valid = metadata::validate_user_name(create.name);
         if (valid && !create.account.empty()) valid = metadata::validate_account(create.account);
+        if (valid) valid = check_given_key(create);
         if (!valid) return finish(std::move(valid.error()));
         authorise(Target::none);
     }
@@ -87,7 +101,7 @@ public:
 private:
     void permitted() override {
         const auto& create = std::get<wire::CreateUserRequest>(arrived_.request.operation);
-        std::optional<metadata::AccessKey> key = make_key();
+        std::optional<metadata::AccessKey> key = make_key({create.key_id, create.secret});
         if (!key) return;
         change(metadata::CreateUser{create.name, create.account.empty() ? granted().account : create.account,
                                     std::move(*key)});

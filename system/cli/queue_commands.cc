@@ -1,4 +1,4 @@
-// quern queue create|list|show|set|delete|purge
+// quern queue create|list|show|set|tag|delete|purge
 #include <fmt/format.h>
 
 #include "system/cli/attribute_errors.h"
@@ -88,6 +88,15 @@ Result<wire::Response> ask_for_attributes(const GlobalOptions& global, wire::Req
     return fail(in_typed_units(std::move(response.error())));
 }
 
+std::map<std::string, std::string> tags_of(const std::vector<std::string>& pairs) {
+    std::map<std::string, std::string> tags;
+    for (const std::string& tag : pairs) {
+        const size_t equals = std::min(tag.find('='), tag.size());
+        tags[tag.substr(0, equals)] = equals == tag.size() ? "" : tag.substr(equals + 1);
+    }
+    return tags;
+}
+
 void add_queue_create(CLI::App& group, Commands& commands) {
     struct Options {
         std::string name;
@@ -107,10 +116,7 @@ void add_queue_create(CLI::App& group, Commands& commands) {
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         wire::CreateQueueRequest create;
         options->attributes.apply_to(create.attributes);
-        for (const std::string& tag : options->tags) {
-            const size_t equals = std::min(tag.find('='), tag.size());
-            create.tags[tag.substr(0, equals)] = equals == tag.size() ? "" : tag.substr(equals + 1);
-        }
+        create.tags = tags_of(options->tags);
         Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, create));
         if (!response) return fail(std::move(response.error()));
         if (global.json) {
@@ -214,6 +220,35 @@ void add_queue_set(CLI::App& group, Commands& commands) {
     });
 }
 
+void add_queue_tag(CLI::App& group, Commands& commands) {
+    struct Options {
+        std::string name;
+        std::vector<std::string> set;
+        std::vector<std::string> remove;
+    };
+    auto options = std::make_shared<Options>();
+    CLI::App* command = commands.add(group, "tag", "Set or remove tags; the others stay as they are",
+                                     "  quern queue tag jobs team=billing stage=test\n"
+                                     "  quern queue tag jobs --remove stage\n");
+    command->add_option("name", options->name, "the queue")->required();
+    command->add_option("tags", options->set, "KEY=VALUE")->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    command->add_option("--remove", options->remove, "KEY; may be repeated")
+        ->expected(1)
+        ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    command->parse_complete_callback([options] {
+        if (options->set.empty() && options->remove.empty() && !options->name.empty()) {
+            throw CLI::RequiredError("at least one tag");
+        }
+    });
+    commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
+        const wire::TagQueueRequest change{tags_of(options->set), options->remove};
+        Result<wire::Response> response = ask_cluster(global, on_queue(options->name, change));
+        if (!response) return fail(std::move(response.error()));
+        print_done("changed", options->name, fmt::format("queue {} is changed", options->name), global.json);
+        return 0;
+    });
+}
+
 Result<int> show_owner(Session& session, const std::string& queue, bool json) {
     auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::QueueStatusRequest{}));
     if (!status) return fail(std::move(status.error()));
@@ -294,6 +329,7 @@ void add_queue_commands(CLI::App& app, Commands& commands) {
     add_queue_list(*group, commands);
     add_queue_show(*group, commands);
     add_queue_set(*group, commands);
+    add_queue_tag(*group, commands);
     add_queue_owner(*group, commands);
     add_queue_delete(*group, commands);
     add_queue_purge(*group, commands);

@@ -8,6 +8,7 @@
 #include "system/cli/session.h"
 #include "system/cli/user_output.h"
 #include "system/cli/users.h"
+#include "system/os/secret_file.h"
 
 namespace quern::cli {
 
@@ -26,23 +27,55 @@ Result<int> change(const GlobalOptions& global, wire::Operation operation, const
     return 0;
 }
 
+// `secret_file` has the secret of the key that is taken over. Without such a key it is the asker's, as in all commands.
+Result<int> create_user(GlobalOptions global, wire::CreateUserRequest create, const std::string& secret_file) {
+    if (!create.key_id.empty()) {
+        Result<std::vector<std::string>> lines = os::read_secret_file(secret_file);
+        if (!lines) return fail(std::move(lines.error()));
+        create.secret = lines->front();
+    } else if (!secret_file.empty()) {
+        global.secret_file = secret_file;
+    }
+    Result<std::unique_ptr<Session>> session = Session::open(global);
+    if (!session) return fail(std::move(session.error()));
+    wire::Request request;
+    request.operation = create;
+    auto created = (*session)->ask_for<wire::CreateUserResponse>(std::move(request));
+    if (!created) return fail(std::move(created.error()));
+    if (create.key_id.empty()) {
+        print_new_user(create.name, *created, global.json);
+    } else if (created->key_id == create.key_id) {
+        print_done("created", create.name,
+                   fmt::format("created user {0} with key {1}; it may do nothing until `quern user grant {0} ...`",
+                               create.name, create.key_id),
+                   global.json);
+    } else {
+        const std::string why = fmt::format(
+            "the balancer is too old to take over a key, and has drawn one; upgrade it, `quern user delete {}`, and "
+            "try again",
+            create.name);
+        return fail(Error(ErrorCode::not_supported, why).with_outcome(Outcome::unknown).with_advice());
+    }
+    return 0;
+}
+
 void add_user_create(CLI::App& group, Commands& commands) {
     auto options = std::make_shared<wire::CreateUserRequest>();
+    auto secret_file = std::make_shared<std::string>();
     CLI::App* command =
         commands.add(group, "create", "Create a user; shows its key and, once, its secret",
                      "  quern user create worker\n"
-                     "  (umask 077; quern user create worker --json | jq -r .secret > worker.secret)\n");
+                     "  (umask 077; quern user create worker --json | jq -r .secret > worker.secret)\n"
+                     "  quern user create billing --access-key AKIAIOSFODNN7EXAMPLE --secret-file billing.secret\n");
     command->add_option("name", options->name, "the user")->required();
     command->add_option("--account", options->account, "12 digits; default: your own");
-    commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
-        Result<std::unique_ptr<Session>> session = Session::open(global);
-        if (!session) return fail(std::move(session.error()));
-        wire::Request request;
-        request.operation = *options;
-        auto created = (*session)->ask_for<wire::CreateUserResponse>(std::move(request));
-        if (!created) return fail(std::move(created.error()));
-        print_new_user(options->name, *created, global.json);
-        return 0;
+    CLI::Option* file = command
+                            ->add_option("--secret-file", *secret_file,
+                                         "with --access-key: its secret; name your own file before `user` then")
+                            ->type_name("FILE");
+    command->add_option("--access-key", options->key_id, "take over this key instead of drawing one")->needs(file);
+    commands.run(command, [options, secret_file](const GlobalOptions& global) {
+        return create_user(global, *options, *secret_file);
     });
 }
 

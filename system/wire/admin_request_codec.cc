@@ -30,7 +30,12 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const ListQueuesRequest&
 EncodedOperation make_admin(FlatBufferBuilder& builder, const CreateUserRequest& create) {
     const auto name = make_text(builder, create.name);
     const auto account = make_text(builder, create.account);
-    return {fb::Operation::CreateUserRequest, fb::CreateCreateUserRequest(builder, name, account).Union()};
+    Offset<flatbuffers::String> key_id;
+    Offset<flatbuffers::String> secret;
+    if (!create.key_id.empty()) key_id = make_text(builder, create.key_id);
+    if (!create.secret.empty()) secret = make_text(builder, create.secret);
+    return {fb::Operation::CreateUserRequest,
+            fb::CreateCreateUserRequest(builder, name, account, key_id, secret).Union()};
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const DeleteUserRequest& deletion) {
@@ -95,6 +100,12 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const MoveQueueRequest& 
     return {fb::Operation::MoveQueueRequest, fb::CreateMoveQueueRequest(builder, move.to.value, account).Union()};
 }
 
+EncodedOperation make_admin(FlatBufferBuilder& builder, const TagQueueRequest& tag) {
+    const auto set = make_pairs(builder, tag.set);
+    const auto remove = make_texts(builder, tag.remove);
+    return {fb::Operation::TagQueueRequest, fb::CreateTagQueueRequest(builder, set, remove).Union()};
+}
+
 // --- decoding ---------------------------------------------------------------------------------------
 
 namespace {
@@ -112,7 +123,11 @@ ListUsersRequest read(Reader& reader, const fb::ListUsersRequest& from) {
     return {reader.text(from.after()), from.count_max()};
 }
 CreateUserRequest read(Reader& reader, const fb::CreateUserRequest& from) {
-    return {reader.text(from.name()), reader.text(from.account())};
+    return {reader.text(from.name()), reader.text(from.account()), reader.text(from.key_id()),
+            reader.text(from.secret())};
+}
+TagQueueRequest read(Reader& reader, const fb::TagQueueRequest& from) {
+    return {reader.pairs(from.set()), reader.texts(from.remove())};
 }
 GrantRequest read(Reader& reader, const fb::GrantRequest& from) {
     return {reader.text(from.user()), read_grant(reader, from.grant()), from.revoke()};
@@ -155,6 +170,7 @@ Result<Operation> read_admin(Reader& reader, const fb::Request& from) {
             const auto& move = *from.operation_as_MoveQueueRequest();
             return MoveQueueRequest{GroupId(move.to()), reader.text(move.account())};
         }
+        case fb::Operation::TagQueueRequest: return read(reader, *from.operation_as_TagQueueRequest());
         default: return fail(ErrorCode::unsupported_operation, "the operation is unknown to this version");
     }
 }

@@ -33,6 +33,7 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const SetOwnerRequest& o
 EncodedOperation make_admin(FlatBufferBuilder& builder, const SetNodeStateRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const SetClusterRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const MoveQueueRequest& operation);
+EncodedOperation make_admin(FlatBufferBuilder& builder, const TagQueueRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const DeleteUserRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const ListUsersRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const GrantRequest& operation);

@@ -67,6 +67,9 @@ struct ListQueuesRequest {
 struct CreateUserRequest {
     std::string name;
     std::string account;  // empty: the asker's
+    // An access key that exists elsewhere, and is taken over. If both are empty, a key is drawn.
+    std::string key_id{};
+    std::string secret{};
 };
 struct DeleteUserRequest {
     std::string name;
@@ -113,13 +116,18 @@ struct MoveQueueRequest {
     GroupId to;
     std::string account{};  // empty: the asker's own
 };
+// Removes tags first, then sets others.
+struct TagQueueRequest {
+    std::map<std::string, std::string> set;
+    std::vector<std::string> remove;
+};
 
 using Operation =
     std::variant<SendRequest, ReceiveRequest, DeleteRequest, ChangeVisibilityRequest, PurgeRequest, PeekRequest,
                  QueueStatusRequest, CreateQueueRequest, DeleteQueueRequest, SetAttributesRequest, ListQueuesRequest,
                  CreateUserRequest, DeleteUserRequest, ListUsersRequest, GrantRequest, ClusterStatusRequest,
                  TransferLeaderRequest, AddKeyRequest, RemoveKeyRequest, SetShareRequest, SetOwnerRequest,
-                 SetNodeStateRequest, SetClusterRequest, MoveQueueRequest>;
+                 SetNodeStateRequest, SetClusterRequest, MoveQueueRequest, TagQueueRequest>;
 
 struct Request {
     // The queue by id (as an earlier response gave it; saves the look-up by name) or by name. With both,

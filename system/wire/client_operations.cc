@@ -41,6 +41,7 @@ constexpr std::array<OperationInfo, std::variant_size_v<Operation>> table{{
     {"set_node_state", Action::administer, true},
     {"set_cluster", Action::administer, true},
     {"move_queue", Action::administer, true},
+    {"tag_queue", Action::set_attributes, true},
 }};
 static_assert(std::is_same_v<std::variant_alternative_t<0, Operation>, SendRequest>);
 static_assert(std::is_same_v<std::variant_alternative_t<9, Operation>, SetAttributesRequest>);

@@ -67,7 +67,8 @@ Operation operation(Prng& prng, size_t alternative, Arena& arena) {
         case 20: return SetOwnerRequest{text(prng)};
         case 21: return SetNodeStateRequest{set_node_state(prng)};
         case 22: return SetClusterRequest{set_cluster(prng)};
-        default: return MoveQueueRequest{GroupId(number32(prng)), text(prng)};
+        case 23: return MoveQueueRequest{GroupId(number32(prng)), text(prng)};
+        default: return TagQueueRequest{tags(prng), list(prng, [](Prng& p) { return text(p); })};
     }
 }
 
