@@ -49,7 +49,7 @@ Call::~Call() {
         if (sent) link_->send(wire::encode_frame(wire::FrameKind::cancel, link_request_, {}));
     }
     // Without a token the call has ended, and its client may be gone.
-    if (request_.token.session) context_.tokens().end(request_.token);
+    if (request_.token.session) end_token();
 }
 
 void Call::link_usable() {
@@ -98,7 +98,7 @@ void Call::stamp() {
         stamped_ = context_.cluster_time().at(now);
         expires = stamped_.plus_ms(std::min(left_ms, token_ms_max));
     }
-    request_.token = context_.tokens().begin(expires);
+    request_.token = options_.session ? Token{options_.session, 1, 1, expires} : context_.tokens().begin(expires);
     stamped_at_ = now;
 }
 
@@ -110,11 +110,16 @@ ClusterTime Call::begun() const {
     return ClusterTime{std::max<int64_t>(1, context_.cluster_time().at(now).ms - ago_ms)};
 }
 
-// Drops the token, so that the next attempt gets a new one. The old one must have done nothing, and never will.
+// Drops the token, so that the next attempt gets a new one. The old one must have done nothing, and never will. Of a
+// session that the caller has named, only the expiry is new.
 void Call::restamp() {
     QUERN_ASSERT(!outcome_.in_doubt());
-    context_.tokens().end(request_.token);
-    request_.token = {};
+    end_token();
+}
+
+void Call::end_token() {
+    const Token token = std::exchange(request_.token, {});
+    if (!options_.session) context_.tokens().end(token);
 }
 
 void Call::attempt() {
@@ -127,7 +132,7 @@ void Call::attempt() {
         return context_.wait_for_link(*this);
     }
     timer_.cancel();
-    if (PLANTED(new_token_for_each_attempt)) context_.tokens().end(std::exchange(request_.token, {}));
+    if (PLANTED(new_token_for_each_attempt)) end_token();
     stamp();
     if (retries_ > 0) shorten_wait(now);
     // What may have been done to one queue of that name must not be sent to another, whose id came since.
@@ -135,11 +140,12 @@ void Call::attempt() {
         request_.queue = context_.queue_ids().find(request_.queue_name);
         id_from_cache_ = static_cast<bool>(request_.queue);
     }
-    // A first attempt tells its time, too: it may arrive after its repetition.
-    const bool may_be_overtaken = request_.token.session && !PLANTED(first_attempt_without_time);
+    // A first attempt tells its time, too: it may arrive after its repetition. One that repeats another call cannot be
+    // referred to an id, so with a time it would be refused by a queue that is new.
+    const bool may_be_overtaken = request_.token.session && !options_.repeats && !PLANTED(first_attempt_without_time);
     const bool by_name = !request_.queue && !request_.queue_name.empty();
     request_.begun = by_name && (outcome_.in_doubt() || may_be_overtaken) ? begun() : ClusterTime{};
-    request_.first_attempt = !outcome_.in_doubt();
+    request_.first_attempt = !outcome_.in_doubt() && !options_.repeats;
     const Instant attempt_deadline = std::min(deadline_, now + attempt_time(now) + poll_wait());
     // The balancer stops a little earlier than this call does, so that its answer still arrives.
     const int64_t left_ms = (attempt_deadline - now - poll_wait()).to_milliseconds();
@@ -345,7 +351,7 @@ bool Call::take_parts(wire::Response& response) {
 void Call::go_on_in_parts(const wire::PartsResponse& told) {
     const Instant now = context_.env().clock.now();
     const std::unique_ptr<Call> self = context_.end(*this);
-    context_.tokens().end(std::exchange(request_.token, {}));
+    end_token();
     auto* receive = std::get_if<wire::ReceiveRequest>(&request_.operation);
     if (postponed_) receive->wait_ms = postponed_->wait_ms;
     if (receive != nullptr && receive->wait_ms > 0) shorten_wait(now);
@@ -437,7 +443,7 @@ void Call::finish(Result<wire::Response> result) {
     const std::unique_ptr<Call> self = context_.end(*this);
     Done done = std::move(done_);
     // The client may be destroyed in `done`, so this object must not touch it afterwards.
-    context_.tokens().end(std::exchange(request_.token, {}));
+    end_token();
     done(std::move(result));
 }
 

@@ -64,6 +64,7 @@ private:
     void attempt();
     void stamp();
     void restamp();
+    void end_token();
     ClusterTime begun() const;
     Duration poll_wait() const;
     Instant wait_ends() const { return deadline_ - timeout_; }

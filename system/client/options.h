@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "system/base/ids.h"
 #include "system/base/limits.h"
 #include "system/base/time.h"
 #include "system/io/network.h"
@@ -40,6 +41,12 @@ struct CallOptions {
     std::optional<size_t> endpoint = std::nullopt;
     // If false, no token is sent. Then a call that changes something is sent at most once.
     bool token = true;
+    // If set, the token is the only one of this session. A second call with the same session and request then takes
+    // effect once, even if another client makes it. That holds while the group remembers the session, and not for a
+    // queue with parts.
+    SessionId session{};
+    // True if such an earlier call may have been made.
+    bool repeats = false;
 };
 
 }  // namespace quern::client

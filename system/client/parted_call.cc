@@ -17,6 +17,8 @@ void PartedCall::ask(QueueId part, wire::Operation operation) {
     asked.request.parts_known = queue_->parts().version;
     asked.request.operation = std::move(operation);
     asked.options.timeout = time_left();
+    asked.options.session = {};  // one token cannot serve several parts
+    asked.options.repeats = false;
     if (PLANTED(doubt_tries_another_part)) asked.options.token = false;
     asked.done = guard_.wrap([this, part](Result<wire::Response> result) { answered(part, std::move(result)); });
     part_call_ = calls_.call_part(std::move(asked));
@@ -64,7 +66,7 @@ bool PartedCall::misunderstood() {
 }
 
 bool goes_to_parts(const wire::Operation& operation) {
-    static_assert(std::variant_size_v<wire::Operation> == 24, "does the new operation go to the parts of a queue?");
+    static_assert(std::variant_size_v<wire::Operation> == 25, "does the new operation go to the parts of a queue?");
     return operation.index() <= wire::Operation(wire::QueueStatusRequest{}).index();
 }
 
