@@ -8,6 +8,7 @@
 #include "system/balancer/catalogue_client.h"
 #include "system/balancer/janitor.h"
 #include "system/balancer/leader_table.h"
+#include "system/balancer/local_access.h"
 #include "system/balancer/mover.h"
 #include "system/balancer/resealer.h"
 #include "system/balancer/session.h"
@@ -21,10 +22,11 @@ namespace quern::balancer {
 namespace {
 
 using SecretDone = Callback<void(Result<link::Secrets>)>;
+using FoundKey = Result<std::optional<KeyOwner>>;
 
 }  // namespace
 
-class Balancer::Impl final : public link::AcceptorHandler, public SessionOwner {
+class Balancer::Impl final : public link::AcceptorHandler, public SessionOwner, public LocalAccess {
 public:
     Impl(Env& env, Options options, LocalStorage* local)
         : env_(env),
@@ -68,7 +70,15 @@ private:
         return catalogue_.announcer().others_for(from);
     }
     void session_ended(Session& session) override;
-    link::Secrets secret_of(const std::string& key_id, const metadata::UserRecord* user) const;
+    void find_key(const std::string& key_id, const std::string& address, Callback<void(FoundKey)> done) override;
+    bool key_unchanged(const std::string& key_id, CatalogueVersion version) override;
+    void accept(std::unique_ptr<Connection> connection) override {
+        if (!draining_) acceptor_.accepted(std::move(connection));
+    }
+    Budget& budget() override { return budget_; }
+    UserTurns& turns() override { return turns_; }
+    ClusterTime time() const override { return catalogue_.time(); }
+    std::optional<KeyOwner> owner_of(const std::string& key_id, const metadata::UserRecord* user) const;
     void lead_began(NodeId node, const wire::Leading& news);
     void end_polls();
     void check_drained();
@@ -143,32 +153,46 @@ wire::HelloReply Balancer::Impl::greeting() {
     return hello;
 }
 
-// Finds the secret of an access key. A key that is not known here costs a read of the catalogue, even if somebody
-// invented it.
 void Balancer::Impl::find_secret(const std::string& name, const std::string& address, SecretDone done) {
+    find_key(name, address, [run = std::move(done)](FoundKey found) mutable {
+        if (!found) return run(fail(std::move(found.error())));
+        link::Secrets secrets;
+        if (*found) secrets.push_back(std::move((*found)->secret));
+        run(std::move(secrets));
+    });
+}
+
+// A key that is not known here costs a read of the catalogue, even if somebody invented it.
+void Balancer::Impl::find_key(const std::string& key_id, const std::string& address, Callback<void(FoundKey)> done) {
     const metadata::UserRecord* user = nullptr;
     const Instant now = env_.clock.now();
-    const metadata::Lookup lookup = catalogue_.cache().find_user_by_key(name, now, &user);
-    if (lookup != metadata::Lookup::unknown) return done(secret_of(name, user));
-    if (name.size() > limits::access_key_id_bytes_max) return done(link::Secrets{});
+    const metadata::Lookup lookup = catalogue_.cache().find_user_by_key(key_id, now, &user);
+    if (lookup != metadata::Lookup::unknown) return done(owner_of(key_id, user));
+    if (key_id.size() > limits::access_key_id_bytes_max) return done(std::nullopt);
     // Keys that were seen before do not count, so that all clients may come back at once.
-    if (catalogue_.cache().last_known_user(name) == nullptr && lookups_.refuse(address, now)) {
+    if (catalogue_.cache().last_known_user(key_id) == nullptr && lookups_.refuse(address, now)) {
         return done(fail(ErrorCode::overloaded,
                          "too many logins with keys that are new to this balancer come from this address"));
     }
     catalogue_.fetch_user(
-        Asker(address), name, now + env_.tuning.secret_patience,
-        [this, name, run = std::move(done)](Result<FoundUser> found) mutable {
+        Asker(address), key_id, now + env_.tuning.secret_patience,
+        [this, key_id, run = std::move(done)](Result<FoundUser> found) mutable {
             if (!found) return run(fail(std::move(found.error())));
             // A catalogue without users cannot prove that a key is wrong.
             if (!found->version) {
                 return run(fail(ErrorCode::unavailable, "the cluster is still being created and has no users yet"));
             }
-            run(secret_of(name, found->record ? &*found->record : nullptr));
+            run(owner_of(key_id, found->record ? &*found->record : nullptr));
         });
 }
 
-link::Secrets Balancer::Impl::secret_of(const std::string& key_id, const metadata::UserRecord* user) const {
+bool Balancer::Impl::key_unchanged(const std::string& key_id, CatalogueVersion version) {
+    const metadata::UserRecord* user = nullptr;
+    const metadata::Lookup lookup = catalogue_.cache().find_user_by_key(key_id, env_.clock.now(), &user);
+    return lookup == metadata::Lookup::found && user->version == version;
+}
+
+std::optional<KeyOwner> Balancer::Impl::owner_of(const std::string& key_id, const metadata::UserRecord* user) const {
     if (user == nullptr) return {};
     for (const metadata::AccessKey& key : user->keys) {
         if (key.id != key_id) continue;
@@ -178,9 +202,10 @@ link::Secrets Balancer::Impl::secret_of(const std::string& key_id, const metadat
                            "the secret of an access key cannot be read: " + secret.error().detail);
             return {};
         }
-        link::Secrets secrets{{secret->begin(), secret->end()}};
+        KeyOwner owner{user->id,         user->name,    user->account,
+                       weight_of(*user), user->version, {secret->begin(), secret->end()}};
         metadata::wipe(*secret);
-        return secrets;
+        return owner;
     }
     return {};
 }
@@ -321,6 +346,7 @@ Result<void> Balancer::start() { return impl_->start(); }
 void Balancer::drain(Duration limit, Callback<void()> done) { impl_->drain(limit, std::move(done)); }
 void Balancer::keys_changed(bool fewer) { impl_->keys_changed(fewer); }
 const Endpoint& Balancer::client_endpoint() const { return impl_->endpoint(); }
+LocalAccess& Balancer::access() { return *impl_; }
 Stats Balancer::stats() const { return impl_->stats(); }
 const metadata::MetadataCache& Balancer::cache() const { return impl_->cache(); }
 void Balancer::check_invariants() const { impl_->check_invariants(); }

@@ -22,6 +22,8 @@
 
 namespace quern::balancer {
 
+class LocalAccess;
+
 struct Options {
     Endpoint client_at;
     // If set, the balancer announces itself with its watch, and names other balancers to its clients (announcer.h).
@@ -69,6 +71,7 @@ public:
     // again.
     void keys_changed(bool fewer);
     const Endpoint& client_endpoint() const;
+    LocalAccess& access();
     Stats stats() const;
     const metadata::MetadataCache& cache() const;
     // Asserts that bounds hold, and that each connection's memory is counted. Takes time in proportion to all requests.

@@ -27,6 +27,20 @@ std::string program_name() {
     return name == nullptr ? "quern" : name;
 }
 
+// Every SDK of AWS reads these variables. Older ones do not know AWS_ENDPOINT_URL, so the lines name it.
+void print_sqs_lines(const DevCluster& cluster) {
+    fmt::print(R"lines(Or as Amazon SQS:
+  export AWS_ENDPOINT_URL=http://{} AWS_DEFAULT_REGION=us-east-1 AWS_REGION=us-east-1
+  export AWS_ACCESS_KEY_ID=admin AWS_SECRET_ACCESS_KEY=$(cat '{}')
+  aws --endpoint-url $AWS_ENDPOINT_URL sqs create-queue --queue-name jobs
+  python3 -c "import boto3; print(boto3.client('sqs', endpoint_url='$AWS_ENDPOINT_URL').list_queues())"
+  node -e "new (require('@aws-sdk/client-sqs').SQS)().listQueues().then(console.log)"
+  curl --aws-sigv4 aws:amz:us-east-1:sqs -u admin:$AWS_SECRET_ACCESS_KEY $AWS_ENDPOINT_URL -d Action=ListQueues
+
+)lines",
+               cluster.sqs_endpoint(cluster.members().front()).to_string(), cluster.secret_file());
+}
+
 void print_welcome(const DevCluster& cluster, bool default_directory, Duration took) {
     const std::string endpoints = endpoints_text(cluster);
     std::string pages;
@@ -42,6 +56,7 @@ void print_welcome(const DevCluster& cluster, bool default_directory, Duration t
     }
     const std::string program = program_name();
     fmt::print("  {0} queue create jobs && {0} send jobs 'hello'\n  {0} receive jobs --delete\n\n", program);
+    print_sqs_lines(cluster);
     fmt::print("Ctrl-C stops it; the messages stay.\n");
     std::fflush(stdout);
 }

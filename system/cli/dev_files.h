@@ -41,6 +41,8 @@ struct DevCluster {
     Endpoint client_endpoint(uint32_t node) const;
     Endpoint peer_endpoint(uint32_t node) const;
     Endpoint admin_endpoint(uint32_t node) const;  // health and metrics
+    // It has the number of the client port at another address of this machine, so it takes no further port.
+    Endpoint sqs_endpoint(uint32_t node) const { return {"127.0.0.2", client_endpoint(node).port}; }
     std::string config_file(uint32_t node) const;
     std::string data_directory(uint32_t node) const;
     std::string log_file(uint32_t node) const;

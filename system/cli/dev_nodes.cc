@@ -23,7 +23,8 @@ std::string quernd_path() {
 Result<void> check_node_ports(Env& env, const DevCluster& cluster, uint32_t node, std::string_view advice) {
     const std::pair<Endpoint, const char*> wanted[] = {{cluster.client_endpoint(node), "clients"},
                                                        {cluster.peer_endpoint(node), "peers"},
-                                                       {cluster.admin_endpoint(node), "monitoring"}};
+                                                       {cluster.admin_endpoint(node), "monitoring"},
+                                                       {cluster.sqs_endpoint(node), "clients of SQS"}};
     for (const auto& [endpoint, who] : wanted) {
         auto listener = env.network.listen(endpoint, [](std::unique_ptr<Connection>) {});
         if (listener) continue;

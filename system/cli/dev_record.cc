@@ -111,6 +111,7 @@ std::string node_config(const DevCluster& cluster, uint32_t node) {
         {"client", cluster.client_endpoint(node).to_string()},
         {"peer", cluster.peer_endpoint(node).to_string()},
         {"admin", cluster.admin_endpoint(node).to_string()},
+        {"sqs", cluster.sqs_endpoint(node).to_string()},
         {"data", cluster.data_directory(node)},
         {"secret_file", cluster.directory + "/cluster.secret"},
         {"audit_file", fmt::format("{}/node{}.audit", cluster.directory, node)},

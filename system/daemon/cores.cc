@@ -32,6 +32,7 @@ std::vector<PortRange> port_ranges(const node::Config& config, uint32_t count) {
     };
     if (config.role != node::Role::storage) add("client", config.client_at.port, 1);
     if (config.role != node::Role::balancer) add("peer", config.peer_at.port, count);
+    if (config.sqs_at) add("sqs", config.sqs_at->port, 1);
     if (config.admin_at) add("admin", config.admin_at->port, count);
     return ranges;
 }

@@ -13,6 +13,7 @@ std::string open_address(const node::Config& config) {
     std::vector<Endpoint> all;
     if (config.role != node::Role::storage) all.push_back(config.client_at);
     if (config.role != node::Role::balancer) all.push_back(config.peer_at);
+    if (config.sqs_at) all.push_back(*config.sqs_at);
     if (config.admin_at) all.push_back(*config.admin_at);
     for (const metadata::NodeRecord& node : config.nodes) all.push_back({node.host, node.peer_port});
     all.insert(all.end(), config.join.begin(), config.join.end());

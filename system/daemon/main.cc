@@ -87,7 +87,8 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
     options.tls_followed = false;  // changed files are only used after SIGHUP, once they name this node
     options.nodes_port = config.node.peer_at.port;
     options.log_speaker = supervision.speaker();
-    if (supervision.is_child()) options.shared_port = config.node.client_at.port;
+    if (supervision.is_child()) options.shared_ports = {config.node.client_at.port};
+    if (supervision.is_child() && config.node.sqs_at) options.shared_ports.insert(config.node.sqs_at->port);
     Result<std::unique_ptr<os::OsEnv>> opened = os::OsEnv::open(options);
     if (!opened) return supervision.failed(opened.error(), Phase::starting, config);
     if (Result<void> room = check_room_to_join(config); !room)
@@ -126,6 +127,10 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
         supervision.ready();
         env.log.write(LogLevel::info, "quernd",
                       node.id() ? fmt::format("node {} is up", node.id().value) : "the balancer is up");
+        if (const std::optional<Endpoint>& at = config.node.sqs_at) {
+            env.log.write(LogLevel::info, "quernd",
+                          fmt::format("SQS at {}://{}/", config.tls ? "https" : "http", at->to_string()));
+        }
         if (node.admin() != nullptr) {
             env.log.write(LogLevel::info, "quernd",
                           fmt::format("health and metrics at {}://{}/", config.tls ? "https" : "http",

@@ -185,6 +185,7 @@ private:
 Result<void> check_ports_are_free(Network& network, const DaemonConfig& config, uint32_t count) {
     std::vector<Endpoint> wanted;
     if (config.node.role != node::Role::storage) wanted.push_back(config.node.client_at);
+    if (config.node.sqs_at) wanted.push_back(*config.node.sqs_at);
     for (uint32_t child = 1; child <= count; ++child) {
         const node::Config own = child_config(config, {child, count}).node;
         if (own.role != node::Role::balancer) wanted.push_back(own.peer_at);

@@ -61,6 +61,8 @@ public:
     ~Acceptor();
     Result<void> start();
     void stop();  // takes no new connections, and closes those in the handshake
+    // Takes a connection through the handshake, also one that did not come to the port.
+    void accepted(std::unique_ptr<Connection> connection);
     // Notes that a node is at this address. At most Tuning::node_addresses_max addresses are remembered.
     void know(const std::string& address);
     const Endpoint& local() const;
@@ -78,7 +80,6 @@ private:
         std::set<uint64_t> by_age;
         std::set<std::pair<std::string, uint64_t>> by_address;
     };
-    void accepted(std::unique_ptr<Connection> connection);
     void make_room(Crowd& crowd);
     void finished(Greeting& greeting);
 

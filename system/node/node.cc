@@ -4,6 +4,7 @@
 
 #include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
+#include "system/door/door.h"
 #include "system/link/node_name.h"
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
@@ -98,6 +99,8 @@ Result<void> validate(const Config& config) {
     if (config.data_groups == 0 || config.data_groups > data_groups_max) {
         return wrong(fmt::format("data groups: must be 1 to {}, but is {}", data_groups_max, config.data_groups));
     }
+    if (config.sqs_at && config.role == Role::storage)
+        return wrong("sqs: a node needs the role all or balancer for it");
     if (config.replication == 0) return wrong("replication: must be 1 or more");
     if (config.heartbeat_interval >= config.election_timeout) {
         return wrong(fmt::format("heartbeat_interval_ms: must be less than election_timeout_ms, which is {}, but is {}",
@@ -209,6 +212,7 @@ Node::Node(Env& env, Config config, Callback<void(const Error&)> fatal)
 
 Node::~Node() {
     admin_.reset();
+    door_.reset();
     balancer_.reset();  // first, since its calls into the host must end
     host_.reset();
 }
@@ -323,11 +327,33 @@ void Node::start_balancer(const replica::HostOptions& own, Callback<void(Result<
         options.users = &host_->recent_users();
     }
     balancer_ = std::make_unique<balancer::Balancer>(env_, std::move(options), local_.get());
-    env_.loop.post(guard_.wrap([this, ready = std::move(ready)]() mutable { ready(balancer_->start()); }));
+    env_.loop.post(guard_.wrap([this, ready = std::move(ready)]() mutable {
+        const Result<void> started = balancer_->start();
+        ready(started ? start_door() : started);
+    }));
 }
 
+Result<void> Node::start_door() {
+    if (!config_.sqs_at) return {};
+    door::Door::Options options;
+    options.at = *config_.sqs_at;
+    options.cluster = config_.cluster;
+    options.strangers_max = greetings(env_, config_);
+    door_ = std::make_unique<door::Door>(env_, std::move(options), balancer_->access());
+    return door_->start();
+}
+
+// The door goes first, since it needs the balancer for what is under way.
 void Node::drain(Duration limit, Callback<void()> done) {
     draining_ = true;
+    if (door_ == nullptr) return drain_roles(limit, std::move(done));
+    const Instant end = env_.clock.now() + limit;
+    door_->drain(limit / 2, [this, end, done = std::move(done)]() mutable {
+        drain_roles(std::max(Duration::zero(), end - env_.clock.now()), std::move(done));
+    });
+}
+
+void Node::drain_roles(Duration limit, Callback<void()> done) {
     auto finish = [this, limit, done = std::move(done)]() mutable {
         // A balancer needs a moment, too, to say that it leaves.
         if (host_ == nullptr && !config_.announce) return done();

@@ -14,6 +14,10 @@
 #include "system/replica/host/host.h"
 #include "system/replica/host/joiner.h"
 
+namespace quern::door {
+class Door;
+}
+
 namespace quern::node {
 
 enum class Role : uint8_t { all, balancer, storage };
@@ -25,6 +29,7 @@ struct Config {
     Endpoint client_at;                // balancer, all
     Endpoint peer_at;                  // storage, all
     std::optional<Endpoint> admin_at;  // health and metrics over HTTP (node_pages.h); nothing: off
+    std::optional<Endpoint> sqs_at;    // balancer, all: the API of Amazon SQS over HTTP; nothing: off
     // The cluster's secrets, 32 bytes each. The first is used; the others are accepted as well, while secrets are
     // replaced (base/cluster_keys.h).
     std::vector<std::vector<uint8_t>> cluster_secrets;
@@ -97,6 +102,7 @@ public:
     const AdminEndpoint* admin() const { return admin_.get(); }
     replica::ReplicaHost* host() { return host_.get(); }  // null without storage
     balancer::Balancer* balancer() { return balancer_.get(); }
+    door::Door* door() { return door_.get(); }
     const Config& config() const { return config_; }
 
 private:
@@ -104,6 +110,8 @@ private:
     Result<void> start_admin();
     void start_roles(replica::HostOptions options, Callback<void(Result<void>)> ready);
     void start_balancer(const replica::HostOptions& own, Callback<void(Result<void>)> ready);
+    Result<void> start_door();
+    void drain_roles(Duration limit, Callback<void()> done);
 
     Env& env_;
     Config config_;
@@ -117,6 +125,7 @@ private:
     std::unique_ptr<replica::ReplicaHost> host_;
     std::unique_ptr<Local> local_;
     std::unique_ptr<balancer::Balancer> balancer_;
+    std::unique_ptr<door::Door> door_;
     OwnedTimer drain_timer_;
     LifeGuard guard_;
 };

@@ -31,7 +31,7 @@ Result<std::unique_ptr<OsEnv>> OsEnv::open(const OsOptions& options) {
     // A peer that went away is an error of the write, not the end of the process.
     std::signal(SIGPIPE, SIG_IGN);
     auto parts = std::make_unique<Parts>(options, std::move(directory), std::move(*log));
-    parts->network.share_port(options.shared_port);
+    parts->network.share_ports(options.shared_ports);
     parts->network.set_tls(std::move(tls));
     parts->network.follow_tls(std::move(follower));
     return std::unique_ptr<OsEnv>(new OsEnv(std::move(parts)));

@@ -7,6 +7,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "system/io/env.h"
@@ -34,9 +35,9 @@ struct OsOptions {
     // The port where nodes meet, if this process listens at one: TLS handshakes of those who connect
     // to it go before those of others.
     uint16_t nodes_port = 0;
-    // A port at which other processes of this user may listen as well, if they say so too (SO_REUSEPORT). The kernel
-    // then spreads new connections over them. 0: there is none.
-    uint16_t shared_port = 0;
+    // Ports at which other processes of this user may listen as well, if they say so too (SO_REUSEPORT). The kernel
+    // then spreads new connections over them.
+    std::set<uint16_t> shared_ports{};
 };
 
 class OsEnv {

@@ -34,7 +34,7 @@ public:
         acceptor_.open(at.protocol(), error);
         if (!error) close_on_exec(acceptor_.native_handle());
         if (!error) acceptor_.set_option(asio::socket_base::reuse_address(true), error);
-        if (!error && at.port() != 0 && at.port() == context_.shared_port) error = share_port();
+        if (!error && at.port() != 0 && context_.shared_ports.contains(at.port())) error = share_port();
         if (!error) acceptor_.bind(at, error);
         if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
         tcp::endpoint local;

@@ -27,8 +27,8 @@ public:
     // Sets the follower that is asked before each connect whether the TLS files have changed.
     void follow_tls(std::optional<TlsFollower> follower) { follower_ = std::move(follower); }
 
-    // Lets other processes listen at this port, too; see OsOptions.
-    void share_port(uint16_t port) { context_.shared_port = port; }
+    // Lets other processes listen at these ports, too; see OsOptions.
+    void share_ports(std::set<uint16_t> ports) { context_.shared_ports = std::move(ports); }
 
     BusyStreams& busy() { return busy_; }
     const HandshakeTurns& turns() const { return turns_; }

@@ -4,6 +4,8 @@
 // the TcpConnection given to the user abandons it on destruction, after which no completion runs.
 #pragma once
 
+#include <set>
+
 #include "system/os/asio.h"
 
 #include <asio/ip/tcp.hpp>
@@ -37,7 +39,7 @@ struct TcpContext {
     uint16_t nodes_port;                    // whoever connects to it goes first (handshake_turns.h); 0: there is none
     std::shared_ptr<const TlsContext> tls;  // of streams from now on; nullptr: they are plain
     std::list<TcpStream*> lingering{};      // oldest first
-    uint16_t shared_port = 0;               // other processes may listen at it, too; 0: there is none
+    std::set<uint16_t> shared_ports{};      // other processes may listen at them, too
 };
 
 class TcpStream : public std::enable_shared_from_this<TcpStream> {

@@ -47,15 +47,14 @@ const std::vector<Room>& system_rooms() {
           "system/io/clock.h"},
          {"flatbuffers/"}},
         {"system/link", {"system/base", "system/io", "system/wire"}, {}, {}},
-        {"system/sqs", {"system/base"}, {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES}, {"rapidjson/", "openssl/"}},
         {"system/balancer",
-         {"system/base", "system/io", "system/wire", "system/link", "system/sqs"},
+         {"system/base", "system/io", "system/wire", "system/link"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/metadata/cache.h", "system/metadata/catalogue.h",
           "system/metadata/secret_box.h"},
          {}},
         {"system/node",
          {"system/base", "system/io", "system/wire", "system/link", "system/storage", "system/raft", "system/queue",
-          "system/metadata", "system/replica", "system/sqs", "system/balancer"},
+          "system/metadata", "system/replica", "system/door", "system/balancer"},
          {},
          {}},
         {"system/client",
@@ -75,6 +74,23 @@ const std::vector<Room>& system_rooms() {
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/metadata/secret_box.h", "system/sdk/target.h",
           "system/sdk/client_file.h"},
          {"CLI/", "nlohmann/", "posix"}},
+    };
+    return table;
+}
+
+// The port that speaks the API of Amazon SQS.
+const std::vector<Room>& door_rooms() {
+    static const std::vector<Room> table = {
+        {"system/http", {"system/base", "system/io"}, {}, {"llhttp.h"}},
+        {"system/sqs",
+         {"system/base"},
+         {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/wire/client_messages.h", "system/http/message.h",
+          "system/http/date.h"},
+         {"rapidjson/", "openssl/"}},
+        {"system/door",
+         {"system/base", "system/io", "system/http", "system/sqs"},
+         {"system/balancer/local_access.h", "system/client/client.h"},
+         {}},
     };
     return table;
 }
@@ -216,7 +232,7 @@ bool any_begins(std::string_view path, const List& beginnings) {
 }
 
 const Room* room_of(std::string_view path) {
-    for (const std::vector<Room>* rooms : {&system_rooms(), &storage_role_rooms(), &test_bed_rooms()}) {
+    for (const std::vector<Room>* rooms : {&system_rooms(), &door_rooms(), &storage_role_rooms(), &test_bed_rooms()}) {
         for (const Room& room : *rooms) {
             if (below(path, room.folder)) return &room;
         }

@@ -13,7 +13,7 @@ ErrorCode second_listener(bool first_shares, bool second_shares) {
     const uint16_t port = listen(*OsEnv::open({}).value(), 0).value()->local().port;
     const auto open = [port](bool shares) {
         OsOptions options;
-        options.shared_port = static_cast<uint16_t>(shares ? port : port - 1);
+        options.shared_ports = {static_cast<uint16_t>(shares ? port : port - 1)};
         return OsEnv::open(options).value();
     };
     const std::unique_ptr<OsEnv> first = open(first_shares);

@@ -1,0 +1,62 @@
+#!/bin/bash
+# Compares SendMessage over HTTP and JSON with native sends, on the same cluster:
+#
+#     bench/sqs.sh [--bin FOLDER] [--runs 5] [--seconds 5] [--size 1024]
+#
+# Starts three nodes from FOLDER (build/release/bin). In each run 64 sends are under way at the first node: natively, then
+# on 64 connections of wrk. Each request has an invocation id of its own, as those of SDKs have. Prints both rates, the
+# nodes' CPU time for a message, and the median of the ratios. Needs wrk and python3-boto3.
+set -eu
+. "$(dirname "${BASH_SOURCE[0]}")/cluster.sh"
+
+bin=$root/build/release/bin runs=5 seconds=5 size=1024
+read_options "bin runs seconds size" "$@"
+command -v wrk >/dev/null || wrong_usage "wrk is not installed"
+
+make_cluster main "$bin"
+url=http://127.0.0.2:${first_ports[main]}/ through=1
+sed -i "1i sqs = \"127.0.0.2:${first_ports[main]}\"" "$folder/main/node1.toml"
+start_nodes main 1 2 3
+wait_healthy main
+
+# Prints a script for wrk. The signature does not cover the invocation id, so one will do for a run.
+signed_script() {
+    /usr/bin/python3 - "$url" "$1" "$size" "$(cat "$folder/main/admin.secret")" <<'EOF'
+import json, sys
+from botocore.auth import SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
+url, queue, size, secret = sys.argv[1:]
+body = json.dumps({"QueueUrl": f"{url}000000000000/{queue}", "MessageBody": "x" * int(size)})
+headers = {"X-Amz-Target": "AmazonSQS.SendMessage", "Content-Type": "application/x-amz-json-1.0"}
+request = AWSRequest("POST", url, headers, body)
+SigV4Auth(Credentials("admin", secret), "sqs", "us-east-1").add_auth(request)
+lines = [f"Host: {url[7:-1]}", f"Content-Length: {len(body)}", "amz-sdk-request: attempt=1"]
+lines += [f"{name}: {value}" for name, value in request.headers.items()]
+head = "\r\n".join(["POST / HTTP/1.1", *lines, "amz-sdk-invocation-id: "])
+rest = "\r\n\r\n" + body
+print(f"n = 0\nfunction request() n = n + 1; return {json.dumps(head)} .. n .. {json.dumps(rest)} end")
+EOF
+}
+
+cpu_us() { cpu_us_of "${nodes[@]}"; }
+
+for run in $(seq "$runs"); do
+    before=$(cpu_us)
+    native=$(quern main bench --operation send --in-flight 64 --size "$size" --seconds "$seconds" --json |
+        sed -E 's/.*"rate":([0-9]+).*/\1/')
+    native_us=$((($(cpu_us) - before) / (native * (seconds + 1)))) # it warms up for a second
+
+    quern main queue create "run$run" >/dev/null
+    signed_script "run$run" >"$folder/send.lua"
+    before=$(cpu_us)
+    wrk --threads 1 --connections 64 --duration "${seconds}s" --timeout 10s --script "$folder/send.lua" "$url" >"$folder/wrk"
+    ! grep -E 'Non-2xx|Socket errors' "$folder/wrk" || exit 1
+    http=$(awk '/^Requests\/sec/ { printf "%d", $2 }' "$folder/wrk")
+    http_us=$((($(cpu_us) - before) / (http * seconds)))
+    quern main queue delete "run$run" >/dev/null
+
+    echo "native $native a second ($native_us µs each), HTTP $http a second ($http_us µs each)"
+    echo $((100 * http / native)) >>"$folder/ratios"
+done
+echo "HTTP reaches $(sort -n "$folder/ratios" | sed -n "$(((runs + 1) / 2))p") % of the native rate"

@@ -1,0 +1,80 @@
+#include "system/door/client_pool.h"
+
+#include "system/door/pipe.h"
+
+namespace quern::door {
+
+namespace {
+
+constexpr long connections_per_client_max = 1024;  // well below the requests that one session may have under way
+constexpr size_t kept_clients_max = 64;
+constexpr Duration call_time_max = Duration::seconds(20);  // with the longest poll, less than the minute that SDKs wait
+constexpr Duration clients_kept_for = Duration::seconds(10);
+
+client::Options client_options(const std::string& key_id, const balancer::KeyOwner& owner) {
+    client::Options options;
+    options.endpoints = {{"balancer", 0}};
+    options.key_id = key_id;
+    options.secret = as_text(owner.secret);
+    options.software = "quern-door";
+    options.request_timeout = call_time_max;
+    options.content_bytes_max = SIZE_MAX / 2;  // the user's budget bounds it
+    options.queue_ids_max = 256;
+    return options;
+}
+
+}  // namespace
+
+// A client, and the network in which every connection leads to the balancer.
+class ClientPool::Pooled final : private Network {
+public:
+    Pooled(ClientPool& pool, Index::iterator place, Endpoint from, client::Options options)
+        : pool_(pool),
+          place_(place),
+          from_(std::move(from)),
+          env_{pool.env_.clock,   pool.env_.timers, *this,         pool.env_.disk,
+               pool.env_.entropy, pool.env_.loop,   pool.env_.log, pool.env_.metrics,
+               pool.env_.faults,  pool.env_.tuning},
+          client_(env_, std::move(options)) {}
+    ~Pooled() override { pool_.clients_.erase(place_); }
+
+    client::Client& client() { return client_; }
+
+private:
+    Result<std::unique_ptr<Listener>> listen(const Endpoint&, Callback<void(std::unique_ptr<Connection>)>) override {
+        return fail(ErrorCode::not_supported);
+    }
+    void connect(const Endpoint&, Callback<void(Result<std::unique_ptr<Connection>>)> done) override {
+        env_.loop.post(guard_.wrap([this, done = std::move(done)]() mutable {
+            auto [ours, theirs] = make_pipe(env_.loop, from_);
+            pool_.balancer_.accept(std::move(theirs));
+            done(std::move(ours));
+        }));
+    }
+
+    ClientPool& pool_;
+    const Index::iterator place_;
+    const Endpoint from_;
+    Env env_;
+    LifeGuard guard_;
+    client::Client client_;
+};
+
+std::shared_ptr<client::Client> ClientPool::take(const std::string& key_id, const balancer::KeyOwner& owner,
+                                                 const Endpoint& from) {
+    const Index::key_type key{owner.user, key_id, from.host};
+    std::shared_ptr<Pooled> pooled;
+    for (auto [one, end] = clients_.equal_range(key); one != end && pooled == nullptr; ++one) {
+        if (one->second.use_count() < connections_per_client_max) pooled = one->second.lock();
+    }
+    if (pooled == nullptr) {
+        const Index::iterator place = clients_.emplace(key, std::weak_ptr<Pooled>());
+        place->second = pooled = std::make_shared<Pooled>(*this, place, from, client_options(key_id, owner));
+        kept_.push_back(pooled);
+        if (kept_.size() > kept_clients_max) kept_.pop_front();
+        timer_.start_by(env_.clock.now() + clients_kept_for, [this] { drop_unused(); });
+    }
+    return {pooled, &pooled->client()};
+}
+
+}  // namespace quern::door

@@ -1,0 +1,41 @@
+// The native clients through which the door asks its balancer (docs/adr/0013-the-door-is-a-client.md). Each logs in with one
+// access key, through a pipe that names the address of those whom it serves. So the balancer judges, counts and logs
+// their requests like those that come to its own port.
+//
+// A client lives as long as connections use it. The newest ones are kept a little longer, for programs that connect
+// anew for each request.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <tuple>
+
+#include "system/balancer/local_access.h"
+#include "system/client/client.h"
+
+namespace quern::door {
+
+class ClientPool {
+public:
+    // Both must outlive this object, and this object all clients that it has returned.
+    ClientPool(Env& env, balancer::LocalAccess& balancer) : env_(env), balancer_(balancer), timer_(env.timers) {}
+
+    // Returns a client for one connection, which may have one call under way on it.
+    std::shared_ptr<client::Client> take(const std::string& key_id, const balancer::KeyOwner& owner,
+                                         const Endpoint& from);
+    // Ends the clients that no connection uses.
+    void drop_unused() { kept_.clear(); }
+
+private:
+    class Pooled;
+    using Index = std::multimap<std::tuple<UserId, std::string, std::string>, std::weak_ptr<Pooled>>;  // key, address
+
+    Env& env_;
+    balancer::LocalAccess& balancer_;
+    Index clients_;
+    std::deque<std::shared_ptr<Pooled>> kept_;
+    OwnedTimer timer_;
+};
+
+}  // namespace quern::door

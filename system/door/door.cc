@@ -1,0 +1,77 @@
+#include "system/door/door.h"
+
+#include "system/base/tuning.h"
+
+namespace quern::door {
+
+Door::Door(Env& env, Options options, balancer::LocalAccess& balancer)
+    : env_(env),
+      options_(std::move(options)),
+      lobby_(options_.strangers_max, options_.strangers_bytes_max, env.tuning),
+      clients_(env, balancer),
+      context_{env,
+               options_.limits,
+               balancer,
+               lobby_,
+               clients_,
+               *this,
+               env.metrics.counter("sqs_requests_total"),
+               env.metrics.counter("sqs_errors_total"),
+               env.entropy.next(),
+               options_.cluster},
+      connections_(env.metrics.gauge("sqs_connections")),
+      drain_timer_(env.timers) {}
+
+Door::~Door() = default;
+
+Result<void> Door::start() {
+    Result<std::unique_ptr<Listener>> listener =
+        env_.network.listen(options_.at, [this](std::unique_ptr<Connection> c) { accepted(std::move(c)); });
+    if (!listener) return fail(std::move(listener.error()));
+    listener_ = std::move(*listener);
+    return {};
+}
+
+void Door::accepted(std::unique_ptr<Connection> connection) {
+    const uint64_t number = ++last_visit_;
+    (visits_[number] = std::make_unique<Visit>(context_, number, std::move(connection)))->start();
+    connections_.set(static_cast<int64_t>(visits_.size()));
+}
+
+void Door::visit_ended(uint64_t number) {
+    env_.loop.post(guard_.wrap([this, number] {
+        visits_.erase(number);
+        connections_.set(static_cast<int64_t>(visits_.size()));
+        check_drained();
+    }));
+}
+
+void Door::drain(Duration limit, Callback<void()> done) {
+    listener_.reset();
+    drained_ = std::move(done);
+    drain_timer_.start(env_.clock.now() + limit, [this] {
+        visits_.clear();
+        check_drained();
+    });
+    env_.loop.post(guard_.wrap([this] { drain_after(0); }));
+}
+
+// Drains the connections after `last`, some in each turn of the loop.
+void Door::drain_after(uint64_t last) {
+    for (size_t n = 0; n < env_.tuning.polls_ended_per_turn; ++n) {
+        const auto next = visits_.upper_bound(last);
+        if (next == visits_.end()) return check_drained();
+        last = next->first;
+        next->second->drain();
+    }
+    env_.loop.post(guard_.wrap([this, last] { drain_after(last); }));
+}
+
+void Door::check_drained() {
+    if (!drained_ || !visits_.empty()) return;
+    drain_timer_.cancel();
+    clients_.drop_unused();
+    std::exchange(drained_, nullptr)();
+}
+
+}  // namespace quern::door

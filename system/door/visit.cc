@@ -1,0 +1,260 @@
+#include "system/door/visit.h"
+
+#include "system/base/tuning.h"
+#include "system/base/wipe.h"
+#include "system/io/neighbourhood.h"
+
+namespace quern::door {
+
+namespace {
+
+using Need = balancer::Budget::Need;
+
+// Memory is counted in steps, so that most requests change nothing.
+constexpr size_t counted_step_bytes = 8 * 1024;
+// What a connection costs even if it does nothing.
+constexpr size_t visit_bytes = 2 * 1024;
+
+sqs::Fault stopping() {
+    return sqs::fault_of(Error(ErrorCode::shutting_down, "this balancer is stopping").with_outcome(Outcome::unknown));
+}
+
+}  // namespace
+
+Visit::Visit(Context& context, uint64_t number, std::unique_ptr<Connection> connection)
+    : context_(context),
+      number_(number),
+      refusal_timer_(context.env.timers),
+      connection_(context.env, std::move(connection), context.limits, *this) {
+    tenant_.connection = this;
+}
+
+Visit::~Visit() {
+    withdraw();
+    leave();
+    if (signer_) wipe(signer_->key);
+}
+
+void Visit::start() {
+    if (!context_.lobby.enter(tenant_, connection_.peer())) return connection_.end();
+    connection_.start();
+}
+
+// --- who pays
+
+// Counts what is held now. Returns false if there is no room for it. The connection may end, either way.
+bool Visit::hold(Need need) {
+    const size_t held = visit_bytes + connection_.held_bytes() + (work_ ? work_->bytes : 0);
+    const size_t counted = (held / counted_step_bytes + 1) * counted_step_bytes;
+    if (connection_.ended() || counted == tenant_.bytes) return true;
+    balancer::Budget& budget = in_lobby_ ? context_.lobby.budget() : context_.balancer.budget();
+    const bool paid = budget.hold(tenant_, counted, need).has_value();
+    if (!paid && need == Need::kept) connection_.end();
+    return paid;
+}
+
+// Moves the connection to the budget of this user, if it is not there yet. After an error it is in the lobby, or ended.
+Result<void> Visit::count_for(const balancer::KeyOwner& owner) {
+    tenant_.weight = owner.weight;
+    if (user() == owner.user) return {};
+    const uint64_t bytes = tenant_.bytes;
+    leave();
+    in_lobby_ = false;
+    tenant_.user = owner.user;
+    Result<void> entered = context_.balancer.budget().enter(tenant_);
+    if (entered) entered = context_.balancer.budget().hold(tenant_, bytes, Need::less);
+    if (entered || connection_.ended()) return entered;
+    leave();
+    in_lobby_ = true;
+    tenant_.weight = balancer::Tenant().weight;
+    if (!context_.lobby.enter(tenant_, connection_.peer())) connection_.end();
+    return entered;
+}
+
+void Visit::leave() { in_lobby_ ? context_.lobby.leave(tenant_) : context_.balancer.budget().leave(tenant_); }
+
+// --- who asks
+
+void Visit::on_request(http::Request request) {
+    context_.requests.add();
+    const size_t bytes = request.head.size() + request.body.capacity();
+    work_ = std::make_unique<Work>(std::move(request), sqs::uuid_text(context_.nonce, context_.requests.value));
+    work_->bytes = bytes;
+    in_turn(&Visit::authenticate);
+}
+
+// Takes a step when it is the user's turn. A long one makes him wait longer for the next, while others are there.
+void Visit::in_turn(void (Visit::*step)()) {
+    UserTurns& turns = context_.balancer.turns();
+    const UserId payer = user();
+    if (turns.step(payer)) {
+        const bool long_step = work_->bytes > context_.env.tuning.small_request_bytes_max;
+        const Instant begun = context_.env.clock.now();
+        (this->*step)();
+        if (long_step) turns.spent(payer, context_.env.clock.now() - begun);
+        return;
+    }
+    work_->turn = turns.wait(payer, [this, step] {
+        work_->turn = 0;
+        (this->*step)();
+    });
+}
+
+void Visit::authenticate() {
+    const http::Request& request = work_->request;
+    if (request.method != "POST" && request.method != "GET") {
+        http::Response response = http::plain(405, "This port speaks the API of Amazon SQS, with POST and GET.");
+        response.headers.emplace_back("Allow", "GET, POST");
+        connection_.finish();
+        return respond(std::move(response));
+    }
+    sqs::Checked<sqs::Signature> signature = sqs::read_signature(request);
+    if (!signature) return refuse(signature.error());
+    const ClusterTime now = context_.balancer.time();
+    if (now.ms == 0) return refuse(sqs::fault_of(Error(ErrorCode::unavailable, "the cluster has not answered yet")));
+    if (const sqs::Checked<void> timely = sqs::check_time(*signature, now); !timely) return refuse(timely.error());
+    const std::string key_id = signature->credential.key_id;
+    const Instant asked = context_.env.clock.now();
+    if (signer_ && signer_->credential == signature->credential &&
+        context_.balancer.key_unchanged(key_id, signer_->owner.version)) {
+        return sqs::is_signed_by(signer_->key, *signature) ? begin_exchange() : refuse_signature(key_id, asked);
+    }
+    context_.balancer.find_key(key_id, neighbourhood(connection_.peer().host),
+                               guard_.wrap([this, asked, signature = std::move(*signature)](auto found) {
+                                   if (!connection_.ended()) on_key(signature, asked, std::move(found));
+                               }));
+}
+
+void Visit::on_key(const sqs::Signature& signature, Instant asked, Result<std::optional<balancer::KeyOwner>> found) {
+    if (!found && found.error().code == ErrorCode::overloaded) {
+        context_.throttled_at = context_.env.clock.now();
+        return refuse_on_beat(asked);
+    }
+    if (!found) return refuse(sqs::fault_of(std::move(found.error()).with_outcome(Outcome::not_applied)));
+    // An unknown key takes as long as a wrong signature.
+    Signer signer{signature.credential, {}, found->value_or(balancer::KeyOwner{}), {}};
+    if (*found) wipe((*found)->secret);
+    signer.key = sqs::signing_key(signer.owner.secret, signer.credential);
+    const bool proved = sqs::is_signed_by(signer.key, signature) && found->has_value();
+    if (proved) signer.client = context_.clients.take(signer.credential.key_id, signer.owner, connection_.peer());
+    wipe(signer.owner.secret);
+    if (!proved) return refuse_signature(signer.credential.key_id, asked);
+    signer_ = std::move(signer);
+    const Result<void> counted = count_for(signer_->owner);
+    if (connection_.ended()) return;
+    counted ? begin_exchange() : refuse(sqs::fault_of(counted.error()));
+}
+
+void Visit::refuse_signature(const std::string& key_id, Instant asked) {
+    context_.balancer.on_refused(key_id, connection_.peer());
+    refuse_on_beat(asked);
+}
+
+// Neither the time nor the answer shows whether the key exists. Only unknown keys are throttled, so while that happens a
+// wrong signature gets the same answer.
+void Visit::refuse_on_beat(Instant asked) {
+    const Duration beat = context_.env.tuning.refusal_beat;
+    const int64_t beats = (context_.env.clock.now() - asked).ns / beat.ns + 1;
+    refusal_timer_.start(asked + beat * beats, [this] {
+        const std::optional<Instant>& at = context_.throttled_at;
+        if (!at || context_.env.clock.now() - *at > context_.env.tuning.secret_patience)
+            return refuse(sqs::signature_mismatch());
+        refuse({sqs::FaultKind::request_throttled,
+                "Too many requests come with keys or signatures that are not known here."});
+    });
+}
+
+// --- what he asks
+
+void Visit::begin_exchange() {
+    work_->bytes += work_->request.body.size();  // the exchange and the call each have a copy of a message
+    hold(Need::kept);
+    if (connection_.ended()) return;
+    const http::Request request = std::move(work_->request);
+    const balancer::KeyOwner& owner = signer_->owner;
+    sqs::Caller caller{owner.user,
+                       owner.name,
+                       owner.account,
+                       signer_->credential.region,
+                       signer_->credential.service,
+                       std::string(connection_.encrypted() ? "https://" : "http://").append(*request.header("host")),
+                       context_.cluster,
+                       std::string(request.header("x-amzn-trace-id").value_or(""))};
+    work_->invocation = sqs::invocation_of(request);
+    take(work_->exchange.emplace(std::move(caller), work_->envelope).begin(request));
+}
+
+void Visit::take(sqs::Exchange::Step step) {
+    if (auto* response = std::get_if<http::Response>(&step)) return respond(std::move(*response));
+    wire::Request& request = std::get<wire::Request>(step);
+    const auto* receive = std::get_if<wire::ReceiveRequest>(&request.operation);
+    work_->polls = receive != nullptr && receive->wait_ms != 0;
+    if (work_->polls && draining_) return refuse(stopping());
+    if (work_->polls && connection_.input_closed()) return connection_.end();
+    client::CallOptions options;
+    // A delete does no harm if it comes twice, so no group need remember it.
+    if (!std::holds_alternative<wire::DeleteRequest>(request.operation)) {
+        options.session = work_->invocation.session;
+        options.repeats = work_->invocation.repeats;
+    }
+    const auto done = [this](Result<wire::Response> answer) {
+        if (!connection_.ended()) on_answer(std::move(answer));
+    };
+    work_->call = signer_->client->call(std::move(request), guard_.wrap(done), options);
+}
+
+// Writing out megabytes of messages takes long, so that waits for the user's turn.
+void Visit::on_answer(Result<wire::Response> answer) {
+    work_->call = 0;
+    size_t bytes = 0;
+    if (const auto* received = answer ? std::get_if<wire::ReceiveResponse>(&answer->body) : nullptr) {
+        for (const wire::ReceivedMessage& message : received->messages) bytes += message.content.size();
+    }
+    work_->answer = std::move(answer);
+    if (bytes <= context_.env.tuning.small_request_bytes_max) return resume();
+    work_->bytes += bytes;
+    hold(Need::kept);
+    if (!connection_.ended()) in_turn(&Visit::resume);
+}
+
+void Visit::resume() { take(work_->exchange->resume(work_->answer)); }
+
+void Visit::refuse(const sqs::Fault& fault) {
+    connection_.finish();
+    respond(work_->envelope.failure(fault));
+}
+
+void Visit::respond(http::Response response) {
+    if (response.status != 200) context_.errors.add();
+    withdraw();
+    connection_.respond(std::move(response), context_.balancer.time());
+    hold(Need::kept);
+}
+
+// --- the end
+
+// Messages must not be leased to a client that has gone.
+void Visit::on_input_closed() {
+    if (work_->polls) connection_.end();
+}
+
+void Visit::drain() {
+    draining_ = true;
+    if (work_ && work_->polls && work_->call != 0) return refuse(stopping());
+    connection_.finish();
+}
+
+void Visit::withdraw() {
+    const std::unique_ptr<Work> work = std::move(work_);
+    refusal_timer_.cancel();
+    if (work && work->turn != 0) context_.balancer.turns().leave(user(), work->turn);
+    if (work && work->call != 0) signer_->client->cancel(work->call);
+}
+
+void Visit::on_ended() {
+    withdraw();
+    leave();
+    context_.owner.visit_ended(number_);
+}
+
+}  // namespace quern::door

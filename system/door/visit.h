@@ -1,0 +1,106 @@
+// One connection to the door. Each request on it is signed, and may be another user's. The connection and its memory
+// count for the user who has signed last, in the balancer's budget; before that it is in the lobby. A request that is not
+// signed rightly ends the connection.
+//
+// A request's way: its user's turn → signature (perhaps the key is looked up) → native calls → (his turn again,
+// if the answer is long) → response.
+#pragma once
+
+#include "system/door/client_pool.h"
+#include "system/door/lobby.h"
+#include "system/http/server_connection.h"
+#include "system/sqs/exchange.h"
+#include "system/sqs/signature.h"
+
+namespace quern::door {
+
+class VisitOwner {
+public:
+    virtual ~VisitOwner() = default;
+    // The owner destroys the visit later, from the loop.
+    virtual void visit_ended(uint64_t number) = 0;
+};
+
+// What the visits of a door share. It outlives them.
+struct Context {
+    Env& env;
+    const http::Limits& limits;
+    balancer::LocalAccess& balancer;
+    Lobby& lobby;
+    ClientPool& clients;
+    VisitOwner& owner;
+    Counter& requests;
+    Counter& errors;
+    uint64_t nonce;  // with the count of requests it makes their ids
+    ClusterId cluster;
+    std::optional<Instant> throttled_at{};  // when a key was last not looked up, since too many were
+};
+
+class Visit final : private http::ServerHandler, private balancer::Yielding {
+public:
+    Visit(Context& context, uint64_t number, std::unique_ptr<Connection> connection);
+    ~Visit() override;
+
+    void start();
+    // Ends the connection after the present request. A long poll gets an error at once, after which SDKs ask again.
+    void drain();
+
+private:
+    // Who has signed last. While his record stays the same, his next requests need no look-up.
+    struct Signer {
+        sqs::Credential credential;
+        Key key{};
+        balancer::KeyOwner owner;  // without the secret
+        std::shared_ptr<client::Client> client;
+    };
+    // The request under way.
+    struct Work {
+        Work(http::Request given, std::string id) : envelope(given, std::move(id)), request(std::move(given)) {}
+        sqs::Envelope envelope;
+        http::Request request;  // until the exchange has begun
+        size_t bytes = 0;       // that are counted for it
+        sqs::Invocation invocation;
+        std::optional<sqs::Exchange> exchange;
+        Result<wire::Response> answer;  // until it is written
+        uint64_t turn = 0;              // that it waits for
+        client::Client::CallId call = 0;
+        bool polls = false;  // the call may wait for messages
+    };
+
+    void on_request(http::Request request) override;
+    bool on_request_grows() override { return hold(balancer::Budget::Need::more); }
+    void on_input_closed() override;
+    void on_answered() override { hold(balancer::Budget::Need::kept); }
+    void on_ended() override;
+    void yield(const Error&) override { connection_.end(); }
+
+    void in_turn(void (Visit::*step)());
+    void authenticate();
+    void on_key(const sqs::Signature& signature, Instant asked, Result<std::optional<balancer::KeyOwner>> found);
+    void refuse_signature(const std::string& key_id, Instant asked);
+    void refuse_on_beat(Instant asked);
+    Result<void> count_for(const balancer::KeyOwner& owner);
+    void begin_exchange();
+    void take(sqs::Exchange::Step step);
+    void on_answer(Result<wire::Response> answer);
+    void resume();
+    void refuse(const sqs::Fault& fault);
+    void respond(http::Response response);
+    bool hold(balancer::Budget::Need need);
+    UserId user() const { return in_lobby_ ? UserId() : tenant_.user; }
+    void withdraw();
+    void leave();
+
+    Context& context_;
+    const uint64_t number_;
+    balancer::Tenant tenant_;
+    bool in_lobby_ = true;
+    bool draining_ = false;
+    std::optional<Signer> signer_;
+    std::unique_ptr<Work> work_;
+    OwnedTimer refusal_timer_;
+    http::ServerConnection connection_;
+    LifeGuard guard_;
+};
+
+}  // namespace quern::door

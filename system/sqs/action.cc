@@ -1,0 +1,87 @@
+#include "system/sqs/action.h"
+
+#include <fmt/format.h>
+
+#include "system/sqs/actions.h"
+
+namespace quern::sqs {
+
+namespace {
+
+class GetCallerIdentity final : public Action {
+public:
+    using Action::Action;
+    Step begin(const Input&) override {
+        output_.text("Arn", fmt::format("arn:aws:iam::{}:user/{}", caller_.account, caller_.name));
+        output_.text("UserId", fmt::format("AIDA{:017}", caller_.user.value));
+        output_.text("Account", caller_.account);
+        return Done{};
+    }
+};
+
+std::unique_ptr<Action> get_caller_identity(const Scope& scope) { return std::make_unique<GetCallerIdentity>(scope); }
+
+using Target = ActionInfo::Target;
+constexpr ActionInfo all_actions[] = {
+    {"SendMessage", Target::queue, true, send_message},
+    {"ReceiveMessage", Target::queue, true, receive_message},
+    {"DeleteMessage", Target::queue, false, delete_message},
+    {"ChangeMessageVisibility", Target::queue, false, change_message_visibility},
+    {"SendMessageBatch", Target::queue, true, send_message_batch},
+    {"DeleteMessageBatch", Target::queue, true, delete_message_batch},
+    {"ChangeMessageVisibilityBatch", Target::queue, true, change_message_visibility_batch},
+    {"CreateQueue", Target::account, true, create_queue},
+    {"GetQueueUrl", Target::account, true, get_queue_url},
+    {"ListQueues", Target::account, true, list_queues},
+    {"DeleteQueue", Target::queue, false, delete_queue},
+    {"PurgeQueue", Target::queue, false, purge_queue},
+    {"GetQueueAttributes", Target::queue, true, get_queue_attributes},
+    {"SetQueueAttributes", Target::queue, false, set_queue_attributes},
+    {"TagQueue", Target::queue, false, tag_queue},
+    {"UntagQueue", Target::queue, false, untag_queue},
+    {"ListQueueTags", Target::queue, true, list_queue_tags},
+    {"GetCallerIdentity", Target::identity, true, get_caller_identity},
+    {"AddPermission", Target::queue, false, nullptr},
+    {"RemovePermission", Target::queue, false, nullptr},
+    {"ListDeadLetterSourceQueues", Target::queue, true, nullptr},
+    {"StartMessageMoveTask", Target::account, true, nullptr},
+    {"CancelMessageMoveTask", Target::account, true, nullptr},
+    {"ListMessageMoveTasks", Target::account, true, nullptr},
+};
+
+}  // namespace
+
+const ActionInfo* find_action(std::string_view name) {
+    const ActionInfo* found = std::ranges::find(all_actions, name, &ActionInfo::name);
+    return found == std::end(all_actions) ? nullptr : found;
+}
+
+std::string Caller::url_of(std::string_view queue) const { return fmt::format("{}/{}/{}", origin, account, queue); }
+
+std::string Caller::arn_of(std::string_view queue) const {
+    return fmt::format("arn:aws:sqs:{}:{}:{}", region, account, queue);
+}
+
+// The bits for version and variant take the place of the highest ones, which no id reaches.
+std::string Caller::id_of(queue::MessageId message) const {
+    const uint64_t high = message.queue.value ^ cluster.high;
+    const uint64_t low = message.seq.value ^ cluster.low;
+    return uuid_text(high >> 12 << 16 | 0x4000 | (high & 0xfff), (low << 2 >> 2) | uint64_t{1} << 63);
+}
+
+wire::Request Action::ask(std::string_view queue, wire::Operation operation) {
+    wire::Request request;
+    request.queue_name = queue;
+    request.operation = std::move(operation);
+    return request;
+}
+
+Fault Action::misunderstood() {
+    return fault_of(Error(ErrorCode::protocol_error, "the answer is of another kind").with_outcome(Outcome::unknown));
+}
+
+bool is_queue_name(std::string_view name) { return is_name(name, limits::queue_name_bytes_max, "-_"); }
+
+Fault no_such_queue() { return fault_of(Error(ErrorCode::queue_does_not_exist)); }
+
+}  // namespace quern::sqs

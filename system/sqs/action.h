@@ -1,0 +1,77 @@
+// One action of SQS, as steps: it reads its parameters, asks the cluster with native requests, and writes its result.
+// It allows nothing by itself, since the balancer judges each of these requests.
+#pragma once
+
+#include <memory>
+#include <variant>
+
+#include "system/sqs/input.h"
+#include "system/sqs/output.h"
+#include "system/wire/client_messages.h"
+
+namespace quern::sqs {
+
+// Who has signed a request, and how he has reached this server.
+struct Caller {
+    UserId user;
+    std::string name;
+    std::string account;
+    std::string region;
+    std::string service;  // for which he has signed
+    std::string origin;   // "https://host:port"
+    ClusterId cluster{};
+    std::string trace{};  // the header X-Amzn-Trace-Id
+
+    std::string url_of(std::string_view queue) const;
+    std::string arn_of(std::string_view queue) const;
+    // Returns a UUID of version 4. Consumers remember ids, so those of another cluster are other ones.
+    std::string id_of(queue::MessageId message) const;
+};
+
+// What an action works with. All of it outlives the action.
+struct Scope {
+    const Caller& caller;
+    const std::string& queue;  // the one that the request names, if the action is for a queue
+    Output& output;
+};
+
+class Action {
+public:
+    struct Done {};
+    using Step = std::variant<wire::Request, Done, Fault>;
+
+    explicit Action(const Scope& scope) : caller_(scope.caller), queue_(scope.queue), output_(scope.output) {}
+    virtual ~Action() = default;
+
+    // Returns the first step, which does not count if the input has a fault afterwards.
+    virtual Step begin(const Input& input) = 0;
+    // Each takes what has become of the last request, and returns the next step.
+    virtual Step answered(const wire::Response&) { return Done{}; }
+    virtual Step refused(const Error& error) { return fault_of(error); }
+
+protected:
+    static wire::Request ask(std::string_view queue, wire::Operation operation);
+    // The step for an answer that is not of the kind that was asked for.
+    static Fault misunderstood();
+
+    const Caller& caller_;
+    const std::string& queue_;
+    Output& output_;
+};
+
+struct ActionInfo {
+    // What the action is for. One for the account cannot be asked at the URL of a queue.
+    enum class Target : uint8_t { queue, account, identity };
+
+    std::string_view name;
+    Target target;
+    bool has_result;
+    std::unique_ptr<Action> (*make)(const Scope& scope);  // null: it is not supported
+};
+// Returns null if neither SQS nor this part of STS has such an action.
+const ActionInfo* find_action(std::string_view name);
+
+bool is_queue_name(std::string_view name);
+Fault no_such_queue();
+
+}  // namespace quern::sqs

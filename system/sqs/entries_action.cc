@@ -1,0 +1,87 @@
+#include "system/sqs/entries_action.h"
+
+#include <fmt/format.h>
+
+#include <set>
+
+namespace quern::sqs {
+
+std::optional<Fault> EntriesAction::check_batch(const std::vector<Input>& entries) const {
+    if (entries.empty()) {
+        return Fault{FaultKind::empty_batch_request,
+                     fmt::format("There should be at least one {} in the request.", batch_->entries.item)};
+    }
+    if (entries.size() > batch_entries_max) {
+        return Fault{FaultKind::too_many_entries_in_batch_request,
+                     fmt::format("Maximum number of entries per request are {}. You have sent {}.", batch_entries_max,
+                                 entries.size())};
+    }
+    std::set<std::string_view> ids;
+    for (const Input& entry : entries) {
+        const std::string_view id = entry.text("Id").value_or("");
+        if (!is_name(id, 80, "-_")) {
+            return Fault{FaultKind::invalid_batch_entry_id,
+                         "A batch entry id can only contain alphanumeric characters, hyphens and underscores. It can "
+                         "be at most 80 letters long."};
+        }
+        if (!ids.insert(id).second)
+            return Fault{FaultKind::batch_entry_ids_not_distinct, fmt::format("Id {} repeated.", id)};
+    }
+    return {};
+}
+
+Action::Step EntriesAction::begin(const Input& input) {
+    const std::vector<Input> given = is_batch() ? input.list(batch_->entries) : std::vector{input};
+    if (std::optional<Fault> fault = is_batch() ? check_batch(given) : std::nullopt) return std::move(*fault);
+    entries_.reserve(given.size());
+    for (const Input& one : given) {
+        Entry& entry = entries_.emplace_back();
+        if (is_batch()) entry.id = *one.text("Id");
+        take(one.apart(entry.fault));
+        if (!entry.fault) entry.place = kept_++;
+    }
+    return kept_ == 0 ? finish() : request();
+}
+
+Action::Step EntriesAction::answered(const wire::Response& response) {
+    std::optional<Results> all = results(response);
+    if (!all || all->size() != kept_) return misunderstood();
+    for (Entry& entry : entries_) {
+        if (!entry.fault) entry.fault = std::move((*all)[entry.place]);
+    }
+    return finish();
+}
+
+Action::Step EntriesAction::finish() {
+    if (!is_batch()) {
+        if (entries_[0].fault) return std::move(*entries_[0].fault);
+        write(0);
+        return Done{};
+    }
+    output_.begin(batch_->successful);
+    for (const Entry& entry : entries_) {
+        if (entry.fault) continue;
+        output_.begin_item();
+        output_.text("Id", entry.id);
+        write(entry.place);
+        output_.end();
+    }
+    output_.end();
+    if (std::ranges::none_of(entries_, [](const Entry& entry) { return entry.fault.has_value(); })) return Done{};
+    static constexpr Collection failed{"Failed", "BatchResultErrorEntry"};
+    output_.begin(failed);
+    for (const Entry& entry : entries_) {
+        if (!entry.fault) continue;
+        const FaultInfo info = fault_info(entry.fault->kind);
+        output_.begin_item();
+        output_.text("Id", entry.id);
+        output_.flag("SenderFault", info.of_sender());
+        output_.text("Code", info.code);
+        output_.text("Message", entry.fault->message);
+        output_.end();
+    }
+    output_.end();
+    return Done{};
+}
+
+}  // namespace quern::sqs

@@ -1,0 +1,75 @@
+#include "system/sqs/envelope.h"
+
+#include <fmt/format.h>
+
+#include "system/sqs/output.h"
+
+namespace quern::sqs {
+
+namespace {
+
+http::Response response_of(const Envelope& envelope, int status, std::string body) {
+    return {status,
+            envelope.protocol == Protocol::json ? "application/x-amz-json-1.0" : "text/xml",
+            {{"x-amzn-RequestId", envelope.request_id}},
+            std::move(body)};
+}
+
+// The content may have megabytes, so it is copied only once.
+std::string xml_document(const Envelope& envelope, std::string_view root, std::string_view before,
+                         std::string_view content, std::string_view after) {
+    std::string text = fmt::format(
+        R"(<?xml version="1.0"?><{}Response xmlns="{}">{})", root,
+        envelope.of_sts ? "https://sts.amazonaws.com/doc/2011-06-15/" : "http://queue.amazonaws.com/doc/2012-11-05/",
+        before);
+    const std::string end = fmt::format("{}</{}Response>", after, root);
+    text.reserve(text.size() + content.size() + end.size());
+    text.append(content).append(end);
+    return text;
+}
+
+std::string xml_failure(const Envelope& envelope, const Fault& fault, std::string_view side) {
+    if (fault.kind == FaultKind::unknown_operation) return "<UnknownOperationException/>";
+    Output error(Protocol::query);
+    error.text("Type", side);
+    error.text("Code", fault_info(fault.kind).code);
+    error.text("Message", fault.kind == FaultKind::queue_does_not_exist
+                              ? "The specified queue does not exist for this wsdl version."
+                              : fault.message);
+    return xml_document(envelope, "Error", "<Error>", error.take(),
+                        fmt::format("<Detail/></Error><RequestId>{}</RequestId>", envelope.request_id));
+}
+
+}  // namespace
+
+Envelope::Envelope(const http::Request& request, std::string id)
+    : protocol(request.header("x-amz-target") ? Protocol::json : Protocol::query), request_id(std::move(id)) {}
+
+http::Response Envelope::success(std::string_view action, std::optional<std::string> result) const {
+    if (protocol == Protocol::json) return response_of(*this, 200, std::move(result).value_or(""));
+    std::string before;
+    std::string after = fmt::format("<ResponseMetadata><RequestId>{}</RequestId></ResponseMetadata>", request_id);
+    if (result) before = fmt::format("<{}Result{}>", action, result->empty() ? "/" : "");
+    if (result && !result->empty()) after.insert(0, fmt::format("</{}Result>", action));
+    return response_of(*this, 200, xml_document(*this, action, before, std::move(result).value_or(""), after));
+}
+
+http::Response Envelope::failure(const Fault& fault) const {
+    const FaultInfo info = fault_info(fault.kind);
+    const std::string_view side = info.of_sender() ? "Sender" : "Receiver";
+    http::Response response = response_of(*this, info.status, {});
+    if (protocol == Protocol::json) {
+        Output error(protocol);
+        error.text("__type", info.type);
+        error.text("message", fault.message);
+        response.body = error.take();
+        response.headers.emplace_back("x-amzn-query-error", fmt::format("{};{}", info.code, side));
+    } else {
+        response.body = xml_failure(*this, fault, side);
+    }
+    response.headers.emplace_back("X-Quern-Outcome", fault.outcome == Outcome::not_applied ? "not_applied" : "unknown");
+    if (fault.native != ErrorCode::ok) response.headers.emplace_back("X-Quern-Error", error_name(fault.native));
+    return response;
+}
+
+}  // namespace quern::sqs

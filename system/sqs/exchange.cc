@@ -1,0 +1,96 @@
+#include "system/sqs/exchange.h"
+
+#include <fmt/format.h>
+
+#include "system/base/checksum.h"
+#include "system/base/log.h"
+
+namespace quern::sqs {
+
+Checked<Parameter> Exchange::read_parameters(const http::Request& request) const {
+    if (envelope_.protocol == Protocol::json) return parse_json(request.body);
+    std::optional<Fields> fields = parse_fields(request.query);
+    std::optional<Fields> more = parse_fields(request.body);
+    if (!fields || !more) {
+        return refuse(FaultKind::malformed_query_string,
+                      fmt::format("The form has a wrong percent sign, or more than {} fields.", fields_max));
+    }
+    std::ranges::move(*more, std::back_inserter(*fields));
+    return arrange_fields(std::move(*fields));
+}
+
+Checked<void> Exchange::choose_action(const http::Request& request, const Input& input) {
+    constexpr std::string_view prefix = "AmazonSQS.";
+    std::string_view name;
+    if (const std::optional<std::string_view> target = request.header("x-amz-target")) {
+        name = *target;
+        if (name.starts_with(prefix)) info_ = find_action(name = name.substr(prefix.size()));
+    } else {
+        name = input.text("Action").value_or("");
+        if (name.empty()) return refuse(FaultKind::unknown_operation, "The request names no action.");
+        info_ = find_action(name);
+    }
+    envelope_.of_sts = caller_.service == "sts";
+    if (info_ == nullptr || envelope_.of_sts != (info_->target == ActionInfo::Target::identity) ||
+        (info_->target != ActionInfo::Target::queue && request.path != "/" && name != "GetQueueUrl")) {
+        return refuse(FaultKind::invalid_action,
+                      fmt::format("The action {} is not valid for this endpoint.", printable(name)));
+    }
+    if (info_->make == nullptr) return tl::unexpected(unsupported(name));
+    return info_->target == ActionInfo::Target::queue ? choose_queue(request, input) : Checked<void>();
+}
+
+// A queue is found by the path of its URL, whatever the host. Its name alone will do, too.
+Checked<void> Exchange::choose_queue(const http::Request& request, const Input& input) {
+    std::string_view path = input.text("QueueUrl").value_or(request.path == "/" ? "" : request.path);
+    if (path.empty()) return tl::unexpected(missing("QueueUrl"));
+    if (const size_t scheme = path.find("://"); scheme != std::string_view::npos) {
+        path.remove_prefix(std::min(path.find('/', scheme + 3), path.size()));
+    }
+    if (path.ends_with('/')) path.remove_suffix(1);
+    const size_t name_at = path.rfind('/') + 1;
+    const bool own = name_at == 0 || path.substr(0, name_at) == '/' + caller_.account + '/';
+    if (!own || !is_queue_name(path.substr(name_at))) return tl::unexpected(no_such_queue());
+    queue_ = path.substr(name_at);
+    return {};
+}
+
+Exchange::Step Exchange::begin(const http::Request& request) {
+    const Checked<Parameter> parameters = read_parameters(request);
+    if (!parameters) return envelope_.failure(parameters.error());
+    std::optional<Fault> fault;
+    const Input input(envelope_.protocol, *parameters, fault);
+    if (const Checked<void> chosen = choose_action(request, input); !chosen) return envelope_.failure(chosen.error());
+    action_ = info_->make({caller_, queue_, output_});
+    Action::Step step = action_->begin(input);
+    return take(fault ? std::move(*fault) : std::move(step));
+}
+
+Exchange::Step Exchange::resume(const Result<wire::Response>& answer) {
+    const Error& error = answer ? answer->error : answer.error();
+    return take(error.code == ErrorCode::ok ? action_->answered(*answer) : action_->refused(error));
+}
+
+Exchange::Step Exchange::take(Action::Step step) {
+    if (auto* request = std::get_if<wire::Request>(&step)) return std::move(*request);
+    if (const auto* fault = std::get_if<Fault>(&step)) return envelope_.failure(*fault);
+    return envelope_.success(info_->name, info_->has_result ? std::optional(output_.take()) : std::nullopt);
+}
+
+// Sessions belong to their users, so a user who makes two ids collide confuses only himself.
+Invocation invocation_of(const http::Request& request) {
+    const std::string_view id = request.header("amz-sdk-invocation-id").value_or("");
+    if (id.empty()) return {};
+    RollingHash hash;
+    for (const std::string_view part :
+         {id, request.header("x-amz-target").value_or(""), request.header("x-amzn-trace-id").value_or(""), request.path,
+          request.query, std::string_view(request.body)}) {
+        hash.add(as_bytes(part));
+    }
+    // The header reads "attempt=1; max=3".
+    const std::string_view attempt = request.header("amz-sdk-request").value_or("");
+    const bool first = attempt.ends_with("attempt=1") || attempt.find("attempt=1;") != std::string_view::npos;
+    return {SessionId(hash.value()), !first};
+}
+
+}  // namespace quern::sqs

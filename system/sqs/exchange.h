@@ -1,0 +1,50 @@
+// One signed request from its bytes to its response. Pure: it returns what the cluster must be asked, and is given the
+// answers.
+#pragma once
+
+#include "system/sqs/action.h"
+#include "system/sqs/envelope.h"
+
+namespace quern::sqs {
+
+// A message of 1 MiB may take six times as much in JSON.
+constexpr size_t request_body_bytes_max = 6 * 1024 * 1024 + 256 * 1024;
+
+class Exchange {
+public:
+    // The contents of a send are valid until the next call.
+    using Step = std::variant<wire::Request, http::Response>;
+
+    // The request's signature must have been checked for `caller`.
+    Exchange(Caller caller, Envelope envelope)
+        : caller_(std::move(caller)), envelope_(std::move(envelope)), output_(envelope_.protocol) {}
+    Exchange(const Exchange&) = delete;
+    Exchange& operator=(const Exchange&) = delete;
+
+    // The request is not needed after this call.
+    Step begin(const http::Request& request);
+    // Takes what has become of the last step's request.
+    Step resume(const Result<wire::Response>& answer);
+
+private:
+    Checked<Parameter> read_parameters(const http::Request& request) const;
+    Checked<void> choose_action(const http::Request& request, const Input& input);
+    Checked<void> choose_queue(const http::Request& request, const Input& input);
+    Step take(Action::Step step);
+
+    const Caller caller_;
+    Envelope envelope_;
+    Output output_;
+    std::string queue_;
+    const ActionInfo* info_ = nullptr;
+    std::unique_ptr<Action> action_;
+};
+
+// SDKs give each call an id, which stays the same when they repeat it.
+struct Invocation {
+    SessionId session;  // from that id and all that is asked; 0: the request has no id
+    bool repeats = false;
+};
+Invocation invocation_of(const http::Request& request);
+
+}  // namespace quern::sqs

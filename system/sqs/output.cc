@@ -1,0 +1,122 @@
+#include "system/sqs/output.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "system/base/buffer.h"
+
+namespace quern::sqs {
+
+namespace {
+
+// What stands for each byte, padded so that it is copied in one step. A body may consist of nothing but escapes.
+struct Escape {
+    std::array<char, 7> text{};
+    uint8_t size = 1;
+};
+using Escapes = std::array<Escape, 256>;
+
+constexpr Escapes escapes(std::initializer_list<std::pair<char, std::string_view>> special) {
+    Escapes all;
+    for (size_t byte = 0; byte < all.size(); ++byte) all[byte].text[0] = static_cast<char>(byte);
+    for (const auto& [c, text] : special) {
+        std::copy(text.begin(), text.end(), all[static_cast<uint8_t>(c)].text.begin());
+        all[static_cast<uint8_t>(c)].size = static_cast<uint8_t>(text.size());
+    }
+    return all;
+}
+
+// No other control characters are text. A parser of XML would make a line feed of a carriage return.
+constexpr Escapes json_escapes = escapes({{'"', "\\\""}, {'\\', "\\\\"}, {'\n', "\\n"}, {'\r', "\\r"}, {'\t', "\\t"}});
+constexpr Escapes xml_escapes = escapes({{'&', "&amp;"}, {'<', "&lt;"}, {'>', "&gt;"}, {'\r', "&#xD;"}});
+
+}  // namespace
+
+void Output::escaped(std::string_view value) {
+    const Escapes& table = json_ ? json_escapes : xml_escapes;
+    size_t size = 0;
+    for (const uint8_t byte : as_bytes(value)) size += table[byte].size;
+    if (json_) text_ += '"';
+    if (size == value.size()) {
+        text_ += value;
+    } else {
+        const size_t begin = text_.size();
+        text_.resize(begin + size + sizeof(Escape));
+        char* next = text_.data() + begin;
+        for (const uint8_t byte : as_bytes(value)) {
+            std::memcpy(next, &table[byte], sizeof(Escape));
+            next += table[byte].size;
+        }
+        text_.erase(begin + size);
+    }
+    if (json_) text_ += '"';
+}
+
+// Begins a member, or an item of a list if there is no name.
+void Output::json_name(std::string_view name) {
+    if (!text_.empty() && text_.back() != '{' && text_.back() != '[') text_ += ',';
+    if (name.empty()) return;
+    escaped(name);
+    text_ += ':';
+}
+
+void Output::text(std::string_view name, std::string_view value) {
+    json_ ? json_name(name) : void(text_.append("<").append(name).append(">"));
+    escaped(value);
+    if (!json_) text_.append("</").append(name).append(">");
+}
+
+void Output::flag(std::string_view name, bool value) {
+    if (!json_) return text(name, value ? "true" : "false");
+    json_name(name);
+    text_ += value ? "true" : "false";
+}
+
+void Output::begin(const Collection& names) {
+    open_.push_back({&names, false});
+    if (!json_) return;
+    json_name(names.json);
+    text_ += names.key.empty() ? '[' : '{';
+}
+
+void Output::open_item(std::string_view key) {
+    const Collection& names = *open_.back().names;
+    QUERN_ASSERT(key.empty() == names.key.empty());
+    if (json_) return json_name(key);
+    text_.append("<").append(names.item).append(">");
+    if (key.empty()) return;
+    text(names.key, key);
+    text_ += "<Value>";
+}
+
+void Output::close_item() {
+    const Collection& names = *open_.back().names;
+    if (!json_) text_.append(names.key.empty() ? "</" : "</Value></").append(names.item).append(">");
+}
+
+void Output::item(std::string_view value, std::string_view key) {
+    open_item(key);
+    escaped(value);
+    close_item();
+}
+
+void Output::begin_item(std::string_view key) {
+    open_item(key);
+    if (json_) text_ += '{';
+    open_.push_back({open_.back().names, true});
+}
+
+void Output::end() {
+    const Open last = open_.back();
+    if (last.item) close_item();
+    if (json_) text_ += last.item || !last.names->key.empty() ? '}' : ']';
+    open_.pop_back();
+}
+
+std::string Output::take() {
+    QUERN_ASSERT(open_.empty());
+    return json_ ? '{' + std::exchange(text_, {}) + '}' : std::exchange(text_, {});
+}
+
+}  // namespace quern::sqs

@@ -1,0 +1,46 @@
+// Writes the result of an action, as a JSON object or as elements of XML. All text must pass is_text().
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "system/sqs/protocol.h"
+
+namespace quern::sqs {
+
+class Output {
+public:
+    explicit Output(Protocol protocol) : json_(protocol == Protocol::json) {}
+
+    // Members of the result, or of an item that was begun.
+    void text(std::string_view name, std::string_view value);
+    void flag(std::string_view name, bool value);
+    // Begins a list or a map, whose names must outlive this object.
+    void begin(const Collection& names);
+
+    // Items of a list or a map. Only those of a map have a key.
+    void item(std::string_view value, std::string_view key = {});
+    void begin_item(std::string_view key = {});
+
+    // Ends what was begun last.
+    void end();
+
+    // Returns all that was written. XML has no element around it.
+    std::string take();
+
+private:
+    struct Open {
+        const Collection* names;
+        bool item;
+    };
+    void json_name(std::string_view name);
+    void open_item(std::string_view key);
+    void close_item();
+    void escaped(std::string_view value);
+
+    bool json_;
+    std::string text_;
+    std::vector<Open> open_;
+};
+
+}  // namespace quern::sqs

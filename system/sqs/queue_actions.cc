@@ -1,0 +1,160 @@
+// The actions that make, find, change and end queues.
+#include <fmt/format.h>
+
+#include "system/sqs/actions.h"
+#include "system/sqs/queue_attributes.h"
+
+namespace quern::sqs {
+
+namespace {
+
+// The cluster compares all attributes with those of a queue that exists, and SQS only the given ones. So after a
+// refusal this looks at the queue.
+class CreateQueue final : public Action {
+public:
+    using Action::Action;
+
+    Step begin(const Input& input) override {
+        const std::string_view name = input.required("QueueName");
+        if (asks_for_fifo(input)) {
+            if (name.ends_with(".fifo")) return unsupported("FIFO queues");
+            return Fault{FaultKind::invalid_parameter_value,
+                         "The name of a FIFO queue can only include alphanumeric characters, hyphens, or underscores, "
+                         "must end with .fifo suffix and be 1 to 80 in length."};
+        }
+        given_ = read_queue_attributes(input);
+        if (!is_queue_name(name)) {
+            return Fault{FaultKind::invalid_parameter_value,
+                         "Can only include alphanumeric characters, hyphens, or underscores. 1 to 80 in length"};
+        }
+        name_ = name;
+        return ask(name_, wire::CreateQueueRequest{given_.values, read_tags(input, {"tags", "Tag", "Key"})});
+    }
+    Step answered(const wire::Response& response) override {
+        if (const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body)) {
+            const std::string_view other = first_difference(given_, status->record.attributes);
+            if (!other.empty()) {
+                exists_->message = fmt::format(
+                    "A queue already exists with the same name and a different value for attribute {}", other);
+                return *exists_;
+            }
+        }
+        output_.text("QueueUrl", caller_.url_of(name_));
+        return Done{};
+    }
+    Step refused(const Error& error) override {
+        if (exists_ && error.code == ErrorCode::access_denied) return *exists_;
+        if (exists_ && error.code == ErrorCode::queue_does_not_exist) {
+            return Fault{FaultKind::service_unavailable, "The queue was deleted at the same time; ask again."};
+        }
+        if (exists_ || error.code != ErrorCode::queue_already_exists) return fault_of(error);
+        exists_ = fault_of(error);
+        return given_.mask == 0 ? answered({}) : ask(name_, wire::QueueStatusRequest{});
+    }
+
+private:
+    std::string name_;
+    GivenAttributes given_;
+    std::optional<Fault> exists_;
+};
+
+class GetQueueUrl final : public Action {
+public:
+    using Action::Action;
+
+    Step begin(const Input& input) override {
+        const std::string_view name = input.required("QueueName");
+        const std::string_view owner = input.text("QueueOwnerAWSAccountId").value_or(caller_.account);
+        if (!is_queue_name(name) || owner != caller_.account) return no_such_queue();
+        output_.text("QueueUrl", caller_.url_of(name));
+        return ask(name, wire::QueueStatusRequest{});
+    }
+};
+
+// A token is the last name of its page.
+class ListQueues final : public Action {
+public:
+    using Action::Action;
+
+    Step begin(const Input& input) override {
+        wire::ListQueuesRequest list;
+        const std::optional<int64_t> most =
+            input.number("MaxResults", {1, 1000, "MaxResults must be an integer between 1 and 1000."});
+        paged_ = most.has_value();
+        list.count_max = static_cast<uint32_t>(most.value_or(1000));
+        if (const std::string_view token = input.text("NextToken").value_or(""); !token.empty()) {
+            list.after = from_base64(token).value_or("");
+            if (!is_queue_name(list.after)) return invalid_value("NextToken", token, "No listing has returned it.");
+        }
+        const std::string_view prefix = input.text("QueueNamePrefix").value_or("");
+        if (!prefix.empty() && !is_queue_name(prefix)) return Done{};
+        list.prefix = prefix;
+        return ask({}, std::move(list));
+    }
+    Step answered(const wire::Response& response) override {
+        static constexpr Collection urls{"QueueUrls", "QueueUrl"};
+        const auto* page = std::get_if<wire::ListQueuesResponse>(&response.body);
+        if (page == nullptr) return misunderstood();
+        if (page->names.empty()) return Done{};
+        output_.begin(urls);
+        for (const std::string& name : page->names) output_.item(caller_.url_of(name));
+        output_.end();
+        if (paged_ && page->more) output_.text("NextToken", to_base64(page->names.back()));
+        return Done{};
+    }
+
+private:
+    bool paged_ = false;
+};
+
+template <typename Operation>
+class WithoutParameters final : public Action {
+public:
+    using Action::Action;
+    Step begin(const Input&) override { return ask(queue_, Operation{}); }
+};
+
+class GetQueueAttributes final : public Action {
+public:
+    using Action::Action;
+
+    Step begin(const Input& input) override {
+        names_ = read_attribute_names(input);
+        return ask(queue_, wire::QueueStatusRequest{});
+    }
+    Step answered(const wire::Response& response) override {
+        const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
+        if (status == nullptr) return misunderstood();
+        write_queue_attributes(names_, *status, caller_, output_);
+        return Done{};
+    }
+
+private:
+    std::vector<std::string> names_;
+};
+
+class SetQueueAttributes final : public Action {
+public:
+    using Action::Action;
+    Step begin(const Input& input) override {
+        const GivenAttributes given = read_queue_attributes(input);
+        if (!given.any) return missing("Attribute.Name");
+        return ask(queue_, wire::SetAttributesRequest{given.values, given.mask});
+    }
+};
+
+}  // namespace
+
+std::unique_ptr<Action> create_queue(const Scope& scope) { return std::make_unique<CreateQueue>(scope); }
+std::unique_ptr<Action> get_queue_url(const Scope& scope) { return std::make_unique<GetQueueUrl>(scope); }
+std::unique_ptr<Action> list_queues(const Scope& scope) { return std::make_unique<ListQueues>(scope); }
+std::unique_ptr<Action> delete_queue(const Scope& scope) {
+    return std::make_unique<WithoutParameters<wire::DeleteQueueRequest>>(scope);
+}
+std::unique_ptr<Action> purge_queue(const Scope& scope) {
+    return std::make_unique<WithoutParameters<wire::PurgeRequest>>(scope);
+}
+std::unique_ptr<Action> get_queue_attributes(const Scope& scope) { return std::make_unique<GetQueueAttributes>(scope); }
+std::unique_ptr<Action> set_queue_attributes(const Scope& scope) { return std::make_unique<SetQueueAttributes>(scope); }
+
+}  // namespace quern::sqs

@@ -1,0 +1,138 @@
+// SendMessage and SendMessageBatch.
+#include <fmt/format.h>
+
+#include "system/sqs/actions.h"
+#include "system/sqs/digest.h"
+#include "system/sqs/entries_action.h"
+#include "system/sqs/message_attributes.h"
+
+namespace quern::sqs {
+
+namespace {
+
+constexpr size_t batch_bytes_max = 1024 * 1024;
+
+Fault invalid_characters() {
+    return {FaultKind::invalid_message_contents,
+            "Invalid characters found. Valid unicode characters are #x9 | #xA | #xD | #x20 to #xD7FF | #xE000 to "
+            "#xFFFD | #x10000 to #x10FFFF"};
+}
+
+// Returns an id of FIFO queues, if it is given.
+std::optional<std::string_view> read_id(const Input& entry, std::string_view name) {
+    const std::optional<std::string_view> id = entry.text(name);
+    if (id && !is_name(*id, 128, R"(!"#$%&'()*+,-./:;<=>?@[\]^_`{|}~)")) {
+        const auto why =
+            fmt::format("{} can only include alphanumeric and punctuation characters. 1 to 128 in length.", name);
+        entry.complain(invalid_value(name, *id, why));
+    }
+    return id;
+}
+
+class Send final : public EntriesAction {
+public:
+    using EntriesAction::EntriesAction;
+
+private:
+    struct Message {
+        std::string content;
+        uint32_t body_bytes = 0;
+        size_t counted_bytes = 0;  // for the size of a batch
+        int64_t delay_ms = -1;
+        std::string body_md5;
+        std::string attributes_md5;
+        std::string system_attributes_md5;
+        queue::MessageId id;
+    };
+
+    void take(const Input& entry) override {
+        const std::string_view body = entry.required("MessageBody");
+        if (!is_text(body)) entry.complain(invalid_characters());
+        const auto delay = entry.number("DelaySeconds", {0, 900, "DelaySeconds must be >= 0 and <= 900."});
+        const MessageAttributes attributes = read_message_attributes(entry);
+        if (const auto id = read_id(entry, "MessageDeduplicationId")) {
+            entry.complain(invalid_value("MessageDeduplicationId", *id,
+                                         "The request include parameter that is not valid for this queue type."));
+        }
+        if (read_id(entry, "MessageGroupId")) entry.complain(unsupported("message groups"));
+        if (!entry.ok()) return;
+        Message& message = messages_.emplace_back();
+        message.content = body;
+        encode(attributes, message.content);
+        message.counted_bytes = message.content.size();
+        message.body_bytes = static_cast<uint32_t>(body.size());
+        if (delay) message.delay_ms = *delay * 1000;
+        message.body_md5 = md5_hex(body);
+        if (!attributes.user.empty()) message.attributes_md5 = md5_of(attributes.user);
+        if (!attributes.system.empty()) message.system_attributes_md5 = md5_of(attributes.system);
+        if (attributes.system.empty()) add_trace(message);
+    }
+
+    // A tracer adds its header to every request, so the header is left out where it would make a message too long. That is too long for any queue, since this one's limit is not known here.
+    void add_trace(Message& message) {
+        std::string bytes;
+        if (!caller_.trace.empty() && is_text(caller_.trace))
+            encode({{}, {{"AWSTraceHeader", "String", caller_.trace}}}, bytes);
+        if (message.content.size() + bytes.size() <= batch_bytes_max) message.content += bytes;
+    }
+
+    Step request() override {
+        wire::SendRequest send;
+        size_t bytes = 0;
+        for (const Message& message : messages_) {
+            send.entries.push_back({as_bytes(message.content), message.body_bytes, message.delay_ms});
+            bytes += message.counted_bytes;
+        }
+        if (bytes <= batch_bytes_max) return ask(queue_, std::move(send));
+        if (!is_batch())
+            return refusal({ErrorCode::message_too_large, {}, batch_bytes_max, static_cast<int64_t>(bytes)});
+        return Fault{FaultKind::batch_request_too_long,
+                     fmt::format("Batch requests cannot be longer than {} bytes. You have sent {} bytes.",
+                                 batch_bytes_max, bytes)};
+    }
+
+    Fault refusal(const queue::SendResult& result) const {
+        Fault fault = fault_of(Error(result.error, "the queue has refused the message", result.limit, result.actual));
+        if (is_batch() && result.error == ErrorCode::message_too_large) {
+            fault.message = fmt::format(
+                "One or more parameters cannot be validated. Reason: Message must be shorter than {} bytes.",
+                result.limit);
+        }
+        return fault;
+    }
+
+    std::optional<Results> results(const wire::Response& response) override {
+        const auto* sent = std::get_if<wire::SendResponse>(&response.body);
+        if (sent == nullptr || sent->results.size() != messages_.size()) return {};
+        Results all;
+        for (const queue::SendResult& result : sent->results) {
+            messages_[all.size()].id = {response.queue, result.seq};
+            all.push_back(result.error == ErrorCode::ok ? std::nullopt : std::optional(refusal(result)));
+        }
+        return all;
+    }
+
+    void write(size_t place) override {
+        const Message& message = messages_[place];
+        output_.text("MessageId", caller_.id_of(message.id));
+        output_.text("MD5OfMessageBody", message.body_md5);
+        if (!message.attributes_md5.empty()) output_.text("MD5OfMessageAttributes", message.attributes_md5);
+        if (!message.system_attributes_md5.empty()) {
+            output_.text("MD5OfMessageSystemAttributes", message.system_attributes_md5);
+        }
+    }
+
+    std::vector<Message> messages_;
+};
+
+}  // namespace
+
+std::unique_ptr<Action> send_message(const Scope& scope) { return std::make_unique<Send>(scope, nullptr); }
+
+std::unique_ptr<Action> send_message_batch(const Scope& scope) {
+    static constexpr EntriesAction::Batch names{{"Entries", "SendMessageBatchRequestEntry"},
+                                                {"Successful", "SendMessageBatchResultEntry"}};
+    return std::make_unique<Send>(scope, &names);
+}
+
+}  // namespace quern::sqs

@@ -1,0 +1,65 @@
+// The actions on the tags of a queue.
+#include "system/base/log.h"
+#include "system/metadata/validate.h"
+#include "system/sqs/actions.h"
+
+namespace quern::sqs {
+
+namespace {
+
+constexpr Collection tag_map{"Tags", "Tag", "Key"};
+
+class TagQueue final : public Action {
+public:
+    using Action::Action;
+    Step begin(const Input& input) override {
+        wire::TagQueueRequest request{read_tags(input, tag_map), {}};
+        if (request.set.empty()) return missing("Tags");
+        return ask(queue_, std::move(request));
+    }
+};
+
+class UntagQueue final : public Action {
+public:
+    using Action::Action;
+    Step begin(const Input& input) override {
+        const std::vector<std::string_view> keys = input.texts({"TagKeys", "TagKey"});
+        if (keys.empty()) return missing("TagKeys");
+        return ask(queue_, wire::TagQueueRequest{{}, {keys.begin(), keys.end()}});
+    }
+};
+
+class ListQueueTags final : public Action {
+public:
+    using Action::Action;
+
+    Step begin(const Input&) override { return ask(queue_, wire::QueueStatusRequest{}); }
+    Step answered(const wire::Response& response) override {
+        const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
+        if (status == nullptr) return misunderstood();
+        if (status->record.tags.empty()) return Done{};
+        output_.begin(tag_map);
+        for (const auto& [key, value] : status->record.tags) output_.item(as_sqs_text(value), as_sqs_text(key));
+        output_.end();
+        return Done{};
+    }
+
+private:
+    // Native clients may use characters that XML has not.
+    static std::string as_sqs_text(const std::string& bytes) { return is_text(bytes) ? bytes : printable(bytes, 1024); }
+};
+
+}  // namespace
+
+std::map<std::string, std::string> read_tags(const Input& input, const Collection& names) {
+    std::map<std::string, std::string> tags;
+    for (const auto& [key, value] : input.map(names)) tags.emplace(key, value.own_text(key));
+    if (Result<void> valid = metadata::validate_tags(tags); !valid) input.complain(fault_of(valid.error()));
+    return tags;
+}
+
+std::unique_ptr<Action> tag_queue(const Scope& scope) { return std::make_unique<TagQueue>(scope); }
+std::unique_ptr<Action> untag_queue(const Scope& scope) { return std::make_unique<UntagQueue>(scope); }
+std::unique_ptr<Action> list_queue_tags(const Scope& scope) { return std::make_unique<ListQueueTags>(scope); }
+
+}  // namespace quern::sqs

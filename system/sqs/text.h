@@ -1,0 +1,38 @@
+// The ways in which SQS writes bytes as text.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "system/base/buffer.h"
+
+namespace quern::sqs {
+
+// True for UTF-8 that has only the characters of XML 1.0: #x9, #xA, #xD, #x20-#xD7FF, #xE000-#xFFFD, #x10000-#x10FFFF.
+bool is_text(std::string_view bytes);
+// True if there are 1 to `bytes_max` characters, each of them a letter or digit of ASCII, or one of `others`.
+bool is_name(std::string_view text, size_t bytes_max, std::string_view others);
+// Reads a whole decimal number that may be negative.
+std::optional<int64_t> parse_integer(std::string_view text);
+
+std::string hex(ByteSpan bytes);
+// Writes 128 bits as a UUID is written.
+std::string uuid_text(uint64_t high, uint64_t low);
+
+// RFC 4648, section 4, with padding.
+std::string to_base64(std::string_view bytes);
+std::optional<std::string> from_base64(std::string_view text);
+
+// Writes all but the unreserved characters of RFC 3986, and those of `kept`, as %XX.
+std::string percent_encoded(std::string_view bytes, std::string_view kept = {});
+
+// The fields of a form or of a query string, in their order.
+using Fields = std::vector<std::pair<std::string, std::string>>;
+constexpr size_t fields_max = 2048;
+// Returns nothing if a '%' is not followed by two hexadecimal digits, or there are too many fields. '+' is a space.
+std::optional<Fields> parse_fields(std::string_view text);
+
+}  // namespace quern::sqs

@@ -1,0 +1,96 @@
+"""run.py BUILD CLIENT: has one real client of SQS tell its story to a real cluster.
+
+A story finds the cluster by the usual variables of AWS. In its middle it prints "kill the leader of QUEUE", and goes on
+sending until the file $KILLED exists. It fails with an exit status other than 0.
+"""
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+
+from cluster import KEY, SECRET, Cluster
+
+HERE = pathlib.Path(__file__).parent
+PYTHON = [sys.executable, "-B"]
+STORIES = {
+    "boto3": PYTHON + [HERE / "boto3_story.py"],
+    "boto3_tls": PYTHON + [HERE / "boto3_story.py"],
+    "awscli": ["bash", HERE / "awscli_story.sh"],
+    "kombu": PYTHON + [HERE / "kombu_story.py"],
+    "php": ["php", HERE / "php_story.php"],
+    "javascript": ["node", HERE / "javascript_story.js"],
+    "signatures": PYTHON + [HERE / "signatures.py"],
+}
+
+
+def node_modules(build):
+    """Installs the packages of the lock file into the build, unless they are there."""
+    folder = build / "clients"
+    installed, wanted = folder / "installed", (HERE / "package-lock.json").read_text()
+    if not installed.exists() or installed.read_text() != wanted:
+        folder.mkdir(exist_ok=True)
+        for name in "package.json", "package-lock.json":
+            shutil.copy(HERE / name, folder)
+        subprocess.run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], cwd=folder, check=True, timeout=400)
+        installed.write_text(wanted)
+    return str(folder / "node_modules")
+
+
+def bare_environment(folder):
+    """Leaves out the keys and proxies of whoever runs the tests."""
+    return {"PATH": "/usr/bin:" + os.environ["PATH"], "HOME": folder, "LANG": "C.UTF-8", "AWS_PAGER": "",
+            "AWS_EC2_METADATA_DISABLED": "true"}
+
+
+def tell_story(build, client, folder):
+    environment = bare_environment(folder)
+    if client == "javascript":
+        environment["NODE_PATH"] = node_modules(build)
+    with Cluster(build / "bin", folder, tls=client.endswith("_tls")) as cluster:
+        killed = pathlib.Path(folder, "killed")
+        environment.update(AWS_ENDPOINT_URL=cluster.url, AWS_ACCESS_KEY_ID=KEY, AWS_SECRET_ACCESS_KEY=SECRET,
+                           AWS_REGION="eu-west-1", AWS_DEFAULT_REGION="eu-west-1", KILLED=str(killed))
+        if cluster.tls:
+            environment["AWS_CA_BUNDLE"] = f"{folder}/authority.crt"
+        command = ["timeout", "400", *STORIES[client]]
+        with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as story:
+            for line in story.stdout:
+                print(line, end="", flush=True)
+                if line.startswith("kill the leader of "):
+                    cluster.kill_leader_of(line.split()[-1])
+                    killed.touch()
+        assert story.returncode == 0, f"the story has ended with status {story.returncode}"
+        assert killed.exists() or client == "signatures", "no leader was killed"
+
+
+def paste_dev_lines(build, folder):
+    """Runs the lines that `quern dev` prints for clients of SQS."""
+    environment = dict(bare_environment(folder), NODE_PATH=node_modules(build))
+    port = 19_000 + os.getpid() % 300 * 3  # below those of the other tests
+    command = [build / "bin/quern", "dev", "--nodes", "1", "--port", str(port), "--data", f"{folder}/dev"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as dev:
+        try:
+            assert "Or as Amazon SQS:\n" in dev.stdout
+            lines = list(iter(lambda: dev.stdout.readline().strip(), ""))
+            exports = [line for line in lines if line.startswith("export ")]
+            assert len(lines) == len(exports) + 4, lines
+            for line in lines[len(exports):]:
+                done = subprocess.run(["bash", "-ec", "\n".join(exports + [line])], env=environment, timeout=100,
+                                      capture_output=True, text=True)
+                assert f":{port}/000000000000/jobs" in done.stdout, (line, done.stdout, done.stderr)
+        finally:
+            dev.send_signal(signal.SIGINT)
+            dev.stdout.read()
+    assert dev.returncode == 0
+
+
+def main(build, client):
+    with tempfile.TemporaryDirectory(prefix="quern-clients-") as folder:
+        paste_dev_lines(build, folder) if client == "dev_lines" else tell_story(build, client, folder)
+
+
+if __name__ == "__main__":
+    main(pathlib.Path(sys.argv[1]).absolute(), sys.argv[2])

@@ -1,0 +1,64 @@
+// Fuzzes the parameters of all actions, in both protocols. The input is a form, or an action's name, a line feed and
+// JSON. Whatever it is, the response is text that the client can read, and the cluster is asked nothing that it would
+// take for an attack.
+#include <rapidjson/reader.h>
+
+#include <cstdlib>
+
+#include "system/sqs/exchange.h"
+
+namespace {
+
+using namespace quern;
+
+// Returns an answer of the right kind, with results that differ.
+wire::Response answer_to(const wire::Request& request) {
+    const wire::Encoded encoded = wire::encode(request);
+    BufferChain whole(encoded.head);
+    whole.append(encoded.attachments);
+    if (!wire::decode_request(whole.flatten(), static_cast<uint32_t>(encoded.head.size()))) std::abort();
+    wire::Response response;
+    if (const auto* send = std::get_if<wire::SendRequest>(&request.operation)) {
+        std::vector<queue::SendResult> results(send->entries.size());
+        if (results.size() > 1) results[1].error = ErrorCode::queue_full;
+        response.body = wire::SendResponse{results};
+    } else if (const auto* deletion = std::get_if<wire::DeleteRequest>(&request.operation)) {
+        response.body = wire::DeleteResponse{std::vector(deletion->receipts.size(), ErrorCode::receipt_invalid)};
+    } else if (const auto* change = std::get_if<wire::ChangeVisibilityRequest>(&request.operation)) {
+        response.body = wire::ChangeVisibilityResponse{std::vector(change->entries.size(), ErrorCode::receipt_stale)};
+    } else if (std::holds_alternative<wire::ReceiveRequest>(request.operation)) {
+        wire::ReceivedMessage message;
+        message.content = Buffer::copy_of(std::string_view("\xff\1\0\0\1\0\0av", 9));
+        message.body_bytes = 1;
+        response.body = wire::ReceiveResponse{{message}};
+    } else if (std::holds_alternative<wire::CreateQueueRequest>(request.operation)) {
+        response.error = Error(ErrorCode::queue_already_exists);
+    } else {
+        response.body = wire::QueueStatusResponse{};
+    }
+    return response;
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+    const std::string_view bytes = as_text({data, size});
+    const size_t line = bytes.find('\n');
+    const bool json = line != std::string_view::npos;
+    const std::string target = "AmazonSQS." + std::string(bytes.substr(0, line));
+    http::Request request;
+    request.path = "/";
+    request.body = bytes.substr(line + 1);
+    if (json) request.headers.push_back({"x-amz-target", target});
+    sqs::Exchange exchange({UserId(1), "u", "000000000000", "r", "sqs", "http://h"}, sqs::Envelope(request, "id"));
+    sqs::Exchange::Step step = exchange.begin(request);
+    for (int asked = 0; std::holds_alternative<wire::Request>(step); ++asked) {
+        if (asked == 2) std::abort();
+        step = exchange.resume(answer_to(std::get<wire::Request>(step)));
+    }
+    const std::string& body = std::get<http::Response>(step).body;
+    rapidjson::StringStream stream(body.c_str());
+    rapidjson::BaseReaderHandler<> ignore;
+    if (!sqs::is_text(body) || (json && !body.empty() && !rapidjson::Reader().Parse(stream, ignore))) std::abort();
+    return 0;
+}
