@@ -43,21 +43,35 @@ bool LeaderWatch::led() const {
     return std::ranges::all_of(bed_.cluster().groups(), [this](GroupId group) { return led(group); });
 }
 
-// True if each group that is not led has a leader whose copy to a voter has advanced within two election timeouts.
+// Notes the copies of a leader whose followers are a majority only with those who are getting one.
+void LeaderWatch::see_copies(const replica::ReplicaHost& host, const replica::GroupReplica& leader) {
+    const GroupId group = leader.group();
+    const auto& voters = leader.configuration().voters;
+    std::map<NodeId, uint64_t> copies;
+    size_t followers = 0;
+    for (const sim::Machine* machine : bed_.cluster().storage_machines()) {
+        replica::ReplicaHost* other = bed_.cluster().host_on(*machine);
+        const replica::GroupReplica* replica = started(other, group);
+        if (replica == nullptr || std::ranges::count(voters, other->self()) == 0) continue;
+        if (replica->status().term != leader.status().term) continue;
+        ++followers;
+        if (const uint64_t bodies = host.copy_state(group, other->self()).bodies) copies[other->self()] = bodies;
+    }
+    if (followers <= voters.size() / 2 || followers - copies.size() > voters.size() / 2) return;
+    for (const auto& [voter, bodies] : copies) copies_.see(group, voter, bodies, bed_.now().ns);
+}
+
+// True if each group that is not led needs a copy that has advanced within two election timeouts.
 bool LeaderWatch::waits_for_copies_alone() {
-    const int64_t now_ns = bed_.now().ns;
     bool all = true;
     for (const GroupId group : bed_.cluster().groups()) {
         if (led(group)) continue;
         for (const sim::Machine* machine : bed_.cluster().storage_machines()) {
             replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
             const replica::GroupReplica* replica = started(host, group);
-            if (replica == nullptr || replica->status().leader != host->self()) continue;
-            for (const NodeId voter : replica->configuration().voters) {
-                copies_.see(group, voter, host->copy_state(group, voter).bodies, now_ns);
-            }
+            if (replica != nullptr && replica->status().leader == host->self()) see_copies(*host, *replica);
         }
-        all &= copies_.advanced_since(group, now_ns - 2 * bed_.cluster().shape().election_timeout.ns);
+        all &= copies_.advanced_since(group, bed_.now().ns - 2 * bed_.cluster().shape().election_timeout.ns);
     }
     return all;
 }
@@ -82,16 +96,16 @@ void LeaderWatch::await_leaders() {
     // Nodes learn from pings who reaches whom.
     const Duration reach = reach_time() + shape.ping_interval;
     const sim::SimTime limit = bed_.now() + shape.election_timeout * 20 + reach;
-    int64_t blamed_until_ns = healed_ns_;
-    while (!led() && bed_.clock().time_left()) {
-        const bool excused = waits_for_copies_alone();
-        if (!excused && bed_.now() >= limit) break;
+    Duration excused;
+    while (!led() && bed_.now() < limit + excused && bed_.clock().time_left()) {
+        const sim::SimTime before = bed_.now();
+        const bool copies = waits_for_copies_alone();
         supervisor_.run_until([] { return false; }, Duration::milliseconds(20));
-        if (!excused) blamed_until_ns = bed_.now().ns;
+        if (copies) excused = excused + (bed_.now() - before);
     }
     if (!bed_.clock().time_left()) return;
     led_ns_ = bed_.now().ns;
-    unled_ns_ = led() ? blamed_until_ns : INT64_MAX;
+    unled_ns_ = led() ? led_ns_ - excused.ns : INT64_MAX;
     judge(reach);
     looked_ns_ = led_ns_;
     for (const GroupId group : bed_.cluster().groups()) first_elections_.see(group, true, led_ns_);

@@ -25,6 +25,7 @@ public:
 
 private:
     bool led(GroupId group) const;
+    void see_copies(const replica::ReplicaHost& host, const replica::GroupReplica& leader);
     bool waits_for_copies_alone();
     void look();
     void await_first_leaders(Duration within);
