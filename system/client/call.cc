@@ -98,7 +98,8 @@ void Call::stamp() {
         stamped_ = context_.cluster_time().at(now);
         expires = stamped_.plus_ms(std::min(left_ms, token_ms_max));
     }
-    request_.token = options_.session ? Token{options_.session, 1, 1, expires} : context_.tokens().begin(expires);
+    request_.token = options_.session ? Token{options_.session, 1 + refusals_remembered_, 1, expires}
+                                      : context_.tokens().begin(expires);
     stamped_at_ = now;
 }
 
@@ -110,8 +111,9 @@ ClusterTime Call::begun() const {
     return ClusterTime{std::max<int64_t>(1, context_.cluster_time().at(now).ms - ago_ms)};
 }
 
-// Drops the token, so that the next attempt gets a new one. The old one must have done nothing, and never will. Of a
-// session that the caller has named, only the expiry is new.
+// Drops the token, so that the next attempt gets a new one. The old one must have done nothing, and never will. In a
+// session that the caller has named, the number changes only after a refusal that the group remembers. Another call in
+// that session is given the same refusals, and so comes to the same number.
 void Call::restamp() {
     QUERN_ASSERT(!outcome_.in_doubt());
     end_token();
@@ -140,8 +142,8 @@ void Call::attempt() {
         request_.queue = context_.queue_ids().find(request_.queue_name);
         id_from_cache_ = static_cast<bool>(request_.queue);
     }
-    // A first attempt tells its time, too: it may arrive after its repetition. One that repeats another call cannot be
-    // referred to an id, so with a time it would be refused by a queue that is new.
+    // A first attempt tells its time, too: it may arrive after its repetition. A call that repeats another sends none,
+    // since a queue that was created lately would refuse it.
     const bool may_be_overtaken = request_.token.session && !options_.repeats && !PLANTED(first_attempt_without_time);
     const bool by_name = !request_.queue && !request_.queue_name.empty();
     request_.begun = by_name && (outcome_.in_doubt() || may_be_overtaken) ? begun() : ClusterTime{};
@@ -263,6 +265,7 @@ void Call::on_error_response(wire::Response response) {
         // The request came too late because its expiry was made from an old time. The answer brought a newer one. Where
         // nothing can have been applied, a new token does no harm.
         const bool late = error.code == ErrorCode::deadline_exceeded && !outcome_.in_doubt();
+        if (definite) ++refusals_remembered_;
         if (request_.token.session && (definite || late)) restamp();
         if (!definite) context_.links().failed(endpoint_);
         return retry(error);

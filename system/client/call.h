@@ -115,6 +115,7 @@ private:
     bool id_from_cache_ = false;  // the caller gave a name; the id is from the client's cache or a balancer's
     QueueId referred_to_;         // the id that a balancer last told it to use
     size_t retries_ = 0;
+    uint64_t refusals_remembered_ = 0;
     Backoff backoff_;
     size_t used_up_ = 0;          // attempts that took all the time they had
     size_t endpoint_ = 0;         // where the present attempt is

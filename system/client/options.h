@@ -41,7 +41,7 @@ struct CallOptions {
     std::optional<size_t> endpoint = std::nullopt;
     // If false, no token is sent. Then a call that changes something is sent at most once.
     bool token = true;
-    // If set, the token is the only one of this session. A second call with the same session and request then takes
+    // If set, the call has this session to itself. A second call with the same session and request then takes
     // effect once, even if another client makes it. That holds while the group remembers the session, and not for a
     // queue with parts.
     SessionId session{};
