@@ -39,6 +39,8 @@ public:
     const std::string& user_name() const { return user_name_; }
     // The error for a key that was removed, alone or with its user.
     static Error gone() { return Error(ErrorCode::unauthenticated, "the access key was deleted"); }
+    // False if the key's id has passed to another user since the login. He may have taken it over with another secret.
+    bool is(const metadata::UserRecord& user) const { return !tenant.user || user.id == tenant.user; }
     Tenant tenant;  // what the connection holds
 
     // Looks up the user's record. If `found`, user() is the record as of version(). If `unknown`, it has to be fetched.
@@ -52,6 +54,7 @@ public:
         user_.reset();
         recent_ = {};
         if (result != metadata::Lookup::found) return result;
+        if (!is(*record)) return metadata::Lookup::absent;
         user_ = std::make_shared<const metadata::UserRecord>(*record);
         user_name_ = record->name;
         version_ = cache.version();

@@ -158,7 +158,7 @@ Permit::Decision Permit::refresh_first() {
 
 void Permit::on_user(Result<FoundUser> user) {
     if (!user) return finish(fail(std::move(user.error())));
-    if (!user->record) return finish(fail(Identity::gone()));
+    if (!user->record || !identity_.is(*user->record)) return finish(fail(Identity::gone()));
     user_ = std::make_shared<const metadata::UserRecord>(std::move(*user->record));
     user_version_ = user->version;
     // The read may have been under way for another request, and miss a grant that was given since.

@@ -324,6 +324,7 @@ void Session::check_user() {
     const metadata::Lookup found = context_.catalogue.cache().find_user_by_key(identity_.key_id(), now, &user);
     if (found == metadata::Lookup::absent) return end(Identity::gone());
     if (found == metadata::Lookup::found) {
+        if (!identity_.is(*user)) return end(Identity::gone());
         identity_.tenant.weight = weight_of(*user);
         return;
     }
@@ -332,7 +333,8 @@ void Session::check_user() {
         context_.catalogue.fetch_user(identity_.tenant, identity_.key_id(),
                                       now + context_.env.tuning.user_check_timeout, [this](Result<FoundUser> fetched) {
                                           user_fetch_ = {};
-                                          if (fetched && !fetched->record) end(Identity::gone());
+                                          if (fetched && !(fetched->record && identity_.is(*fetched->record)))
+                                              end(Identity::gone());
                                       });
 }
 

@@ -99,8 +99,24 @@ public:
     }
 
 private:
+    // The command line has one option for both secrets, so they are easily mixed up.
+    bool is_askers_secret(const std::string& given) const {
+        const metadata::UserRecord* asker = context_.catalogue.cache().last_known_user(identity_.key_id());
+        if (given.empty() || asker == nullptr) return false;
+        return std::ranges::any_of(asker->keys, [&](const metadata::AccessKey& key) {
+            Result<std::string> secret =
+                metadata::unseal_secret(*context_.options.keys, key.id, key.secret_sealed.span());
+            const bool same = secret && equal_constant_time(as_bytes(*secret), as_bytes(given));
+            if (secret) metadata::wipe(*secret);
+            return same;
+        });
+    }
     void permitted() override {
         const auto& create = std::get<wire::CreateUserRequest>(arrived_.request.operation);
+        if (is_askers_secret(create.secret)) {
+            return finish(Error(ErrorCode::invalid_argument,
+                                "the new key has the secret with which you log in; name the file with its own secret"));
+        }
         std::optional<metadata::AccessKey> key = make_key({create.key_id, create.secret});
         if (!key) return;
         change(metadata::CreateUser{create.name, create.account.empty() ? granted().account : create.account,

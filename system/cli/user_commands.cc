@@ -69,10 +69,12 @@ void add_user_create(CLI::App& group, Commands& commands) {
                      "  quern user create billing --access-key AKIAIOSFODNN7EXAMPLE --secret-file billing.secret\n");
     command->add_option("name", options->name, "the user")->required();
     command->add_option("--account", options->account, "12 digits; default: your own");
-    CLI::Option* file = command
-                            ->add_option("--secret-file", *secret_file,
-                                         "with --access-key: its secret; name your own file before `user` then")
-                            ->type_name("FILE");
+    CLI::Option* file =
+        command
+            ->add_option(
+                "--secret-file", *secret_file,
+                "the secret of --access-key. To log in with a file, too: quern --secret-file YOURS user create ...")
+            ->type_name("FILE");
     command->add_option("--access-key", options->key_id, "take over this key instead of drawing one")->needs(file);
     commands.run(command, [options, secret_file](const GlobalOptions& global) {
         return create_user(global, *options, *secret_file);
