@@ -61,10 +61,26 @@ public:
     void list_work(OpenWork& work) const;
 
 private:
+    // Takes the logins that come from within the process.
+    struct LocalLogins final : link::AcceptorHandler {
+        explicit LocalLogins(Impl& of) : impl(of) {}
+        wire::HelloReply greeting() override { return impl.greeting(); }
+        void find_secret(const std::string& name, const std::string& address, SecretDone done) override {
+            impl.find_secret(name, address, std::move(done));
+        }
+        void on_session(std::unique_ptr<link::FrameConnection> connection, const std::string& name) override {
+            impl.begin_session(std::move(connection), name, true);
+        }
+        Impl& impl;
+    };
+
     link::Acceptor::Options acceptor_options() const;
     wire::HelloReply greeting() override;
     void find_secret(const std::string& name, const std::string& address, SecretDone done) override;
-    void on_session(std::unique_ptr<link::FrameConnection> connection, const std::string& name) override;
+    void on_session(std::unique_ptr<link::FrameConnection> connection, const std::string& name) override {
+        begin_session(std::move(connection), name, false);
+    }
+    void begin_session(std::unique_ptr<link::FrameConnection> connection, const std::string& name, bool prepaid);
     void on_refused(const std::string& name, const Endpoint& from) override { audit_.login_refused(name, from); }
     std::vector<std::string> balancers_for(const Endpoint& from) override {
         return catalogue_.announcer().others_for(from);
@@ -73,7 +89,7 @@ private:
     void find_key(const std::string& key_id, const std::string& address, Callback<void(FoundKey)> done) override;
     bool key_unchanged(const std::string& key_id, CatalogueVersion version) override;
     void accept(std::unique_ptr<Connection> connection) override {
-        if (!draining_) acceptor_.accepted(std::move(connection));
+        if (!draining_) local_acceptor_.accepted(std::move(connection));
     }
     Budget& budget() override { return budget_; }
     UserTurns& turns() override { return turns_; }
@@ -106,6 +122,8 @@ private:
     std::deque<std::unique_ptr<Session>> sessions_ended_;    // they wait for clear_up()
     uint64_t last_session_ = 0;
     link::Acceptor acceptor_;
+    LocalLogins local_logins_{*this};
+    link::Acceptor local_acceptor_{env_, acceptor_options(), local_logins_};  // it does not listen
     Endpoint endpoint_;
     bool draining_ = false;
     uint64_t polls_ended_ = 0;  // all polls of sessions up to this one have ended, since the balancer drains
@@ -210,8 +228,10 @@ std::optional<KeyOwner> Balancer::Impl::owner_of(const std::string& key_id, cons
     return {};
 }
 
-void Balancer::Impl::on_session(std::unique_ptr<link::FrameConnection> connection, const std::string& name) {
+void Balancer::Impl::begin_session(std::unique_ptr<link::FrameConnection> connection, const std::string& name,
+                                   bool prepaid) {
     Identity identity(name, catalogue_.cache().last_known_user(name));
+    identity.tenant.prepaid = prepaid;
     const uint64_t number = ++last_session_;
     Session& session = *sessions_
                             .emplace(number, std::make_unique<Session>(context_, *this, number, std::move(connection),
@@ -318,7 +338,8 @@ Stats Balancer::Impl::stats() const {
 }
 
 void Balancer::Impl::check_invariants() const {
-    QUERN_ASSERT(sessions_.size() <= options_.connections_max);
+    const auto prepaid = std::ranges::count_if(sessions_, [](const auto& one) { return one.second->prepaid(); });
+    QUERN_ASSERT(sessions_.size() - prepaid <= options_.connections_max);
     QUERN_ASSERT(acceptor_.greetings() <= options_.greetings_max);
     QUERN_ASSERT(budget_.polls() <= options_.polls_max);
     for (const auto& [number, session] : sessions_) session->check_invariants();
@@ -329,6 +350,7 @@ void Balancer::Impl::list_work(OpenWork& work) const {
     work.add("ended sessions of clients", sessions_ended_.size());
     for (const auto& [number, session] : sessions_) session->list_work(work);
     acceptor_.list_work(work);
+    local_acceptor_.list_work(work);
     upstreams_.list_work(work);
     leader_wait_.list_work(work);
     budget_.list_work(work);

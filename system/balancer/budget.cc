@@ -48,6 +48,7 @@ void Budget::check_invariants() const {
 
 Result<void> Budget::enter(Tenant& tenant) {
     QUERN_ASSERT(tenant.number == 0 && tenant.connection != nullptr);
+    if (tenant.prepaid) return {};
     const auto claim = connections_.claim(tenant.user, 1, tenant.weight);
     if (claim.decision == Decision::refused ||
         (PLANTED(first_come_first_served) && claim.decision == Decision::displaces)) {
@@ -97,6 +98,10 @@ bool Budget::end_largest(UserId user, const Error& why) {
 // --- memory
 
 Result<void> Budget::hold(Tenant& tenant, uint64_t bytes, Need need) {
+    if (tenant.prepaid) {
+        tenant.bytes = bytes;
+        return {};
+    }
     QUERN_ASSERT(tenant.number != 0);
     const uint64_t kept_free = need == Need::more   ? memory_.total_max() / 8
                                : need == Need::less ? memory_.total_max() / 16

@@ -35,6 +35,9 @@ struct Tenant {
     Yielding* connection = nullptr;
     uint64_t number = 0;  // later connections have higher numbers; 0: it has no place
     uint64_t bytes = 0;   // that it has asked for, see Budget::hold()
+    // It takes neither place nor memory, since connections to another port have paid for what it carries. If it had to
+    // ask again, these could take all that their user may have, and none of them would be served.
+    bool prepaid = false;
 };
 
 // Returns how much of the whole a user may hold at most, in per cent.

@@ -35,7 +35,7 @@ public:
     virtual bool key_unchanged(const std::string& key_id, CatalogueVersion version) = 0;
     // Reports that somebody at `from` did not prove to hold this key.
     virtual void on_refused(const std::string& key_id, const Endpoint& from) = 0;
-    // Takes a connection as if it had come to the client port.
+    // Takes a connection as if it had come to the client port. The caller counts its place and memory in the budget.
     virtual void accept(std::unique_ptr<Connection> connection) = 0;
 
     virtual Budget& budget() = 0;

@@ -51,6 +51,7 @@ public:
     // Withdraws one request of an ended session that was under way. Returns false if there is none.
     bool withdraw_one();
     uint64_t number() const { return number_; }
+    bool prepaid() const { return identity_.tenant.prepaid; }
     // Called regularly. Ends the connection if its client has taken nothing of what is queued for it since the last
     // call (faults.md S125), does not finish a frame that it began, or was deleted.
     void check_progress();

@@ -234,6 +234,7 @@ void add_queue_tag(CLI::App& group, Commands& commands) {
     command->add_option("tags", options->set, "KEY=VALUE")->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
     command->add_option("--remove", options->remove, "KEY; may be repeated")
         ->expected(1)
+        ->allow_extra_args(false)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
     command->parse_complete_callback([options] {
         if (options->set.empty() && options->remove.empty() && !options->name.empty()) {
@@ -244,7 +245,8 @@ void add_queue_tag(CLI::App& group, Commands& commands) {
         const wire::TagQueueRequest change{tags_of(options->set), options->remove};
         Result<wire::Response> response = ask_cluster(global, on_queue(options->name, change));
         if (!response) return fail(std::move(response.error()));
-        print_done("changed", options->name, fmt::format("queue {} is changed", options->name), global.json);
+        print_done("changed", options->name, fmt::format("the tags of queue {} are changed", options->name),
+                   global.json);
         return 0;
     });
 }

@@ -27,8 +27,8 @@ public:
 
     // Begins to listen. Fails with address_in_use, permission_denied or invalid_argument.
     Result<void> start();
-    // Takes no more connections, answers the requests under way, and sends long polls elsewhere. `done` runs from the
-    // loop when all connections have ended, after at most `limit`.
+    // Takes no more connections, answers the requests under way, and refuses long polls, so that SDKs ask again.
+    // `done` runs from the loop when all connections have ended, after at most `limit`.
     void drain(Duration limit, Callback<void()> done);
     size_t connections() const { return visits_.size(); }
 

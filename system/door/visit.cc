@@ -14,6 +14,10 @@ using Need = balancer::Budget::Need;
 constexpr size_t counted_step_bytes = 8 * 1024;
 // What a connection costs even if it does nothing.
 constexpr size_t visit_bytes = 2 * 1024;
+// What a pooled client and its session cost. Their connections share that.
+constexpr size_t client_bytes = 32 * 1024;
+// What a native call costs without its messages, in the client and in the balancer.
+constexpr size_t call_bytes = 4 * 1024;
 
 sqs::Fault stopping() {
     return sqs::fault_of(Error(ErrorCode::shutting_down, "this balancer is stopping").with_outcome(Outcome::unknown));
@@ -42,10 +46,21 @@ void Visit::start() {
 
 // --- who pays
 
+size_t Visit::held_bytes() const {
+    return visit_bytes + connection_.held_bytes() + (work_ ? work_->bytes : 0) +
+           (signer_ ? client_bytes / signer_->client.use_count() : 0);
+}
+
+// Short requests are refused last. In the lobby they end the largest connection of their address, which may have
+// claimed a long body and sent none.
+bool Visit::on_request_grows() {
+    const bool is_short = connection_.held_bytes() <= context_.env.tuning.small_request_bytes_max;
+    return hold(!is_short ? Need::more : in_lobby_ ? Need::kept : Need::less);
+}
+
 // Counts what is held now. Returns false if there is no room for it. The connection may end, either way.
 bool Visit::hold(Need need) {
-    const size_t held = visit_bytes + connection_.held_bytes() + (work_ ? work_->bytes : 0);
-    const size_t counted = (held / counted_step_bytes + 1) * counted_step_bytes;
+    const size_t counted = (held_bytes() / counted_step_bytes + 1) * counted_step_bytes;
     if (connection_.ended() || counted == tenant_.bytes) return true;
     balancer::Budget& budget = in_lobby_ ? context_.lobby.budget() : context_.balancer.budget();
     const bool paid = budget.hold(tenant_, counted, need).has_value();
@@ -142,7 +157,7 @@ void Visit::on_key(const sqs::Signature& signature, Instant asked, Result<std::o
     signer_ = std::move(signer);
     const Result<void> counted = count_for(signer_->owner);
     if (connection_.ended()) return;
-    counted ? begin_exchange() : refuse(sqs::fault_of(counted.error()));
+    counted ? in_turn(&Visit::begin_exchange) : refuse(sqs::fault_of(counted.error()));
 }
 
 void Visit::refuse_signature(const std::string& key_id, Instant asked) {
@@ -167,9 +182,14 @@ void Visit::refuse_on_beat(Instant asked) {
 // --- what he asks
 
 void Visit::begin_exchange() {
-    work_->bytes += work_->request.body.size();  // the exchange and the call each have a copy of a message
-    hold(Need::kept);
+    // The exchange, the client and the balancer each have a copy of a message.
+    work_->bytes += call_bytes + 2 * work_->request.body.size();
+    const bool room = hold(Need::less);
     if (connection_.ended()) return;
+    if (!room) {
+        return respond(work_->envelope.failure(sqs::fault_of(
+            Error(ErrorCode::overloaded, "this user's requests and answers take too much of the balancer's memory"))));
+    }
     const http::Request request = std::move(work_->request);
     const balancer::KeyOwner& owner = signer_->owner;
     sqs::Caller caller{owner.user,

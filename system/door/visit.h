@@ -68,7 +68,7 @@ private:
     };
 
     void on_request(http::Request request) override;
-    bool on_request_grows() override { return hold(balancer::Budget::Need::more); }
+    bool on_request_grows() override;
     void on_input_closed() override;
     void on_answered() override { hold(balancer::Budget::Need::kept); }
     void on_ended() override;
@@ -86,6 +86,7 @@ private:
     void resume();
     void refuse(const sqs::Fault& fault);
     void respond(http::Response response);
+    size_t held_bytes() const;
     bool hold(balancer::Budget::Need need);
     UserId user() const { return in_lobby_ ? UserId() : tenant_.user; }
     void withdraw();

@@ -31,12 +31,19 @@ Duration ServerConnection::time_for(size_t bytes) const {
            Duration::milliseconds(static_cast<int64_t>(bytes * 1000 / limits_.bytes_per_second_min));
 }
 
+size_t ServerConnection::held_bytes() const {
+    return std::max(space_.size(), space_wanted()) + parser_.held_bytes() + out_bytes_;
+}
+
 // --- reading
+
+size_t ServerConnection::space_wanted() const {
+    return parser_.body_bytes() >= small_space_bytes ? large_space_bytes : small_space_bytes;
+}
 
 void ServerConnection::read() {
     if (read_under_way_ || input_closed_ || !unparsed_.empty() || ended()) return;
-    const size_t bytes = parser_.body_bytes() >= small_space_bytes ? large_space_bytes : small_space_bytes;
-    if (space_.size() != bytes) space_ = MutableBuffer(bytes);
+    if (space_.size() != space_wanted()) space_ = MutableBuffer(space_wanted());
     read_under_way_ = true;
     connection_->read(space_.span(), [this](Result<size_t> size) { on_read(std::move(size)); });
 }
@@ -75,7 +82,7 @@ void ServerConnection::parse() {
 void ServerConnection::await_more(Parsed before) {
     if (input_closed_) return end();
     const Instant now = env_.clock.now();
-    const auto too_slow = [this] { refuse(plain(408, "The request has come too slowly.")); };
+    const auto too_slow = [this] { refuse(plain(408, "The request arrived too slowly.")); };
     if (parser_.state() == Parsed::head && before == Parsed::idle) timer_.start(now + limits_.head_time, too_slow);
     if (parser_.state() == Parsed::body) {
         if (before != Parsed::body) body_begun_ = now;

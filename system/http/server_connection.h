@@ -55,13 +55,14 @@ public:
 
     bool ended() const { return state_ == State::ended; }
     bool input_closed() const { return input_closed_; }
-    size_t held_bytes() const { return space_.size() + parser_.held_bytes() + out_bytes_; }
+    size_t held_bytes() const;
     const Endpoint& peer() const { return connection_->peer(); }
     bool encrypted() const { return !connection_->channel().binding.empty(); }
 
 private:
     enum class State : uint8_t { reading, waiting, writing, lingering, ended };
 
+    size_t space_wanted() const;
     void read();
     void on_read(Result<size_t> size);
     void parse();

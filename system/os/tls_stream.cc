@@ -14,7 +14,8 @@ constexpr size_t record_bytes_max = 16 * 1024;
 constexpr size_t sealed_bytes_max = 8 * record_bytes_max;
 // A stream counts as busy after so many reads and writes: more than a login takes, so strangers seldom do.
 constexpr int passes_telling = 8;
-// The most writes to a peer that is still a stranger: our greeting, and whether it may come in (link/acceptor.h).
+// The most writes to a peer that is still a stranger: our greeting, and whether it may come in (link/acceptor.h). At
+// the port for SQS these are "100 Continue" and the refusal.
 constexpr int writes_to_strangers_max = 2;
 
 }  // namespace

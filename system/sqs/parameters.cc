@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 #include <rapidjson/error/en.h>
 #include <rapidjson/memorystream.h>
-#include <rapidjson/reader.h>
 
 #include "system/base/log.h"
+#include "system/sqs/json_reader.h"
 
 namespace quern::sqs {
 

@@ -16,7 +16,8 @@ MessageAttribute base64_mark() { return {"Quern.Encoding", "String", "base64"}; 
 void add_names(const Input& input, const Collection& list, std::vector<std::string>& names) {
     const std::vector<std::string_view> given = input.texts(list);
     if (given.size() > asked_names_max) {
-        return input.complain({FaultKind::invalid_parameter_value, "A receive may ask for 100 attributes by name."});
+        return input.complain(
+            {FaultKind::invalid_parameter_value, "A receive may ask for at most 100 attributes by name."});
     }
     names.insert(names.end(), given.begin(), given.end());
 }

@@ -11,6 +11,7 @@ namespace quern::sqs {
 namespace {
 
 constexpr size_t batch_bytes_max = 1024 * 1024;
+constexpr size_t trace_bytes_max = 256;
 
 Fault invalid_characters() {
     return {FaultKind::invalid_message_contents,
@@ -68,10 +69,11 @@ private:
         if (attributes.system.empty()) add_trace(message);
     }
 
-    // A tracer adds its header to every request, so the header is left out where it would make a message too long. That is too long for any queue, since this one's limit is not known here.
+    // Tracers add their header to every request, so it is dropped if the message would then exceed 1 MiB. A queue's
+    // lower limit is not known here, and may still refuse the message.
     void add_trace(Message& message) {
         std::string bytes;
-        if (!caller_.trace.empty() && is_text(caller_.trace))
+        if (!caller_.trace.empty() && caller_.trace.size() <= trace_bytes_max && is_text(caller_.trace))
             encode({{}, {{"AWSTraceHeader", "String", caller_.trace}}}, bytes);
         if (message.content.size() + bytes.size() <= batch_bytes_max) message.content += bytes;
     }

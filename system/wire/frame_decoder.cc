@@ -17,7 +17,8 @@ bool known_kind(uint16_t kind) {
 }
 
 constexpr std::string_view http_hint =
-    "this port speaks Quern's native protocol; the bytes look like HTTP, which has a port of its own";
+    "this port speaks Quern's native protocol; the bytes look like HTTP. SQS is at the address `sqs` of the "
+    "configuration (127.0.0.2 with `quern dev`), and metrics at `admin`";
 
 bool begins_like_http(std::string_view start) {
     constexpr std::string_view methods[] = {"GET ", "POST", "PUT ", "HEAD", "DELE",

@@ -1,11 +1,10 @@
 // Fuzzes the parameters of all actions, in both protocols. The input is a form, or an action's name, a line feed and
 // JSON. Whatever it is, the response is text that the client can read, and the cluster is asked nothing that it would
 // take for an attack.
-#include <rapidjson/reader.h>
-
 #include <cstdlib>
 
 #include "system/sqs/exchange.h"
+#include "system/sqs/json_reader.h"
 
 namespace {
 

@@ -191,7 +191,7 @@ TEST(BadInput, a_wrong_command_line_is_told_how_to_be_right) {
     const Output words = run_quern({"send", "jobs", "hello", "big", "world"});
     EXPECT_NE(words.err.find("needs quotes: quern send jobs 'hello big world'"), std::string::npos) << words.err;
     const Output command = run_quern({"queue", "ls"});
-    EXPECT_NE(command.err.find("no command 'ls'; there are create, list, show, set, owner, delete, purge"),
+    EXPECT_NE(command.err.find("no command 'ls'; there are create, list, show, set, tag, owner, delete, purge"),
               std::string::npos)
         << command.err;
 }

@@ -108,5 +108,16 @@ TEST(Users, nothing_is_called_done_that_did_nothing) {
     cluster.stop();
 }
 
+TEST(Tags, are_set_and_removed_in_one_command) {
+    const TemporaryFolder folder;
+    DevCluster cluster(folder / "cluster", 1);
+    cluster.start();
+    cluster.ok({"queue", "create", "jobs", "--tag", "a=1", "--tag", "b=2"});
+    cluster.ok({"queue", "tag", "jobs", "--remove", "a", "c=3"});
+    const std::string shown = cluster.ok({"queue", "show", "jobs", "--json"});
+    EXPECT_NE(shown.find(R"("tags":{"b":"2","c":"3"})"), std::string::npos) << shown;
+    cluster.stop();
+}
+
 }  // namespace
 }  // namespace quern::tests

@@ -47,6 +47,10 @@ TEST(DoorCalls, a_queue_that_is_made_again_takes_calls_with_ids) {
         client.set_invocation(std::to_string(round), 2);
         EXPECT_EQ(client.send("x").status, 200);
         EXPECT_EQ(site.counters().sent, 1u);
+        SqsClient newcomer(site, 1, {}, &site.world.add_machine({.name = fmt::format("host{}", round)}));
+        newcomer.set_invocation(std::to_string(round), 3);
+        EXPECT_EQ(newcomer.send("x").status, 200);
+        EXPECT_EQ(site.counters().sent, 1u);
         ASSERT_EQ(site.ask("q", wire::DeleteQueueRequest{}).error.code, ErrorCode::ok);
     }
 }
@@ -79,6 +83,11 @@ TEST(DoorCalls, the_header_of_a_tracer_goes_with_a_message_that_has_room_for_it)
         EXPECT_EQ(client.call("ReceiveMessage", R"("AttributeNames":["All"])").field("AWSTraceHeader"),
                   bytes == 1 ? "Root=1" : "");
     }
+    for (const size_t bytes : {256, 257}) {
+        client.headers = "X-Amzn-Trace-Id: " + std::string(bytes, 'r') + "\r\n";
+        ASSERT_EQ(client.send("x").status, 200);
+        EXPECT_EQ(client.call("ReceiveMessage", R"("AttributeNames":["All"])").says("AWSTraceHeader"), bytes == 256);
+    }
 }
 
 TEST(DoorCalls, a_queue_with_parts_is_one_queue) {
@@ -97,11 +106,11 @@ TEST(DoorCalls, a_queue_with_parts_is_one_queue) {
 TEST(DoorCalls, a_poll_wakes_on_a_send_and_one_whose_client_has_gone_takes_nothing) {
     DoorSite site;
     SqsClient sender(site, 2);
-    ASSERT_EQ(sender.create().status, 200);
+    ASSERT_EQ(site.ask("q", wire::CreateQueueRequest{{.receive_wait_ms = 20'000}, {}}).error.code, ErrorCode::ok);
     std::optional<SqsClient> gone(std::in_place, site);
     SqsClient waiting(site);
     for (SqsClient* one : {&*gone, &waiting}) {
-        one->begin("ReceiveMessage", R"("WaitTimeSeconds":20)");
+        one->begin("ReceiveMessage");
         site.world.run_for(Duration::seconds(1));
     }
     gone.reset();
@@ -132,6 +141,42 @@ TEST(DoorCalls, a_node_that_stops_answers_what_is_under_way_and_sends_polls_else
     EXPECT_NE(sent.head.find("Connection: close"), std::string::npos);
     EXPECT_TRUE(idle.peer.closed);
     EXPECT_TRUE(site.world.run_until([&] { return drained; }, Duration::seconds(3)));
+}
+
+TEST(DoorCalls, a_node_that_stops_begins_no_poll_and_waits_for_nobody_too_long) {
+    DoorSite site;
+    std::deque<SqsClient> idle;
+    for (int i = 0; i < 300; ++i) idle.emplace_back(site);
+    SqsClient poller(site);
+    SqsClient stalled(site);
+    ASSERT_EQ(poller.create().status, 200);
+    const std::string poll = poller.signed_request("ReceiveMessage", R"("WaitTimeSeconds":20)");
+    for (SqsClient* one : {&poller, &stalled}) one->peer.write(poll.substr(0, 20));
+    site.world.run_for(Duration::milliseconds(10));
+    bool drained = false;
+    site.cluster.node_on(site.machine(1))->drain(Duration::seconds(2), [&] { drained = true; });
+    site.world.run_for(Duration::milliseconds(10));
+    EXPECT_TRUE(idle.back().peer.closed);
+    poller.peer.write(poll.substr(20));
+    EXPECT_EQ(poller.answer(Duration::milliseconds(100)).status, 500);
+    EXPECT_TRUE(site.world.run_until([&] { return drained; }, Duration::seconds(2)));
+}
+
+TEST(DoorCalls, a_poll_at_the_limit_of_leases_gets_a_message_once_there_is_room_and_so_does_its_repetition) {
+    DoorSite site;
+    const wire::CreateQueueRequest create{{.visibility_ms = 3000, .leased_messages_max = 1}, {}};
+    ASSERT_EQ(site.ask("q", create).error.code, ErrorCode::ok);
+    SqsClient client(site);
+    for (const char* body : {"a", "b"}) ASSERT_EQ(client.send(body).status, 200);
+    ASSERT_EQ(client.call("ReceiveMessage").field("Body"), "a");
+    std::vector<std::string> receipts;
+    for (const int attempt : {1, 2}) {
+        client.set_invocation("poll", attempt);
+        receipts.push_back(
+            client.call("ReceiveMessage", R"("WaitTimeSeconds":20,"VisibilityTimeout":600)").field("ReceiptHandle"));
+    }
+    EXPECT_NE(receipts[0], "");
+    EXPECT_EQ(receipts[0], receipts[1]);
 }
 
 TEST(DoorCalls, without_a_majority_the_answer_asks_for_a_repetition) {

@@ -14,6 +14,7 @@ TEST(DoorLogin, an_unknown_key_and_a_wrong_secret_get_the_same_answer_at_the_sam
         const SimTime asked = site.world.now();
         const SqsAnswer answer = client.create();
         EXPECT_EQ(answer.status, 403);
+        EXPECT_NE(answer.head.find("Connection: close"), std::string::npos);
         EXPECT_EQ((site.world.now() - asked).to_milliseconds() / 10, 10);
         answers.push_back(answer.body);
         EXPECT_EQ(client.create().status, 0) << "the connection has ended";
@@ -42,6 +43,9 @@ TEST(DoorLogin, each_request_of_a_connection_is_checked) {
     DoorSite site;
     SqsClient client(site);
     ASSERT_EQ(client.create().status, 200);
+    client.region = "there";
+    EXPECT_EQ(client.call("GetQueueAttributes", R"("AttributeNames":["All"])").field("QueueArn"),
+              "arn:aws:sqs:there:000000000000:q");
     std::string changed = client.signed_request("SendMessage", R"("MessageBody":"10 euros")");
     changed[changed.find("10 euros")] = '9';
     client.peer.write(changed);
@@ -87,6 +91,33 @@ TEST(DoorLogin, a_key_that_was_taken_over_works_and_its_secret_must_be_long) {
     EXPECT_NE(import("admin", 20), ErrorCode::ok);
     ASSERT_EQ(import("AKIAOLD", limits::secret_bytes_min), ErrorCode::ok);
     EXPECT_TRUE(SqsClient(site, 1, {"AKIAOLD", std::string(16, 's')}).create().says("user old may not create_queue"));
+
+    ASSERT_EQ(site.ask("", wire::DeleteUserRequest{"old"}).error.code, ErrorCode::ok);
+    EXPECT_EQ(site.ask("", wire::CreateUserRequest{"old", "", "AKIAOLD", admin_secret}).error.code,
+              ErrorCode::invalid_argument);
+    ASSERT_EQ(import("AKIAOLD", limits::secret_bytes_max), ErrorCode::ok);
+    EXPECT_TRUE(SqsClient(site, 1, {"AKIAOLD", std::string(128, 's')}).create().says("user old may not create_queue"));
+}
+
+// Somebody whose secret has leaked deletes the user, and takes the key's id over with a new secret.
+TEST(DoorLogin, a_native_connection_does_not_pass_to_the_next_owner_of_its_key) {
+    DoorSite site;
+    const auto import = [&](char letter) {
+        EXPECT_EQ(site.ask("", wire::CreateUserRequest{"old", "", "AKIAOLD", std::string(20, letter)}).error.code,
+                  ErrorCode::ok);
+        const metadata::Grant all{metadata::Effect::allow, metadata::queue_actions, ""};
+        EXPECT_EQ(site.ask("", wire::GrantRequest{"old", all}).error.code, ErrorCode::ok);
+    };
+    import('a');
+    const Endpoint at{site.machine(1).name(), client_port};
+    DirectClient thief(site.world, "thief", at, "AKIAOLD", std::string(20, 'a'));
+    DirectClient idle_thief(site.world, "idle", at, "AKIAOLD", std::string(20, 'a'));
+    ASSERT_TRUE(thief.connect() && idle_thief.connect());
+    ASSERT_EQ(site.ask("", wire::DeleteUserRequest{"old"}).error.code, ErrorCode::ok);
+    import('b');
+    EXPECT_EQ(thief.call("q", wire::CreateQueueRequest{}).value().error.code, ErrorCode::unauthenticated);
+    site.world.run_for(usual_tuning.progress_interval * 2);
+    EXPECT_FALSE(idle_thief.connect(Duration::seconds(1)));
 }
 
 TEST(DoorLogin, a_clock_may_be_five_minutes_off) {

@@ -63,6 +63,70 @@ TEST(DoorRoom, of_many_long_first_requests_all_are_served_that_have_room) {
     EXPECT_EQ(statuses[200] + statuses[503], 60);
 }
 
+TEST(DoorRoom, heads_that_claim_all_memory_of_the_lobby_keep_no_short_request_out) {
+    DoorSite site;
+    std::deque<SqsClient> liars;
+    for (size_t bytes = 6'000'000; bytes > 40'000; bytes = liars.back().peer.received.empty() ? bytes : bytes / 2) {
+        liars.emplace_back(site).peer.write(
+            fmt::format("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: {}\r\n\r\n", bytes));
+        site.world.run_for(Duration::milliseconds(5));
+    }
+    std::deque<SqsClient> honest;
+    for (int i = 0; i < 20; ++i) honest.emplace_back(site).peer.write("P");
+    for (SqsClient& one : honest) {
+        one.peer.write(one.signed_request("ListQueues").substr(1));
+        EXPECT_EQ(one.answer().status, 200);
+    }
+}
+
+// Returns how many of the requests, which all arrive together, have succeeded after two seconds.
+int served_of_burst(DoorSite& site, const SqsKey& key, int count, const std::string& body) {
+    std::deque<SqsClient> clients;
+    const std::string request =
+        SqsClient(site, 1, key).signed_request("SendMessage", R"("MessageBody":")" + body + '"');
+    for (int i = 0; i < count; ++i) clients.emplace_back(site).peer.write(request.substr(0, request.size() - 1));
+    site.world.run_for(Duration::milliseconds(500));
+    for (SqsClient& client : clients) client.peer.write("}");
+    site.world.run_for(Duration::seconds(2));
+    int served = 0;
+    for (SqsClient& client : clients) {
+        const int status = client.answer(Duration::zero()).status;
+        EXPECT_NE(status, 0);
+        served += status == 200 ? 1 : 0;
+    }
+    return served;
+}
+
+TEST(DoorRoom, a_burst_beyond_a_users_share_is_served_as_far_as_that_goes) {
+    ClusterShape shape{.balancers = 0, .client_memory_bytes = limits::client_memory_min};
+    shape.tables.connections_max = 200;
+    DoorSite site(shape);
+    ASSERT_EQ(site.ask("q", wire::CreateQueueRequest{}).error.code, ErrorCode::ok);
+    const SqsKey small = site.add_user("small", metadata::queue_actions);
+    ASSERT_EQ(site.ask("", wire::SetShareRequest{"small", 10}).error.code, ErrorCode::ok);
+    EXPECT_EQ(served_of_burst(site, small, 40, "x"), 20) << "its places";
+    const int large = served_of_burst(site, small, 10, std::string(1 << 20, 'x'));
+    EXPECT_GE(large, 1) << "its memory";
+    EXPECT_LT(large, 10);
+}
+
+TEST(DoorRoom, an_answer_counts_until_it_is_read) {
+    DoorSite site;
+    SqsClient client(site);
+    ASSERT_EQ(client.create().status, 200);
+    for (int i = 0; i < 4; ++i) ASSERT_EQ(client.send(std::string(2'000'000, '\\')).status, 200);  // two stand for one
+    const std::string request =
+        client.signed_request("ReceiveMessage", R"("MaxNumberOfMessages":10,"VisibilityTimeout":0)");
+    client.peer.write(request);
+    EXPECT_GT(client.answer().body.size(), 8'000'000u);
+    site.world.run_for(Duration::milliseconds(100));
+    EXPECT_LT(site.stats().memory_bytes, 200'000u);
+    RawPeer deaf(site.world, site.outside, {site.machine(1).name(), sqs_port}, false);
+    deaf.write(request);
+    site.world.run_for(Duration::seconds(1));
+    EXPECT_GT(site.stats().memory_bytes, 8'000'000u);
+}
+
 TEST(DoorRoom, long_answers_are_written_in_their_users_turn) {
     DoorSite site;
     SqsClient client(site);
@@ -82,6 +146,16 @@ TEST(DoorRoom, long_answers_are_written_in_their_users_turn) {
     turns.spent(user, Duration::seconds(5));
     EXPECT_EQ(client.answer(Duration::seconds(4)).status, 0);
     EXPECT_EQ(client.answer().field("Body").size(), 100'000u);
+
+    // A connection that ends while it waits gives up its turn.
+    turns.step(UserId(999));
+    turns.spent(user, Duration::seconds(1));
+    client.begin("SendMessage", R"("MessageBody":"too late")");
+    site.world.run_for(Duration::milliseconds(100));
+    site.cluster.node_on(site.machine(1))->door()->drain(Duration::zero(), [] {});
+    site.world.run_for(Duration::seconds(2));
+    EXPECT_EQ(client.answer().status, 0);
+    EXPECT_EQ(site.counters().sent, 1u);
 }
 
 TEST(DoorRoom, clients_that_nobody_uses_are_few) {

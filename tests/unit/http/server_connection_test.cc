@@ -79,6 +79,7 @@ TEST_F(Server, nothing_is_taken_after_a_refusal) {
     peer->write(get("/later"));
     pass(1100);
     EXPECT_TRUE(peer->received.starts_with("HTTP/1.1 400 ")) << peer->received;
+    EXPECT_NE(peer->received.find("Connection: close"), std::string::npos);
     EXPECT_TRUE(peer->closed);
     EXPECT_TRUE(requests.empty());
 }
@@ -131,6 +132,20 @@ TEST_F(Server, a_body_must_keep_a_least_rate) {
     EXPECT_EQ(peer->received, "");
     trickle(limits.bytes_per_second_min / 2);
     EXPECT_TRUE(peer->received.starts_with("HTTP/1.1 408 ")) << peer->received;
+}
+
+TEST_F(Server, each_request_has_its_own_time_and_room) {
+    connect();
+    for (size_t count = 1; count <= 2; ++count) {
+        peer->write(long_post + std::string(3000, 'a'));
+        pass(5000);
+        EXPECT_GT(connection->held_bytes(), 1'060'000u);
+        peer->write(std::string(997'000, 'a'));
+        pass(1000);
+        ASSERT_EQ(requests.size(), count);
+        answer("done");
+        pass(70'000);
+    }
 }
 
 TEST_F(Server, an_answer_that_is_not_read_counts_and_ends_the_connection) {

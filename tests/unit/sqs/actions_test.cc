@@ -1,4 +1,5 @@
 // What actions ask of the cluster, and how they write its answers.
+#include "system/metadata/validate.h"
 #include "system/sqs/message_attributes.h"
 #include "tests/unit/sqs/asking.h"
 
@@ -74,6 +75,37 @@ TEST(Actions, ids_of_messages_differ_between_clusters) {
     Caller caller;
     caller.cluster = {0x0123'4567'89ab'cdef, ~uint64_t{0}};
     EXPECT_EQ(caller.id_of({QueueId(0x1001), MessageSeq(1)}), "12345678-9abd-4dee-bfff-fffffffffffe");
+}
+
+TEST(Actions, special_characters_are_escaped) {
+    const wire::ReceiveResponse message = one_message("\"\\\n\r\t&<>", {});
+    EXPECT_TRUE(
+        says(Asking("ReceiveMessage", on_q(R"("x":1)")).answer(message).outcome(), R"("Body":"\"\\\n\r\t&<>")"));
+    EXPECT_TRUE(says(Asking("", "Action=ReceiveMessage&QueueUrl=q").answer(message).outcome(),
+                     "<Body>\"\\\n&#xD;\t&amp;&lt;&gt;</Body>"));
+}
+
+TEST(Actions, parameters_reach_the_cluster_in_its_units) {
+    const auto set =
+        Asking("SetQueueAttributes",
+               on_q(R"("Attributes":{"DelaySeconds":"1","MaximumMessageSize":"2000",)"
+                    R"("MessageRetentionPeriod":"300","ReceiveMessageWaitTimeSeconds":"4","VisibilityTimeout":"5"})"))
+            .operation<wire::SetAttributesRequest>();
+    const QueueAttributes wanted{.message_bytes_max = 2000,
+                                 .visibility_ms = 5000,
+                                 .delay_ms = 1000,
+                                 .retention_ms = 300'000,
+                                 .receive_wait_ms = 4000};
+    EXPECT_EQ(metadata::merge_attributes({}, set.attributes, set.mask), wanted);
+    EXPECT_EQ(
+        Asking("ReceiveMessage", on_q(R"("VisibilityTimeout":7)")).operation<wire::ReceiveRequest>().visibility_ms,
+        7000);
+    EXPECT_EQ(Asking("ListQueues", R"({"QueueNamePrefix":"a"})").operation<wire::ListQueuesRequest>().prefix, "a");
+    Asking change("ChangeMessageVisibility", on_q(R"("VisibilityTimeout":7,"ReceiptHandle":")" +
+                                                  queue::receipt_to_text(wire::ReceiptBytes{}) + '"'));
+    EXPECT_EQ(change.operation<wire::ChangeVisibilityRequest>().entries[0].visibility_ms, 7000);
+    change.answer(wire::ChangeVisibilityResponse{{ErrorCode::receipt_stale}});
+    EXPECT_TRUE(says(change.outcome(), "400 InvalidParameterValue"));
 }
 
 TEST(Actions, a_receive_leaves_what_is_not_given_to_the_queue) {

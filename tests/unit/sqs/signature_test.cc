@@ -54,12 +54,14 @@ TEST(Signature, what_is_doubtful_is_refused) {
     EXPECT_TRUE(read_changed(in_url, "=60", "=604800"));
 }
 
-TEST(Signature, covers_the_body_whatever_the_request_claims) {
+TEST(Signature, covers_query_and_body_whatever_the_request_claims) {
     const auto with = [](const std::string& body) {
         const std::string more = "\r\nX-Amz-Content-Sha256: UNSIGNED-PAYLOAD\r\nContent-Length: 1\r\n\r\n" + body;
         return read_changed(in_header, "\r\n\r\n", more)->string_to_sign;
     };
     EXPECT_NE(with("a"), with("b"));
+    EXPECT_NE(read_changed(in_url, "?", "?Action=A&")->string_to_sign,
+              read_changed(in_url, "?", "?Action=B&")->string_to_sign);
 }
 
 TEST(Signature, a_url_counts_until_it_expires) {
