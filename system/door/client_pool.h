@@ -1,6 +1,6 @@
-// The native clients through which the door asks its balancer (docs/adr/0013-the-door-is-a-client.md). Each logs in with one
-// access key, through a pipe that names the address of those whom it serves. So the balancer judges and logs
-// their requests like those that come to its own port.
+// The native clients through which the door asks its balancer (docs/adr/0013). Each logs in with one access key,
+// through a pipe that names the address of those whom it serves. So the balancer judges and logs their requests like
+// those that come to its own port.
 //
 // A client lives as long as connections use it. The newest ones are kept a little longer, for programs that connect
 // anew for each request.

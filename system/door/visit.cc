@@ -51,8 +51,8 @@ size_t Visit::held_bytes() const {
            (signer_ ? client_bytes / signer_->client.use_count() : 0);
 }
 
-// Short requests are refused last. In the lobby they end the largest connection of their address, which may have
-// claimed a long body and sent none.
+// Long requests are refused before short ones. A short one in the lobby is never refused for lack of room: the largest
+// connection of its address ends instead, since that may have announced a long body and sent none.
 bool Visit::on_request_grows() {
     const bool is_short = connection_.held_bytes() <= context_.env.tuning.small_request_bytes_max;
     return hold(!is_short ? Need::more : in_lobby_ ? Need::kept : Need::less);

@@ -162,7 +162,7 @@ void RequestParser::check_head() {
         return refuse(501, "The only Transfer-Encoding is chunked, with HTTP/1.1.");
     }
     if (parser.content_length > body_bytes_max_) return refuse_long_body();
-    // So the whole body is counted at once. Otherwise many long ones would each be refused near its end.
+    // The whole body is reserved now, so that a lack of room shows before it is uploaded.
     request_.body.reserve(parser.content_length);
     if (const auto expected = request_.header("expect"); expected && !old) {
         if (!is_word(*expected, "100-continue")) return refuse(417, "The only Expect is 100-continue.");
