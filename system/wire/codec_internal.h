@@ -40,6 +40,9 @@ Buffer finish(FlatBufferBuilder& builder, Offset<T> root, const char* identifier
 inline Offset<flatbuffers::String> make_text(FlatBufferBuilder& builder, std::string_view text) {
     return builder.CreateString(text.data(), text.size());
 }
+inline Offset<flatbuffers::String> make_text_if_any(FlatBufferBuilder& builder, std::string_view text) {
+    return text.empty() ? Offset<flatbuffers::String>() : make_text(builder, text);
+}
 inline Offset<flatbuffers::String> make_bytes(FlatBufferBuilder& builder, ByteSpan bytes) {
     return make_text(builder, as_text(bytes));
 }
@@ -75,13 +78,24 @@ Offset<flatbuffers::Vector<Offset<Table>>> make_tables(FlatBufferBuilder& builde
     return builder.CreateVector(offsets);
 }
 
+// Writes the values of ids; absent if there are none.
+template <typename Id>
+Offset<flatbuffers::Vector<uint64_t>> make_ids(FlatBufferBuilder& builder, const std::vector<Id>& ids) {
+    if (ids.empty()) return {};
+    std::vector<uint64_t> values;
+    values.reserve(ids.size());
+    for (const Id id : ids) values.push_back(id.value);
+    return builder.CreateVector(values);
+}
+
 // Makes a vector of `size` structs that the caller fills through `first` before building goes on. (The library's
 // CreateUninitializedVectorOfStructs takes the size of a struct for its alignment.)
 template <typename Struct>
 Offset<flatbuffers::Vector<const Struct*>> make_structs(FlatBufferBuilder& builder, size_t size, Struct** first) {
-    return builder.CreateVectorOfStructs<Struct>(size, [first](size_t i, Struct* at) {
-        if (i == 0) *first = at;
-    });
+    const auto vector = builder.CreateVectorOfStructs<Struct>(size, [](size_t, Struct*) {});
+    // The buffer may have moved when the vector's length was added.
+    *first = reinterpret_cast<Struct*>(flatbuffers::GetMutableTemporaryPointer(builder, vector)->Data());
+    return vector;
 }
 
 // --- reading ----------------------------------------------------------------------------------------
@@ -155,6 +169,12 @@ public:
     std::vector<uint32_t> numbers(const flatbuffers::Vector<uint32_t>* numbers_in) {
         std::vector<uint32_t> result(count(numbers_in));
         for (size_t i = 0; i < result.size(); ++i) result[i] = numbers_in->Get(index(i));
+        return result;
+    }
+    template <typename Id>
+    std::vector<Id> ids(const flatbuffers::Vector<uint64_t>* values) {
+        std::vector<Id> result(count(values));
+        for (size_t i = 0; i < result.size(); ++i) result[i] = Id(values->Get(index(i)));
         return result;
     }
     std::map<std::string, std::string> pairs(const Texts* texts_in) {
