@@ -54,6 +54,8 @@ constexpr Row error_table[] = {
     {ErrorCode::receipt_stale, {"receipt_stale", no, false, "receive the message again for a new receipt"}},
     {ErrorCode::insufficient_storage, {"insufficient_storage", no, true, "free disk space, or delete messages"}},
     {ErrorCode::session_expired, {"session_expired", unknown, false, "check what was done, then start a new session"}},
+    {ErrorCode::queue_paused, {"queue_paused", no, true, "wait, or let it go on with `quern queue resume`"}},
+    {ErrorCode::queue_changed, {"queue_changed", no, false, "read the queue's attributes again"}},
     {ErrorCode::unauthenticated, {"unauthenticated", no, false, "check the access key and secret"}},
     {ErrorCode::access_denied, {"access_denied", no, false, "ask for the permission with `user grant`"}},
     {ErrorCode::user_does_not_exist, {"user_does_not_exist", no, false, "check the name with `user list`"}},
@@ -96,6 +98,14 @@ ErrorCode error_code_from(uint16_t number) {
         if (static_cast<uint16_t>(row.code) == number) return row.code;
     }
     return ErrorCode::protocol_error;
+}
+
+std::vector<ErrorCode> all_error_codes() {
+    std::vector<ErrorCode> codes;
+    for (const Row& row : error_table) {
+        if (row.code != ErrorCode::ok) codes.push_back(row.code);
+    }
+    return codes;
 }
 
 std::string Error::to_string() const {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quern {
 
@@ -48,6 +49,8 @@ enum class ErrorCode : uint16_t {
     receipt_stale = 111,
     insufficient_storage = 112,
     session_expired = 113,
+    queue_paused = 114,
+    queue_changed = 115,  // its record is not at the version that the request expects
     // Users.
     unauthenticated = 200,
     access_denied = 201,
@@ -85,6 +88,8 @@ const ErrorInfo& error_info(ErrorCode code);
 inline std::string_view error_name(ErrorCode code) { return error_info(code).name; }
 // Returns the code with this wire number, or protocol_error for a number unknown to this version.
 ErrorCode error_code_from(uint16_t number);
+// Returns all codes but ok, in the order of their numbers.
+std::vector<ErrorCode> all_error_codes();
 
 struct [[nodiscard]] Error {
     ErrorCode code = ErrorCode::ok;

@@ -48,6 +48,19 @@ constexpr size_t batch_bytes_max = 4 * 1024 * 1024;
 constexpr size_t receive_entries_max = 1000;
 constexpr size_t receive_bytes_max = 4 * 1024 * 1024;
 
+// Labels of messages (queue/label.h); more is invalid_argument.
+constexpr size_t label_id_bytes_max = 128;
+constexpr size_t label_bytes_max = 512;
+constexpr uint8_t priority_levels_max = 32;
+// A queue's policy; more is invalid_attribute.
+constexpr size_t policy_bytes_max = 8 * 1024;
+constexpr size_t policy_statements_max = 20;
+constexpr size_t policy_principals_max = 50;  // of all statements together
+constexpr size_t listed_sources_max = 10;
+constexpr size_t dead_letter_hops_max = 16;  // that are followed to see that there is no circle
+// Redrives that a queue remembers; the oldest is forgotten.
+constexpr size_t redrives_max = 10;
+
 // Frames. Longer is frame_too_large and the connection is closed before anything is allocated.
 constexpr size_t frame_bytes_max_before_auth = 8 * 1024;
 constexpr size_t frame_bytes_max_client = 8 * 1024 * 1024;

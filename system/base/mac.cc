@@ -32,6 +32,8 @@ Digest sha256_of(ByteSpan first, ByteSpan second) {
 
 }  // namespace
 
+Digest sha256_digest(ByteSpan message) { return sha256_of(message, {}); }
+
 // RFC 2104.
 Digest hmac_sha256(ByteSpan key, ByteSpan message) {
     constexpr size_t hash_block_bytes = 64;

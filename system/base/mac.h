@@ -13,6 +13,8 @@ namespace quern {
 using Digest = std::array<uint8_t, 32>;
 using Key = std::array<uint8_t, 32>;
 
+Digest sha256_digest(ByteSpan message);
+
 Digest hmac_sha256(ByteSpan key, ByteSpan message);
 // Derives a key for one purpose from a secret: HMAC-SHA256(secret, label).
 Key derive_key(ByteSpan secret, std::string_view label);

@@ -2,6 +2,8 @@
 // and 4.
 #pragma once
 
+#include "system/base/planted_flow_bugs.h"
+
 // clang-format off
 #define QUERN_PLANTED_BUG_LIST(X) \
     /* storage */ \
@@ -482,5 +484,6 @@
     X(doubt_tries_another_part, "client", \
       "a send of unknown outcome is sent again to another part") \
     X(parts_outlive_their_queue, "metadata", \
-      "the deletion of a queue leaves its other parts")
+      "the deletion of a queue leaves its other parts") \
+    QUERN_PLANTED_FLOW_BUG_LIST(X)
 // clang-format on

@@ -26,6 +26,11 @@ struct GroupBounds {
     size_t due_run_max = 256;  // see DueIndex; at least 2
     size_t moved_messages_max = limits::moved_messages_max;
     size_t moved_bytes_max = limits::moved_bytes_max;
+    // One receive passes over at most so many dead or expired messages; the leader then proposes it again.
+    size_t passed_per_receive_max = 256;
+    // One batch to another queue. It takes at least one message, however large that is.
+    size_t transfer_messages_max = limits::batch_entries_max;
+    size_t transfer_bytes_max = 256 * 1024;
 };
 
 struct CatalogueBounds {

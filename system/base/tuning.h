@@ -217,8 +217,14 @@ struct Tuning {
     Duration janitor_rest_min = Duration::seconds(4);  // between two looks for deletions that nobody finished
     size_t janitor_queues_per_round = 256;
     Duration janitor_step_timeout = Duration::seconds(5);
-    Duration node_answer_patience = Duration::seconds(1);  // when every node is asked something
-    Duration reseal_rest = Duration::seconds(1);           // between two rounds
+    size_t couriers_max = 64;                          // of one balancer; each may hold a batch
+    Duration courier_patience = Duration::seconds(2);  // a queue whose courier is silent for so long gets another
+    Duration courier_call_delay = Duration::milliseconds(50);  // a leader first leaves the work to who has caused it
+    size_t courier_calls_max = 16;                             // queues of one group in one call for couriers
+    size_t called_couriers_max = 1024;  // queues that the leader of group 0 keeps for the next balancers
+    Duration dead_letter_wait = Duration::milliseconds(250);  // of an empty answer, until its dead letters have moved
+    Duration node_answer_patience = Duration::seconds(1);     // when every node is asked something
+    Duration reseal_rest = Duration::seconds(1);              // between two rounds
     Duration reseal_step_timeout = Duration::seconds(5);
     size_t audit_changes_max = 600;  // lines of one key and operation in one interval
     // So many objects are remembered, so that the first change to each is still written: of one key, and of all keys.
