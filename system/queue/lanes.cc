@@ -1,0 +1,155 @@
+#include "system/queue/lanes.h"
+
+#include "system/base/planted_bug.h"
+
+namespace quern::queue {
+
+namespace {
+
+template <typename Map>
+bool same_items(const Map& one, const Map& other) {
+    for (const auto* item = one.first(); item != nullptr; item = one.after(item->key)) {
+        const auto* value = other.find(item->key);
+        if (value == nullptr || !(*value == item->value)) return false;
+    }
+    return one.size() == other.size();
+}
+
+}  // namespace
+
+Stage stage_of(MessageState state, const MessageRecord& record) {
+    if (is_leaving(record)) return record.due_ms == dead_due_ms ? Stage::dead : Stage::redriven;
+    return state == MessageState::ready ? Stage::ready : state == MessageState::leased ? Stage::leased : Stage::delayed;
+}
+
+Stage stage_of(const MessageTable& table, MessageSeq seq) {
+    const MessageRecord* record = table.find(seq);
+    return record == nullptr ? Stage::absent : stage_of(table.state(seq), *record);
+}
+
+Lanes::Place Lanes::place_of(uint64_t lane, const Lane& state) {
+    const uint64_t below_highest = limits::priority_levels_max - 1 - lane % limits::priority_levels_max;
+    return {(PLANTED(priority_ignored) ? 0 : below_highest << 56) |
+                (PLANTED(leases_do_not_count) ? 0 : state.leased / leases_per_rank),
+            state.turn};
+}
+
+bool Lanes::is_member(Stage stage) const {
+    if (fifo_ && stage == Stage::leased && PLANTED(lease_opens_group)) return false;
+    return fifo_ ? stage != Stage::absent && stage != Stage::dead : stage == Stage::ready;
+}
+
+Mark Lanes::mark_of(MessageSeq seq) const {
+    const Mark* mark = marks_.find(seq);
+    return mark == nullptr ? Mark{} : *mark;
+}
+
+MessageSeq Lanes::member_from(uint64_t lane, MessageSeq from) const {
+    const auto* member = members_.from({lane, from});
+    return member != nullptr && member->key.lane == lane ? member->key.seq : no_message;
+}
+
+MessageSeq Lanes::member_before(uint64_t lane, MessageSeq seq) const {
+    const auto* member = members_.before({lane, seq});
+    return member != nullptr && member->key.lane == lane ? member->key.seq : no_message;
+}
+
+// Returns the message that the lane would hand out; no_message if it is closed.
+MessageSeq Lanes::head(const MessageTable& table, uint64_t lane) const {
+    if (lane == 0) {
+        const MessageSeq oldest = table.next_ready(MessageSeq{0});
+        if (oldest < marks_.first()->key) return oldest;
+    }
+    const MessageSeq first = first_of(lane);
+    return first == no_message || table.state(first) == MessageState::ready ? first : no_message;
+}
+
+MessageSeq Lanes::next(const MessageTable& table) const {
+    return line_.empty() ? no_message : head(table, line_.first()->value);
+}
+
+void Lanes::set(uint64_t lane, const Lane& before, const Lane& after) {
+    if (before == after) return;
+    if (before.turn != 0) line_.erase(place_of(lane, before));
+    if (after.turn != 0) line_.edit(place_of(lane, after)) = lane;
+    if (after == Lane{}) return lanes_.erase(lane);
+    lanes_.edit(lane) = after;
+}
+
+void Lanes::mark(MessageSeq seq, const Mark& mark, const Counters& counters) {
+    if (empty()) set(0, {}, {counters.ready > 0 ? ++last_turn_ : 0, counters.leased});
+    marks_.edit(seq) = mark;
+    if (is_labelled(mark)) ++labelled_;
+}
+
+void Lanes::follow(const MessageTable& table, MessageSeq seq, Stage before, Stage after) {
+    if (empty()) return;
+    const Mark* mark = marks_.find(seq);
+    const uint64_t lane = mark == nullptr ? 0 : mark->lane;
+    if (mark != nullptr && is_member(after) && !is_member(before)) members_.edit({lane, seq});
+    if (mark != nullptr && is_member(before) && !is_member(after)) members_.erase({lane, seq});
+    if (mark != nullptr && after == Stage::absent) {
+        if (is_labelled(*mark)) --labelled_;
+        marks_.erase(seq);
+    }
+    if (labelled_ == 0) {
+        *this = Lanes(fifo_);
+        return;
+    }
+    const Lane* known = lanes_.find(lane);
+    const Lane was = known == nullptr ? Lane{} : *known;
+    Lane is = was;
+    const bool served = !fifo_ && after == Stage::leased;
+    if (served) ++is.leased;
+    if (!fifo_ && before == Stage::leased) --is.leased;
+    if (head(table, lane) == no_message) {
+        is.turn = 0;
+    } else if (is.turn == 0 || (served && !PLANTED(tenant_keeps_its_turn))) {
+        is.turn = ++last_turn_;
+    }
+    set(lane, was, is);
+}
+
+bool Lanes::rebuild(const MessageTable& table) {
+    const SharedMap<uint64_t, Lane> turns = std::exchange(lanes_, {});
+    members_ = {};
+    line_ = {};
+    labelled_ = 0;
+    if (empty()) return turns.empty() && last_turn_ == 0 && (!fifo_ || table.size() == 0);
+    for (const auto* one = turns.first(); one != nullptr; one = turns.after(one->key)) {
+        if (one->value.turn != 0) lanes_.edit(one->key).turn = one->value.turn;
+    }
+    size_t marked = 0;
+    for (MessageSeq seq = table.next(MessageSeq{0}); seq != no_message; seq = table.next(seq.next())) {
+        const Mark* mark = marks_.find(seq);
+        const MessageRecord& record = *table.find(seq);
+        if (mark == nullptr ? fifo_ || marked > 0 : mark->label_bytes > record.size_bytes - record.body_bytes) {
+            return false;
+        }
+        const uint64_t lane = mark == nullptr ? 0 : mark->lane;
+        const Stage stage = stage_of(table, seq);
+        if (mark != nullptr) ++marked;
+        if (mark != nullptr && is_labelled(*mark)) ++labelled_;
+        if (mark != nullptr && is_member(stage)) members_.edit({lane, seq});
+        if (!fifo_ && stage == Stage::leased) ++lanes_.edit(lane).leased;
+        const Lane* known = lanes_.find(lane);
+        if ((known == nullptr || known->turn == 0) && head(table, lane) == seq) return false;
+    }
+    SharedSet<uint64_t> given;
+    for (const auto* one = lanes_.first(); one != nullptr; one = lanes_.after(one->key)) {
+        const uint64_t turn = one->value.turn;
+        if (turn == 0) continue;
+        if (turn > last_turn_ || given.find(turn) != nullptr || head(table, one->key) == no_message) return false;
+        given.edit(turn);
+        line_.edit(place_of(one->key, one->value)) = one->key;
+    }
+    return marked == marks_.size() && labelled_ > 0;
+}
+
+bool Lanes::matches(const MessageTable& table) const {
+    Lanes anew = *this;
+    return anew.rebuild(table) && labelled_ == anew.labelled_ && same_items(members_, anew.members_) &&
+           same_items(lanes_, anew.lanes_) && same_items(line_, anew.line_);
+}
+
+}  // namespace quern::queue

@@ -1,0 +1,53 @@
+// Which messages of a FIFO queue were handed out under which receive attempt id. An attempt is forgotten as soon as one
+// of its leases ends or is changed, so there are never more items than leases.
+#pragma once
+
+#include <vector>
+
+#include "system/base/shared_map.h"
+#include "system/queue/types.h"
+
+namespace quern::queue {
+
+constexpr int64_t attempt_window_ms = 5 * 60 * 1000;
+
+class ReceiveAttempts {
+public:
+    struct Place {
+        IdHash attempt;
+        uint32_t position = 0;  // in the answer
+        auto operator<=>(const Place&) const = default;
+    };
+
+    // Returns false if the message or the place is taken.
+    bool add(const Place& place, MessageSeq seq) {
+        if (places_.find(seq) != nullptr || messages_.find(place) != nullptr) return false;
+        places_.edit(seq) = place;
+        messages_.edit(place) = seq;
+        return true;
+    }
+    std::vector<MessageSeq> messages_of(const IdHash& attempt) const {
+        std::vector<MessageSeq> found;
+        for (const auto* one = messages_.from({attempt}); one != nullptr && one->key.attempt == attempt;
+             one = messages_.after(one->key)) {
+            found.push_back(one->value);
+        }
+        return found;
+    }
+    void forget(IdHash attempt) {
+        for (const MessageSeq seq : messages_of(attempt)) {
+            messages_.erase(*places_.find(seq));
+            places_.erase(seq);
+        }
+    }
+    void lease_changed(MessageSeq seq) {
+        if (const Place* place = places_.find(seq)) forget(place->attempt);
+    }
+    const SharedMap<MessageSeq, Place>& places() const { return places_; }
+
+private:
+    SharedMap<MessageSeq, Place> places_;
+    SharedMap<Place, MessageSeq> messages_;
+};
+
+}  // namespace quern::queue
