@@ -17,11 +17,15 @@
 namespace quern::queue {
 
 struct SendEntry {
-    // The body, followed by the encoded message attributes; stored as they are. An empty content is stored with offset
-    // 0.
+    // The body, the encoded message attributes, and the label (label.h); stored as they are. An empty content is stored
+    // with offset 0.
     ByteSpan content;
-    uint32_t body_bytes = 0;  // the body's part of content; the rest are the attributes
+    uint32_t body_bytes = 0;  // the body's part of content
     int64_t delay_ms = -1;    // -1: the queue's
+    uint32_t label_bytes = 0;
+    // The leader adds these with hash_label(), so that the other replicas need not hash.
+    uint64_t group = 0;
+    IdHash deduplication{};
 };
 
 struct Send {
@@ -31,6 +35,7 @@ struct Receive {
     uint32_t messages_max = 1;
     int64_t visibility_ms = -1;                      // -1: the queue's
     uint64_t bytes_max = limits::receive_bytes_max;  // at least one message is handed out all the same
+    IdHash attempt{};                                // of the receive attempt id; only FIFO queues look at it
 };
 struct Delete {
     std::vector<Receipt> receipts;
@@ -79,21 +84,58 @@ struct AdoptQueue {
 // Drops a copy that is older than the decision at `record_version`.
 struct DropCopy {};
 
+// The next three take a batch of messages to another queue. Each may come twice, or late.
+
+// Makes a batch for `target`, unless one is under way: of dead letters, or for the redrive. Without a target it only
+// does what needs none: it revives dead letters, or finds that the redrive is over.
+struct BeginTransfer {
+    QueueId target;
+    uint64_t redrive = 0;
+    QueueId source{};  // a redrive without a destination takes only dead letters of this queue
+};
+// Takes the batch in, as far as there is room. Each batch is judged once; a repetition gets the first reply.
+struct AdmitTransfer {
+    QueueId source;
+    uint64_t batch = 0;
+    ClusterTime begun{};
+    std::string source_name{};          // empty unless these are dead letters
+    std::vector<MessageSeq> numbers{};  // that the entries have in the source, ascending
+    std::vector<SendEntry> entries{};
+};
+// Removes the messages of the batch up to `through`, and keeps the others. With batch 0 it only notes the obstacle.
+struct EndTransfer {
+    uint64_t batch = 0;
+    MessageSeq through{};
+    ErrorCode obstacle = ErrorCode::ok;
+    uint64_t redrive = 0;  // whose obstacle it is; 0: the dead letters'
+    bool fails = false;    // the redrive ends because of it
+};
+
+// Begins to move the messages that are in the queue now. already_exists while another redrive is active.
+struct StartRedrive {
+    std::string destination;
+    uint32_t per_second = 0;
+};
+// not_found if the redrive is not remembered, invalid_argument unless it runs. A batch under way still moves.
+struct CancelRedrive {
+    uint64_t id = 0;
+};
+
 struct Command {
     QueueId queue;  // 0 for Tick
     CatalogueVersion record_version;
     UserId principal;  // who asked, for audit (Q19)
     Token token;
     std::variant<Send, Receive, Delete, ChangeVisibility, Purge, EnsureQueue, DropQueue, Tick, SealQueue, AdoptQueue,
-                 DropCopy>
+                 DropCopy, BeginTransfer, AdmitTransfer, EndTransfer, StartRedrive, CancelRedrive>
         operation;
 };
 
 // --- replies --------------------------------------------------------------------------------------
 
 struct SendResult {
-    ErrorCode error = ErrorCode::ok;  // queue_full, message_too_large, invalid_argument
-    MessageSeq seq;
+    ErrorCode error = ErrorCode::ok;  // queue_full, queue_paused, message_too_large, invalid_argument
+    MessageSeq seq;                   // of a duplicate: that of the first message
     int64_t limit = -1;
     int64_t actual = -1;
 };
@@ -106,12 +148,18 @@ struct Delivery {
     ClusterTime sent;
     ClusterTime first_received;
     ClusterTime leased_until;
+    uint32_t label_bytes = 0;
+    uint64_t lane = 0;  // the same for the messages of one group and priority
 };
 struct SendReply {
     std::vector<SendResult> results;
 };
 struct ReceiveReply {
-    std::vector<Delivery> deliveries;  // oldest first
+    std::vector<Delivery> deliveries;  // in the order in which they are to be worked on
+    // The receive met these and did not hand them out. They are dead letters now, or have expired. A repetition does
+    // not name them.
+    std::vector<MessageSeq> passed{};
+    bool cut_short = false;  // it has passed as many as it may
 };
 struct DeleteReply {
     std::vector<ErrorCode> results;  // ok also when the message is gone already or the lease is stale
@@ -122,11 +170,25 @@ struct ChangeVisibilityReply {
 struct PurgeReply {
     uint64_t purged = 0;  // live messages at the fence; their removal may go on in slices
 };
-struct Done {};  // the commands without a token
+struct BeginReply {
+    std::vector<MessageSeq> taken;  // empty if no batch began
+    std::vector<MessageSeq> revived;
+};
+struct AdmitReply {
+    MessageSeq through;                  // the last message that was taken in; 0: none
+    ErrorCode obstacle = ErrorCode::ok;  // why the next one was not
+};
+struct RedriveReply {
+    uint64_t id = 0;
+    uint64_t moved = 0;
+};
+struct Done {};  // the other commands without a token
 
 // What applying one command yielded. An Error here is definite: nothing was changed.
 struct Reply {
-    std::variant<SendReply, ReceiveReply, DeleteReply, ChangeVisibilityReply, PurgeReply, Done, Error> result;
+    std::variant<SendReply, ReceiveReply, DeleteReply, ChangeVisibilityReply, PurgeReply, Done, Error, BeginReply,
+                 AdmitReply, RedriveReply>
+        result;
     bool repeated = false;  // the token was seen before; this is the first application's result
 };
 

@@ -3,6 +3,7 @@
 
 #include "system/base/planted_bug.h"
 #include "system/queue/encoding.h"
+#include "system/queue/extras_codec.h"
 #include "system/queue/group_image.h"
 #include "system/queue/stored_reply.h"
 
@@ -195,7 +196,7 @@ bool Decoder::queue(ByteReader& in) {
     data->version = CatalogueVersion{in.u64()};
     data->attributes = read_attributes(in);
     data->counters = read_counters(in);
-    data->next_seq = MessageSeq{in.u64()};
+    if (MessageSeq{in.u64()} != data->next_seq()) return false;
     if (version_ > 2) {
         data->owner = UserId{in.u64()};
         image.due_turn = ClusterTime{in.i64()};
@@ -258,7 +259,9 @@ bool Decoder::close() {
                 data.leased_bytes += page->record(static_cast<unsigned>(std::countr_zero(left))).size_bytes;
             }
         }
-        const char* wrong = violated(data, image_.time);
+        const char* wrong = violated_in_table(data, image_.time);
+        if (wrong == nullptr && data.extras && !data.edit_extras().rebuild(data.table)) wrong = "lanes are wrong";
+        if (wrong == nullptr) wrong = violated_in_extras(data);
         if (wrong != nullptr) problem_ = wrong;
         if (wrong != nullptr) return false;
     }
@@ -270,7 +273,8 @@ bool Decoder::close() {
 bool Decoder::item(ItemKind kind, ByteSpan body) {
     ByteReader in(body);
     if (ended_ || begun_ == (kind == ItemKind::group)) return false;
-    const bool continues = kind == ItemKind::page || kind == ItemKind::result || kind == ItemKind::place;
+    const bool continues =
+        kind == ItemKind::page || kind == ItemKind::result || kind == ItemKind::place || kind == ItemKind::extra;
     if (!continues && !close()) return false;
     ++items_;
     bool good = false;
@@ -286,6 +290,7 @@ bool Decoder::item(ItemKind kind, ByteSpan body) {
             break;
         case ItemKind::place: good = place(in); break;
         case ItemKind::page: good = page(in); break;
+        case ItemKind::extra: good = open_ == Open::queue && read_extra(in, image_.queues.back().data.edit()); break;
         case ItemKind::retired:
             image_.retired.push_back({QueueId{in.u64()}, {}, {}});
             if (version_ > 2) image_.retired.back().owner = UserId{in.u64()};

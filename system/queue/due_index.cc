@@ -15,6 +15,7 @@ std::vector<DueMessage> waiting(const MessageTable& table) {
          page = table.next_page(number + 1, number)) {
         for (uint64_t left = page->live & ~page->marks[0]; left != 0; left &= left - 1) {
             const auto bit = static_cast<unsigned>(std::countr_zero(left));
+            if (is_leaving(page->record(bit))) continue;
             found.push_back({page->record(bit).due_ms, MessageSeq{number * page_messages + bit}});
         }
     }

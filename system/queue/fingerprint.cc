@@ -15,11 +15,13 @@ struct AddAsked {
             hash.add(entry.content);
             hash.add(uint64_t{entry.body_bytes});
             hash.add(static_cast<uint64_t>(entry.delay_ms));
+            if (entry.label_bytes != 0) hash.add(uint64_t{entry.label_bytes});
         }
     }
     void operator()(const Receive& receive) const {
         hash.add(uint64_t{receive.messages_max});
         hash.add(static_cast<uint64_t>(receive.visibility_ms));
+        if (receive.attempt) hash.add(receive.attempt.high);
     }
     void operator()(const Delete& remove) const {
         for (const Receipt& receipt : remove.receipts) add(receipt);
@@ -30,13 +32,13 @@ struct AddAsked {
             hash.add(static_cast<uint64_t>(item.visibility_ms));
         }
     }
-    void operator()(const Purge&) const {}
-    void operator()(const EnsureQueue&) const {}
-    void operator()(const DropQueue&) const {}
-    void operator()(const Tick&) const {}
-    void operator()(const SealQueue&) const {}
-    void operator()(const AdoptQueue&) const {}
-    void operator()(const DropCopy&) const {}
+    void operator()(const StartRedrive& start) const {
+        hash.add(as_bytes(start.destination));
+        hash.add(uint64_t{start.per_second});
+    }
+    void operator()(const CancelRedrive& cancel) const { hash.add(cancel.id); }
+    // A purge has no arguments, and the other commands have no token.
+    void operator()(const auto&) const {}
 
     void add(const Receipt& receipt) const {
         hash.add(receipt.queue.value);

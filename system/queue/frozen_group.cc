@@ -1,5 +1,6 @@
 // Writing a snapshot item by item.
 #include "system/queue/encoding.h"
+#include "system/queue/extras_codec.h"
 #include "system/queue/group_image.h"
 #include "system/queue/stored_reply.h"
 
@@ -68,6 +69,7 @@ private:
     void write_queue(ByteWriter out);
     void write_retired(ByteWriter out);
     bool write_next_page(const MessageTable& table);
+    bool write_next_extra(const QueueData& data);
     void open(ItemKind kind);
     void close();
 
@@ -77,6 +79,8 @@ private:
     bool opened_ = false;     // its own item is written
     size_t result_at_ = 0;    // within a session
     uint64_t page_from_ = 0;  // within a queue or retired table
+    ExtrasWriter extras_;
+    std::string extra_;
     uint64_t items_ = 0;
     std::string chunk_;
     size_t item_start_ = 0;
@@ -203,7 +207,7 @@ void FrozenState::write_queue(ByteWriter out) {
         out.u64(image.data->version.value);
         write_attributes(out, image.data->attributes);
         write_counters(out, image.data->counters);
-        out.u64(image.data->next_seq.value);
+        out.u64(image.data->next_seq().value);
         out.u64(image.data->owner.value);
         out.i64(image.due_turn.ms);
         out.i64(image.excess_turn.ms);
@@ -216,7 +220,8 @@ void FrozenState::write_queue(ByteWriter out) {
         }
         opened_ = true;
         page_from_ = 0;
-    } else if (!write_next_page(image.data->table)) {
+        extras_ = {};
+    } else if (!write_next_page(image.data->table) && !write_next_extra(*image.data)) {
         opened_ = false;
         ++at_;
     }
@@ -246,6 +251,15 @@ bool FrozenState::write_next_page(const MessageTable& table) {
     write_page(out, number, *page);
     close();
     page_from_ = number + 1;
+    return true;
+}
+
+bool FrozenState::write_next_extra(const QueueData& data) {
+    extra_.clear();
+    if (!extras_.write_next(data, ByteWriter(extra_))) return false;
+    open(ItemKind::extra);
+    chunk_ += extra_;
+    close();
     return true;
 }
 

@@ -35,7 +35,7 @@ bool is_routing(const Reply& reply) {
            (error->code == ErrorCode::needs_attributes || error->code == ErrorCode::stale_catalogue);
 }
 
-// True for a receive that found no message. It changed nothing, so the same request may ask again, as a parked poll
+// True for a receive that found no message. It leased nothing, so the same request may ask again, as a parked poll
 // does.
 bool found_nothing(const Reply& reply) {
     const auto* received = std::get_if<ReceiveReply>(&reply.result);
@@ -57,7 +57,7 @@ Reply GroupState::Impl::apply(const Command& command, const uint8_t* payload) {
     const QueueState* queue = find(command.queue);
     if (queue != nullptr && queue->data().move && !PLANTED(seal_ignored)) return {Error(ErrorCode::queue_moving)};
     if (queue == nullptr && copies_dropped) return {Error(ErrorCode::needs_attributes)};
-    if (!command.token.session) return apply_to_queue(command, payload);
+    if (!command.token.session || !token_kind(command)) return apply_to_queue(command, payload);
 
     const OperationKind kind = *token_kind(command);
     const uint64_t asked = fingerprint(command);
@@ -114,6 +114,12 @@ Reply GroupState::Impl::execute(QueueState& queue, const Command& command, Apply
     if (const auto* change = std::get_if<ChangeVisibility>(&command.operation)) {
         return queue.change_visibility(ctx, *change);
     }
+    if (const auto* begin = std::get_if<BeginTransfer>(&command.operation)) return queue.begin_transfer(ctx, *begin);
+    if (const auto* admit = std::get_if<AdmitTransfer>(&command.operation)) return queue.admit_transfer(ctx, *admit);
+    if (const auto* end = std::get_if<EndTransfer>(&command.operation)) return queue.end_transfer(ctx, *end);
+    if (const auto* start = std::get_if<StartRedrive>(&command.operation))
+        return queue.start_redrive(ctx, *start, command.principal);
+    if (const auto* cancel = std::get_if<CancelRedrive>(&command.operation)) return queue.cancel_redrive(*cancel);
     QUERN_ASSERT(std::holds_alternative<Purge>(command.operation));
     return queue.purge(ctx);
 }
@@ -139,6 +145,9 @@ Reply GroupState::Impl::ensure(const Command& command, const EnsureQueue& operat
     if (queue != nullptr && queue->data().version >= version) return {Done{}};
     if (!command.queue) return {Error(ErrorCode::invalid_argument, "queue 0")};
     if (Result<void> good = check_attributes(operation.attributes); !good) return {good.error()};
+    if (queue != nullptr && queue->data().attributes.fifo != operation.attributes.fifo) {
+        return {Error(ErrorCode::invalid_attribute, "a queue stays of the kind as which it began")};
+    }
     if (queue == nullptr) {
         auto made = queues.try_emplace(command.queue, command.queue, version, operation, bounds_);
         queue = &made.first->second;
@@ -169,6 +178,7 @@ void GroupState::Impl::remove(QueueState& queue) {
     queue.retire(ctx);
     count(queue, {});
     std::erase(ready, id);
+    chores.note(id, nullptr);
     dropped.push_back(id);
     last_found_ = nullptr;
     queues.erase(id);

@@ -50,6 +50,7 @@ enum class ItemKind : uint8_t {
     // These two are written only once a queue has moved, which the cluster's level must allow.
     copies_dropped = 9,  // right after the group
     place = 10,          // right after its queue
+    extra = 11,          // after the pages of its queue; it needs the level, too (extras_codec.h)
 };
 constexpr size_t item_bytes_max = 64 * 1024;
 
@@ -57,7 +58,9 @@ std::unique_ptr<FrozenGroup> make_frozen(GroupImage image);
 // Decodes a snapshot; corrupt if the chunks are not one whole encoding of a valid state.
 Result<GroupImage> decode_image(const std::vector<Buffer>& chunks);
 
-// Checks that the queue's counts and masks fit together. Returns nullptr if they do, else what does not. O(messages).
-const char* violated(const QueueData& data, ClusterTime now);
+// These check that the queue's counts, masks and extras fit together. They return nullptr if they do, else what does
+// not. O(messages).
+const char* violated_in_table(const QueueData& data, ClusterTime now);
+const char* violated_in_extras(const QueueData& data);
 
 }  // namespace quern::queue

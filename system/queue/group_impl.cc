@@ -74,6 +74,7 @@ void GroupState::Impl::count(QueueState& queue, const Usage& now) {
 
 void GroupState::Impl::changed(QueueState& queue) {
     count(queue, queue.usage());
+    if (queue.data().extras) chores.note(queue.id(), queue.data().move ? nullptr : &*queue.data().extras);
     due_schedule_.note(queue.id(), queue.due_place, deadline<true>(queue));
     excess_schedule_.note(queue.id(), queue.excess_place, deadline<false>(queue));
     due_schedule_.limit_stale(queues.size(), finder<true>());
@@ -116,6 +117,11 @@ void GroupState::Impl::begin_entry(LogIndex entry, ClusterTime stamped) {
     sweep<false>(excess_schedule_);
     sweep<true>(due_schedule_);
     retired.free_slice(bounds_.swept_per_entry_max, dead);
+    for (size_t left = bounds_.swept_per_entry_max; left > 0 && chores.next_freeing() <= time;) {
+        QueueState& queue = *find(chores.next_to_free());
+        left -= queue.free_expired(time, left);
+        changed(queue);
+    }
     // A leader's first entry of its term has no time.
     if (PLANTED(tokens_in_leader_memory) && stamped == ClusterTime{}) sessions = SessionTable(bounds_.sessions);
     sessions.expire(time);
@@ -123,13 +129,18 @@ void GroupState::Impl::begin_entry(LogIndex entry, ClusterTime stamped) {
 
 ClusterTime GroupState::Impl::next_deadline() {
     if (!retired.empty()) return time;
-    ClusterTime next = ClusterTime::never();
+    ClusterTime next = chores.next_freeing();
     if (const auto due = due_schedule_.first(finder<true>())) next = std::min(next, due->at);
     if (const auto excess = excess_schedule_.first(finder<false>())) next = std::min(next, excess->at);
     return std::max(next, time);
 }
 
-const char* violated(const QueueData& data, ClusterTime now) {
+const char* violated_in_extras(const QueueData& data) {
+    if (data.extras) return data.extras->violated(data.table);
+    return data.attributes.fifo && data.table.size() > 0 ? "a FIFO queue without lanes" : nullptr;
+}
+
+const char* violated_in_table(const QueueData& data, ClusterTime now) {
     const Counters& c = data.counters;
     if (!data.table.consistent()) return "masks of a table disagree";
     std::array<uint64_t, 3> count{};
@@ -147,15 +158,17 @@ const char* violated(const QueueData& data, ClusterTime now) {
             ++count[static_cast<size_t>(state)];
             bytes += r.size_bytes;
             if (state == MessageState::leased) leased_bytes += r.size_bytes;
-            if (seq.value == 0 || seq >= data.next_seq) return "a message was never sent";
+            if (seq.value == 0 || seq >= data.next_seq()) return "a message was never sent";
             if (r.sent_ms < sent_before || r.sent_ms > now.ms) return "messages out of order of time";
             sent_before = r.sent_ms;
             if (r.body_bytes > r.size_bytes) return "a body larger than its message";
+            const bool leaves = is_leaving(r) && state == MessageState::delayed && data.extras;
             if ((r.due_ms == 0) != (state == MessageState::ready) || r.due_ms < 0 ||
-                r.due_ms > cluster_time_ms_max + span_ms_max) {
+                (r.due_ms > cluster_time_ms_max + span_ms_max && !leaves)) {
                 return "a due time does not fit its state";
             }
-            if ((state == MessageState::leased && r.epoch == 0) || (state == MessageState::delayed && r.epoch != 0)) {
+            if ((state == MessageState::leased && r.epoch == 0) ||
+                (state == MessageState::delayed && r.epoch != 0 && !leaves)) {
                 return "a lease epoch does not fit its state";
             }
             if (r.received_ms < 0 || r.received_ms > now.ms || r.first_received_ms < 0 ||
@@ -169,7 +182,7 @@ const char* violated(const QueueData& data, ClusterTime now) {
     if (c.sent != c.live() + c.deleted + c.expired + c.purged + c.dropped) {
         return "messages are not conserved";
     }
-    if (data.next_seq.value == 0 || c.sent != data.next_seq.value - 1) return "sends are miscounted";
+    if (!data.next_seq()) return "sends are miscounted";
     return nullptr;
 }
 
@@ -178,14 +191,17 @@ void GroupState::Impl::check_invariants() {
     uint64_t held = 0;
     std::map<UserId, Usage> used;
     for (const auto& [id, queue] : queues) {
-        const char* wrong = violated(queue.data(), time);
+        const QueueData& data = queue.data();
+        const char* wrong = violated_in_table(data, time);
+        if (wrong == nullptr) wrong = violated_in_extras(data);
         QUERN_ASSERT_MSG(wrong == nullptr, wrong);
+        QUERN_ASSERT(!data.extras || data.extras->lanes.matches(data.table));
         QUERN_ASSERT(queue.id() == id);
         QUERN_ASSERT(queue.due().matches(queue.data().table));
         QUERN_ASSERT(queue.due_place.at <= deadline<true>(queue));
         QUERN_ASSERT(queue.excess_place.at <= deadline<false>(queue));
         if (queue.announced) ++announced;
-        held += queue.data().counters.live();
+        held += queue.usage().messages;
         if (queue.usage() != Usage()) used[queue.data().owner] += queue.usage();
     }
     QUERN_ASSERT(held == live);

@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "system/queue/chores.h"
 #include "system/queue/group_image.h"
 #include "system/queue/stored_reply.h"
 
@@ -34,8 +35,9 @@ public:
     std::map<QueueId, QueueState> queues;
     SessionTable sessions;
     RetiredMessages retired;
+    Chores chores;
     RollingHash hash;
-    uint64_t live = 0;              // messages of all queues
+    uint64_t live = 0;              // messages of all queues, as Usage counts them
     std::map<UserId, Usage> usage;  // of the queues' owners
 
     // Outputs, taken by the driver.

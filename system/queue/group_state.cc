@@ -27,6 +27,9 @@ std::vector<QueueId> GroupState::take_ready_queues() {
 
 std::vector<QueueId> GroupState::take_dropped_queues() { return std::exchange(impl_->dropped, {}); }
 
+std::vector<QueueId> GroupState::take_courier_queues() { return impl_->chores.take_news(); }
+const std::set<QueueId>& GroupState::courier_queues() const { return impl_->chores.need_courier(); }
+
 LogIndex GroupState::index() const { return impl_->index; }
 ClusterTime GroupState::time() const { return impl_->time; }
 ClusterTime GroupState::next_deadline() const { return impl_->next_deadline(); }
@@ -65,6 +68,41 @@ bool GroupState::has_ready(QueueId queue) const {
     return state != nullptr && state->has_ready(impl_->time);
 }
 
+uint64_t GroupState::ready_count(QueueId queue) const {
+    const QueueState* state = impl_->find(queue);
+    if (state == nullptr) return 0;
+    const QueueData& data = state->data();
+    return data.attributes.fifo && data.extras ? data.extras->lanes.open_count() : data.counters.ready;
+}
+
+bool GroupState::remembers(QueueId queue, const IdHash& attempt) const {
+    const QueueState* state = attempt ? impl_->find_open(queue) : nullptr;
+    return state != nullptr && !state->attempted(attempt, time()).empty();
+}
+
+Transfers GroupState::transfers(QueueId queue) const {
+    const QueueData& data = impl_->find_open(queue)->data();
+    return data.extras ? data.extras->transfers() : Transfers{};
+}
+
+TransferWork GroupState::transfer_work(QueueId queue) const {
+    return queue::transfer_work(impl_->find_open(queue)->data(), time());
+}
+
+std::vector<Finding> GroupState::explain(QueueId queue, MessageSeq seq, ClusterTime now) const {
+    return queue::explain(impl_->find_open(queue)->data(), seq, std::max(now, time()));
+}
+
+std::vector<Delivery> GroupState::batch(QueueId queue) const {
+    std::vector<Delivery> messages;
+    const QueueState* state = impl_->find_open(queue);
+    if (state == nullptr || !state->data().extras || !state->data().extras->batch) return messages;
+    const QueueData& data = state->data();
+    for (const MessageSeq seq : data.extras->batch->messages)
+        messages.push_back(data.delivery_of(seq, *data.table.find(seq)));
+    return messages;
+}
+
 const Attributes* GroupState::attributes(QueueId queue) const {
     const QueueState* state = impl_->find(queue);
     return state == nullptr ? nullptr : &state->data().attributes;
@@ -75,6 +113,11 @@ CatalogueVersion GroupState::record_version(QueueId queue) const {
     return state == nullptr ? CatalogueVersion{} : state->data().version;
 }
 
+Usage GroupState::usage(QueueId queue) const {
+    const QueueState* state = impl_->find(queue);
+    return state == nullptr ? Usage{} : state->usage();
+}
+
 Counters GroupState::counters(QueueId queue) const {
     const QueueState* state = impl_->find(queue);
     return state == nullptr ? Counters{} : state->data().counters;
@@ -83,6 +126,11 @@ Counters GroupState::counters(QueueId queue) const {
 std::optional<SendReply> GroupState::refusal(QueueId queue, const Send& command, ClusterTime now) const {
     const QueueState* state = impl_->find_open(queue);
     return state == nullptr ? std::nullopt : state->refusal(command, std::max(now, time()));
+}
+
+ErrorCode GroupState::obstacle(QueueId queue, uint64_t bytes) const {
+    const QueueState* state = impl_->find_open(queue);
+    return state == nullptr ? ErrorCode::ok : state->obstacle(bytes);
 }
 
 UserId GroupState::owner(QueueId queue) const {
@@ -125,7 +173,7 @@ std::vector<GroupState::Peeked> GroupState::peek(QueueId queue, MessageSeq from,
         // A lease or delay that is over but not swept yet counts as over.
         const bool waiting = record.due_ms > impl_->time.ms;
         const MessageState now = waiting ? data.table.state(seq) : MessageState::ready;
-        messages.push_back({delivery_of(seq, record), now});
+        messages.push_back({data.delivery_of(seq, record), now});
     }
     return messages;
 }

@@ -11,6 +11,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "system/base/session_image.h"
@@ -55,13 +56,15 @@ public:
     // positions of bodies are taken relative to `payload`.
     Reply apply(const Command& command, const uint8_t* payload);
 
-    // The next three are taken after every entry, on every replica: they grow until then.
+    // The next four are taken after every entry, on every replica: they grow until then.
     // Bodies that died since the last call (deleted, expired, purged, dropped), for the body store.
     std::vector<BodyRef> take_dead_bodies();
     // Queues in which messages became ready since the last call, sorted, without repeats; and queues
     // that were dropped or closed. The leader's driver wakes its long polls with them.
     std::vector<QueueId> take_ready_queues();
     std::vector<QueueId> take_dropped_queues();
+    // Queues that have come to need a courier since the last call.
+    std::vector<QueueId> take_courier_queues();
 
     // --- asking (leader's driver; no effect) ----------------------------------------------------
     LogIndex index() const;
@@ -82,14 +85,29 @@ public:
     Result<QueueImageParts> image_of(QueueId queue, MessageSeq contents_from = {}) const;
     // Returns the pre-copy of the messages before `end`; nothing unless the queue is open, and short enough to move.
     std::optional<QueueImageParts> precopy_of(QueueId queue, MessageSeq end = MessageSeq{UINT64_MAX}) const;
-    // True if a receive now would hand out something, or be refused because of the limit of leased messages.
+    // True if a receive now would hand out or pass over something, or be refused because of the limit of leases.
     bool has_ready(QueueId queue) const;
+    // Returns for how many receives of one message there is something: ready messages, or open groups of a FIFO queue.
+    uint64_t ready_count(QueueId queue) const;
+    // True if a receive with this attempt id would get the messages of an earlier one.
+    bool remembers(QueueId queue, const IdHash& attempt) const;
+    // These three are about an open queue.
+    Transfers transfers(QueueId queue) const;
+    TransferWork transfer_work(QueueId queue) const;
+    std::vector<Finding> explain(QueueId queue, MessageSeq seq, ClusterTime now) const;
+    // Returns the messages of the batch under way.
+    std::vector<Delivery> batch(QueueId queue) const;
+    // Returns the open queues that have dead letters or an active redrive.
+    const std::set<QueueId>& courier_queues() const;
     // True if the result of a command with this token is still remembered.
     bool remembers(UserId principal, const Token& token) const;
     const Attributes* attributes(QueueId queue) const;  // nullptr: unknown queue
     CatalogueVersion record_version(QueueId queue) const;
     CatalogueVersion catalogue_floor() const;
     Counters counters(QueueId queue) const;
+    Usage usage(QueueId queue) const;
+    // Returns why the queue would take in no message of this size from another queue; ok if it might.
+    ErrorCode obstacle(QueueId queue, uint64_t bytes) const;
     // Returns the reply to a send that would change nothing at `now`, since the queue is full or all messages are too
     // large for it; nothing if it might change something.
     std::optional<SendReply> refusal(QueueId queue, const Send& command, ClusterTime now) const;
@@ -109,7 +127,7 @@ public:
     std::vector<Peeked> peek(QueueId queue, MessageSeq from, size_t count_max) const;
     // Returns when the oldest live message was sent; never() if there is none.
     ClusterTime oldest_sent(QueueId queue) const;
-    // Counts the messages of all queues, and purged or dropped ones that are not freed yet.
+    // Counts the messages of all queues as Usage does, and purged or dropped ones that are not freed yet.
     uint64_t messages() const;
     uint64_t memory_bytes() const;
     // The part of memory_bytes() that remembers what was answered to which token.

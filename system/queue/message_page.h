@@ -30,6 +30,11 @@ struct MessageRecord {
 };
 static_assert(sizeof(MessageRecord) <= 64);
 
+// A message that is to leave for another queue counts as delayed, with one of these due times. They never come.
+constexpr int64_t dead_due_ms = INT64_MAX - 1;  // it is a dead letter
+constexpr int64_t redriven_due_ms = INT64_MAX;  // it is in a batch of a redrive
+inline bool is_leaving(const MessageRecord& record) { return record.due_ms >= dead_due_ms; }
+
 constexpr unsigned page_messages = 64;
 
 // Made with make_page() or duplicate(); its records follow it in memory.

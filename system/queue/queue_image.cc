@@ -60,7 +60,7 @@ Result<QueueImageParts> encode_parts(GroupImage state, MessageSeq contents_from)
     QueueImageParts parts{Buffer::copy_of(head), {}};
     const MessageTable& table = queue->table;
     for (MessageSeq seq = table.next(contents_from); seq != no_message; seq = table.next(seq.next())) {
-        parts.bodies.push_back(delivery_of(seq, *table.find(seq)).content);
+        parts.bodies.push_back(queue->delivery_of(seq, *table.find(seq)).content);
     }
     return parts;
 }
@@ -71,10 +71,10 @@ Shared<QueueData> outline_of(const QueueData& queue, MessageSeq end) {
     Shared<QueueData> shared(new QueueData);
     QueueData& outline = shared.edit();
     outline.attributes = queue.attributes;
+    outline.attributes.fifo = false;  // it has no lanes
     outline.version = queue.version;
     outline.owner = queue.owner;
     outline.home = queue.home;
-    outline.next_seq = end;
     for (MessageSeq seq = queue.table.next(MessageSeq{0}); seq < end; seq = queue.table.next(seq.next())) {
         const MessageRecord& from = *queue.table.find(seq);
         outline.table.append(seq, MessageState::ready) = {
@@ -92,7 +92,8 @@ Shared<QueueData> outline_of(const QueueData& queue, MessageSeq end) {
 Result<void> GroupState::Impl::check_movable(const QueueState& queue) const {
     const Usage held = queue.usage();
     if (held.messages > bounds_.moved_messages_max) {
-        return fail(too_long_to_move("messages", bounds_.moved_messages_max, held.messages));
+        return fail(too_long_to_move(queue.data().extras ? "messages, labels and deduplication ids" : "messages",
+                                     bounds_.moved_messages_max, held.messages));
     }
     if (held.bytes > bounds_.moved_bytes_max)
         return fail(too_long_to_move("bytes", bounds_.moved_bytes_max, held.bytes));
@@ -112,7 +113,7 @@ Result<QueueImageParts> GroupState::Impl::image_of(QueueId id, MessageSeq conten
     const auto may_repeat = [this](const Shared<SessionData>& session) {
         return !session->results.empty() && session->expires_max >= time;
     };
-    const bool unused = queue->usage().messages == 0 && std::ranges::none_of(state.sessions.sessions, may_repeat);
+    const bool unused = queue->data().counters.live() == 0 && std::ranges::none_of(state.sessions.sessions, may_repeat);
     state.queues.push_back({id, queue->share()});
     Result<QueueImageParts> parts = encode_parts(std::move(state), contents_from);
     if (parts) parts->unused = unused;
@@ -123,7 +124,7 @@ std::optional<QueueImageParts> GroupState::Impl::precopy_of(QueueId id, MessageS
     const QueueState* queue = find_open(id);
     if (queue == nullptr || !check_movable(*queue)) return std::nullopt;
     QUERN_ASSERT(end.value > 0);
-    end = std::min(end, queue->data().next_seq);
+    end = std::min(end, queue->data().next_seq());
     GroupImage state;
     state.queues.push_back({id, outline_of(queue->data(), end)});
     Result<QueueImageParts> parts = encode_parts(std::move(state), MessageSeq{0});

@@ -21,14 +21,17 @@ Result<void> check_receive(const Receive& command) {
 
 Reply QueueState::receive(ApplyContext& ctx, const Receive& command) {
     if (Result<void> valid = check_receive(command); !valid) return {std::move(valid.error())};
-    ReceiveReply reply;
-    if (data_->counters.ready == 0) return {std::move(reply)};
-    const MessageSeq current = data_->first_current(ctx.time);
-    MessageSeq seq = current == no_message ? no_message : data_->table.next_ready(current);
-    if (seq == no_message) return {std::move(reply)};
-
     const Attributes& a = data_->attributes;
     const int64_t visibility_ms = command.visibility_ms < 0 ? a.visibility_ms : command.visibility_ms;
+    if (command.attempt) {
+        std::vector<MessageSeq> earlier = attempted(command.attempt, ctx.time);
+        if (earlier.size() > command.messages_max) earlier.resize(command.messages_max);
+        if (!earlier.empty()) return {repeat_attempt(ctx, earlier, visibility_ms)};
+    }
+    ReceiveReply reply;
+    MessageSeq seq = data_->next_to_receive(ctx.time);
+    if (seq == no_message || (a.fifo && data_->at_lease_limit())) return {std::move(reply)};
+
     const uint64_t leased = data_->counters.leased;
     uint64_t count_max = command.messages_max;
     if (visibility_ms > 0) {  // else nothing stays leased, and the limit does not matter
@@ -38,6 +41,7 @@ Reply QueueState::receive(ApplyContext& ctx, const Receive& command) {
         }
         if (!PLANTED(lease_limit_ignored)) count_max = std::min(count_max, a.leased_messages_max - leased);
     }
+    if (data_->has_lanes() || a.receives_max != 0) return {receive_in_order(ctx, command, count_max, visibility_ms)};
     reply.deliveries.reserve(std::min(count_max, data_->counters.ready));
     uint64_t bytes = 0;
     while (seq != no_message && reply.deliveries.size() < count_max) {
@@ -68,20 +72,21 @@ void QueueState::hand_out(ApplyContext& ctx, MessageSeq seq, int64_t visibility_
     } else {
         became_ready_ = true;
     }
-    reply.deliveries.push_back(delivery_of(seq, r));
+    reply.deliveries.push_back(d.delivery_of(seq, r));
     reply.deliveries.back().leased_until = ClusterTime{ctx.time.ms + visibility_ms};
     ctx.hash.add(seq.value);
     ctx.hash.add(uint64_t{r.epoch});
+    if (leased) staged(seq, Stage::ready, Stage::leased);
 }
 
 ReceiveReply QueueState::redeliver(ClusterTime now, const ReceiveReply& first) const {
     ReceiveReply reply;
     for (const Delivery& d : first.deliveries) {
         const MessageRecord* r = data_->table.find(d.seq);
-        if (r == nullptr || r->epoch != d.epoch.value) continue;
+        if (r == nullptr || r->epoch != d.epoch.value || is_leaving(*r)) continue;
         if (r->due_ms <= now.ms && !PLANTED(repetition_revives_lease)) continue;
         if (data_->past_retention(*r, now)) continue;
-        reply.deliveries.push_back(delivery_of(d.seq, *r));
+        reply.deliveries.push_back(data_->delivery_of(d.seq, *r));
     }
     return reply;
 }
@@ -89,7 +94,7 @@ ReceiveReply QueueState::redeliver(ClusterTime now, const ReceiveReply& first) c
 // True if the receipt is for another queue, or for a message that this queue never held.
 bool QueueState::foreign(const Receipt& receipt) const {
     return (receipt.queue != id_ && !PLANTED(receipt_of_any_queue)) || receipt.seq.value == 0 ||
-           receipt.seq >= data_->next_seq || receipt.epoch.value == 0;
+           receipt.seq >= data_->next_seq() || receipt.epoch.value == 0;
 }
 
 namespace {
@@ -112,12 +117,16 @@ Reply QueueState::remove(ApplyContext& ctx, const Delete& command) {
     return {std::move(reply)};
 }
 
-// Deletes a message. Its receipt counts until the message is handed out again, also after its lease has ended.
+// Deletes a message. In a standard queue its receipt counts until the next receive meets the message, also after its lease
+// has ended. In a FIFO queue it counts only during the lease.
 ErrorCode QueueState::remove_one(ApplyContext& ctx, const Receipt& receipt) {
     if (foreign(receipt)) return ErrorCode::receipt_invalid;
     const MessageRecord* r = data_->table.find(receipt.seq);
     if (r == nullptr) return ErrorCode::ok;
     if (PLANTED(body_freed_on_stale_delete)) ctx.dead.push_back({LogIndex{r->index}, r->offset_bytes, r->size_bytes});
+    const bool is_held = r->epoch == receipt.epoch.value && r->due_ms > ctx.time.ms && !is_leaving(*r);
+    if (data_->attributes.fifo && !is_held) return ErrorCode::receipt_stale;
+    if (is_leaving(*r) && !PLANTED(dead_letter_deleted)) return ErrorCode::ok;
     if (r->epoch != receipt.epoch.value && !PLANTED(receipt_without_epoch)) return ErrorCode::ok;
     if (data_->past_retention(*r, ctx.time)) return ErrorCode::ok;
     take_out(ctx, receipt.seq, data_.edit().counters.deleted);
@@ -144,21 +153,25 @@ ErrorCode QueueState::change_one(ApplyContext& ctx, const VisibilityChange& chan
     const MessageRecord* seen = data_->table.find(seq);
     if (seen == nullptr || seen->epoch != change.receipt.epoch.value) return ErrorCode::receipt_stale;
     // A ready message's due time is 0: its lease is over.
-    if (seen->due_ms <= ctx.time.ms || data_->past_retention(*seen, ctx.time)) {
+    if (seen->due_ms <= ctx.time.ms || is_leaving(*seen) || data_->past_retention(*seen, ctx.time)) {
         return ErrorCode::receipt_stale;
     }
     const int64_t until_ms = ctx.time.ms + change.visibility_ms;
     if (until_ms > seen->received_ms + visibility_ms_max) return ErrorCode::invalid_argument;
-    if (change.visibility_ms == 0) {
-        make_ready(seq, MessageState::leased);
-    } else if (until_ms != seen->due_ms) {
-        due_.remove(seen->due_ms, seq);
-        data_.edit().table.edit(seq, MessageState::leased).due_ms = until_ms;
-        if (!PLANTED(extended_lease_never_ends)) due_.add(until_ms, seq);
-    }
+    if (data_->extras && !PLANTED(changed_attempt_repeated)) extras().attempts.lease_changed(seq);
+    end_lease_at(seq, until_ms, ctx.time);
     ctx.hash.add(seq.value);
     ctx.hash.add(static_cast<uint64_t>(until_ms));
     return ErrorCode::ok;
+}
+
+void QueueState::end_lease_at(MessageSeq seq, int64_t until_ms, ClusterTime now) {
+    if (until_ms <= now.ms) return make_ready(seq, MessageState::leased);
+    const int64_t before_ms = data_->table.find(seq)->due_ms;
+    if (until_ms == before_ms) return;
+    due_.remove(before_ms, seq);
+    data_.edit().table.edit(seq, MessageState::leased).due_ms = until_ms;
+    if (!PLANTED(extended_lease_never_ends)) due_.add(until_ms, seq);
 }
 
 }  // namespace quern::queue

@@ -2,22 +2,39 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/queue/label.h"
 #include "system/queue/queue_state.h"
 
 namespace quern::queue {
 
-Reply QueueState::send(ApplyContext& ctx, const Send& command) {
-    if (command.entries.empty()) return {Error(ErrorCode::batch_empty)};
+std::optional<Error> QueueState::check_batch(const Send& command) const {
+    if (command.entries.empty()) return Error(ErrorCode::batch_empty);
     if (command.entries.size() > limits::batch_entries_max) {
-        return {Error(ErrorCode::batch_too_large, "too many entries", limits::batch_entries_max,
-                      static_cast<int64_t>(command.entries.size()))};
+        return Error(ErrorCode::batch_too_large, "too many entries", limits::batch_entries_max,
+                     static_cast<int64_t>(command.entries.size()));
     }
     uint64_t bytes = 0;
     for (const SendEntry& entry : command.entries) bytes += entry.content.size();
     if (bytes > limits::batch_bytes_max) {
-        return {
-            Error(ErrorCode::batch_too_large, "too many bytes", limits::batch_bytes_max, static_cast<int64_t>(bytes))};
+        return Error(ErrorCode::batch_too_large, "too many bytes", limits::batch_bytes_max,
+                     static_cast<int64_t>(bytes));
     }
+    if (!data_->attributes.fifo) return std::nullopt;
+    for (const SendEntry& entry : command.entries) {
+        if (entry.group == 0) {
+            return Error(ErrorCode::invalid_argument, "each message to a FIFO queue needs a message group (--group)");
+        }
+        if (!entry.deduplication) {
+            return Error(ErrorCode::invalid_argument,
+                         "each message to this FIFO queue needs a deduplication id (--deduplication-id), since "
+                         "content_deduplication is off");
+        }
+    }
+    return std::nullopt;
+}
+
+Reply QueueState::send(ApplyContext& ctx, const Send& command) {
+    if (std::optional<Error> wrong = check_batch(command)) return {std::move(*wrong)};
     SendReply reply;
     reply.results.reserve(command.entries.size());
     for (const SendEntry& entry : command.entries) {
@@ -36,20 +53,21 @@ std::optional<SendReply> QueueState::refusal(const Send& command, ClusterTime no
     for (const SendEntry& entry : command.entries) {
         if (std::optional<SendResult> wrong = check(entry)) {
             reply.results.push_back(*wrong);
-        } else if (!may_free && full(entry.content.size())) {
+        } else if (!may_free && full(entry.content.size()) && !original_of(entry, now)) {
             reply.results.push_back(refused_as_full(entry.content.size()));
         } else {
             return std::nullopt;
         }
     }
-    if (reply.results.empty()) return std::nullopt;
+    if (reply.results.empty() || (d.attributes.fifo && check_batch(command))) return std::nullopt;
     return reply;
 }
 
 // Returns the result of a message that no room would help; nothing if the message is allowed.
 std::optional<SendResult> QueueState::check(const SendEntry& entry) const {
-    const uint64_t size = entry.content.size();
-    const uint64_t size_max = data_->attributes.message_bytes_max;
+    const Attributes& a = data_->attributes;
+    const uint64_t size = entry.content.size() - std::min<uint64_t>(entry.label_bytes, entry.content.size());
+    const uint64_t size_max = a.message_bytes_max;
     SendResult result;
     if (size > size_max) {
         result.error = ErrorCode::message_too_large;
@@ -62,21 +80,48 @@ std::optional<SendResult> QueueState::check(const SendEntry& entry) const {
         result.error = ErrorCode::invalid_argument;
         return result;
     }
+    if (entry.label_bytes != 0) {
+        const std::optional<Label> label = decode_label(entry.content, entry.label_bytes);
+        if (!label || label->origin || (!a.fifo && !label->deduplication.empty())) {
+            return SendResult{ErrorCode::invalid_argument, {}};
+        }
+        if (label->priority >= a.priority_levels) {
+            return SendResult{ErrorCode::invalid_argument, {}, a.priority_levels - 1, label->priority};
+        }
+    }
+    if ((a.paused & sends_paused) != 0) return SendResult{ErrorCode::queue_paused, {}};
     return std::nullopt;
 }
 
-SendResult QueueState::send_one(ApplyContext& ctx, const SendEntry& entry) {
-    const uint64_t size = entry.content.size();
-    if (std::optional<SendResult> wrong = check(entry)) return *wrong;
-    if (!make_room(ctx, size)) return refused_as_full(size);
+MessageSeq QueueState::original_of(const SendEntry& entry, ClusterTime now) const {
+    const QueueData& d = *data_;
+    if (!d.attributes.fifo || !d.extras) return {};
+    const MessageSeq first = first_send_of(d.extras->seen, entry, d.attributes, now);
+    return PLANTED(delete_forgets_id) && d.table.find(first) == nullptr ? MessageSeq{} : first;
+}
 
-    SendResult result;
+SendResult QueueState::send_one(ApplyContext& ctx, const SendEntry& entry) {
+    if (std::optional<SendResult> wrong = check(entry)) return *wrong;
+    if (const MessageSeq original = original_of(entry, ctx.time)) return {ErrorCode::ok, original};
+    if (!make_room(ctx, entry.content.size())) return refused_as_full(entry.content.size());
+    const MessageSeq seq = append(ctx, entry, entry.delay_ms < 0 ? data_->attributes.delay_ms : entry.delay_ms, {});
+    if (data_->attributes.fifo) remember_send(extras().seen, entry, seq, ctx.time);
+    return {ErrorCode::ok, seq};
+}
+
+// Adds a message whose label is sound, and for which there is room.
+MessageSeq QueueState::append(ApplyContext& ctx, const SendEntry& entry, int64_t delay_ms, QueueId source) {
+    const uint64_t size = entry.content.size();
     QueueData& d = data_.edit();
-    const int64_t delay_ms = entry.delay_ms < 0 ? d.attributes.delay_ms : entry.delay_ms;
     const bool delayed = delay_ms > 0;
-    result.seq = d.next_seq;
-    d.next_seq = d.next_seq.next();
-    MessageRecord& r = d.table.append(result.seq, delayed ? MessageState::delayed : MessageState::ready);
+    const MessageSeq seq = d.next_seq();
+    if (entry.label_bytes != 0 || source || d.attributes.fifo || d.has_lanes()) {
+        const uint8_t asked = decode_label(entry.content, entry.label_bytes)->priority;
+        const uint8_t priority = std::min(asked, static_cast<uint8_t>(d.attributes.priority_levels - 1));
+        d.edit_extras().lanes.mark(seq, {lane_of(entry.group, priority), source, entry.label_bytes}, d.counters);
+        ctx.hash.add(lane_of(entry.group, priority));
+    }
+    MessageRecord& r = d.table.append(seq, delayed ? MessageState::delayed : MessageState::ready);
     r.index = ctx.index.value;
     r.sent_ms = ctx.time.ms;
     if (size != 0) {
@@ -90,15 +135,16 @@ SendResult QueueState::send_one(ApplyContext& ctx, const SendEntry& entry) {
     d.counters.live_bytes += size;
     if (delayed) {
         r.due_ms = ctx.time.ms + delay_ms;
-        due_.add(r.due_ms, result.seq);
+        due_.add(r.due_ms, seq);
         ++d.counters.delayed;
     } else {
         ++d.counters.ready;
         became_ready_ = true;
     }
-    ctx.hash.add(result.seq.value);
+    ctx.hash.add(seq.value);
     ctx.hash.add(uint64_t{r.offset_bytes} << 32 | r.size_bytes);
-    return result;
+    staged(seq, Stage::absent, delayed ? Stage::delayed : Stage::ready);
+    return seq;
 }
 
 bool QueueState::too_many(uint64_t live) const {
@@ -128,6 +174,11 @@ SendResult QueueState::refused_as_full(uint64_t bytes) const {
     return result;
 }
 
+bool QueueState::can_drop_for(uint64_t bytes) const {
+    return data_->attributes.overflow == Overflow::drop_oldest && !data_->over_size() &&
+           !too_many(data_->counters.leased) && !too_much(PLANTED(leases_make_room) ? 0 : data_->leased_bytes, bytes);
+}
+
 // Makes room for one more message of `bytes`. Returns false if there is none; even then, it may have removed
 // messages. Messages past retention do not stand in the way. One large message may need the room of a million
 // small ones, so what goes for it has a bound (removals_per_entry_max); what is too much because an attribute
@@ -149,10 +200,8 @@ bool QueueState::make_room(ApplyContext& ctx, uint64_t bytes) {
         take_out(ctx, oldest, data_.edit().counters.expired);
     }
     if (!full(bytes)) return true;
-    const bool can_drop = data_->attributes.overflow == Overflow::drop_oldest && !data_->over_size() &&
-                          !too_many(data_->counters.leased) &&
-                          !too_much(PLANTED(leases_make_room) ? 0 : data_->leased_bytes, bytes);
-    while (can_drop && full(bytes) && may_remove()) drop_oldest(ctx);
+    const bool drops = can_drop_for(bytes);
+    while (drops && full(bytes) && may_remove()) drop_oldest(ctx);
     return !full(bytes);
 }
 

@@ -19,6 +19,9 @@ Result<void> check_attributes(const Attributes& a) {
     if (a.overflow != Overflow::reject && a.overflow != Overflow::drop_oldest) {
         return fail(ErrorCode::invalid_attribute, "unknown overflow policy");
     }
+    if (a.priority_levels < 1 || a.priority_levels > (a.fifo ? 1 : limits::priority_levels_max)) {
+        return fail(ErrorCode::invalid_attribute, "priority levels out of range");
+    }
     return {};
 }
 
@@ -34,7 +37,20 @@ MessageSeq QueueData::first_current(ClusterTime now) const {
     return table.first_sent_after(now.ms - attributes.retention_ms);
 }
 
-Delivery delivery_of(MessageSeq seq, const MessageRecord& r) {
+QueueExtras& QueueData::edit_extras() {
+    if (!extras) extras = Shared<QueueExtras>(new QueueExtras(attributes.fifo));
+    return extras.edit();
+}
+
+MessageSeq QueueData::next_to_receive(ClusterTime now) const {
+    if (counters.ready == 0) return no_message;
+    if ((attributes.paused & receives_paused) != 0 && !PLANTED(pause_hands_out)) return no_message;
+    if (has_lanes()) return extras->lanes.next(table);
+    const MessageSeq first = first_current(now);
+    return first == no_message ? no_message : table.next_ready(first);
+}
+
+Delivery QueueData::delivery_of(MessageSeq seq, const MessageRecord& r) const {
     Delivery d;
     d.seq = seq;
     d.epoch = LeaseEpoch{r.epoch};
@@ -43,7 +59,10 @@ Delivery delivery_of(MessageSeq seq, const MessageRecord& r) {
     d.receive_count = r.epoch;
     d.sent = ClusterTime{r.sent_ms};
     d.first_received = ClusterTime{r.first_received_ms};
-    d.leased_until = ClusterTime{r.due_ms};
+    d.leased_until = ClusterTime{is_leaving(r) ? 0 : r.due_ms};
+    const Mark mark = mark_of(seq);
+    d.label_bytes = mark.label_bytes;
+    d.lane = mark.lane;
     return d;
 }
 
@@ -61,14 +80,25 @@ QueueState::QueueState(QueueId id, Shared<QueueData> data, const GroupBounds& bo
 void QueueState::set_attributes(CatalogueVersion version, const Attributes& attributes) {
     QueueData& d = data_.edit();
     d.version = version;
+    const bool resumes = (d.attributes.paused & ~attributes.paused & receives_paused) != 0;
+    if ((resumes && !PLANTED(resume_wakes_nobody)) || attributes.fifo) became_ready_ = true;
     d.attributes = attributes;
+}
+
+void QueueState::follow_in_extras(MessageSeq seq, Stage before, Stage after) {
+    QueueData& d = data_.edit();
+    d.extras.edit().follow(d.table, seq, before, after);
+    // The end of a lease may open its group, or make room for other leases.
+    if (d.attributes.fifo && after == Stage::absent && !PLANTED(delete_wakes_nobody)) became_ready_ = true;
 }
 
 void QueueState::take_out(ApplyContext& ctx, MessageSeq seq, uint64_t& gone) {
     QueueData& d = data_.edit();
     const MessageRecord& r = *d.table.find(seq);
     if (r.due_ms != 0) due_.remove(r.due_ms, seq);
-    switch (d.table.state(seq)) {
+    const MessageState state = d.table.state(seq);
+    const Stage before = d.extras ? stage_of(state, r) : Stage::absent;
+    switch (state) {
         case MessageState::ready: --d.counters.ready; break;
         case MessageState::delayed: --d.counters.delayed; break;
         case MessageState::leased:
@@ -81,11 +111,13 @@ void QueueState::take_out(ApplyContext& ctx, MessageSeq seq, uint64_t& gone) {
     if (!PLANTED(body_never_freed)) ctx.dead.push_back({LogIndex{r.index}, r.offset_bytes, r.size_bytes});
     ctx.hash.add(seq.value);
     d.table.erase(seq);
+    staged(seq, before, Stage::absent);
 }
 
 void QueueState::make_ready(MessageSeq seq, MessageState before) {
     QueueData& d = data_.edit();
     MessageRecord& r = d.table.edit(seq, MessageState::ready);
+    const Stage stage = d.extras ? stage_of(before, r) : Stage::absent;
     due_.remove(std::exchange(r.due_ms, 0), seq);
     if (before == MessageState::leased) {
         --d.counters.leased;
@@ -95,6 +127,7 @@ void QueueState::make_ready(MessageSeq seq, MessageState before) {
     }
     ++d.counters.ready;
     became_ready_ = true;
+    staged(seq, stage, Stage::ready);
 }
 
 Reply QueueState::purge(ApplyContext& ctx) {
@@ -109,20 +142,22 @@ void QueueState::retire(ApplyContext& ctx) {
     QueueData& d = data_.edit();
     d.counters.ready = d.counters.delayed = d.counters.leased = d.counters.live_bytes = 0;
     d.leased_bytes = 0;
-    if (PLANTED(purge_reuses_numbers)) d.next_seq = MessageSeq{1};
+    if (PLANTED(purge_reuses_numbers)) d.counters = {};
+    if (d.extras) d.extras.edit().clear(d.attributes.fifo);
     ctx.retired.retire({id_, d.owner, std::exchange(d.table, MessageTable{})});
     due_.clear();
-    ctx.hash.add(d.next_seq.value);
+    ctx.hash.add(d.next_seq().value);
 }
 
+// A FIFO queue at its limit of leases gives no error, but lets receives wait.
 bool QueueState::has_ready(ClusterTime now) const {
-    if (data_->counters.ready == 0) return false;
-    const MessageSeq first = data_->first_current(now);
-    return first != no_message && data_->table.next_ready(first) != no_message;
+    return data_->next_to_receive(now) != no_message && !(data_->attributes.fifo && data_->at_lease_limit());
 }
 
 size_t QueueState::memory_bytes() const {
-    return sizeof(QueueState) + sizeof(QueueData) + data_->table.memory_bytes() + due_.memory_bytes();
+    constexpr size_t weight_bytes = 96;  // an estimate
+    const size_t extra = data_->extras ? sizeof(QueueExtras) + data_->extras->weight() * weight_bytes : 0;
+    return sizeof(QueueState) + sizeof(QueueData) + data_->table.memory_bytes() + due_.memory_bytes() + extra;
 }
 
 }  // namespace quern::queue

@@ -1,8 +1,8 @@
 // One queue of a data group: its messages, counters and the operations on them. What it shares with the whole group
 // (time, hash, dead bodies) comes in through ApplyContext.
 //
-// Standard queue. A message is ready, delayed or leased. The oldest ready message is handed out first,
-// also when it came back from a lease. Boundaries, all in cluster time T:
+// A message is ready, delayed or leased. Without labels the oldest ready message is handed out first, also when it came
+// back from a lease; lanes.h has the order for all other cases. Boundaries, all in cluster time T:
 //   a lease until U is over at T = U; a delay until U is over at T = U;
 //   a message sent at S is past retention at T = S + retention, whatever its state: it is not handed
 //   out, its receipts have no effect, and the next sweep counts it as expired.
@@ -14,6 +14,7 @@
 #include "system/queue/command.h"
 #include "system/queue/due_index.h"
 #include "system/queue/message_table.h"
+#include "system/queue/queue_extras.h"
 #include "system/queue/queue_schedule.h"
 #include "system/queue/retired_messages.h"
 
@@ -48,8 +49,8 @@ struct QueueData {
     CatalogueVersion move;  // for which it is closed; 0: it is open
     Counters counters;
     uint64_t leased_bytes = 0;
-    MessageSeq next_seq{1};
     MessageTable table;
+    Shared<QueueExtras> extras;  // null until it is needed
 
     QueueData() = default;
     QueueData(const QueueData& o)
@@ -60,11 +61,23 @@ struct QueueData {
           move(o.move),
           counters(o.counters),
           leased_bytes(o.leased_bytes),
-          next_seq(o.next_seq),
-          table(o.table) {}
+          table(o.table),
+          extras(o.extras) {}
     QueueData* duplicate() const { return new QueueData(*this); }
     void destroy() { delete this; }
 
+    MessageSeq next_seq() const { return MessageSeq{counters.sent + 1}; }
+    QueueExtras& edit_extras();
+    bool has_lanes() const { return extras && !extras->lanes.empty(); }
+    Mark mark_of(MessageSeq seq) const { return extras ? extras->lanes.mark_of(seq) : Mark{}; }
+    // Returns the message that a receive would look at first, or no_message.
+    MessageSeq next_to_receive(ClusterTime now) const;
+    // True if the next receive would make a dead letter of the message.
+    bool is_used_up(const MessageRecord& record) const {
+        return attributes.receives_max != 0 && record.epoch >= attributes.receives_max;
+    }
+    bool at_lease_limit() const { return counters.leased >= attributes.leased_messages_max; }
+    Delivery delivery_of(MessageSeq seq, const MessageRecord& record) const;
     // True if the queue holds more than its attributes allow, since they were lowered.
     bool over_size() const;
     bool past_retention(const MessageRecord& record, ClusterTime now) const {
@@ -74,7 +87,13 @@ struct QueueData {
     MessageSeq first_current(ClusterTime now) const;
 };
 
-Delivery delivery_of(MessageSeq seq, const MessageRecord& record);
+// explain.cc: says why the message stands still; with `seq` 0, why the queue does.
+std::vector<Finding> explain(const QueueData& data, MessageSeq seq, ClusterTime now);
+// redrive.cc: returns the next messages for the active redrive. With a `source` only its dead letters count.
+std::vector<MessageSeq> next_to_redrive(const QueueData& data, std::optional<QueueId> source, size_t count_max,
+                                        ClusterTime now);
+// transfers.cc
+TransferWork transfer_work(const QueueData& data, ClusterTime now);
 
 class QueueState {
 public:
@@ -87,10 +106,16 @@ public:
     // Returns the reply to a send that would change nothing at `now`, since the queue is full or all messages are too
     // large; nothing if it might change something.
     std::optional<SendReply> refusal(const Send& command, ClusterTime now) const;
+    ErrorCode obstacle(uint64_t bytes) const;  // see GroupState
     Reply receive(ApplyContext& ctx, const Receive& command);
     Reply remove(ApplyContext& ctx, const Delete& command);
     Reply change_visibility(ApplyContext& ctx, const ChangeVisibility& command);
     Reply purge(ApplyContext& ctx);
+    Reply begin_transfer(ApplyContext& ctx, const BeginTransfer& command);
+    Reply admit_transfer(ApplyContext& ctx, const AdmitTransfer& command);
+    Reply end_transfer(ApplyContext& ctx, const EndTransfer& command);
+    Reply start_redrive(ApplyContext& ctx, const StartRedrive& command, UserId starter);
+    Reply cancel_redrive(const CancelRedrive& command);
     void set_attributes(CatalogueVersion version, const Attributes& attributes);
     // Retires all messages; the queue is about to go.
     void retire(ApplyContext& ctx);
@@ -99,11 +124,15 @@ public:
     // Returns the deliveries of an earlier receive whose leases still stand.
     ReceiveReply redeliver(ClusterTime now, const ReceiveReply& first) const;
 
+    // Returns the messages that a receive with this attempt id would hand out again; none if it counts as a new one.
+    std::vector<MessageSeq> attempted(const IdHash& attempt, ClusterTime now) const;
+
     // Ends leases and delays that are due, in the order of (time, message); returns how many.
     size_t sweep_due(ApplyContext& ctx, size_t count_max);
     // Expires what is past retention; then, with overflow = drop_oldest, drops what is too much since
     // the maximum was lowered. Returns how many.
     size_t sweep_excess(ApplyContext& ctx, size_t count_max);
+    size_t free_expired(ClusterTime now, size_t count_max) { return extras().free_expired(now, count_max); }
     // Return when sweep_due() and sweep_excess() have work next: 0 if they have some now, never() if they have none.
     ClusterTime due_deadline() const;
     ClusterTime excess_deadline() const;
@@ -111,7 +140,9 @@ public:
     QueueId id() const { return id_; }
     const QueueData& data() const { return *data_; }
     Shared<QueueData> share() const { return data_; }
-    Usage usage() const { return {data_->counters.live(), data_->counters.live_bytes}; }
+    Usage usage() const {
+        return {data_->counters.live() + (data_->extras ? data_->extras->weight() : 0), data_->counters.live_bytes};
+    }
     bool has_ready(ClusterTime now) const;
     size_t memory_bytes() const;
     const DueIndex& due() const { return due_; }
@@ -134,11 +165,21 @@ public:
     bool announced = false;  // stands in the group's list of ready queues
 
 private:
+    QueueExtras& extras() { return data_.edit().edit_extras(); }
+    // Each change of a message's stage ends with this.
+    void staged(MessageSeq seq, Stage before, Stage after) {
+        if (data_->extras) follow_in_extras(seq, before, after);
+    }
+    void follow_in_extras(MessageSeq seq, Stage before, Stage after);
+    std::optional<Error> check_batch(const Send& command) const;
     SendResult send_one(ApplyContext& ctx, const SendEntry& entry);
+    MessageSeq original_of(const SendEntry& entry, ClusterTime now) const;
+    MessageSeq append(ApplyContext& ctx, const SendEntry& entry, int64_t delay_ms, QueueId source);
     std::optional<SendResult> check(const SendEntry& entry) const;
     bool too_many(uint64_t live) const;
     bool too_much(uint64_t live_bytes, uint64_t bytes) const;
     bool full(uint64_t bytes) const;
+    bool can_drop_for(uint64_t bytes) const;
     SendResult refused_as_full(uint64_t bytes) const;
     bool make_room(ApplyContext& ctx, uint64_t bytes);
     ErrorCode remove_one(ApplyContext& ctx, const Receipt& receipt);
@@ -146,6 +187,17 @@ private:
     bool foreign(const Receipt& receipt) const;
     void hand_out(ApplyContext& ctx, MessageSeq seq, int64_t visibility_ms, ReceiveReply& reply);
     void make_ready(MessageSeq seq, MessageState before);
+    void end_lease_at(MessageSeq seq, int64_t until_ms, ClusterTime now);
+    // ordered_receive.cc
+    ReceiveReply receive_in_order(ApplyContext& ctx, const Receive& command, uint64_t count_max, int64_t visibility_ms);
+    ReceiveReply repeat_attempt(ApplyContext& ctx, const std::vector<MessageSeq>& messages, int64_t visibility_ms);
+    bool pass_over(ApplyContext& ctx, MessageSeq seq);
+    // transfers.cc, dead_letters.cc, redrive.cc
+    void set_aside(MessageSeq seq, int64_t due_ms);
+    void open_batch(ApplyContext& ctx, Batch batch);
+    BeginReply take_dead_letters(ApplyContext& ctx, QueueId target);
+    BeginReply take_for_redrive(ApplyContext& ctx, const BeginTransfer& command);
+    void end_redrive_if_done(ClusterTime now);
     // Removes a live message and counts it in `gone`.
     void take_out(ApplyContext& ctx, MessageSeq seq, uint64_t& gone);
     void drop_oldest(ApplyContext& ctx);

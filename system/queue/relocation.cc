@@ -57,6 +57,7 @@ Reply GroupState::Impl::seal(const Command& command) {
     if (move == queue->data().move) return {Done{}};
     if (Result<void> movable = check_movable(*queue); !movable) return {std::move(movable.error())};
     queue->set_place(queue->data().home, move);
+    chores.note(command.queue, nullptr);
     dropped.push_back(command.queue);
     hash.add(command.queue.value);
     hash.add(move.value);
@@ -83,7 +84,7 @@ Reply GroupState::Impl::adopt(const Command& command, const AdoptQueue& operatio
     // A pre-copy counts as closed just before the move. So no earlier decision drops it, and the image replaces it.
     const CatalogueVersion closed_by = image->is_precopy() && !PLANTED(precopy_counts_as_image) ? move.prev() : move;
     // Of two pre-copies the later one stays. It has whatever the image of either mover leaves out.
-    if (older != nullptr && older->data().move == closed_by && older->data().next_seq >= image->queue().next_seq) {
+    if (older != nullptr && older->data().move == closed_by && older->data().next_seq() >= image->queue().next_seq()) {
         return {Done{}};
     }
     const Result<MessageSeq> first = first_with_contents(*image, older);
@@ -99,7 +100,7 @@ Reply GroupState::Impl::adopt(const Command& command, const AdoptQueue& operatio
     sessions.join(image->state.sessions, time);
     hash.add(command.queue.value);
     hash.add(closed_by.value);
-    hash.add(queue.data().next_seq.value);
+    hash.add(queue.data().next_seq().value);
     changed(queue);
     return {Done{}};
 }

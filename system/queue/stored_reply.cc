@@ -126,14 +126,22 @@ struct WriteReply {
     void operator()(const DeleteReply& r) const { write_codes(out, r.results); }
     void operator()(const ChangeVisibilityReply& r) const { write_codes(out, r.results); }
     void operator()(const PurgeReply& r) const { out.varint(r.purged); }
-    void operator()(const Done&) const { QUERN_UNREACHABLE(); }
+    void operator()(const RedriveReply& r) const {
+        out.varint(r.id);
+        out.varint(r.moved);
+    }
     void operator()(const Error& e) const { write_error(out, e); }
+    void operator()(const auto&) const { QUERN_UNREACHABLE(); }
 };
 
 bool read_body(ByteReader& in, OperationKind kind, Reply& reply) {
-    const uint64_t first = in.varint();  // the purged messages, or the number of results
+    const uint64_t first = in.varint();  // the purged messages, the redrive, or the number of results
     if (kind == OperationKind::purge) {
         reply.result = PurgeReply{first};
+        return true;
+    }
+    if (kind == OperationKind::redrive) {
+        reply.result = RedriveReply{first, in.varint()};
         return true;
     }
     if (first > results_max) return false;
@@ -142,7 +150,8 @@ bool read_body(ByteReader& in, OperationKind kind, Reply& reply) {
         case OperationKind::receive: reply.result = read_receive(in, first); return true;
         case OperationKind::remove: reply.result = DeleteReply{read_codes(in, first)}; return true;
         case OperationKind::change_visibility: reply.result = ChangeVisibilityReply{read_codes(in, first)}; return true;
-        case OperationKind::purge: break;
+        case OperationKind::purge:
+        case OperationKind::redrive: break;
     }
     return false;
 }
@@ -156,8 +165,12 @@ std::optional<OperationKind> token_kind(const Command& command) {
         case 2: return OperationKind::remove;
         case 3: return OperationKind::change_visibility;
         case 4: return OperationKind::purge;
-        default: return std::nullopt;
+        default: break;
     }
+    const auto& operation = command.operation;
+    const bool redrive =
+        std::holds_alternative<StartRedrive>(operation) || std::holds_alternative<CancelRedrive>(operation);
+    return redrive ? std::optional(OperationKind::redrive) : std::nullopt;
 }
 
 std::string store_reply(OperationKind kind, QueueId queue, const Reply& reply) {
@@ -182,7 +195,7 @@ std::optional<StoredReply> load_reply(std::string_view bytes) {
     const uint8_t first = in.u8();
     stored.kind = static_cast<OperationKind>(first & ~error_flag);
     stored.queue = QueueId{in.varint()};
-    if (stored.kind < OperationKind::send || stored.kind > OperationKind::purge) return std::nullopt;
+    if (stored.kind < OperationKind::send || stored.kind > OperationKind::redrive) return std::nullopt;
     if ((first & error_flag) != 0) {
         stored.reply.result = read_error(in);
     } else if (!read_body(in, stored.kind, stored.reply)) {

@@ -15,6 +15,7 @@ enum class OperationKind : uint8_t {
     remove = 3,
     change_visibility = 4,
     purge = 5,
+    redrive = 6,  // its start, or its end
 };
 
 // Returns the kind of a command that tokens apply to; nullopt for the others, which are idempotent by themselves.

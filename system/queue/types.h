@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "system/base/buffer.h"
+#include "system/base/error.h"
 #include "system/base/ids.h"
 #include "system/base/limits.h"
 #include "system/base/queue_attributes.h"
@@ -51,7 +52,76 @@ struct Counters {
     bool operator==(const Counters&) const = default;
 };
 
-// What live messages take: a record in memory each, and their bytes on disk.
+// Stands for an id that a client has chosen: the first half of its SHA-256. Zero: there is none.
+struct IdHash {
+    uint64_t high = 0;
+    uint64_t low = 0;
+    auto operator<=>(const IdHash&) const = default;
+    explicit operator bool() const { return high != 0 || low != 0; }
+};
+
+enum class RedriveState : uint8_t { running = 0, cancelling, completed, cancelled, failed };
+constexpr std::string_view redrive_state_name(RedriveState state) {
+    constexpr std::array<std::string_view, 5> names = {"running", "cancelling", "completed", "cancelled", "failed"};
+    return names[static_cast<size_t>(state)];
+}
+
+// A task that takes the messages of a queue elsewhere; SQS calls it a message move task.
+struct Redrive {
+    uint64_t id = 0;  // counts from 1 in each queue
+    RedriveState state = RedriveState::running;
+    std::string destination{};  // empty: each message goes back to the queue of which it is a dead letter
+    uint32_t per_second = 0;    // 0: as fast as it can
+    uint64_t moved = 0;
+    uint64_t to_move = 0;
+    ClusterTime started{};
+    ErrorCode obstacle = ErrorCode::ok;  // why it waits, or has failed
+    bool operator==(const Redrive&) const = default;
+
+    bool is_active() const { return state <= RedriveState::cancelling; }
+};
+
+// What a queue has exchanged with others. In Counters a message that is leaving counts as delayed, and one that has
+// moved as deleted.
+struct Transfers {
+    uint64_t leaving = 0;
+    uint64_t moved = 0;
+    uint64_t dead_letters_taken = 0;
+    ErrorCode obstacle = ErrorCode::ok;  // why its dead letters do not move
+    std::vector<Redrive> redrives{};     // oldest first; only the last one may be active
+    bool operator==(const Transfers&) const = default;
+};
+
+// What a courier can do for a queue (docs/ARCHITECTURE.md, "Dead letters").
+struct TransferWork {
+    // The batch under way, which must end before another begins.
+    uint64_t batch = 0;  // 0: there is none
+    QueueId target{};
+    ClusterTime begun{};
+    bool of_redrive = false;
+
+    enum class DeadLetters : uint8_t { none = 0, to_move, to_revive };  // the latter if the queue allows more receives
+    DeadLetters dead_letters = DeadLetters::none;
+    ErrorCode obstacle = ErrorCode::ok;
+
+    uint64_t redrive = 0;  // the active one; 0: there is none
+    ClusterTime redrive_due{};
+    bool redrive_has_message = false;
+    std::string destination{};  // of its next message; empty if that is not known
+    QueueId source{};           // if that message goes back: from where it came
+    UserId starter{};           // who must be allowed to send to the destination
+    bool operator==(const TransferWork&) const = default;
+};
+
+// One reason why a queue or a message stands still.
+struct Finding {
+    std::string reason;  // stable, for programs: "leased"
+    std::string text;
+    bool operator==(const Finding&) const = default;
+};
+
+// What live messages take: a record in memory each, and their bytes on disk. What else a queue keeps in memory counts
+// as so many further records.
 struct Usage {
     uint64_t messages = 0;
     uint64_t bytes = 0;

@@ -38,7 +38,7 @@ struct Text {
     std::string operator()(const DeleteReply& r) const { return codes("delete", r.results); }
     std::string operator()(const ChangeVisibilityReply& r) const { return codes("change", r.results); }
     std::string operator()(const PurgeReply& r) const { return fmt::format("purge {}", r.purged); }
-    std::string operator()(const Done&) const { return "done"; }
+    std::string operator()(const auto&) const { return "done"; }
     std::string operator()(const Error& e) const {
         return fmt::format("error {} {} {} {}", error_name(e.code), static_cast<int>(e.outcome), e.limit, e.actual);
     }

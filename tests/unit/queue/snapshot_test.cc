@@ -180,7 +180,7 @@ TEST(Snapshot, of_version_2_is_read_and_its_queues_are_nobodys) {
     group.check_invariants();
     EXPECT_EQ(group.counters(orders).live(), 5u);
     EXPECT_EQ(group.owner(orders), UserId{});
-    EXPECT_EQ(group.usage({}).messages, 5u);
+    EXPECT_EQ(group.usage(UserId{}).messages, 5u);
     EXPECT_EQ(GroupState::restore(snapshot(group)).value().state_hash(), group.state_hash());
 }
 
@@ -195,7 +195,7 @@ TEST(Snapshot, of_version_2_has_queues_that_get_an_owner_once_they_are_changed) 
     group.apply(command, nullptr);
     group.check_invariants();
     EXPECT_EQ(group.usage(ann).messages, 5u);
-    EXPECT_EQ(group.usage({}), Usage{});
+    EXPECT_EQ(group.usage(UserId{}), Usage{});
 }
 
 // Version 1 did not enforce all bounds. Once no replica could start from such a snapshot.

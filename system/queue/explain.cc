@@ -1,0 +1,127 @@
+// Says why a message, or a whole queue, stands still. It changes nothing, and looks at a few messages only.
+#include <fmt/format.h>
+
+#include "system/queue/queue_state.h"
+
+namespace quern::queue {
+
+namespace {
+
+using Findings = std::vector<Finding>;
+
+std::string time_left(int64_t due_ms, ClusterTime now) {
+    const int64_t ms = std::max<int64_t>(0, due_ms - now.ms);
+    return fmt::format("{}.{} s", ms / 1000, ms % 1000 / 100);
+}
+
+std::string obstacle_text(ErrorCode obstacle) {
+    switch (obstacle) {
+        case ErrorCode::queue_does_not_exist: return "does not exist";
+        case ErrorCode::queue_full: return "is full";
+        case ErrorCode::queue_paused: return "is paused";
+        case ErrorCode::access_denied: return "does not allow this queue as a source";
+        case ErrorCode::insufficient_storage: return "has no room on its nodes";
+        case ErrorCode::corrupt: return "gets nothing, since the first message cannot be read";
+        default: return fmt::format("takes nothing ({})", error_name(obstacle));
+    }
+}
+
+// Adds what keeps all receives from getting anything.
+void add_stops(const QueueData& data, Findings& findings) {
+    if ((data.attributes.paused & receives_paused) != 0) {
+        findings.push_back({"receives_paused", "the queue is paused, and hands out nothing"});
+    }
+    if (data.at_lease_limit()) {
+        findings.push_back(
+            {"lease_limit", fmt::format("{} messages are leased, and the queue allows no more", data.counters.leased)});
+    }
+}
+
+void add_obstacle(const Transfers& transfers, Findings& findings) {
+    if (transfers.obstacle == ErrorCode::ok) return;
+    findings.push_back({"dead_letters_stuck", "the dead-letter queue " + obstacle_text(transfers.obstacle)});
+}
+
+Findings explain_waiting(const QueueData& data, MessageSeq seq, Stage stage, ClusterTime now) {
+    const MessageRecord& record = *data.table.find(seq);
+    if (stage == Stage::delayed) {
+        const char* end =
+            data.past_retention(record, ClusterTime{record.due_ms}) ? ", and will expire before that" : "";
+        return {{"delayed", "it is delayed for another " + time_left(record.due_ms, now) + end}};
+    }
+    if (stage == Stage::redriven) return {{"leaving", "a redrive is taking it to another queue"}};
+    if (stage == Stage::leased) {
+        return {{"leased", fmt::format("receive number {} has leased it, for another {}", record.epoch,
+                                       time_left(record.due_ms, now))}};
+    }
+    Findings findings{{"dead_letter", fmt::format("it was received {} times, and waits to go to the dead-letter queue",
+                                                  record.epoch)}};
+    add_obstacle(data.extras->transfers(), findings);
+    return findings;
+}
+
+Findings explain_message(const QueueData& data, MessageSeq seq, ClusterTime now) {
+    if (seq >= data.next_seq()) return {{"never_sent", "the queue has never had this message"}};
+    const MessageRecord* record = data.table.find(seq);
+    if (record == nullptr || data.past_retention(*record, now)) {
+        return {{"gone", "it was deleted, purged, dropped or moved to another queue, or it has expired"}};
+    }
+    if (record->due_ms > now.ms) return explain_waiting(data, seq, stage_of(data.table, seq), now);
+    Findings findings;
+    add_stops(data, findings);
+    const MessageSeq head = data.attributes.fifo ? data.extras->lanes.first_of(data.mark_of(seq).lane) : seq;
+    if (head != seq && head != no_message) {
+        const bool waits = data.table.find(head)->due_ms > now.ms;
+        const std::string why =
+            waits ? explain_waiting(data, head, stage_of(data.table, head), now)[0].text : "it is ready";
+        findings.push_back(
+            {"behind_group_head", fmt::format("message {} of its group comes first: {}", head.value, why)});
+    }
+    if (data.is_used_up(*record)) {
+        findings.push_back({"used_up", "it has had all its receives, so the next one makes it a dead letter"});
+    }
+    if (findings.empty()) findings.push_back({"ready", "it is ready, and waits for a consumer"});
+    return findings;
+}
+
+Findings explain_queue(const QueueData& data) {
+    const Counters& counters = data.counters;
+    const Attributes& attributes = data.attributes;
+    const Transfers transfers = data.extras ? data.extras->transfers() : Transfers{};
+    Findings findings;
+    const auto count = [&findings](const char* reason, uint64_t messages, std::string_view text) {
+        if (messages > 0) findings.push_back({reason, fmt::format("{}: {}", text, messages)});
+    };
+    if ((attributes.paused & sends_paused) != 0) {
+        findings.push_back({"sends_paused", "the queue is paused, and refuses sends"});
+    }
+    const bool at_size = (attributes.queue_messages_max != 0 && counters.live() >= attributes.queue_messages_max) ||
+                         (attributes.queue_bytes_max != 0 && counters.live_bytes >= attributes.queue_bytes_max);
+    if (at_size) findings.push_back({"full", "the queue has reached its size"});
+    add_stops(data, findings);
+    if (counters.live() == 0) findings.push_back({"empty", "the queue has no messages"});
+    if (!attributes.fifo) {
+        count("ready", counters.ready, "messages that wait for a consumer");
+    } else if (data.has_lanes() && data.extras->lanes.open_count() > 0) {
+        count("ready", data.extras->lanes.open_count(), "message groups that wait for a consumer");
+    } else {
+        count("behind_group_head", counters.ready, "messages that wait for an earlier one of their group");
+    }
+    count("leased", counters.leased, "messages that consumers hold");
+    count("delayed", counters.delayed - transfers.leaving, "messages that are delayed");
+    count("leaving", transfers.leaving, "messages that wait to go to another queue");
+    add_obstacle(transfers, findings);
+    const Redrive* redrive = data.extras ? data.extras->active_redrive() : nullptr;
+    if (redrive != nullptr && redrive->obstacle != ErrorCode::ok) {
+        findings.push_back({"redrive_stuck", "the redrive's destination " + obstacle_text(redrive->obstacle)});
+    }
+    return findings;
+}
+
+}  // namespace
+
+std::vector<Finding> explain(const QueueData& data, MessageSeq seq, ClusterTime now) {
+    return seq ? explain_message(data, seq, now) : explain_queue(data);
+}
+
+}  // namespace quern::queue
