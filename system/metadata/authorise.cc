@@ -46,4 +46,23 @@ bool allowed(const UserRecord& user, Action action, std::string_view queue_name)
     return allow;
 }
 
+bool allowed_on(const UserRecord& user, Action action, const QueueRecord& queue) {
+    const bool own = user.account == queue.name.account;
+    if (!allowed(user, action, own ? queue.whole_name() : "")) return false;
+    const auto is_user = [&user](const std::string& principal) {
+        return principal == "*" || principal == user.account || principal == user.account + '/' + user.name;
+    };
+    bool allow = own;
+    for (const Statement& statement : queue.policies->statements) {
+        if ((statement.actions & action_bit(action)) == 0 || std::ranges::none_of(statement.principals, is_user))
+            continue;
+        if (statement.effect == Effect::deny) {
+            return own && (allowed(user, Action::administer, "") ||
+                           (action == Action::set_attributes && user.id == queue.owner));
+        }
+        allow = allow || (shared_actions & action_bit(action)) != 0;
+    }
+    return allow;
+}
+
 }  // namespace quern::metadata

@@ -12,8 +12,9 @@
 namespace quern::metadata {
 
 // The format that the catalogue's snapshots are written in. Earlier versions can still be read.
-constexpr uint16_t catalogue_format_version = 6;
+constexpr uint16_t catalogue_format_version = 7;
 // A cluster at a lower level writes the one that all of its nodes can read.
+constexpr uint16_t mobile_catalogue_format_version = 6;
 constexpr uint16_t elastic_catalogue_format_version = 5;
 constexpr uint16_t fixed_catalogue_format_version = 4;
 

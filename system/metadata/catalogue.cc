@@ -29,6 +29,18 @@ CatalogueVersion Catalogue::policy_version() const { return impl_->policy_versio
 const QueueRecord* Catalogue::find_queue(const QueueName& name) const { return impl_->find_queue(name); }
 const QueueRecord* Catalogue::find_queue(QueueId id) const { return impl_->find_queue(id); }
 
+std::vector<const QueueRecord*> Catalogue::list_sources(const QueueName& dead_letter_queue, const std::string& prefix,
+                                                        const std::string& after, size_t count_max) const {
+    std::vector<const QueueRecord*> found;
+    auto position = impl_->sources.lower_bound({dead_letter_queue, std::max(prefix, after)});
+    for (; position != impl_->sources.end() && found.size() < count_max; ++position) {
+        const auto& [target, name] = *position;
+        if (target != dead_letter_queue || !name.starts_with(prefix)) break;
+        if (name > after) found.push_back(find_queue(QueueName{target.account, name}));
+    }
+    return found;
+}
+
 std::vector<const QueueRecord*> Catalogue::list_queues(const std::string& account, const std::string& prefix,
                                                        const std::string& after, size_t count_max) const {
     std::vector<const QueueRecord*> found;
@@ -80,6 +92,11 @@ CatalogueVersion Catalogue::placement_version() const { return impl_->placement_
 const NodeRecord* Catalogue::find_node(NodeId id) const {
     const auto found = impl_->nodes.find(id);
     return found != impl_->nodes.end() ? &found->second : nullptr;
+}
+
+const UserRecord* Catalogue::find_user(UserId id) const {
+    const auto name = impl_->user_names.find(id);
+    return name == impl_->user_names.end() ? nullptr : find_user(name->second);
 }
 
 const UserRecord* Catalogue::find_user_by_key(const std::string& key_id) const {

@@ -64,6 +64,9 @@ public:
     // Returns active queues of the account with the prefix and name > after, in name order.
     std::vector<const QueueRecord*> list_queues(const std::string& account, const std::string& prefix,
                                                 const std::string& after, size_t count_max) const;
+    // Likewise, for those that have this dead-letter queue.
+    std::vector<const QueueRecord*> list_sources(const QueueName& dead_letter_queue, const std::string& prefix,
+                                                 const std::string& after, size_t count_max) const;
     std::vector<QueueId> deleting_queues() const;    // sorted
     std::vector<QueueId> moving_queues() const;      // those with a move under way, or a copy left; sorted
     std::vector<QueueId> queues_with_parts() const;  // the active ones that have more than one; sorted
@@ -72,6 +75,7 @@ public:
     size_t queue_count(GroupId group) const;  // of active ones
     bool is_named_by_a_queue(GroupId group) const;
     const UserRecord* find_user(const std::string& name) const;
+    const UserRecord* find_user(UserId id) const;
     const UserRecord* find_user_by_key(const std::string& key_id) const;
     // Returns users of all accounts with name > after, in name order.
     std::vector<const UserRecord*> list_users(const std::string& after, size_t count_max) const;

@@ -60,8 +60,9 @@ const char* find_in_parts(const QueueRecord& queue, const CatalogueState& state)
     for (const Parts::Part& one : parts.all) {
         const QueueRecord* part = state.find_queue(one.id);
         const bool alike = part != nullptr && part->state == queue.state && part->parts == parts &&
-                           part->attributes == queue.attributes && part->owner == queue.owner &&
-                           part->name.account == queue.name.account && part->whole_name() == queue.whole_name();
+                           part->attributes == queue.attributes && part->policies == queue.policies &&
+                           part->owner == queue.owner && part->name.account == queue.name.account &&
+                           part->whole_name() == queue.whole_name();
         if (!alike && !PLANTED(parts_outlive_their_queue)) return "the parts of a queue differ";
     }
     return nullptr;
@@ -130,6 +131,7 @@ std::string CatalogueState::find_user_contradiction() const {
             if (!kinds.emplace(grant.effect, grant.queue_prefix).second) return "a grant twice";
         }
     }
+    if (user_names.size() != users.size()) return "ids do not cover the users";
     return keys == key_owners.size() ? "" : "an owner without key";
 }
 
@@ -151,6 +153,10 @@ std::string CatalogueState::find_queue_contradiction() const {
         if (!validate_queue_name(std::string(queue.whole_name()))) return "a queue has an invalid name";
         if (!validate_account(queue.name.account)) return "a queue has an invalid account";
         if (!validate_attributes(queue.attributes)) return "a queue has invalid attributes";
+        if (!validate_policies(*queue.policies) ||
+            !validate_kind(queue.whole_name(), queue.attributes, *queue.policies)) {
+            return "a queue has invalid policies";
+        }
         if (!validate_tags(queue.tags)) return "a queue has invalid tags";
         bytes += record_bytes(queue);
         ++held[queue.owner].queues;

@@ -28,6 +28,7 @@ void CatalogueState::share_with_parts(QueueRecord& whole) {
         if (one.id == whole.id) continue;
         QueueRecord part = queues.at(one.id);
         part.attributes = whole.attributes;
+        part.policies = whole.policies;
         part.owner = whole.owner;
         part.parts = whole.parts;
         part.version = version;
@@ -60,7 +61,8 @@ CatalogueState::Result CatalogueState::run(const AddPart& command) {
                      .created = time,
                      .modified = time,
                      .owner = whole.owner,
-                     .parts = whole.parts};
+                     .parts = whole.parts,
+                     .policies = whole.policies};
     if (auto error = lacks_room(whole.owner, {1, record_bytes(part)})) return *error;
     add_queue(std::move(part));
     return update_queue(std::move(whole));

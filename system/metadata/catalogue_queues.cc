@@ -23,11 +23,23 @@ Error another_incarnation(const QueueName& name) {
 quern::Result<void> validate_creation(const CreateQueue& command) {
     if (auto valid = validate_account(command.name.account); !valid) return valid;
     if (auto valid = validate_queue_name(command.name.name); !valid) return valid;
-    if (command.name.name.ends_with(".fifo")) {
-        return fail(ErrorCode::not_supported, "FIFO queues are not supported by this version");
-    }
     if (auto valid = validate_attributes(command.attributes); !valid) return valid;
+    if (auto valid = validate_policies(*command.policies); !valid) return valid;
+    if (auto valid = validate_kind(command.name.name, command.attributes, *command.policies); !valid) return valid;
     return validate_tags(command.tags);
+}
+
+// A pause does not count: a program that creates its queue at each start must still start.
+std::string difference_to(const QueueRecord& existing, const CreateQueue& asked) {
+    QueueAttributes attributes = asked.attributes;
+    attributes.paused = existing.attributes.paused;
+    std::string text = describe_difference(existing.attributes, attributes);
+    if (existing.policies == asked.policies) return text;
+    return text + (text.empty() ? "" : "; ") + "its dead-letter queue, its allowed sources or its policy differ";
+}
+
+std::pair<QueueName, std::string> as_source(const QueueRecord& record) {
+    return {{record.name.account, record.policies->dead_letter_queue}, record.name.name};
 }
 
 // Returns how much a user may hold: as much as it leaves free. So the first one can take half of all, and the next ones
@@ -99,9 +111,15 @@ void CatalogueState::load_changed(GroupId group, int64_t by) {
 
 void CatalogueState::store_queue(QueueRecord record) {
     const QueueId id = record.id;
-    if (const QueueRecord* before = find_queue(id); before != nullptr && is_found_by_name(*before)) names.erase(before);
+    if (const QueueRecord* before = find_queue(id); before != nullptr && is_found_by_name(*before)) {
+        names.erase(before);
+        if (before->policies) sources.erase(as_source(*before));
+    }
     queues.put(id, std::move(record));
-    if (const QueueRecord& stored = queues.at(id); is_found_by_name(stored)) names.insert(&stored);
+    const QueueRecord& stored = queues.at(id);
+    if (!is_found_by_name(stored)) return;
+    names.insert(&stored);
+    if (!stored.policies->dead_letter_queue.empty()) sources.insert(as_source(stored));
 }
 
 void CatalogueState::add_queue(QueueRecord record) {
@@ -119,10 +137,10 @@ void CatalogueState::add_queue(QueueRecord record) {
 CatalogueState::Result CatalogueState::run(const CreateQueue& command, UserId principal) {
     if (auto valid = validate_creation(command); !valid) return valid.error();
     if (const QueueRecord* existing = find_queue(command.name)) {
-        if (existing->attributes == command.attributes) return *existing;
+        const std::string difference = difference_to(*existing, command);
+        if (difference.empty()) return *existing;
         return Error(ErrorCode::queue_already_exists,
-                     "queue \"" + command.name.name + "\" exists with other attributes: " +
-                         describe_difference(existing->attributes, command.attributes));
+                     "queue \"" + command.name.name + "\" exists with other attributes: " + difference);
     }
     // No queue is created while an older one may still take requests under the same name.
     const auto older = deleting.lower_bound({command.name, QueueId{}});
@@ -139,7 +157,9 @@ CatalogueState::Result CatalogueState::run(const CreateQueue& command, UserId pr
                        .version = version.next(),
                        .created = time,
                        .modified = time,
-                       .owner = principal};
+                       .owner = principal,
+                       .policies = command.policies};
+    if (auto error = check_dead_letter_queue(record, principal)) return *error;
     if (auto error = lacks_room(principal, {1, record_bytes(record)})) return *error;
     raise_version();
     if (record.attributes.partitions > 1) record.parts = {version, {{record.id}}};
@@ -195,24 +215,39 @@ CatalogueState::Result CatalogueState::run(const ForgetQueue& command) {
     return std::monostate{};
 }
 
-CatalogueState::Result CatalogueState::run(const SetQueueAttributes& command) {
+CatalogueState::Result CatalogueState::run(const SetQueueAttributes& command, UserId principal) {
     const QueueRecord* existing = find_queue(command.name);
     if (existing == nullptr) return no_such_queue(command.name);
     if (command.queue && command.queue != existing->id) return another_incarnation(command.name);
-    // Nodes that speak only a lower level do not know `partitions`, and all must answer alike.
-    const uint32_t unknown = ~attribute_mask_all() | (settings.level < mobile_level ? partitions_mask() : 0);
+    // Nodes that speak only a lower level do not know the newer attributes, and all must answer alike.
+    const uint32_t unknown = ~(attribute_mask_all() | policies_mask) |
+                             (settings.level < mobile_level ? partitions_mask() : 0) |
+                             (settings.level < ordered_level ? ordered_mask() : 0);
     if ((command.mask & unknown) != 0) {
         return Error(ErrorCode::invalid_attribute, "the request names an unknown attribute");
     }
+    if (command.expected && command.expected != existing->version) {
+        return Error(ErrorCode::queue_changed, "somebody else has changed the queue meanwhile");
+    }
     QueueRecord record = *existing;
     record.attributes = merge_attributes(record.attributes, command.attributes, command.mask);
+    record.policies = merge_policies(*record.policies, *command.policies, command.mask);
     if (auto valid = validate_attributes(record.attributes); !valid) return valid.error();
+    if (auto valid = validate_policies(*record.policies); !valid) return valid.error();
+    if (auto valid = validate_kind(record.name.name, record.attributes, *record.policies); !valid) return valid.error();
+    if (record.policies->dead_letter_queue != existing->policies->dead_letter_queue) {
+        if (auto error = check_dead_letter_queue(record, principal)) return *error;
+    }
     if (record.parts.all.size() > 1 && has_size_limit(record.attributes)) {
         return Error(
             ErrorCode::invalid_attribute,
             "a queue with a size limit has one part; set partitions to 1, and wait until its other parts have ended");
     }
-    if (record.attributes == existing->attributes) return *existing;
+    if (record.attributes == existing->attributes && record.policies == existing->policies) return *existing;
+    const size_t before = record_bytes(*existing);
+    const size_t more =
+        (std::max(record_bytes(record), before) - before) * std::max<size_t>(1, record.parts.all.size());
+    if (auto error = lacks_room(record.owner, {0, more})) return *error;
     return update_queue(std::move(record));
 }
 

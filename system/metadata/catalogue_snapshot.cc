@@ -11,7 +11,8 @@ constexpr int64_t time_ms_max = INT64_MAX / 2;
 constexpr size_t checksum_bytes = 4;
 
 uint16_t format_version_at(uint32_t level) {
-    if (level >= mobile_level) return catalogue_format_version;
+    if (level >= ordered_level) return catalogue_format_version;
+    if (level == mobile_level) return mobile_catalogue_format_version;
     return level == elastic_level ? elastic_catalogue_format_version : fixed_catalogue_format_version;
 }
 
@@ -87,7 +88,7 @@ bool read_users(RecordReader& reader, CatalogueState& state) {
     for (uint64_t i = 0; i < count; ++i) {
         UserRecord user = read_user(reader);
         if (!reader.ok() || !was_given(user.version, state.version)) return false;
-        if (!follows(state.users, user.name)) return false;
+        if (!follows(state.users, user.name) || state.user_names.contains(user.id)) return false;
         for (const AccessKey& key : user.keys) {
             if (state.key_owners.contains(key.id)) return false;
         }

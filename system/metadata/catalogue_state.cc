@@ -36,10 +36,13 @@ uint32_t level_needed(const Command& command) {
         return set->setting == Setting::level ? fixed_level : elastic_level;
     }
     if (const auto* create = std::get_if<CreateQueue>(&operation)) {
+        if (is_fifo_name(create->name.name) || create->attributes.has_rules() || create->policies) return ordered_level;
         return create->attributes.partitions == 1 ? fixed_level : mobile_level;
     }
     if (const auto* set = std::get_if<SetQueueAttributes>(&operation)) {
-        return merge_attributes({}, set->attributes, set->mask).partitions == 1 ? fixed_level : mobile_level;
+        const QueueAttributes given = merge_attributes({}, set->attributes, set->mask);
+        if (given.has_rules() || set->policies || set->expected) return ordered_level;
+        return given.partitions == 1 ? fixed_level : mobile_level;
     }
     if (is_one_of<MoveQueue, DecideMove, ForgetCopy, CreateGroup, EndGroup, AddPart, ClosePart, EndPart>(command)) {
         return mobile_level;

@@ -1,6 +1,6 @@
 // What the catalogue consists of, and its operations by topic: catalogue_queues.cc,
 // catalogue_users.cc, catalogue_bootstrap.cc, catalogue_nodes.cc, catalogue_groups.cc, catalogue_moves.cc,
-// catalogue_parts.cc.
+// catalogue_parts.cc, catalogue_dead_letters.cc.
 // Each operation checks everything before it changes anything: an Error means that nothing was changed. A change raises the version by exactly one;
 // what changes nothing does not.
 #pragma once
@@ -72,12 +72,14 @@ public:
     // Only store_queue() may put a record there.
     std::set<const QueueRecord*, ByQueueName> names;
     std::set<std::pair<QueueName, QueueId>> deleting;
+    std::set<std::pair<QueueName, std::string>> sources;    // each dead-letter queue with those in `names` that name it
     std::map<GroupId, uint64_t> active_in_group;            // data groups
     std::set<std::pair<uint64_t, GroupId>> groups_by_load;  // the active ones
     std::map<GroupId, uint64_t> named_in_records;           // as `group` or `other`, of any queue
     std::set<QueueId> with_copy;                            // `other` is set
     std::set<QueueId> with_parts;                           // active queues that have more than one
     std::map<std::string, std::string> key_owners;          // key id to user name
+    std::map<UserId, std::string> user_names;
     struct Holding {
         uint64_t queues = 0;
         uint64_t bytes = 0;  // of their records
@@ -101,7 +103,7 @@ private:
     Result run(const CreateQueue& command, UserId principal);
     Result run(const DeleteQueue& command);
     Result run(const ForgetQueue& command);
-    Result run(const SetQueueAttributes& command);
+    Result run(const SetQueueAttributes& command, UserId principal);
     Result run(const TagQueue& command);
     Result run(const SetQueueOwner& command);
     Result run(const CreateUser& command);
@@ -137,10 +139,11 @@ private:
         changes.add(Change{version, record});
         return record;
     }
-    // Announces a queue's record without its tags: they may be long, and watchers share their links with clients.
+    // Announces a queue's record without its tags and policies: they may be long, and watchers share their links with clients.
     QueueRecord announce(const QueueRecord& record) {
         QueueRecord told = record;
         told.tags.clear();
+        told.policies = {};
         changes.add(Change{version, std::move(told)});
         return record;
     }
@@ -152,6 +155,8 @@ private:
     QueueRecord begin_deletion(QueueRecord record);
     void replace_queue(const QueueRecord& record);
     void store_queue(QueueRecord record);
+    // Returns why the queue may not have the dead-letter queue that its record names.
+    std::optional<Error> check_dead_letter_queue(const QueueRecord& record, UserId asker) const;
     // Returns nothing if the user may hold `more`, otherwise an error that says how this would exceed its share.
     std::optional<Error> lacks_room(UserId user, const Holding& more) const;
     // Adds a record to what its owner holds and to the groups that it names, or takes it out.

@@ -36,6 +36,7 @@ auto find_grant(std::vector<Grant>& grants, const Grant& like) {
 
 void CatalogueState::add_user(UserRecord record) {
     for (const AccessKey& key : record.keys) key_owners.emplace(key.id, record.name);
+    user_names.emplace(record.id, record.name);
     const std::string name = record.name;
     QUERN_ASSERT(!users.contains(name));
     users.put(name, std::move(record));
@@ -80,6 +81,7 @@ CatalogueState::Result CatalogueState::run(const DeleteUser& command) {
         return last_administrator(command.name);
     }
     UserRecord record = found->second;
+    user_names.erase(users.find(command.name)->second.id);
     users.erase(command.name);
     record.version = raise_version();
     if (!PLANTED(deletion_is_no_revocation)) policy_version = version;

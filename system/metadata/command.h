@@ -33,6 +33,7 @@ struct CreateQueue {
     QueueName name;
     QueueAttributes attributes;
     std::map<std::string, std::string> tags;
+    Seldom<QueuePolicies> policies{};
 };
 // Commands that name a queue may also say which incarnation of it is meant: if the name belongs to another
 // one by now they are refused with stale_catalogue. Id 0: whichever has the name.
@@ -53,6 +54,8 @@ struct SetQueueAttributes {
     QueueAttributes attributes;  // the whole set; `mask` says which fields count
     uint32_t mask = 0;           // bit per field, see validate.h
     QueueId queue = {};
+    Seldom<QueuePolicies> policies{};  // `mask` says which of these count, too
+    CatalogueVersion expected{};       // queue_changed unless the record is at this version; 0: any
 };
 // Gives the queue to another user of the same account, whose share it takes from now on.
 struct SetQueueOwner {

@@ -15,6 +15,7 @@ struct AddAsked {
         add(c.name);
         add(c.attributes);
         add(c.tags);
+        add(c.policies);
     }
     void operator()(const DeleteQueue& c) const { add(c.name); }
     void operator()(const ForgetQueue& c) const { hash.add(c.queue.value); }
@@ -22,6 +23,8 @@ struct AddAsked {
         add(c.name);
         add(c.attributes);
         hash.add(uint64_t{c.mask});
+        add(c.policies);
+        if (c.expected) hash.add(c.expected.value);
     }
     void operator()(const TagQueue& c) const {
         add(c.name);
@@ -100,6 +103,23 @@ struct AddAsked {
         write_attributes(writer, attributes);
         hash.add(writer.pending());
         if (attributes.partitions != 1) hash.add(attributes.partitions);
+        if (!attributes.has_rules()) return;
+        const QueueAttributes& a = attributes;
+        for (const uint8_t value : {a.content_deduplication, a.group_deduplication, a.priority_levels, a.paused}) {
+            hash.add(value);
+        }
+        hash.add(a.receives_max);
+    }
+    void add(const Seldom<QueuePolicies>& policies) const {
+        if (!policies) return;
+        add(policies->dead_letter_queue);
+        add(policies->document);
+        hash.add(static_cast<uint64_t>(policies->sources) << 1 | uint64_t{policies->throughput_per_group});
+        for (const std::string& name : policies->listed_sources) add(name);
+        for (const Statement& statement : policies->statements) {
+            hash.add(uint64_t{statement.actions} << 1 | static_cast<uint64_t>(statement.effect));
+            for (const std::string& principal : statement.principals) add(principal);
+        }
     }
     void add(const std::string& user, const Grant& grant) const {
         add(user);

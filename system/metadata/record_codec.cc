@@ -13,6 +13,8 @@ constexpr size_t text_bytes_max = UINT16_MAX;
 constexpr uint8_t moved_flag = 2;
 // Likewise for a queue that has parts, or may get some.
 constexpr uint8_t parts_flag = 4;
+// Likewise for a queue that has rules or policies.
+constexpr uint8_t rules_flag = 8;
 constexpr size_t part_suffix_bytes_max = 21;  // "/ID"
 
 void write_uuid(ByteWriter& writer, const Uuid& uuid) {
@@ -73,6 +75,68 @@ void read_parts(RecordReader& reader, QueueRecord& record) {
     if (!record.parts.version) reader.reject();
 }
 
+void write_texts(ByteWriter& writer, const std::vector<std::string>& texts) {
+    writer.u64(texts.size());
+    for (const std::string& text : texts) writer.text(text);
+}
+
+std::vector<std::string> read_texts(RecordReader& reader, size_t count_max) {
+    std::vector<std::string> texts(reader.count(count_max));
+    for (std::string& text : texts) text = reader.short_text(text_bytes_max);
+    return texts;
+}
+
+void read_rules(RecordReader& reader, QueueRecord& record) {
+    QueueAttributes& a = record.attributes;
+    for (uint8_t* value : {&a.content_deduplication, &a.group_deduplication, &a.priority_levels, &a.paused}) {
+        *value = reader.u8();
+    }
+    a.receives_max = reader.u16();
+    QueuePolicies policies;
+    policies.dead_letter_queue = reader.short_text(limits::queue_name_bytes_max);
+    policies.sources = static_cast<Sources>(reader.below(4));
+    policies.listed_sources = read_texts(reader, limits::listed_sources_max);
+    policies.statements.resize(reader.count(limits::policy_statements_max));
+    for (Statement& statement : policies.statements) {
+        statement.effect = static_cast<Effect>(reader.below(2));
+        statement.actions = reader.u32();
+        statement.principals = read_texts(reader, limits::policy_principals_max);
+    }
+    policies.document = reader.short_text(limits::policy_bytes_max);
+    policies.throughput_per_group = reader.below(2) == 1;
+    record.policies = std::move(policies);
+    if (!a.has_rules() && !record.policies) reader.reject();
+}
+
+void write_rules(ByteWriter& writer, const QueueAttributes& a, const QueuePolicies& policies) {
+    for (const uint8_t value : {a.content_deduplication, a.group_deduplication, a.priority_levels, a.paused}) {
+        writer.u8(value);
+    }
+    writer.u16(a.receives_max);
+    writer.text(policies.dead_letter_queue);
+    writer.u8(static_cast<uint8_t>(policies.sources));
+    write_texts(writer, policies.listed_sources);
+    writer.u64(policies.statements.size());
+    for (const Statement& statement : policies.statements) {
+        writer.u8(static_cast<uint8_t>(statement.effect));
+        writer.u32(statement.actions);
+        write_texts(writer, statement.principals);
+    }
+    writer.text(policies.document);
+    writer.u8(policies.throughput_per_group ? 1 : 0);
+}
+
+size_t policies_bytes(const QueuePolicies& policies) {
+    constexpr size_t text_fixed_bytes = 32;
+    size_t bytes = record_fixed_bytes + policies.dead_letter_queue.size() + policies.document.size();
+    for (const std::string& name : policies.listed_sources) bytes += text_fixed_bytes + name.size();
+    for (const Statement& statement : policies.statements) {
+        bytes += text_fixed_bytes;
+        for (const std::string& principal : statement.principals) bytes += text_fixed_bytes + principal.size();
+    }
+    return bytes;
+}
+
 void write_error(ByteWriter& writer, const Error& error) {
     writer.u16(static_cast<uint16_t>(error.code));
     writer.text(std::string_view(error.detail).substr(0, text_bytes_max));
@@ -121,10 +185,12 @@ void write_record(ByteWriter& writer, const QueueRecord& record) {
     writer.i64(record.created.ms);
     writer.i64(record.modified.ms);
     const bool moved = record.home || record.move;
+    const bool rules = record.attributes.has_rules() || record.policies;
     writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(record.state) | (moved ? moved_flag : 0) |
-                                   (record.parts.version ? parts_flag : 0)));
+                                   (record.parts.version ? parts_flag : 0) | (rules ? rules_flag : 0)));
     writer.u64(record.owner.value);
     if (record.parts.version) write_parts(writer, record);
+    if (rules) write_rules(writer, record.attributes, *record.policies);
     if (!moved) return;
     writer.u64(record.home.value);
     writer.u64(record.move.value);
@@ -149,10 +215,13 @@ QueueRecord read_queue(RecordReader& reader) {
     record.version = CatalogueVersion(reader.u64());
     record.created = ClusterTime{reader.i64()};
     record.modified = ClusterTime{reader.i64()};
-    const uint8_t state = reader.below(reader.version() >= 6 ? 2 * parts_flag : moved_flag);
-    record.state = static_cast<QueueStateKind>(state & ~(moved_flag | parts_flag));
+    const uint8_t state = reader.below(reader.version() >= 7   ? 2 * rules_flag
+                                       : reader.version() == 6 ? rules_flag
+                                                               : moved_flag);
+    record.state = static_cast<QueueStateKind>(state & ~(moved_flag | parts_flag | rules_flag));
     if (reader.version() >= 3) record.owner = UserId(reader.u64());
     if ((state & parts_flag) != 0) read_parts(reader, record);
+    if ((state & rules_flag) != 0) read_rules(reader, record);
     if ((state & moved_flag) == 0) return record;
     record.home = CatalogueVersion(reader.u64());
     record.move = CatalogueVersion(reader.u64());
@@ -313,6 +382,7 @@ Reply read_reply(RecordReader& reader) {
 size_t record_bytes(const QueueRecord& record) {
     size_t bytes = record_fixed_bytes + record.name.account.size() + record.name.name.size();
     bytes += record.parts.all.size() * 2 * item_fixed_bytes;
+    if (record.policies) bytes += policies_bytes(*record.policies);
     for (const auto& [key, value] : record.tags) {
         bytes += item_fixed_bytes + key.size() + value.size();
     }

@@ -12,6 +12,7 @@
 #include "system/base/buffer.h"
 #include "system/base/ids.h"
 #include "system/base/queue_attributes.h"
+#include "system/base/seldom.h"
 #include "system/base/time.h"
 
 namespace quern::metadata {
@@ -49,39 +50,6 @@ struct Parts {
     bool is_closing(QueueId id) const { return find(id) != nullptr && find(id)->closing; }
 };
 
-struct QueueRecord {
-    QueueId id;  // the version at which it was created
-    QueueName name;
-    GroupId group;
-    QueueAttributes attributes;
-    std::map<std::string, std::string> tags;
-    CatalogueVersion version;  // of the last change, except of `move` and `other`: requests do not depend on those
-    ClusterTime created;
-    ClusterTime modified;
-    QueueStateKind state = QueueStateKind::active;
-    UserId owner;             // whose share of the catalogue, of memory and of disks it takes
-    CatalogueVersion home{};  // at which its last move was decided; 0: there was none
-    CatalogueVersion move{};  // at which the move under way began; 0: there is none
-    GroupId other{};          // may hold a closed copy: where it is going, or what a move has left behind; 0: none
-    Parts parts{};
-    bool operator==(const QueueRecord&) const = default;
-
-    // True for all parts but the first. Their names are "QUEUE/ID", which nobody can ask for.
-    bool is_further_part() const { return !parts.all.empty() && parts.all.front().id != id; }
-    // True for a part that is to end. That is a move to its own group, and the decision "moved" deletes it.
-    bool is_ending() const { return other == group; }
-    // Returns the name on which permissions are judged.
-    std::string_view whole_name() const { return std::string_view(name.name).substr(0, name.name.find('/')); }
-    // Returns the attributes that its group obeys. The parts share the limit of leases.
-    QueueAttributes attributes_in_group() const {
-        QueueAttributes own = attributes;
-        own.partitions = 1;
-        if (parts.all.size() > 1)
-            own.leased_messages_max = std::max<uint64_t>(1, own.leased_messages_max / parts.all.size());
-        return own;
-    }
-};
-
 // What a user may do, as a bit set.
 enum class Action : uint8_t {
     send = 0,
@@ -107,6 +75,70 @@ constexpr ActionSet all_actions = (1u << static_cast<unsigned>(Action::count)) -
 constexpr ActionSet queue_actions = all_actions & ~(1u << static_cast<unsigned>(Action::administer));
 
 enum class Effect : uint8_t { allow = 0, deny = 1 };
+
+// One statement of a queue's policy.
+struct Statement {
+    Effect effect = Effect::allow;
+    ActionSet actions = 0;
+    std::vector<std::string> principals{};  // "*", "ACCOUNT" or "ACCOUNT/USER"
+    bool operator==(const Statement&) const = default;
+};
+
+// Which queues may have a queue as their dead-letter queue.
+enum class Sources : uint8_t { unsaid = 0, all, none, listed };
+
+// What a queue's record says of other queues and accounts. Its group needs none of it.
+struct QueuePolicies {
+    std::string dead_letter_queue{};  // of the same account; it is looked up by this name for each batch
+    Sources sources = Sources::unsaid;
+    std::vector<std::string> listed_sources{};
+    std::vector<Statement> statements{};
+    std::string document{};             // from which the statements were made; it is only kept
+    bool throughput_per_group = false;  // likewise: SQS has the attribute, and Quern has no such limit
+    bool operator==(const QueuePolicies&) const = default;
+
+    bool takes_dead_letters_of(std::string_view queue) const {
+        return sources == Sources::listed ? std::ranges::count(listed_sources, queue) > 0 : sources != Sources::none;
+    }
+};
+
+constexpr bool is_fifo_name(std::string_view name) { return name.ends_with(".fifo"); }
+
+struct QueueRecord {
+    QueueId id;  // the version at which it was created
+    QueueName name;
+    GroupId group;
+    QueueAttributes attributes;
+    std::map<std::string, std::string> tags;
+    CatalogueVersion version;  // of the last change, except of `move` and `other`: requests do not depend on those
+    ClusterTime created;
+    ClusterTime modified;
+    UserId owner;             // whose share of the catalogue, of memory and of disks it takes
+    CatalogueVersion home{};  // at which its last move was decided; 0: there was none
+    CatalogueVersion move{};  // at which the move under way began; 0: there is none
+    GroupId other{};          // may hold a closed copy: where it is going, or what a move has left behind; 0: none
+    QueueStateKind state = QueueStateKind::active;
+    Parts parts{};
+    Seldom<QueuePolicies> policies{};
+    bool operator==(const QueueRecord&) const = default;
+
+    // True for all parts but the first. Their names are "QUEUE/ID", which nobody can ask for.
+    bool is_further_part() const { return !parts.all.empty() && parts.all.front().id != id; }
+    // True for a part that is to end. That is a move to its own group, and the decision "moved" deletes it.
+    bool is_ending() const { return other == group; }
+    // Returns the name on which permissions are judged.
+    std::string_view whole_name() const { return std::string_view(name.name).substr(0, name.name.find('/')); }
+    // Returns the attributes that its group obeys. The parts share the limit of leases.
+    QueueAttributes attributes_in_group() const {
+        QueueAttributes own = attributes;
+        own.partitions = 1;
+        own.fifo = is_fifo_name(name.name);
+        if (policies && policies->dead_letter_queue == whole_name()) own.receives_max = 0;
+        if (parts.all.size() > 1)
+            own.leased_messages_max = std::max<uint64_t>(1, own.leased_messages_max / parts.all.size());
+        return own;
+    }
+};
 
 // Applies to queues of the user's account whose name starts with `queue_prefix` (empty: all).
 struct Grant {
@@ -139,7 +171,8 @@ struct UserRecord {
 constexpr uint32_t fixed_level = 1;    // nodes and replicas stay as they were at the first start
 constexpr uint32_t elastic_level = 2;  // nodes come and go, and groups move
 constexpr uint32_t mobile_level = 3;   // queues move and get parts, and groups are made and ended
-constexpr uint32_t newest_level = mobile_level;
+constexpr uint32_t ordered_level = 4;  // labels, FIFO queues, pauses, dead letters and policies
+constexpr uint32_t newest_level = ordered_level;
 
 // What the planner does of itself. It always moves replicas off nodes that are draining or lost.
 enum class Balance : uint8_t {

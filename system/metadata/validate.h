@@ -47,4 +47,24 @@ void set_attribute_value(QueueAttributes& attributes, const AttributeInfo& info,
 // Says in what `asked` differs, with both values: "visibility_ms is 30000, not 1000; delay_ms is 0, not 5".
 std::string describe_difference(const QueueAttributes& existing, const QueueAttributes& asked);
 
+// Further bits of the mask, for the fields of QueuePolicies.
+constexpr uint32_t dead_letter_queue_bit = 1u << 24;
+constexpr uint32_t sources_bit = 1u << 25;  // with the list
+constexpr uint32_t policy_bit = 1u << 26;   // statements and document
+constexpr uint32_t throughput_bit = 1u << 27;
+constexpr uint32_t policies_mask = dead_letter_queue_bit | sources_bit | policy_bit | throughput_bit;
+// Returns the bit of an attribute of the table.
+uint32_t attribute_bit(std::string_view name);
+// Returns the bits that a cluster knows from ordered_level on.
+uint32_t ordered_mask();
+QueuePolicies merge_policies(QueuePolicies base, const QueuePolicies& changes, uint32_t mask);
+// Checks names and sizes.
+Result<void> validate_policies(const QueuePolicies& policies);
+// Checks that a queue's name, attributes and policies fit together.
+Result<void> validate_kind(std::string_view name, const QueueAttributes& attributes, const QueuePolicies& policies);
+
+// A request on messages names a queue of another account as "ACCOUNT:NAME". Returns the parts of such a name, or else
+// the name within the asker's account.
+QueueName resolve_queue_name(std::string_view name, std::string_view own_account);
+
 }  // namespace quern::metadata

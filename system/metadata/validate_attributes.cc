@@ -3,6 +3,8 @@
 #include "system/base/assert.h"
 #include "system/base/client_limits.h"
 
+#include <limits>
+
 namespace quern::metadata {
 
 namespace {
@@ -22,11 +24,17 @@ enum Bit : uint32_t {
     receive_wait_ms_bit = 1u << 7,
     leased_messages_max_bit = 1u << 8,
     partitions_bit = 1u << 9,
+    content_deduplication_bit = 1u << 10,
+    group_deduplication_bit = 1u << 11,
+    priority_levels_bit = 1u << 12,
+    paused_bit = 1u << 13,
+    receives_max_bit = 1u << 14,
 };
 
-// Converts a number. An unknown one stays recognisably invalid instead of being cut to eight bits.
-Overflow overflow_from(uint64_t value) {
-    return value <= 1 ? static_cast<Overflow>(value) : static_cast<Overflow>(0xff);
+// Converts a number. One that does not fit stays recognisably invalid instead of being cut.
+template <typename Small>
+Small saturated(uint64_t value) {
+    return static_cast<Small>(std::min<uint64_t>(value, std::numeric_limits<Small>::max()));
 }
 
 std::string text_of(const QueueAttributes& attributes, const AttributeInfo& info) {
@@ -50,6 +58,11 @@ const std::vector<AttributeInfo>& attribute_table() {
         {"receive_wait_ms", receive_wait_ms_bit, 0, limits::receive_wait_attribute_ms_max},
         {"leased_messages_max", leased_messages_max_bit, 1, 1'000'000'000},
         {"partitions", partitions_bit, 1, static_cast<int64_t>(limits::parts_max)},
+        {"content_deduplication", content_deduplication_bit, 0, 1},
+        {"group_deduplication", group_deduplication_bit, 0, 1},
+        {"priority_levels", priority_levels_bit, 1, limits::priority_levels_max},
+        {"paused", paused_bit, 0, sends_paused | receives_paused},
+        {"receives_max", receives_max_bit, 0, 1000},
     };
     return table;
 }
@@ -61,6 +74,17 @@ uint32_t attribute_mask_all() {
 }
 
 uint32_t partitions_mask() { return partitions_bit; }
+
+uint32_t attribute_bit(std::string_view name) {
+    const auto found = std::ranges::find(attribute_table(), name, &AttributeInfo::name);
+    QUERN_ASSERT(found != attribute_table().end());
+    return found->bit;
+}
+
+uint32_t ordered_mask() {
+    return content_deduplication_bit | group_deduplication_bit | priority_levels_bit | paused_bit | receives_max_bit |
+           policies_mask;
+}
 
 int64_t attribute_value(const QueueAttributes& attributes, const AttributeInfo& info) {
     switch (info.bit) {
@@ -74,6 +98,11 @@ int64_t attribute_value(const QueueAttributes& attributes, const AttributeInfo& 
         case receive_wait_ms_bit: return attributes.receive_wait_ms;
         case leased_messages_max_bit: return static_cast<int64_t>(attributes.leased_messages_max);
         case partitions_bit: return static_cast<int64_t>(attributes.partitions);
+        case content_deduplication_bit: return attributes.content_deduplication;
+        case group_deduplication_bit: return attributes.group_deduplication;
+        case priority_levels_bit: return attributes.priority_levels;
+        case paused_bit: return attributes.paused;
+        case receives_max_bit: return attributes.receives_max;
         default: QUERN_UNREACHABLE();
     }
 }
@@ -84,13 +113,18 @@ void set_attribute_value(QueueAttributes& attributes, const AttributeInfo& info,
         case message_bytes_max_bit: attributes.message_bytes_max = count; return;
         case queue_messages_max_bit: attributes.queue_messages_max = count; return;
         case queue_bytes_max_bit: attributes.queue_bytes_max = count; return;
-        case overflow_bit: attributes.overflow = overflow_from(count); return;
+        case overflow_bit: attributes.overflow = static_cast<Overflow>(count <= 1 ? count : 0xff); return;
         case visibility_ms_bit: attributes.visibility_ms = value; return;
         case delay_ms_bit: attributes.delay_ms = value; return;
         case retention_ms_bit: attributes.retention_ms = value; return;
         case receive_wait_ms_bit: attributes.receive_wait_ms = value; return;
         case leased_messages_max_bit: attributes.leased_messages_max = count; return;
         case partitions_bit: attributes.partitions = count; return;
+        case content_deduplication_bit: attributes.content_deduplication = saturated<uint8_t>(count); return;
+        case group_deduplication_bit: attributes.group_deduplication = saturated<uint8_t>(count); return;
+        case priority_levels_bit: attributes.priority_levels = saturated<uint8_t>(count); return;
+        case paused_bit: attributes.paused = saturated<uint8_t>(count); return;
+        case receives_max_bit: attributes.receives_max = saturated<uint16_t>(count); return;
         default: QUERN_UNREACHABLE();
     }
 }

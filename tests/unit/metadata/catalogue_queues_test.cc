@@ -190,7 +190,7 @@ TEST_F(CatalogueQueues, fifty_tags_fit_and_one_more_does_not) {
 TEST_F(CatalogueQueues, invalid_creations_are_refused) {
     EXPECT_EQ(error_of(run(make_queue(""))), ErrorCode::invalid_name);
     EXPECT_EQ(error_of(run(make_queue("a b"))), ErrorCode::invalid_name);
-    EXPECT_EQ(error_of(run(make_queue("a.fifo"))), ErrorCode::not_supported);
+    EXPECT_EQ(error_of(run(make_queue("a.fifo.fifo"))), ErrorCode::invalid_name);
     EXPECT_EQ(error_of(run(CreateQueue{{"1", "a"}, {}, {}})), ErrorCode::invalid_argument);
     CreateQueue create = make_queue("a");
     create.attributes.retention_ms = 1;

@@ -305,6 +305,19 @@ TEST(CatalogueSnapshot, golden_bytes_of_version_6) {
     expect_golden(catalogue, "catalogue_v6.hex");
 }
 
+TEST(CatalogueSnapshot, golden_bytes_of_version_7) {
+    Catalogue catalogue = with_one_queue(ordered_level);
+    CreateQueue create = make_queue("jobs");
+    create.attributes.receives_max = 3;
+    create.attributes.priority_levels = 4;
+    create.attributes.paused = sends_paused;
+    create.policies = QueuePolicies{"orders", Sources::listed, {"a", "b"}, {{Effect::deny, 5, {"*"}}}, "{}"};
+    catalogue.begin_entry(LogIndex(3), ClusterTime{30});
+    catalogue.apply({{}, UserId(1), create});
+    expect_golden(catalogue, "catalogue_v7.hex");
+    EXPECT_EQ(*restore_bytes(bytes_of(catalogue))->find_queue(create.name)->policies, *create.policies);
+}
+
 // Version 4 does not say how many replicas were asked for.
 TEST(CatalogueSnapshot, of_version_4_takes_the_replication_from_its_groups) {
     Bootstrap bootstrap = make_bootstrap(5, 2, 2);
