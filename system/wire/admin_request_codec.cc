@@ -7,7 +7,9 @@ namespace quern::wire {
 EncodedOperation make_admin(FlatBufferBuilder& builder, const CreateQueueRequest& create) {
     const auto attributes = make_attributes(builder, create.attributes);
     const auto tags = make_pairs(builder, create.tags);
-    return {fb::Operation::CreateQueueRequest, fb::CreateCreateQueueRequest(builder, attributes, tags).Union()};
+    const auto policies = make_policies(builder, create.policies);
+    return {fb::Operation::CreateQueueRequest,
+            fb::CreateCreateQueueRequest(builder, attributes, tags, policies).Union()};
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const DeleteQueueRequest&) {
@@ -16,15 +18,32 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const DeleteQueueRequest
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const SetAttributesRequest& set) {
     const auto attributes = make_attributes(builder, set.attributes);
-    return {fb::Operation::SetAttributesRequest, fb::CreateSetAttributesRequest(builder, attributes, set.mask).Union()};
+    const auto policies = make_policies(builder, set.policies);
+    return {fb::Operation::SetAttributesRequest,
+            fb::CreateSetAttributesRequest(builder, attributes, set.mask, policies, set.expected.value).Union()};
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const ListQueuesRequest& list) {
     const auto prefix = make_text(builder, list.prefix);
     const auto after = make_text(builder, list.after);
     const auto account = make_text(builder, list.account);
+    const auto target = make_text_if_any(builder, list.dead_letter_queue);
     return {fb::Operation::ListQueuesRequest,
-            fb::CreateListQueuesRequest(builder, prefix, after, list.count_max, account).Union()};
+            fb::CreateListQueuesRequest(builder, prefix, after, list.count_max, account, target).Union()};
+}
+
+EncodedOperation make_admin(FlatBufferBuilder& builder, const ExplainRequest& explain) {
+    return {fb::Operation::ExplainRequest, fb::CreateExplainRequest(builder, explain.seq.value).Union()};
+}
+
+EncodedOperation make_admin(FlatBufferBuilder& builder, const StartRedriveRequest& start) {
+    const auto destination = make_text(builder, start.redrive.destination);
+    return {fb::Operation::StartRedriveRequest,
+            fb::CreateStartRedriveRequest(builder, destination, start.redrive.per_second).Union()};
+}
+
+EncodedOperation make_admin(FlatBufferBuilder& builder, const CancelRedriveRequest& cancel) {
+    return {fb::Operation::CancelRedriveRequest, fb::CreateCancelRedriveRequest(builder, cancel.id).Union()};
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const CreateUserRequest& create) {
@@ -111,13 +130,19 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const TagQueueRequest& t
 namespace {
 
 CreateQueueRequest read(Reader& reader, const fb::CreateQueueRequest& from) {
-    return {read_attributes(reader, from.attributes()), reader.pairs(from.tags())};
+    return {read_attributes(reader, from.attributes()), reader.pairs(from.tags()),
+            read_policies(reader, from.policies())};
 }
 SetAttributesRequest read(Reader& reader, const fb::SetAttributesRequest& from) {
-    return {read_attributes(reader, from.attributes()), from.mask()};
+    return {read_attributes(reader, from.attributes()), from.mask(), read_policies(reader, from.policies()),
+            CatalogueVersion(from.expected())};
 }
 ListQueuesRequest read(Reader& reader, const fb::ListQueuesRequest& from) {
-    return {reader.text(from.prefix()), reader.text(from.after()), from.count_max(), reader.text(from.account())};
+    return {reader.text(from.prefix()), reader.text(from.after()), from.count_max(), reader.text(from.account()),
+            reader.text(from.dead_letter_queue())};
+}
+StartRedriveRequest read(Reader& reader, const fb::StartRedriveRequest& from) {
+    return {{reader.text(from.destination()), from.per_second()}};
 }
 ListUsersRequest read(Reader& reader, const fb::ListUsersRequest& from) {
     return {reader.text(from.after()), from.count_max()};
@@ -138,6 +163,11 @@ GrantRequest read(Reader& reader, const fb::GrantRequest& from) {
 Result<Operation> read_admin(Reader& reader, const fb::Request& from) {
     switch (from.operation_type()) {
         case fb::Operation::CreateQueueRequest: return read(reader, *from.operation_as_CreateQueueRequest());
+        case fb::Operation::ExplainRequest:
+            return ExplainRequest{MessageSeq(from.operation_as_ExplainRequest()->seq())};
+        case fb::Operation::StartRedriveRequest: return read(reader, *from.operation_as_StartRedriveRequest());
+        case fb::Operation::CancelRedriveRequest:
+            return CancelRedriveRequest{from.operation_as_CancelRedriveRequest()->id()};
         case fb::Operation::DeleteQueueRequest: return DeleteQueueRequest{};
         case fb::Operation::SetAttributesRequest: return read(reader, *from.operation_as_SetAttributesRequest());
         case fb::Operation::ListQueuesRequest: return read(reader, *from.operation_as_ListQueuesRequest());

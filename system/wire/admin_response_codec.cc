@@ -48,8 +48,23 @@ ListUsersResponse::User read_user_summary(Reader& reader, const fb::UserSummary*
 }
 
 QueueStatusResponse read(Reader& reader, const fb::QueueStatusResponse& from) {
-    return {read_queue(reader, from.record()), read_counters(reader, from.counters()),
-            ClusterTime{from.oldest_sent_ms()}, NodeId(from.leader()), ClusterTime{from.now_ms()}};
+    return {read_queue(reader, from.record()),
+            read_counters(reader, from.counters()),
+            ClusterTime{from.oldest_sent_ms()},
+            NodeId(from.leader()),
+            ClusterTime{from.now_ms()},
+            {},
+            read_transfers(reader, from.transfers())};
+}
+ExplainResponse read(Reader& reader, const fb::ExplainResponse& from) {
+    std::vector<std::string> reasons = reader.texts(from.reasons());
+    std::vector<std::string> texts = reader.texts(from.texts());
+    reader.require(reasons.size() == texts.size(), "a reason lacks its text");
+    ExplainResponse body;
+    for (size_t i = 0; i < reasons.size() && reader.ok(); ++i) {
+        body.findings.push_back({std::move(reasons[i]), std::move(texts[i])});
+    }
+    return body;
 }
 ListQueuesResponse read(Reader& reader, const fb::ListQueuesResponse& from) {
     ListQueuesResponse list{reader.texts(from.names()), from.more(), CatalogueVersion(from.version()), {}};
@@ -71,10 +86,24 @@ ListUsersResponse read(Reader& reader, const fb::ListUsersResponse& from) {
 EncodedBody make_admin(FlatBufferBuilder& builder, const QueueStatusResponse& body) {
     const auto record = make_queue(builder, body.record);
     const auto counters = make_counters(builder, body.counters);
-    return {
-        fb::ResponseBody::QueueStatusResponse,
-        fb::CreateQueueStatusResponse(builder, record, counters, body.oldest_sent.ms, body.leader.value, body.now.ms)
-            .Union()};
+    const auto transfers = make_transfers(builder, body.transfers);
+    return {fb::ResponseBody::QueueStatusResponse,
+            fb::CreateQueueStatusResponse(builder, record, counters, body.oldest_sent.ms, body.leader.value,
+                                          body.now.ms, transfers)
+                .Union()};
+}
+
+EncodedBody make_admin(FlatBufferBuilder& builder, const ExplainResponse& body) {
+    using queue::Finding;
+    const auto reasons =
+        make_texts(builder, body.findings, [](const Finding& one) { return std::string_view(one.reason); });
+    const auto texts =
+        make_texts(builder, body.findings, [](const Finding& one) { return std::string_view(one.text); });
+    return {fb::ResponseBody::ExplainResponse, fb::CreateExplainResponse(builder, reasons, texts).Union()};
+}
+
+EncodedBody make_admin(FlatBufferBuilder& builder, const RedriveResponse& body) {
+    return {fb::ResponseBody::RedriveResponse, fb::CreateRedriveResponse(builder, body.id, body.moved).Union()};
 }
 
 EncodedBody make_admin(FlatBufferBuilder& builder, const QueueResponse& body) {
@@ -105,6 +134,9 @@ EncodedBody make_admin(FlatBufferBuilder& builder, const ListUsersResponse& body
 Result<ResponseBody> read_admin(Reader& reader, const fb::Response& from) {
     switch (from.body_type()) {
         case fb::ResponseBody::QueueStatusResponse: return read(reader, *from.body_as_QueueStatusResponse());
+        case fb::ResponseBody::ExplainResponse: return read(reader, *from.body_as_ExplainResponse());
+        case fb::ResponseBody::RedriveResponse:
+            return RedriveResponse{from.body_as_RedriveResponse()->id(), from.body_as_RedriveResponse()->moved()};
         case fb::ResponseBody::QueueResponse:
             return QueueResponse{read_queue(reader, from.body_as_QueueResponse()->record())};
         case fb::ResponseBody::ListQueuesResponse: return read(reader, *from.body_as_ListQueuesResponse());

@@ -12,7 +12,11 @@ using metadata::UserRecord;
 
 // A version that knows no parts would overlook them, and take the first for the whole queue. This makes it refuse the
 // record.
-static uint8_t state_offset(bool has_parts) { return has_parts ? 2 : 0; }
+// Likewise for rules and policies, which such a version would not keep.
+static uint8_t state_offset(const metadata::QueueRecord& record, bool has_parts) {
+    const bool has_rules = record.attributes.has_rules() || record.policies || metadata::is_fifo_name(record.name.name);
+    return static_cast<uint8_t>((has_parts ? 2 : 0) + (has_rules ? 4 : 0));
+}
 
 Offset<fb::Parts> make_parts(FlatBufferBuilder& builder, const metadata::Parts& parts) {
     if (parts.all.empty()) return {};
@@ -46,6 +50,7 @@ Offset<fb::QueueRecord> make_queue(FlatBufferBuilder& builder, const QueueRecord
     const auto attributes = make_attributes(builder, record.attributes);
     const auto tags = make_pairs(builder, record.tags);
     const auto parts = make_parts(builder, record.parts);
+    const auto policies = make_policies(builder, record.policies);
     fb::QueueRecordBuilder table(builder);
     table.add_id(record.id.value);
     table.add_account(account);
@@ -56,12 +61,14 @@ Offset<fb::QueueRecord> make_queue(FlatBufferBuilder& builder, const QueueRecord
     table.add_version(record.version.value);
     table.add_created_ms(record.created.ms);
     table.add_modified_ms(record.modified.ms);
-    table.add_state(static_cast<uint8_t>(static_cast<uint8_t>(record.state) + state_offset(!record.parts.all.empty())));
+    table.add_state(
+        static_cast<uint8_t>(static_cast<uint8_t>(record.state) + state_offset(record, !record.parts.all.empty())));
     table.add_owner(record.owner.value);
     table.add_home(record.home.value);
     table.add_move(record.move.value);
     table.add_other(record.other.value);
     table.add_parts(parts);
+    table.add_policies(policies);
     return table.Finish();
 }
 
@@ -77,13 +84,15 @@ QueueRecord read_queue(Reader& reader, const fb::QueueRecord* table) {
     record.version = CatalogueVersion(table->version());
     record.created = {table->created_ms()};
     record.modified = {table->modified_ms()};
-    record.state = reader.in_range(static_cast<uint8_t>(table->state() - state_offset(table->parts() != nullptr)),
-                                   QueueStateKind::deleting, "a queue's state is out of range");
     record.owner = UserId(table->owner());
     record.home = CatalogueVersion(table->home());
     record.move = CatalogueVersion(table->move());
     record.other = GroupId(table->other());
     record.parts = read_parts(reader, table->parts());
+    record.policies = read_policies(reader, table->policies());
+    record.state =
+        reader.in_range(static_cast<uint8_t>(table->state() - state_offset(record, table->parts() != nullptr)),
+                        QueueStateKind::deleting, "a queue's state is out of range");
     return record;
 }
 

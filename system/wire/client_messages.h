@@ -13,6 +13,7 @@
 #include "system/metadata/command.h"
 #include "system/metadata/load.h"
 #include "system/queue/command.h"
+#include "system/queue/label.h"
 #include "system/queue/receipt.h"
 #include "system/wire/frame.h"
 
@@ -31,6 +32,7 @@ struct ReceiveRequest {
     int64_t visibility_ms = -1;  // -1: the queue's
     // It takes nothing, and is answered with the number of ready messages. A receive should follow at once.
     bool question = false;
+    std::string attempt{};  // FIFO: a receive with the same id gets the same messages, while their leases are unchanged
 };
 struct DeleteRequest {
     std::vector<ReceiptBytes> receipts;
@@ -52,17 +54,21 @@ struct QueueStatusRequest {};  // record and counters
 struct CreateQueueRequest {
     QueueAttributes attributes;
     std::map<std::string, std::string> tags;
+    Seldom<metadata::QueuePolicies> policies{};
 };
 struct DeleteQueueRequest {};
 struct SetAttributesRequest {
     QueueAttributes attributes;
     uint32_t mask = 0;  // metadata/validate.h
+    Seldom<metadata::QueuePolicies> policies{};
+    CatalogueVersion expected{};  // see metadata::SetQueueAttributes
 };
 struct ListQueuesRequest {
     std::string prefix;
     std::string after;  // continue behind this name
     uint32_t count_max = 1000;
-    std::string account{};  // empty: the asker's own; others for administrators
+    std::string account{};            // empty: the asker's own; others for administrators
+    std::string dead_letter_queue{};  // if it is given: only the queues that have this one
 };
 struct CreateUserRequest {
     std::string name;
@@ -122,12 +128,25 @@ struct TagQueueRequest {
     std::vector<std::string> remove;
 };
 
+// The next three go to the first part of a queue that has several, unless they name another by its id.
+struct ExplainRequest {
+    MessageSeq seq;  // 0: the queue as a whole
+};
+// Needs `receive` and `delete_message` on the queue, and `send` on the destination if there is one.
+struct StartRedriveRequest {
+    queue::StartRedrive redrive;
+};
+struct CancelRedriveRequest {
+    uint64_t id = 0;
+};
+
 using Operation =
     std::variant<SendRequest, ReceiveRequest, DeleteRequest, ChangeVisibilityRequest, PurgeRequest, PeekRequest,
                  QueueStatusRequest, CreateQueueRequest, DeleteQueueRequest, SetAttributesRequest, ListQueuesRequest,
                  CreateUserRequest, DeleteUserRequest, ListUsersRequest, GrantRequest, ClusterStatusRequest,
                  TransferLeaderRequest, AddKeyRequest, RemoveKeyRequest, SetShareRequest, SetOwnerRequest,
-                 SetNodeStateRequest, SetClusterRequest, MoveQueueRequest, TagQueueRequest>;
+                 SetNodeStateRequest, SetClusterRequest, MoveQueueRequest, TagQueueRequest, ExplainRequest,
+                 StartRedriveRequest, CancelRedriveRequest>;
 
 struct Request {
     // The queue by id (as an earlier response gave it; saves the look-up by name) or by name. With both,
@@ -159,12 +178,21 @@ struct ReceivedMessage {
     ClusterTime sent;
     ClusterTime first_received;
     ClusterTime leased_until;
-    Buffer content;  // body, then attributes
+    Buffer content;  // body, then attributes, then label
     uint32_t body_bytes = 0;
+    uint32_t label_bytes = 0;
+
+    std::string_view body() const { return content.text().substr(0, body_bytes); }
+    std::string_view attributes() const {
+        return content.text().substr(body_bytes, content.size() - body_bytes - label_bytes);
+    }
+    // The result refers to `content`.
+    queue::Label label() const { return queue::decode_label(content.span(), label_bytes).value_or(queue::Label{}); }
 };
 struct ReceiveResponse {
     std::vector<ReceivedMessage> messages;
-    uint64_t ready = 0;  // the answer to a question
+    uint64_t ready = 0;         // the answer to a question
+    bool dead_letters = false;  // the receive has met messages that are dead letters now
 };
 struct DeleteResponse {
     std::vector<ErrorCode> results;
@@ -197,6 +225,7 @@ struct QueueStatusResponse {
         queue::Counters counters;
     };
     std::vector<Part> parts{};
+    queue::Transfers transfers{};
 };
 struct QueueResponse {  // create, set attributes, delete
     metadata::QueueRecord record;
@@ -284,10 +313,24 @@ struct PartsResponse {
     int64_t receive_wait_ms = 0;      // the queue's attribute
 };
 
-using ResponseBody =
-    std::variant<OkResponse, SendResponse, ReceiveResponse, DeleteResponse, ChangeVisibilityResponse, PurgeResponse,
-                 PeekResponse, QueueStatusResponse, QueueResponse, ListQueuesResponse, CreateUserResponse,
-                 ListUsersResponse, ClusterStatusResponse, QueueImageResponse, PartsResponse>;
+struct ExplainResponse {
+    std::vector<queue::Finding> findings;
+};
+struct RedriveResponse {  // start, cancel
+    uint64_t id = 0;
+    uint64_t moved = 0;
+};
+// For a courier. No client gets it.
+struct TransferResponse {
+    queue::TransferWork work{};            // from the source
+    std::vector<ReceivedMessage> batch{};  // likewise: the messages of its batch, as far as they can be read
+    queue::AdmitReply admitted{};          // from the target
+};
+
+using ResponseBody = std::variant<OkResponse, SendResponse, ReceiveResponse, DeleteResponse, ChangeVisibilityResponse,
+                                  PurgeResponse, PeekResponse, QueueStatusResponse, QueueResponse, ListQueuesResponse,
+                                  CreateUserResponse, ListUsersResponse, ClusterStatusResponse, QueueImageResponse,
+                                  PartsResponse, ExplainResponse, RedriveResponse, TransferResponse>;
 
 struct Response {
     Error error;  // code ok: the request was applied (or read) and `body` is the answer
@@ -321,6 +364,11 @@ Result<Response> decode_response(const Buffer& body, uint32_t head_bytes);
 std::string_view operation_name(const Operation& operation);
 // Returns the permission that the operation needs.
 metadata::Action required_action(const Operation& operation);
+// True if a client has to ask each part of a queue that has several, or to choose one.
+bool goes_to_parts(const Operation& operation);
+bool has_labels(const SendRequest& send);
+// True for an operation on messages that a cluster below metadata::ordered_level does not know.
+bool needs_ordered_level(const Operation& operation);
 // True if the operation changes state when applied, and so needs a token to be retried safely.
 bool mutates(const Operation& operation);
 

@@ -42,6 +42,9 @@ constexpr std::array<OperationInfo, std::variant_size_v<Operation>> table{{
     {"set_cluster", Action::administer, true},
     {"move_queue", Action::administer, true},
     {"tag_queue", Action::set_attributes, true},
+    {"explain", Action::get_attributes, false},
+    {"start_redrive", Action::receive, true},
+    {"cancel_redrive", Action::receive, true},
 }};
 static_assert(std::is_same_v<std::variant_alternative_t<0, Operation>, SendRequest>);
 static_assert(std::is_same_v<std::variant_alternative_t<9, Operation>, SetAttributesRequest>);
@@ -53,6 +56,18 @@ std::string_view operation_name(const Operation& operation) { return table[opera
 metadata::Action required_action(const Operation& operation) {
     if (PLANTED(anybody_may_grant) && std::holds_alternative<GrantRequest>(operation)) return Action::list_queues;
     return table[operation.index()].action;
+}
+bool goes_to_parts(const Operation& operation) {
+    static_assert(std::variant_size_v<Operation> == 28, "does the new operation go to the parts of a queue?");
+    return operation.index() <= Operation(QueueStatusRequest{}).index();
+}
+bool has_labels(const SendRequest& send) {
+    return std::ranges::any_of(send.entries, [](const queue::SendEntry& entry) { return entry.label_bytes != 0; });
+}
+bool needs_ordered_level(const Operation& operation) {
+    if (const auto* send = std::get_if<SendRequest>(&operation)) return has_labels(*send);
+    return std::holds_alternative<StartRedriveRequest>(operation) ||
+           std::holds_alternative<CancelRedriveRequest>(operation);
 }
 bool mutates(const Operation& operation) {
     const auto* receive = std::get_if<ReceiveRequest>(&operation);

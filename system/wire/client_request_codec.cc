@@ -14,12 +14,14 @@ EncodedOperation make_operation(FlatBufferBuilder& builder, const SendRequest& s
             const queue::SendEntry& entry = send.entries[i];
             *to = fb::SendEntry(static_cast<uint32_t>(entry.content.size()), entry.body_bytes, entry.delay_ms);
         });
-    return {fb::Operation::SendRequest, fb::CreateSendRequest(builder, entries).Union()};
+    const auto labels = make_label_bytes(builder, send.entries, &queue::SendEntry::label_bytes);
+    return {fb::Operation::SendRequest, fb::CreateSendRequest(builder, entries, labels).Union()};
 }
 
 EncodedOperation make_operation(FlatBufferBuilder& builder, const ReceiveRequest& receive) {
+    const auto attempt = make_text_if_any(builder, receive.attempt);
     return {fb::Operation::ReceiveRequest, fb::CreateReceiveRequest(builder, receive.messages_max, receive.wait_ms,
-                                                                    receive.visibility_ms, receive.question)
+                                                                    receive.visibility_ms, receive.question, attempt)
                                                .Union()};
 }
 
@@ -100,13 +102,16 @@ SendRequest read(Reader& reader, const fb::SendRequest& from, Pieces& contents) 
     SendRequest send;
     const size_t size = reader.count(from.entries());
     send.entries.reserve(size);
+    const LabelBytes labels(reader, from.label_bytes(), size);
     for (size_t i = 0; i < size; ++i) {
         const fb::SendEntry& entry = *from.entries()->Get(Reader::index(i));
         reader.require(contents.can_take(entry.content_bytes()), "contents are too short");
         reader.require(entry.body_bytes() <= entry.content_bytes(), "a body is longer than its message");
         reader.require(entry.delay_ms() >= -1, "a delay is negative");
+        const uint32_t label_bytes = labels.at(i, entry.content_bytes() - entry.body_bytes());
         if (!reader.ok()) break;
-        send.entries.push_back({contents.take_span(entry.content_bytes()), entry.body_bytes(), entry.delay_ms()});
+        send.entries.push_back(
+            {contents.take_span(entry.content_bytes()), entry.body_bytes(), entry.delay_ms(), label_bytes});
     }
     return send;
 }
@@ -114,7 +119,7 @@ SendRequest read(Reader& reader, const fb::SendRequest& from, Pieces& contents) 
 ReceiveRequest read(Reader& reader, const fb::ReceiveRequest& from) {
     reader.require(from.wait_ms() >= -1, "a wait is negative");
     reader.require(from.visibility_ms() >= -1, "a visibility is negative");
-    return {from.messages_max(), from.wait_ms(), from.visibility_ms(), from.question()};
+    return {from.messages_max(), from.wait_ms(), from.visibility_ms(), from.question(), reader.text(from.attempt())};
 }
 
 DeleteRequest read(Reader& reader, const fb::DeleteRequest& from) {

@@ -34,11 +34,26 @@ EncodedBody make_body(FlatBufferBuilder& builder, const SendResponse& send) {
     return {fb::ResponseBody::SendResponse, fb::CreateSendResponse(builder, results).Union()};
 }
 
+auto make_messages(FlatBufferBuilder& builder, const std::vector<ReceivedMessage>& messages) {
+    return builder.CreateVectorOfStructs<fb::ReceivedMessage>(
+        messages.size(), [&](size_t i, fb::ReceivedMessage* to) { *to = make_received_message(messages[i], 0); });
+}
+
 EncodedBody make_body(FlatBufferBuilder& builder, const ReceiveResponse& receive) {
-    const auto messages = builder.CreateVectorOfStructs<fb::ReceivedMessage>(
-        receive.messages.size(),
-        [&](size_t i, fb::ReceivedMessage* to) { *to = make_received_message(receive.messages[i], 0); });
-    return {fb::ResponseBody::ReceiveResponse, fb::CreateReceiveResponse(builder, messages, receive.ready).Union()};
+    const auto messages = make_messages(builder, receive.messages);
+    const auto labels = make_label_bytes(builder, receive.messages, &ReceivedMessage::label_bytes);
+    return {fb::ResponseBody::ReceiveResponse,
+            fb::CreateReceiveResponse(builder, messages, receive.ready, labels, receive.dead_letters).Union()};
+}
+
+EncodedBody make_body(FlatBufferBuilder& builder, const TransferResponse& transfer) {
+    const auto work = make_transfer_work(builder, transfer.work);
+    const auto messages = make_messages(builder, transfer.batch);
+    const auto labels = make_label_bytes(builder, transfer.batch, &ReceivedMessage::label_bytes);
+    return {fb::ResponseBody::TransferResponse,
+            fb::CreateTransferResponse(builder, work, messages, labels, transfer.admitted.through.value,
+                                       static_cast<uint16_t>(transfer.admitted.obstacle))
+                .Union()};
 }
 
 EncodedBody make_body(FlatBufferBuilder& builder, const PeekResponse& peek) {
@@ -46,7 +61,9 @@ EncodedBody make_body(FlatBufferBuilder& builder, const PeekResponse& peek) {
         peek.messages.size(), [&](size_t i, fb::ReceivedMessage* to) {
             *to = make_received_message(peek.messages[i].message, peek.messages[i].state);
         });
-    return {fb::ResponseBody::PeekResponse, fb::CreatePeekResponse(builder, messages).Union()};
+    const auto labels = make_label_bytes(builder, peek.messages,
+                                         [](const PeekResponse::Message& one) { return one.message.label_bytes; });
+    return {fb::ResponseBody::PeekResponse, fb::CreatePeekResponse(builder, messages, labels).Union()};
 }
 
 Offset<flatbuffers::Vector<uint16_t>> make_codes(FlatBufferBuilder& builder, const std::vector<ErrorCode>& codes) {
@@ -125,25 +142,36 @@ SendResponse read(Reader& reader, const fb::SendResponse& from) {
     return send;
 }
 
-ReceiveResponse read(Reader& reader, const fb::ReceiveResponse& from, Pieces& contents) {
-    ReceiveResponse receive;
-    receive.ready = from.ready();
+template <typename Table>
+std::vector<ReceivedMessage> read_messages(Reader& reader, const Table& from, Pieces& contents) {
+    std::vector<ReceivedMessage> messages;
     const size_t size = reader.count(from.messages());
-    receive.messages.reserve(size);
+    const LabelBytes labels(reader, from.label_bytes(), size);
+    messages.reserve(size);
     for (size_t i = 0; i < size && reader.ok(); ++i) {
-        receive.messages.push_back(read_received_message(reader, *from.messages()->Get(Reader::index(i)), contents));
+        ReceivedMessage& message =
+            messages.emplace_back(read_received_message(reader, *from.messages()->Get(Reader::index(i)), contents));
+        message.label_bytes = labels.at(i, message.content.size() - message.body_bytes);
     }
-    return receive;
+    return messages;
+}
+
+ReceiveResponse read(Reader& reader, const fb::ReceiveResponse& from, Pieces& contents) {
+    return {read_messages(reader, from, contents), from.ready(), from.dead_letters()};
+}
+
+TransferResponse read(Reader& reader, const fb::TransferResponse& from, Pieces& contents) {
+    return {read_transfer_work(reader, from.work()),
+            read_messages(reader, from, contents),
+            {MessageSeq(from.through()), error_code_from(from.obstacle())}};
 }
 
 PeekResponse read(Reader& reader, const fb::PeekResponse& from, Pieces& contents) {
     PeekResponse peek;
-    const size_t size = reader.count(from.messages());
-    peek.messages.reserve(size);
-    for (size_t i = 0; i < size && reader.ok(); ++i) {
-        const fb::ReceivedMessage& message = *from.messages()->Get(Reader::index(i));
-        reader.require(message.state() <= message_state_max, "a message's state is out of range");
-        peek.messages.push_back({read_received_message(reader, message, contents), message.state()});
+    for (ReceivedMessage& message : read_messages(reader, from, contents)) {
+        const uint8_t state = from.messages()->Get(Reader::index(peek.messages.size()))->state();
+        reader.require(state <= message_state_max, "a message's state is out of range");
+        peek.messages.push_back({std::move(message), state});
     }
     return peek;
 }
@@ -177,6 +205,7 @@ Result<ResponseBody> read_body(Reader& reader, const fb::Response& from, Pieces&
         case fb::ResponseBody::PeekResponse: return read(reader, *from.body_as_PeekResponse(), contents);
         case fb::ResponseBody::QueueImageResponse: return read(reader, *from.body_as_QueueImageResponse(), contents);
         case fb::ResponseBody::PartsResponse: return read(reader, *from.body_as_PartsResponse());
+        case fb::ResponseBody::TransferResponse: return read(reader, *from.body_as_TransferResponse(), contents);
         default: return read_admin(reader, from);
     }
 }
@@ -201,6 +230,8 @@ Encoded encode(const Response& response) {
         }
     } else if (const auto* closed = std::get_if<QueueImageResponse>(&response.body)) {
         encoded.attachments.append(closed->image);
+    } else if (const auto* transfer = std::get_if<TransferResponse>(&response.body)) {
+        for (const ReceivedMessage& message : transfer->batch) encoded.attachments.append(message.content);
     }
     return encoded;
 }

@@ -18,7 +18,8 @@ struct CommandBatch {
 Buffer encode_commands(ClusterTime time, const std::vector<queue::Command>& commands);
 // Verifies and decodes `payload`; corrupt if it is not a batch. Reuses the capacity of `batch`.
 Result<void> decode_commands(const Buffer& payload, CommandBatch& batch);
-// Returns a bound on what encode_commands will add for this command, so that a batch can be closed in time.
+// Returns a bound on what encode_commands will add for this command, so that a batch can be closed in time. A
+// label or an attempt id makes each other message or receive of the batch up to 32 bytes longer.
 size_t encoded_bytes_estimate(const queue::Command& command);
 
 struct MetadataBatch {

@@ -2,6 +2,7 @@
 #include "system/wire/command_codec.h"
 #include "system/wire/command_layout.h"
 #include "system/wire/records_internal.h"
+#include "system/wire/transfer_commands.h"
 
 namespace quern::wire {
 
@@ -28,7 +29,12 @@ public:
           deletes_left_(reader.count(batch.deletes())),
           changes_left_(reader.count(batch.visibility_changes())),
           attributes_left_(reader.count(batch.attributes())),
-          adoptions_left_(reader.count(batch.adoptions())) {
+          adoptions_left_(reader.count(batch.adoptions())),
+          transfers_left_(reader.count(batch.transfers())) {
+        reader.require(batch.labels() == nullptr || reader.count(batch.labels()) == sends_left_,
+                       "a send lacks its label");
+        reader.require(batch.attempts() == nullptr || reader.count(batch.attempts()) == receives_left_,
+                       "a receive lacks its attempt");
         // Three more columns, which read_record() reads beside the attributes: counting them shows that they are aligned.
         (void)reader.count(batch.ensured_as_of());
         (void)reader.count(batch.owners());
@@ -38,7 +44,7 @@ public:
     void read(const fb::Command& from, Command& to);
     bool all_used() const {
         return sends_left_ == 0 && receives_left_ == 0 && deletes_left_ == 0 && changes_left_ == 0 &&
-               attributes_left_ == 0 && adoptions_left_ == 0;
+               attributes_left_ == 0 && adoptions_left_ == 0 && transfers_left_ == 0;
     }
     ByteSpan rest() const { return contents_; }
 
@@ -60,7 +66,8 @@ private:
         if (auto* same = std::get_if<Operation>(&command.operation)) return *same;
         return command.operation.emplace<Operation>();
     }
-    void read_send(size_t count, queue::Send& send);
+    void read_entries(size_t count, std::vector<queue::SendEntry>& entries);
+    void read_transfer(const fb::Command& from, Command& to);
     void read_receive(queue::Receive& receive);
     void read_delete(size_t count, queue::Delete& deletion);
     void read_changes(size_t count, queue::ChangeVisibility& change);
@@ -76,21 +83,35 @@ private:
     size_t changes_left_;
     size_t attributes_left_;
     size_t adoptions_left_;
+    size_t transfers_left_;
 };
 
-void ColumnReader::read_send(size_t count, queue::Send& send) {
-    send.entries.clear();
+void ColumnReader::read_entries(size_t count, std::vector<queue::SendEntry>& entries) {
+    entries.clear();
     const size_t before = sends_left_;
     if (!use(sends_left_, count)) return;
-    send.entries.reserve(count);
+    entries.reserve(count);
     for (size_t i = 0; i < count; ++i) {
         const fb::CommandSendEntry* entry = at(batch_.sends(), before, i);
         reader_.require(entry->content_bytes() <= contents_.size(), "contents are too short");
         reader_.require(entry->body_bytes() <= entry->content_bytes(), "a body is longer than its message");
         if (!reader_.ok()) return;
-        send.entries.push_back({contents_.first(entry->content_bytes()), entry->body_bytes(), entry->delay_ms()});
+        entries.push_back({contents_.first(entry->content_bytes()), entry->body_bytes(), entry->delay_ms()});
         contents_ = contents_.subspan(entry->content_bytes());
+        if (batch_.labels() == nullptr) continue;
+        const fb::CommandLabel* label = at(batch_.labels(), before, i);
+        entries.back().label_bytes = label->label_bytes();
+        entries.back().group = label->group();
+        entries.back().deduplication = {label->deduplication().high(), label->deduplication().low()};
     }
+}
+
+void ColumnReader::read_transfer(const fb::Command& from, Command& to) {
+    const size_t before = transfers_left_;
+    if (!use(transfers_left_, 1)) return;
+    read_transfer_row(reader_, from.kind(), *at(batch_.transfers(), before, 0), to);
+    auto* admit = std::get_if<queue::AdmitTransfer>(&to.operation);
+    if (admit != nullptr) read_entries(from.item_count(), admit->entries);
 }
 
 void ColumnReader::read_receive(queue::Receive& receive) {
@@ -100,6 +121,8 @@ void ColumnReader::read_receive(queue::Receive& receive) {
     receive.messages_max = from->messages_max();
     receive.visibility_ms = from->visibility_ms();
     receive.bytes_max = from->bytes_max();
+    const fb::CommandHash* attempt = batch_.attempts() == nullptr ? nullptr : at(batch_.attempts(), before, 0);
+    receive.attempt = attempt == nullptr ? queue::IdHash{} : queue::IdHash{attempt->high(), attempt->low()};
 }
 
 void ColumnReader::read_delete(size_t count, queue::Delete& deletion) {
@@ -158,7 +181,7 @@ void ColumnReader::read(const fb::Command& from, Command& to) {
     to.token = read_token(&from.token());
     const size_t count = from.item_count();
     switch (from.kind()) {
-        case CommandKind::send: return read_send(count, reuse<queue::Send>(to));
+        case CommandKind::send: return read_entries(count, reuse<queue::Send>(to).entries);
         case CommandKind::receive:
             reader_.require(count == 1, "a receive is counted wrong");
             return read_receive(reuse<queue::Receive>(to));
@@ -170,6 +193,11 @@ void ColumnReader::read(const fb::Command& from, Command& to) {
         case CommandKind::adopt_queue:
             reader_.require(count == 1, "an adopt_queue is counted wrong");
             return read_adoption(reuse<queue::AdoptQueue>(to));
+        case CommandKind::admit_transfer: return read_transfer(from, to);
+        case CommandKind::begin_transfer:
+        case CommandKind::end_transfer:
+        case CommandKind::start_redrive:
+        case CommandKind::cancel_redrive: read_transfer(from, to); break;
         case CommandKind::seal_queue: to.operation = queue::SealQueue{}; break;
         case CommandKind::drop_copy: to.operation = queue::DropCopy{}; break;
         case CommandKind::purge: to.operation = queue::Purge{}; break;

@@ -4,6 +4,7 @@
 #include "system/wire/command_codec.h"
 #include "system/wire/command_layout.h"
 #include "system/wire/records_internal.h"
+#include "system/wire/transfer_commands.h"
 
 namespace quern::wire {
 
@@ -19,16 +20,38 @@ struct Columns {
     size_t visibility_changes = 0;
     size_t adoptions = 0;
     size_t content_bytes = 0;
+    size_t transfers = 0;
+    bool labels = false;
+    bool attempts = false;
 };
+
+// Returns the messages that a command brings; null if it is of another kind.
+const std::vector<queue::SendEntry>* entries_of(const Command& command) {
+    if (const auto* send = std::get_if<queue::Send>(&command.operation)) return &send->entries;
+    const auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation);
+    return admit == nullptr ? nullptr : &admit->entries;
+}
+
+template <typename F>
+void for_each_entry(std::span<const Command> commands, F visit) {
+    for (const Command& command : commands) {
+        if (const auto* entries = entries_of(command)) std::ranges::for_each(*entries, visit);
+    }
+}
 
 Columns measure(std::span<const Command> commands) {
     Columns columns;
+    for_each_entry(commands, [&columns](const queue::SendEntry& entry) {
+        ++columns.sends;
+        columns.content_bytes += entry.content.size();
+        columns.labels = columns.labels || entry.label_bytes != 0 || entry.group != 0 || entry.deduplication;
+    });
     for (const Command& command : commands) {
-        if (const auto* send = std::get_if<queue::Send>(&command.operation)) {
-            columns.sends += send->entries.size();
-            for (const auto& entry : send->entries) columns.content_bytes += entry.content.size();
-        } else if (std::holds_alternative<queue::Receive>(command.operation)) {
+        if (is_transfer(command)) {
+            ++columns.transfers;
+        } else if (const auto* receive = std::get_if<queue::Receive>(&command.operation)) {
             ++columns.receives;
+            columns.attempts = columns.attempts || receive->attempt;
         } else if (const auto* deletion = std::get_if<queue::Delete>(&command.operation)) {
             columns.deletes += deletion->receipts.size();
         } else if (const auto* change = std::get_if<queue::ChangeVisibility>(&command.operation)) {
@@ -61,6 +84,13 @@ KindAndCount kind_of(const Command& command) {
         KindAndCount operator()(const queue::SealQueue&) { return {CommandKind::seal_queue, 0}; }
         KindAndCount operator()(const queue::AdoptQueue&) { return {CommandKind::adopt_queue, 1}; }
         KindAndCount operator()(const queue::DropCopy&) { return {CommandKind::drop_copy, 0}; }
+        KindAndCount operator()(const queue::BeginTransfer&) { return {CommandKind::begin_transfer, 0}; }
+        KindAndCount operator()(const queue::AdmitTransfer& o) {
+            return {CommandKind::admit_transfer, o.entries.size()};
+        }
+        KindAndCount operator()(const queue::EndTransfer&) { return {CommandKind::end_transfer, 0}; }
+        KindAndCount operator()(const queue::StartRedrive&) { return {CommandKind::start_redrive, 0}; }
+        KindAndCount operator()(const queue::CancelRedrive&) { return {CommandKind::cancel_redrive, 0}; }
     };
     return std::visit(Visitor{}, command.operation);
 }
@@ -104,12 +134,27 @@ void for_each(const std::vector<Command>& commands, F visit) {
 
 Column<fb::CommandSendEntry> make_sends(FlatBufferBuilder& builder, const std::vector<Command>& commands, size_t size) {
     return make_column<fb::CommandSendEntry>(builder, size, [&](fb::CommandSendEntry*& next) {
-        for_each<queue::Send>(commands, [&](const queue::Send& send) {
-            for (const queue::SendEntry& entry : send.entries) {
-                QUERN_ASSERT(entry.body_bytes <= entry.content.size());
-                *next++ =
-                    fb::CommandSendEntry(entry.delay_ms, static_cast<uint32_t>(entry.content.size()), entry.body_bytes);
-            }
+        for_each_entry(commands, [&](const queue::SendEntry& entry) {
+            QUERN_ASSERT(entry.body_bytes <= entry.content.size());
+            *next++ =
+                fb::CommandSendEntry(entry.delay_ms, static_cast<uint32_t>(entry.content.size()), entry.body_bytes);
+        });
+    });
+}
+
+Column<fb::CommandLabel> make_labels(FlatBufferBuilder& builder, const std::vector<Command>& commands, size_t size) {
+    return make_column<fb::CommandLabel>(builder, size, [&](fb::CommandLabel*& next) {
+        for_each_entry(commands, [&](const queue::SendEntry& entry) {
+            *next++ =
+                fb::CommandLabel({entry.deduplication.high, entry.deduplication.low}, entry.group, entry.label_bytes);
+        });
+    });
+}
+
+Column<fb::CommandHash> make_attempts(FlatBufferBuilder& builder, const std::vector<Command>& commands, size_t size) {
+    return make_column<fb::CommandHash>(builder, size, [&](fb::CommandHash*& next) {
+        for_each<queue::Receive>(commands, [&](const queue::Receive& receive) {
+            *next++ = fb::CommandHash(receive.attempt.high, receive.attempt.low);
         });
     });
 }
@@ -185,8 +230,12 @@ Buffer encode_batch_head(ClusterTime time, const std::vector<Command>& commands,
     const auto owners_column = make_numbers(builder, owners);
     const auto homes_column = make_numbers(builder, homes);
     const auto adoptions = make_adoptions(builder, commands, size.adoptions);
-    const auto root = fb::CreateCommandBatch(builder, time.ms, heads, sends, receives, deletes, changes,
-                                             attributes_column, as_of_column, owners_column, homes_column, adoptions);
+    const auto labels = make_labels(builder, commands, size.labels ? size.sends : 0);
+    const auto attempts = make_attempts(builder, commands, size.attempts ? size.receives : 0);
+    const auto transfers = size.transfers == 0 ? TransferColumn() : make_transfer_column(builder, commands);
+    const auto root =
+        fb::CreateCommandBatch(builder, time.ms, heads, sends, receives, deletes, changes, attributes_column,
+                               as_of_column, owners_column, homes_column, adoptions, labels, attempts, transfers);
     return finish(builder, root, command_batch_identifier);
 }
 
@@ -208,9 +257,7 @@ Buffer encode_commands(ClusterTime time, const std::vector<Command>& commands) {
     const auto append = [&next](ByteSpan content) { next = std::copy(content.begin(), content.end(), next); };
     for (const Command& command : commands) {
         if (const auto* adoption = std::get_if<queue::AdoptQueue>(&command.operation)) append(adoption->image);
-        const auto* send = std::get_if<queue::Send>(&command.operation);
-        if (send == nullptr) continue;
-        for (const queue::SendEntry& entry : send->entries) append(entry.content);
+        for_each_entry({&command, 1}, [&append](const queue::SendEntry& entry) { append(entry.content); });
     }
     std::memset(next, 0, payload.size() - used);
     return std::move(payload).freeze();
@@ -218,12 +265,16 @@ Buffer encode_commands(ClusterTime time, const std::vector<Command>& commands) {
 
 size_t encoded_bytes_estimate(const Command& command) {
     constexpr size_t attributes_bytes = 160;  // a table with its share of the column
+    constexpr size_t transfer_bytes = 256;    // likewise, with a queue's name
     const Columns size = measure({&command, 1});
+    const size_t seldom = (size.labels ? size.sends * sizeof(fb::CommandLabel) : 0) +
+                          (size.attempts ? sizeof(fb::CommandHash) : 0) +
+                          size.transfers * (transfer_bytes + size.sends * sizeof(uint64_t));
     const bool ensure = std::holds_alternative<queue::EnsureQueue>(command.operation);
     return sizeof(fb::Command) + size.content_bytes + size.sends * sizeof(fb::CommandSendEntry) +
            size.receives * sizeof(fb::CommandReceive) + size.deletes * sizeof(fb::CommandReceipt) +
            size.visibility_changes * sizeof(fb::CommandVisibility) + size.adoptions * sizeof(fb::CommandAdoption) +
-           (ensure ? attributes_bytes : 0);
+           (ensure ? attributes_bytes : 0) + seldom;
 }
 
 }  // namespace quern::wire

@@ -34,8 +34,9 @@ struct CommandMaker {
         const auto name = make_text(builder, o.name.name);
         const auto attributes = make_attributes(builder, o.attributes);
         const auto tags = make_pairs(builder, o.tags);
+        const auto policies = make_policies(builder, o.policies);
         return {Kind::CreateQueueCommand,
-                fb::CreateCreateQueueCommand(builder, account, name, attributes, tags).Union()};
+                fb::CreateCreateQueueCommand(builder, account, name, attributes, tags, policies).Union()};
     }
     EncodedCommand operator()(const metadata::DeleteQueue& o) const {
         const auto account = make_text(builder, o.name.account);
@@ -49,8 +50,11 @@ struct CommandMaker {
         const auto account = make_text(builder, o.name.account);
         const auto name = make_text(builder, o.name.name);
         const auto attributes = make_attributes(builder, o.attributes);
+        const auto policies = make_policies(builder, o.policies);
         return {Kind::SetQueueAttributesCommand,
-                fb::CreateSetQueueAttributesCommand(builder, account, name, attributes, o.mask, o.queue.value).Union()};
+                fb::CreateSetQueueAttributesCommand(builder, account, name, attributes, o.mask, o.queue.value, policies,
+                                                    o.expected.value)
+                    .Union()};
     }
     EncodedCommand operator()(const metadata::TagQueue& o) const {
         const auto account = make_text(builder, o.name.account);
@@ -222,13 +226,15 @@ metadata::EndPart read(Reader&, const fb::EndPartCommand& from) {
     return {QueueId(from.part()), CatalogueVersion(from.version())};
 }
 metadata::CreateQueue read(Reader& reader, const fb::CreateQueueCommand& from) {
-    return {read_name(reader, from), read_attributes(reader, from.attributes()), reader.pairs(from.tags())};
+    return {read_name(reader, from), read_attributes(reader, from.attributes()), reader.pairs(from.tags()),
+            read_policies(reader, from.policies())};
 }
 metadata::DeleteQueue read(Reader& reader, const fb::DeleteQueueCommand& from) {
     return {read_name(reader, from), QueueId(from.queue())};
 }
 metadata::SetQueueAttributes read(Reader& reader, const fb::SetQueueAttributesCommand& from) {
-    return {read_name(reader, from), read_attributes(reader, from.attributes()), from.mask(), QueueId(from.queue())};
+    return {read_name(reader, from), read_attributes(reader, from.attributes()), from.mask(),
+            QueueId(from.queue()),   read_policies(reader, from.policies()),     CatalogueVersion(from.expected())};
 }
 metadata::TagQueue read(Reader& reader, const fb::TagQueueCommand& from) {
     return {read_name(reader, from), reader.pairs(from.set()), reader.texts(from.remove()), QueueId(from.queue())};

@@ -90,7 +90,7 @@ Encoded encode(const Forward& message) {
                                         header.authorised_at.value, header.principal.value, header.deadline_ms,
                                         header.request_head_bytes, static_cast<uint8_t>(header.kind), attributes,
                                         static_cast<uint8_t>(header.answer), header.owner.value, header.first_attempt,
-                                        header.home.value, header.contents_from.value);
+                                        header.home.value, header.contents_from.value, header.level, header.courier);
     return {finish(builder, root, forward_identifier), BufferChain(message.request)};
 }
 
@@ -110,10 +110,12 @@ Result<Forward> decode_forward(const Frame& frame) {
     reader.require(header.deadline_ms >= 0, "the deadline is negative");
     header.request_head_bytes = from.request_head_bytes();
     header.kind =
-        reader.in_range(from.kind(), ForwardHeader::Kind::drop_copy, "what is forwarded is of an unknown kind");
+        reader.in_range(from.kind(), ForwardHeader::Kind::transfer, "what is forwarded is of an unknown kind");
     header.first_attempt = from.first_attempt();
     header.home = CatalogueVersion(from.home());
     header.contents_from = MessageSeq(from.contents_from());
+    header.level = from.level();
+    header.courier = from.courier();
     header.answer =
         reader.in_range(from.answer(), ForwardHeader::Answer::received_messages, "the answer is of an unknown kind");
     if (header.kind == ForwardHeader::Kind::ensure_queue) {
@@ -122,8 +124,9 @@ Result<Forward> decode_forward(const Frame& frame) {
     }
     forward.request = frame.attachments();
     reader.require(header.request_head_bytes <= forward.request.size(), "the head is cut off");
-    const bool attaches =
-        header.kind == ForwardHeader::Kind::client_request || header.kind == ForwardHeader::Kind::adopt_queue;
+    const bool attaches = header.kind == ForwardHeader::Kind::client_request ||
+                          header.kind == ForwardHeader::Kind::adopt_queue ||
+                          header.kind == ForwardHeader::Kind::transfer;
     reader.require(forward.request.empty() != attaches, "a request is missing or not expected");
     if (!reader.ok()) return reader.failure();
     return forward;

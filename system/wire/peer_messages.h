@@ -66,7 +66,17 @@ struct ForwardHeader {
     uint32_t request_head_bytes = 0;
     // Commands that a balancer adds of itself; then there is no client request. queue/command.h says what their
     // `record_version` means; `authorised_at` is their `as_of`. seal_queue is answered with an image or a pre-copy.
-    enum class Kind : uint8_t { client_request = 0, ensure_queue, drop_queue, seal_queue, adopt_queue, drop_copy };
+    // `transfer` is a courier's. It brings a batch of one command (command_codec.h): a step of a transfer, or a Tick if
+    // the courier only asks for its work.
+    enum class Kind : uint8_t {
+        client_request = 0,
+        ensure_queue,
+        drop_queue,
+        seal_queue,
+        adopt_queue,
+        drop_copy,
+        transfer
+    };
     Kind kind = Kind::client_request;
     QueueAttributes attributes;  // ensure_queue
     UserId owner{};              // likewise
@@ -79,10 +89,12 @@ struct ForwardHeader {
     // seal_queue: the image leaves out the contents of earlier messages. With 1, and not with 0, the group may leave
     // the queue open and answer with a pre-copy.
     MessageSeq contents_from{};
+    uint32_t level = 0;    // the cluster's, if the request needs a certain one; an older balancer does not say it
+    uint64_t courier = 0;  // transfer: tells the couriers of a queue apart
 };
 struct Forward {
     ForwardHeader header;
-    Buffer request;  // the client request's body, or the image for adopt_queue; else empty
+    Buffer request;  // the client request's body, the image for adopt_queue, or the command for transfer; else empty
 };
 Encoded encode(const Forward& message);
 Result<Forward> decode_forward(const Frame& frame);
@@ -97,6 +109,7 @@ struct FindQueueById {
 };
 struct FindUser {
     std::string key_id;
+    UserId id{};  // if it is given, the key does not count
 };
 // What a balancer says of itself with each watch.
 struct Announcement {
@@ -111,13 +124,15 @@ struct Announcement {
 struct Watch {
     CatalogueVersion since;
     std::optional<Announcement> balancer{};
+    bool has_couriers = false;  // it is a balancer, though it does not announce itself
 };
 struct ListQueues {
     std::string account;
     std::string prefix;
     std::string after;
     uint32_t count_max = 1000;
-    UserId user;  // whose turn it takes; 0: the cluster asks for itself
+    UserId user;                      // whose turn it takes; 0: the cluster asks for itself
+    std::string dead_letter_queue{};  // see ListQueuesRequest
 };
 struct ListUsers {
     std::string after;
@@ -142,8 +157,12 @@ struct TransferLeader {  // asked of the group's leader
 struct Meet {
     std::vector<metadata::NodeRecord> nodes;
 };
+// A leader names queues that have no courier. The leader of group 0 passes them on to balancers (WatchAnswer).
+struct CallCouriers {
+    std::vector<QueueId> queues;
+};
 using Query = std::variant<FindQueue, FindQueueById, FindUser, Watch, ListQueues, ListUsers, ListDeleting, GroupStatus,
-                           Change, TransferLeader, Meet>;
+                           Change, TransferLeader, Meet, CallCouriers>;
 
 struct QueueAnswer {
     std::optional<metadata::QueueRecord> record;
@@ -162,7 +181,8 @@ struct WatchAnswer {
     ClusterTime names_freed_until = ClusterTime::never();  // the names in `changes` had lost theirs by then
     // For a balancer that has announced itself: the addresses of some others.
     std::vector<std::string> balancers{};
-    bool balancers_complete = false;  // false: the leader is new, and may not have heard of all
+    bool balancers_complete = false;      // false: the leader is new, and may not have heard of all
+    std::vector<QueueId> need_courier{};  // only this balancer is told of them
 };
 struct QueueListAnswer {
     std::vector<metadata::QueueRecord> records;

@@ -25,7 +25,7 @@ struct QueryMaker {
     }
     EncodedQuery operator()(const FindUser& q) const {
         const auto key_id = make_text(builder, q.key_id);
-        return {fb::Query::FindUser, fb::CreateFindUser(builder, key_id).Union()};
+        return {fb::Query::FindUser, fb::CreateFindUser(builder, key_id, q.id.value).Union()};
     }
     EncodedQuery operator()(const Watch& q) const {
         Offset<fb::Announcement> balancer;
@@ -33,14 +33,19 @@ struct QueryMaker {
             const auto address = make_text(builder, own->address);
             balancer = fb::CreateAnnouncement(builder, own->node.value, address, own->busy, own->stores, own->leaving);
         }
-        return {fb::Query::Watch, fb::CreateWatch(builder, q.since.value, balancer).Union()};
+        return {fb::Query::Watch, fb::CreateWatch(builder, q.since.value, balancer, q.has_couriers).Union()};
     }
     EncodedQuery operator()(const ListQueues& q) const {
         const auto account = make_text(builder, q.account);
         const auto prefix = make_text(builder, q.prefix);
         const auto after = make_text(builder, q.after);
+        const auto target = make_text_if_any(builder, q.dead_letter_queue);
         return {fb::Query::ListQueues,
-                fb::CreateListQueues(builder, account, prefix, after, q.count_max, q.user.value).Union()};
+                fb::CreateListQueues(builder, account, prefix, after, q.count_max, q.user.value, target).Union()};
+    }
+    EncodedQuery operator()(const CallCouriers& q) const {
+        const auto queues = make_ids(builder, q.queues);
+        return {fb::Query::CallCouriers, fb::CreateCallCouriers(builder, queues).Union()};
     }
     EncodedQuery operator()(const ListUsers& q) const {
         const auto after = make_text(builder, q.after);
@@ -66,12 +71,14 @@ struct QueryMaker {
 };
 
 ListQueues read(Reader& reader, const fb::ListQueues& from) {
-    return {reader.text(from.account()), reader.text(from.prefix()), reader.text(from.after()), from.count_max(),
-            UserId(from.user())};
+    return {reader.text(from.account()), reader.text(from.prefix()),
+            reader.text(from.after()),   from.count_max(),
+            UserId(from.user()),         reader.text(from.dead_letter_queue())};
 }
 
 Watch read(Reader& reader, const fb::Watch& from) {
     Watch watch{CatalogueVersion(from.since())};
+    watch.has_couriers = from.has_couriers();
     if (const fb::Announcement* own = from.balancer()) {
         watch.balancer =
             Announcement{NodeId(own->node()), reader.text(own->address()), own->busy(), own->stores(), own->leaving()};
@@ -86,7 +93,8 @@ Query read_query(Reader& reader, const fb::QueryFrame& from) {
             return FindQueue{{reader.text(find.account()), reader.text(find.name())}};
         }
         case fb::Query::FindQueueById: return FindQueueById{QueueId(from.query_as_FindQueueById()->id())};
-        case fb::Query::FindUser: return FindUser{reader.text(from.query_as_FindUser()->key_id())};
+        case fb::Query::FindUser:
+            return FindUser{reader.text(from.query_as_FindUser()->key_id()), UserId(from.query_as_FindUser()->id())};
         case fb::Query::Watch: return read(reader, *from.query_as_Watch());
         case fb::Query::ListQueues: return read(reader, *from.query_as_ListQueues());
         case fb::Query::ListUsers: {
@@ -102,6 +110,7 @@ Query read_query(Reader& reader, const fb::QueryFrame& from) {
         }
         case fb::Query::Meet:
             return Meet{reader.tables<metadata::NodeRecord>(from.query_as_Meet()->nodes(), read_node)};
+        case fb::Query::CallCouriers: return CallCouriers{reader.ids<QueueId>(from.query_as_CallCouriers()->queues())};
         default: break;
     }
     reader.require(false, "the query is unknown to this version");

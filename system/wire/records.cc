@@ -21,7 +21,9 @@ Offset<fb::QueueAttributes> make_attributes(FlatBufferBuilder& builder, const Qu
     return fb::CreateQueueAttributes(builder, attributes.message_bytes_max, attributes.queue_messages_max,
                                      attributes.queue_bytes_max, static_cast<uint8_t>(attributes.overflow),
                                      attributes.visibility_ms, attributes.delay_ms, attributes.retention_ms,
-                                     attributes.receive_wait_ms, attributes.leased_messages_max, attributes.partitions);
+                                     attributes.receive_wait_ms, attributes.leased_messages_max, attributes.partitions,
+                                     attributes.fifo, attributes.content_deduplication, attributes.group_deduplication,
+                                     attributes.priority_levels, attributes.paused, attributes.receives_max);
 }
 
 QueueAttributes read_attributes(Reader& reader, const fb::QueueAttributes* table) {
@@ -38,7 +40,42 @@ QueueAttributes read_attributes(Reader& reader, const fb::QueueAttributes* table
     attributes.receive_wait_ms = table->receive_wait_ms();
     attributes.leased_messages_max = table->leased_messages_max();
     attributes.partitions = table->partitions();
+    attributes.fifo = table->fifo();
+    attributes.content_deduplication = table->content_deduplication();
+    attributes.group_deduplication = table->group_deduplication();
+    attributes.priority_levels = table->priority_levels();
+    attributes.paused = table->paused();
+    attributes.receives_max = table->receives_max();
     return attributes;
+}
+
+Offset<fb::QueuePolicies> make_policies(FlatBufferBuilder& builder, const Seldom<metadata::QueuePolicies>& policies) {
+    if (!policies) return {};
+    const auto statements =
+        make_tables<fb::Statement>(builder, policies->statements, [](auto& to, const metadata::Statement& one) {
+            const auto principals = make_texts(to, one.principals);
+            return fb::CreateStatement(to, static_cast<uint8_t>(one.effect), one.actions, principals);
+        });
+    const auto dead_letter_queue = make_text(builder, policies->dead_letter_queue);
+    const auto listed = make_texts(builder, policies->listed_sources);
+    const auto document = make_text(builder, policies->document);
+    return fb::CreateQueuePolicies(builder, dead_letter_queue, static_cast<uint8_t>(policies->sources), listed,
+                                   statements, document, policies->throughput_per_group);
+}
+
+Seldom<metadata::QueuePolicies> read_policies(Reader& reader, const fb::QueuePolicies* table) {
+    if (table == nullptr) return {};
+    const auto read_statement = [](Reader& from, const fb::Statement* one) {
+        return metadata::Statement{from.in_range(one->effect(), metadata::Effect::deny, "effect is out of range"),
+                                   one->actions(), from.texts(one->principals())};
+    };
+    return metadata::QueuePolicies{
+        reader.text(table->dead_letter_queue()),
+        reader.in_range(table->sources(), metadata::Sources::listed, "the allowed sources are out of range"),
+        reader.texts(table->listed_sources()),
+        reader.tables<metadata::Statement>(table->statements(), read_statement),
+        reader.text(table->document()),
+        table->throughput_per_group()};
 }
 
 Offset<fb::Grant> make_grant(FlatBufferBuilder& builder, const metadata::Grant& grant) {

@@ -29,6 +29,10 @@ Error read_error(Reader& reader, const fb::Error* error);
 Offset<fb::QueueAttributes> make_attributes(FlatBufferBuilder& builder, const QueueAttributes& attributes);
 QueueAttributes read_attributes(Reader& reader, const fb::QueueAttributes* table);
 
+// Absent if there are none.
+Offset<fb::QueuePolicies> make_policies(FlatBufferBuilder& builder, const Seldom<metadata::QueuePolicies>& policies);
+Seldom<metadata::QueuePolicies> read_policies(Reader& reader, const fb::QueuePolicies* table);
+
 Offset<fb::Grant> make_grant(FlatBufferBuilder& builder, const metadata::Grant& grant);
 metadata::Grant read_grant(Reader& reader, const fb::Grant* table);
 

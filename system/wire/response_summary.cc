@@ -26,6 +26,8 @@ Result<ResponseSummary> summarise_response(const Buffer& head) {
     summary.error = read_error(reader, from.error());
     summary.leader = NodeId(from.leader());
     summary.hands_out = hands_out(from);
+    const fb::ReceiveResponse* received = from.body_as_ReceiveResponse();
+    summary.wants_courier = received != nullptr ? received->dead_letters() : from.body_as_RedriveResponse() != nullptr;
     if (!reader.ok()) return reader.failure();
     return summary;
 }

@@ -8,7 +8,8 @@ namespace quern::wire {
 struct ResponseSummary {
     Error error;  // code ok: the request was applied, or read
     NodeId leader;
-    bool hands_out = false;  // at least one message
+    bool hands_out = false;      // at least one message
+    bool wants_courier = false;  // the request has made dead letters, or has started a redrive
 };
 
 // Verifies and reads `head`; protocol_error if it is no Response.

@@ -76,8 +76,9 @@ Offset<fb::WatchAnswer> make_watch(FlatBufferBuilder& builder, const WatchAnswer
     const auto nodes = make_tables<fb::NodeRecord>(builder, answer.nodes, make_node);
     const auto groups = make_tables<fb::GroupRecord>(builder, answer.groups, make_group);
     const auto balancers = make_addresses(builder, answer.balancers);
+    const auto need_courier = make_ids(builder, answer.need_courier);
     return fb::CreateWatchAnswer(builder, answer.reset, changes, nodes, groups, answer.more, answer.names_kept_since.ms,
-                                 answer.names_freed_until.ms, balancers, answer.balancers_complete);
+                                 answer.names_freed_until.ms, balancers, answer.balancers_complete, need_courier);
 }
 
 WatchAnswer read_watch(Reader& reader, const fb::WatchAnswer& from) {
@@ -91,6 +92,7 @@ WatchAnswer read_watch(Reader& reader, const fb::WatchAnswer& from) {
     answer.groups = reader.tables<metadata::GroupRecord>(from.groups(), read_group);
     answer.balancers = read_addresses(reader, from.balancers());
     answer.balancers_complete = from.balancers_complete();
+    answer.need_courier = reader.ids<QueueId>(from.need_courier());
     return answer;
 }
 

@@ -10,6 +10,7 @@ queue::SendEntry send_entry(Prng& prng, Arena& arena) {
     entry.content = arena.back().span();
     entry.body_bytes = static_cast<uint32_t>(prng.below(entry.content.size() + 1));
     entry.delay_ms = static_cast<int64_t>(prng.below(1000)) - 1;
+    entry.label_bytes = static_cast<uint32_t>(prng.below(entry.content.size() - entry.body_bytes + 1));
     return entry;
 }
 
@@ -23,6 +24,7 @@ ReceivedMessage received(Prng& prng) {
     message.leased_until = {signed_number(prng)};
     message.content = bytes(prng);
     message.body_bytes = static_cast<uint32_t>(prng.below(message.content.size() + 1));
+    message.label_bytes = static_cast<uint32_t>(prng.below(message.content.size() - message.body_bytes + 1));
     return message;
 }
 
@@ -42,7 +44,7 @@ queue::SendResult send_result(Prng& prng) {
 Operation operation(Prng& prng, size_t alternative, Arena& arena) {
     switch (alternative) {
         case 0: return SendRequest{list(prng, [&](Prng& p) { return send_entry(p, arena); })};
-        case 1: return ReceiveRequest{number32(prng), static_cast<int64_t>(prng.below(9)) - 1, 77};
+        case 1: return ReceiveRequest{number32(prng), static_cast<int64_t>(prng.below(9)) - 1, 77, false, text(prng)};
         case 2: return DeleteRequest{list(prng, receipt_bytes)};
         case 3:
             return ChangeVisibilityRequest{list(prng, [](Prng& p) {
@@ -51,10 +53,12 @@ Operation operation(Prng& prng, size_t alternative, Arena& arena) {
         case 4: return PurgeRequest{};
         case 5: return PeekRequest{MessageSeq(prng.next()), number32(prng)};
         case 6: return QueueStatusRequest{};
-        case 7: return CreateQueueRequest{attributes(prng), tags(prng)};
+        case 7: return CreateQueueRequest{attributes(prng), tags(prng), policies(prng)};
         case 8: return DeleteQueueRequest{};
-        case 9: return SetAttributesRequest{attributes(prng), number32(prng)};
-        case 10: return ListQueuesRequest{text(prng), text(prng), number32(prng), text(prng)};
+        case 9:
+            return SetAttributesRequest{attributes(prng), number32(prng), policies(prng),
+                                        CatalogueVersion(prng.next())};
+        case 10: return ListQueuesRequest{text(prng), text(prng), number32(prng), text(prng), text(prng)};
         case 11: return CreateUserRequest{text(prng), text(prng)};
         case 12: return DeleteUserRequest{text(prng)};
         case 13: return ListUsersRequest{text(prng), number32(prng)};
@@ -68,7 +72,10 @@ Operation operation(Prng& prng, size_t alternative, Arena& arena) {
         case 21: return SetNodeStateRequest{set_node_state(prng)};
         case 22: return SetClusterRequest{set_cluster(prng)};
         case 23: return MoveQueueRequest{GroupId(number32(prng)), text(prng)};
-        default: return TagQueueRequest{tags(prng), list(prng, [](Prng& p) { return text(p); })};
+        case 24: return TagQueueRequest{tags(prng), list(prng, [](Prng& p) { return text(p); })};
+        case 25: return ExplainRequest{MessageSeq(prng.next())};
+        case 26: return StartRedriveRequest{{text(prng), number32(prng)}};
+        default: return CancelRedriveRequest{prng.next()};
     }
 }
 
@@ -101,6 +108,36 @@ ClusterStatusResponse cluster_status(Prng& prng) {
     return status;
 }
 
+TransferResponse transfer_response(Prng& prng) {
+    const queue::TransferWork work{prng.next(),
+                                   QueueId(prng.next()),
+                                   ClusterTime{signed_number(prng)},
+                                   prng.chance(1, 2),
+                                   static_cast<queue::TransferWork::DeadLetters>(prng.below(3)),
+                                   code(prng),
+                                   prng.next(),
+                                   ClusterTime{signed_number(prng)},
+                                   prng.chance(1, 2),
+                                   text(prng),
+                                   QueueId(prng.next()),
+                                   UserId(prng.next())};
+    return {work, list(prng, received), {MessageSeq(prng.next()), code(prng)}};
+}
+
+queue::Transfers transfers(Prng& prng) {
+    const auto redrive = [](Prng& p) {
+        return queue::Redrive{p.next(),
+                              static_cast<queue::RedriveState>(p.below(5)),
+                              text(p),
+                              number32(p),
+                              p.next(),
+                              p.next(),
+                              ClusterTime{signed_number(p)},
+                              code(p)};
+    };
+    return {prng.next(), prng.next(), prng.next(), code(prng), list(prng, redrive)};
+}
+
 ResponseBody response_body(Prng& prng, size_t alternative) {
     switch (alternative) {
         case 0: return OkResponse{};
@@ -114,8 +151,13 @@ ResponseBody response_body(Prng& prng, size_t alternative) {
                 return PeekResponse::Message{received(p), static_cast<uint8_t>(p.below(3))};
             })};
         case 7:
-            return QueueStatusResponse{queue_record(prng), counters(prng), ClusterTime{signed_number(prng)},
-                                       NodeId(number32(prng)), ClusterTime{signed_number(prng)}};
+            return QueueStatusResponse{queue_record(prng),
+                                       counters(prng),
+                                       ClusterTime{signed_number(prng)},
+                                       NodeId(number32(prng)),
+                                       ClusterTime{signed_number(prng)},
+                                       {},
+                                       transfers(prng)};
         case 8: return QueueResponse{queue_record(prng)};
         case 9: {
             ListQueuesResponse page{
@@ -134,11 +176,25 @@ ResponseBody response_body(Prng& prng, size_t alternative) {
                                      prng.chance(1, 2)};
         case 12: return cluster_status(prng);
         case 13: return QueueImageResponse{bytes(prng), prng.chance(1, 2), MessageSeq(prng.next())};
+        case 15: return ExplainResponse{list(prng, [](Prng& p) { return queue::Finding{text(p), text(p)}; })};
+        case 16: return RedriveResponse{prng.next(), prng.next()};
+        case 17: return transfer_response(prng);
         default:
             return PartsResponse{{CatalogueVersion(prng.next()), {{QueueId(3)}, {QueueId(9), true}}},
                                  CatalogueVersion(prng.next()),
                                  signed_number(prng)};
     }
+}
+
+queue::AdmitTransfer admission(Prng& prng, Arena& arena) {
+    queue::AdmitTransfer admit{QueueId(prng.next()), prng.next(), ClusterTime{signed_number(prng)}, text(prng)};
+    admit.entries = list(prng, [&](Prng& p) { return send_entry(p, arena); });
+    for (queue::SendEntry& entry : admit.entries) {
+        entry.group = prng.next();
+        entry.deduplication = {prng.next(), prng.next()};
+        admit.numbers.emplace_back(prng.next());
+    }
+    return admit;
 }
 
 queue::Receipt receipt(Prng& prng) {
@@ -178,9 +234,12 @@ std::vector<queue::Command> commands(Prng& prng, size_t count, Arena& arena) {
         command.record_version = CatalogueVersion(prng.next());
         command.principal = UserId(prng.next());
         command.token = token(prng);
-        switch (prng.below(11)) {
+        switch (prng.below(16)) {
             case 0: command.operation = queue::Send{list(prng, [&](Prng& p) { return send_entry(p, arena); })}; break;
-            case 1: command.operation = queue::Receive{number32(prng), signed_number(prng), prng.next()}; break;
+            case 1:
+                command.operation =
+                    queue::Receive{number32(prng), signed_number(prng), prng.next(), {prng.next(), prng.next()}};
+                break;
             case 2: command.operation = queue::Delete{list(prng, receipt)}; break;
             case 3:
                 command.operation = queue::ChangeVisibility{list(prng, [](Prng& p) {
@@ -199,6 +258,16 @@ std::vector<queue::Command> commands(Prng& prng, size_t count, Arena& arena) {
                 command.operation = queue::AdoptQueue{send_entry(prng, arena).content, CatalogueVersion(prng.next())};
                 break;
             case 9: command.operation = queue::DropCopy{}; break;
+            case 10:
+                command.operation = queue::BeginTransfer{QueueId(prng.next()), prng.next(), QueueId(prng.next())};
+                break;
+            case 11: command.operation = admission(prng, arena); break;
+            case 12:
+                command.operation = queue::EndTransfer{prng.next(), MessageSeq(prng.next()), code(prng), prng.next(),
+                                                       prng.chance(1, 2)};
+                break;
+            case 13: command.operation = queue::StartRedrive{text(prng), number32(prng)}; break;
+            case 14: command.operation = queue::CancelRedrive{prng.next()}; break;
             default: command.operation = queue::Tick{}; break;
         }
     }

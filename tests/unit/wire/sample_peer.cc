@@ -122,7 +122,8 @@ Query query(Prng& prng, size_t alternative) {
         case 7: return GroupStatus{};
         case 8: return Change{metadata_command(prng, prng.below(metadata_command_count))};
         case 9: return TransferLeader{GroupId(number32(prng)), NodeId(number32(prng))};
-        default: return Meet{list(prng, node_record)};
+        case 10: return Meet{list(prng, node_record)};
+        default: return CallCouriers{list(prng, [](Prng& p) { return QueueId(p.next()); })};
     }
 }
 

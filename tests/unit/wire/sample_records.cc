@@ -13,7 +13,24 @@ QueueAttributes attributes(Prng& prng) {
     a.retention_ms = signed_number(prng);
     a.receive_wait_ms = signed_number(prng);
     a.leased_messages_max = prng.next();
+    a.fifo = prng.chance(1, 2);
+    for (uint8_t* field : {&a.content_deduplication, &a.group_deduplication, &a.priority_levels, &a.paused}) {
+        *field = static_cast<uint8_t>(prng.next());
+    }
+    a.receives_max = static_cast<uint16_t>(prng.next());
     return a;
+}
+
+metadata::QueuePolicies policies(Prng& prng) {
+    if (prng.chance(1, 2)) return {};
+    const auto names = [](Prng& p) { return list(p, [](Prng& q) { return text(q); }); };
+    const auto statement = [&](Prng& p) {
+        return metadata::Statement{static_cast<metadata::Effect>(p.below(2)), number32(p) & metadata::all_actions,
+                                   names(p)};
+    };
+    return {text(prng),  static_cast<metadata::Sources>(prng.below(4)),
+            names(prng), list(prng, statement),
+            text(prng),  prng.chance(1, 2)};
 }
 
 metadata::Grant grant(Prng& prng) {
@@ -29,6 +46,7 @@ metadata::QueueRecord queue_record(Prng& prng) {
     record.group = GroupId(number32(prng));
     record.attributes = attributes(prng);
     record.tags = tags(prng);
+    record.policies = policies(prng);
     record.version = CatalogueVersion(prng.next());
     record.created = {signed_number(prng)};
     record.modified = {signed_number(prng)};

@@ -65,6 +65,7 @@ inline std::vector<NodeId> nodes(Prng& prng) {
 
 // --- records (sample_records.cc) --------------------------------------------------------------------
 QueueAttributes attributes(Prng& prng);
+metadata::QueuePolicies policies(Prng& prng);
 metadata::Grant grant(Prng& prng);
 metadata::AccessKey key(Prng& prng);
 metadata::QueueRecord queue_record(Prng& prng);

@@ -1,0 +1,73 @@
+#include "system/wire/transfer_commands.h"
+
+namespace quern::wire {
+
+namespace {
+
+struct RowMaker {
+    FlatBufferBuilder& builder;
+
+    Offset<fb::CommandTransfer> operator()(const queue::BeginTransfer& begin) const {
+        return fb::CreateCommandTransfer(builder, begin.target.value, begin.source.value, 0, begin.redrive);
+    }
+    Offset<fb::CommandTransfer> operator()(const queue::AdmitTransfer& admit) const {
+        const auto name = make_text(builder, admit.source_name);
+        const auto numbers = make_ids(builder, admit.numbers);
+        fb::CommandTransferBuilder row(builder);
+        row.add_source(admit.source.value);
+        row.add_batch(admit.batch);
+        row.add_begun_ms(admit.begun.ms);
+        row.add_name(name);
+        row.add_numbers(numbers);
+        return row.Finish();
+    }
+    Offset<fb::CommandTransfer> operator()(const queue::EndTransfer& end) const {
+        fb::CommandTransferBuilder row(builder);
+        row.add_batch(end.batch);
+        row.add_through(end.through.value);
+        row.add_redrive(end.redrive);
+        row.add_obstacle(static_cast<uint16_t>(end.obstacle));
+        row.add_fails(end.fails);
+        return row.Finish();
+    }
+    Offset<fb::CommandTransfer> operator()(const queue::StartRedrive& start) const {
+        const auto name = make_text(builder, start.destination);
+        fb::CommandTransferBuilder row(builder);
+        row.add_name(name);
+        row.add_per_second(start.per_second);
+        return row.Finish();
+    }
+    Offset<fb::CommandTransfer> operator()(const queue::CancelRedrive& cancel) const {
+        return fb::CreateCommandTransfer(builder, 0, 0, 0, cancel.id);
+    }
+    Offset<fb::CommandTransfer> operator()(const auto&) const { QUERN_UNREACHABLE(); }
+};
+
+}  // namespace
+
+TransferColumn make_transfer_column(FlatBufferBuilder& builder, const std::vector<queue::Command>& commands) {
+    std::vector<Offset<fb::CommandTransfer>> rows;
+    for (const queue::Command& command : commands) {
+        if (is_transfer(command)) rows.push_back(std::visit(RowMaker{builder}, command.operation));
+    }
+    return builder.CreateVector(rows);
+}
+
+void read_transfer_row(Reader& reader, fb::CommandKind kind, const fb::CommandTransfer& row, queue::Command& command) {
+    auto& operation = command.operation;
+    if (kind == fb::CommandKind::begin_transfer) {
+        operation = queue::BeginTransfer{QueueId(row.target()), row.redrive(), QueueId(row.source())};
+    } else if (kind == fb::CommandKind::admit_transfer) {
+        operation = queue::AdmitTransfer{QueueId(row.source()), row.batch(), ClusterTime{row.begun_ms()},
+                                         reader.text(row.name()), reader.ids<MessageSeq>(row.numbers())};
+    } else if (kind == fb::CommandKind::end_transfer) {
+        operation = queue::EndTransfer{row.batch(), MessageSeq(row.through()), error_code_from(row.obstacle()),
+                                       row.redrive(), row.fails()};
+    } else if (kind == fb::CommandKind::start_redrive) {
+        operation = queue::StartRedrive{reader.text(row.name()), row.per_second()};
+    } else {
+        operation = queue::CancelRedrive{row.redrive()};
+    }
+}
+
+}  // namespace quern::wire
