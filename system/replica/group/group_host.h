@@ -36,6 +36,8 @@ public:
     // Checks that the links to peers still work, since this replica wants to be elected: a half-open link would swallow
     // its votes.
     virtual void probe_links() = 0;
+    // Notes that a queue of a group that this node leads has come to need a courier.
+    virtual void call_couriers() = 0;
     virtual NodeId self() const = 0;
     // True if the node's disk has reached its hard mark. This node's knowledge may be a few seconds old.
     virtual bool disk_full(NodeId node) const = 0;

@@ -100,6 +100,7 @@ private:
     storage::NodeStorage& storage() override { return *storage_; }
     Outbox& outbox() override { return links_.outbox(); }
     void mark_dirty(GroupReplica& group) override { turn_.mark_dirty(group); }
+    void call_couriers() override { requests_.couriers().call_soon(); }
     void send_snapshot(GroupReplica& group, NodeId peer) override { snapshots_.send(group, peer); }
     std::vector<NodeId> peer_nodes() const override { return links_.nodes(); }
     void ask_peer(NodeId peer, const wire::RepairRequest& request,

@@ -43,8 +43,8 @@ std::vector<metadata::QueueLoad> LoadMeter::busiest(const metadata::GroupLoad& g
     std::vector<metadata::QueueLoad> queues;
     for (const QueueMeter::Share& share : data.queue_meter().busiest(metadata::GroupLoad::busiest_max)) {
         if (!data.state().has_queue(share.queue)) continue;
-        const queue::Counters held = data.state().counters(share.queue);
-        const bool fits = held.live() <= limits::moved_messages_max && held.live_bytes <= limits::moved_bytes_max;
+        const queue::Usage held = data.state().usage(share.queue);
+        const bool fits = held.messages <= limits::moved_messages_max && held.bytes <= limits::moved_bytes_max;
         queues.push_back({share.queue, group.work * share.per_mille / 1000, fits});
     }
     return queues;

@@ -43,6 +43,7 @@ public:
     PlannerSeat& seat() { return seat_; }
     const LoadMeter& meter() const { return meter_; }
     NodeId catalogue_leader() const { return calls_.leader(); }
+    CatalogueCalls& calls() { return calls_; }
     // Adds what the planner and the groups that this node leads are doing.
     void describe(wire::GroupStatusAnswer& status) const;
 

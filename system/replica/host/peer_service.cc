@@ -64,10 +64,18 @@ void PeerService::repair(const wire::RepairRequest& request, RepairServer::Answe
 }
 
 void PeerService::query(wire::Query query, QueryDone done) {
-    if (const auto* watch = std::get_if<wire::Watch>(&query); watch != nullptr && watch->balancer) {
-        done = guard_.wrap([this, balancer = *watch->balancer, run = std::move(done)](wire::QueryReply read) mutable {
+    const auto* watch = std::get_if<wire::Watch>(&query);
+    if (watch != nullptr && (watch->balancer || watch->has_couriers)) {
+        done = guard_.wrap([this, balancer = watch->balancer, run = std::move(done)](wire::QueryReply read) mutable {
             auto* answer = std::get_if<wire::WatchAnswer>(&read.answer);
-            if (answer != nullptr) membership_.seat().take_announcement(balancer, *answer);
+            if (answer != nullptr && balancer) membership_.seat().take_announcement(*balancer, *answer);
+            if (answer != nullptr && !(balancer && balancer->leaving)) couriers_.hand_out(*answer);
+            run(std::move(read));
+        });
+    }
+    if (const auto* called = std::get_if<wire::CallCouriers>(&query)) {
+        done = guard_.wrap([this, call = *called, run = std::move(done)](wire::QueryReply read) mutable {
+            if (read.error.code == ErrorCode::ok) couriers_.take(call);
             run(std::move(read));
         });
     }

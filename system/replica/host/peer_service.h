@@ -6,6 +6,7 @@
 
 #include "system/base/open_work.h"
 #include "system/base/tuning.h"
+#include "system/replica/host/courier_calls.h"
 #include "system/replica/host/membership.h"
 #include "system/replica/host/peer_requests.h"
 #include "system/replica/host/request_routes.h"
@@ -28,7 +29,8 @@ public:
           snapshots_(snapshots),
           membership_(membership),
           repairs_(snapshots, host.env().tuning.loaded_bytes_max),
-          routes_(host.env(), links) {}
+          routes_(host.env(), links),
+          couriers_(host.env(), options.self, groups, membership.calls()) {}
 
     uint64_t forward(const wire::Forward& request, Responder done) override;
     uint64_t relay(wire::Relay relay, Callback<void(Result<wire::Frame>)> done) override;
@@ -40,6 +42,7 @@ public:
     void snapshot_chunk(wire::SnapshotChunk chunk, SnapshotExchange::Answer done) override;
     void repair(const wire::RepairRequest& request, RepairServer::Answer done) override;
 
+    CourierCalls& couriers() { return couriers_; }
     void list_work(OpenWork& work) const { routes_.list_work(work); }
 
 private:
@@ -58,6 +61,7 @@ private:
     Membership& membership_;
     RepairServer repairs_;
     RequestRoutes routes_;
+    CourierCalls couriers_;
     LifeGuard guard_;
 };
 

@@ -21,6 +21,7 @@ public:
 
     // Returns the cluster's time at present. That of the last entry may be much older.
     ClusterTime time() const;
+    ClusterClock& clock() const { return clock_; }
     // Returns a response that lacks only its body: it says where the group's log and time stand now.
     wire::Response at_now(QueueId queue) const;
     void give(uint64_t id, wire::Response response);

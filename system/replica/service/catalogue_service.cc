@@ -289,14 +289,18 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
     } else if (auto* find_id = std::get_if<wire::FindQueueById>(&query)) {
         reply.answer = wire::QueueAnswer{copy(catalogue_.find_queue(find_id->id))};
     } else if (auto* user = std::get_if<wire::FindUser>(&query)) {
-        reply.answer = wire::UserAnswer{copy(catalogue_.find_user_by_key(user->key_id))};
+        reply.answer = wire::UserAnswer{
+            copy(user->id ? catalogue_.find_user(user->id) : catalogue_.find_user_by_key(user->key_id))};
     } else if (auto* watch = std::get_if<wire::Watch>(&query)) {
         answer_watch(catalogue_, tuning, *watch, reply);
     } else if (auto* list = std::get_if<wire::ListQueues>(&query)) {
         wire::QueueListAnswer answer;
         const size_t count = std::min<size_t>(std::max<uint32_t>(list->count_max, 1), tuning.queues_per_answer_max);
         for (const metadata::QueueRecord* record :
-             catalogue_.list_queues(list->account, list->prefix, list->after, count + 1)) {
+             list->dead_letter_queue.empty()
+                 ? catalogue_.list_queues(list->account, list->prefix, list->after, count + 1)
+                 : catalogue_.list_sources({list->account, list->dead_letter_queue}, list->prefix, list->after,
+                                           count + 1)) {
             // Only names and owners are sent: tags may be long, and balancers share their link with all their clients.
             metadata::QueueRecord& named = answer.records.emplace_back();
             named.id = record->id;
@@ -318,7 +322,7 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
         reply.answer = std::move(answer);
     } else if (auto* deletions = std::get_if<wire::ListDeleting>(&query)) {
         reply.answer = unfinished_queues(catalogue_, deletions->after, tuning.queues_per_answer_max);
-    } else {
+    } else if (!std::holds_alternative<wire::CallCouriers>(query)) {  // for that it is enough that this node leads
         reply.error = Error(ErrorCode::unsupported_operation);
     }
 }

@@ -11,9 +11,11 @@
 
 namespace quern::replica {
 
+// Returns a message as an answer has it, without a receipt.
+wire::ReceivedMessage message_of(const queue::Delivery& delivery, Buffer content);
 // Returns the answer to a receive, with a sealed receipt for each message. `found` has the contents of `deliveries`, in
 // their order. A message is left out if its content is damaged here and on all other nodes that answer; its lease ends,
-// and it may be served later.
+// and it may be served later. In a FIFO queue the rest of its group is left out with it.
 wire::ReceiveResponse received_messages(const queue::GroupState& state, QueueId queue, const ClusterKeys& keys,
                                         Log& log, const std::vector<queue::Delivery>& deliveries,
                                         std::vector<Result<Buffer>>& found);

@@ -90,13 +90,14 @@ const char* LongPolls::violated() const {
 // --- one poll
 
 bool LongPolls::repeats(const Poll& poll) const {
-    return state().remembers(poll.command.principal, poll.command.token);
+    return state().remembers(poll.command.principal, poll.command.token) ||
+           state().remembers(poll.command.queue, poll.receive().attempt);
 }
 
 // True if more messages are ready than commands under way ask for.
 bool LongPolls::unasked(QueueId queue) const {
     if (!state().has_ready(queue)) return false;
-    return asked_.of(queue) < state().counters(queue).ready;
+    return asked_.of(queue) < state().ready_count(queue);
 }
 
 Error LongPolls::gone(const Poll& poll) const {
@@ -140,7 +141,10 @@ void LongPolls::propose(PollPtr poll, bool reserved) {
     }
     if (poll->question) return answer_question(std::move(poll));
     if (PLANTED(receive_before_commit)) host_.deliver(std::make_unique<Poll>(*poll), foreseen(state(), *poll));
-    asked_.proposed(poll->command.queue, poll->receive().messages_max);
+    // A receive may well be filled by one message group, so each open group is worth one.
+    const queue::Attributes* attributes = state().attributes(poll->command.queue);
+    poll->spoken_for = attributes != nullptr && attributes->fifo ? 1 : poll->receive().messages_max;
+    asked_.proposed(poll->command.queue, poll->spoken_for);
     poll->reserved = reserved;
     if (reserved) ++woken_;
     QUERN_ASSERT(woken_ <= env_.tuning.woken_polls_max);
@@ -163,7 +167,7 @@ void LongPolls::answer_question(PollPtr poll) {
 
 void LongPolls::applied(PollPtr poll, Result<queue::Reply> reply) {
     const QueueId queue = poll->command.queue;
-    asked_.applied(queue, poll->receive().messages_max);
+    asked_.applied(queue, poll->spoken_for);
     QUERN_ASSERT(!poll->reserved || woken_ > 0);
     if (poll->reserved && woken_-- == env_.tuning.woken_polls_max) schedule();
     if (!reply) {
@@ -213,6 +217,10 @@ void LongPolls::finish(PollPtr poll, queue::Reply reply) {
         if (!state().has_queue(queue)) return host_.respond_refusal(request, queue, gone(*poll));
         poll->command.token = {};
         if (state().has_ready(queue)) return propose(std::move(poll), false);
+    }
+    poll->passed = poll->passed || !received.passed.empty();
+    if (received.cut_short && received.deliveries.empty() && !PLANTED(passing_receive_gives_up)) {
+        return propose(std::move(poll), false);
     }
     // Applying an empty receive shows that nothing was ready at that index.
     if (!received.deliveries.empty() || poll->deadline <= now()) {

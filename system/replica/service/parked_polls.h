@@ -28,6 +28,8 @@ struct Poll {
     bool reserved = false;           // its command has a place of its own among those that wait for an entry
     bool question = false;           // it takes nothing, and only wants to hear when messages are ready
     uint64_t ready = 0;              // the answer to a question
+    uint32_t spoken_for = 0;         // what its command counts for while it is under way
+    bool passed = false;             // its command has passed over messages
 
     const queue::Receive& receive() const { return std::get<queue::Receive>(command.operation); }
 };

@@ -12,10 +12,13 @@ namespace {
 
 size_t messages_of(const queue::Command& command) {
     if (auto* send = std::get_if<queue::Send>(&command.operation)) return send->entries.size();
+    if (auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation)) return admit->entries.size();
     if (auto* receive = std::get_if<queue::Receive>(&command.operation)) return receive->messages_max;
     if (auto* removal = std::get_if<queue::Delete>(&command.operation)) return removal->receipts.size();
     if (auto* change = std::get_if<queue::ChangeVisibility>(&command.operation)) return change->changes.size();
-    return 1;
+    const bool of_batch = std::holds_alternative<queue::BeginTransfer>(command.operation) ||
+                          std::holds_alternative<queue::EndTransfer>(command.operation);
+    return of_batch ? limits::batch_entries_max : 1;
 }
 
 }  // namespace

@@ -8,7 +8,7 @@ namespace quern::replica {
 void QueueService::deliver(PollPtr poll, std::vector<queue::Delivery> deliveries) {
     const QueueId queue = poll->command.queue;
     // Leases or delays may have ended. Without a time nobody knows whether the queue is empty.
-    if (deliveries.empty() && state_.next_due(queue) != ClusterTime::never() && !clock_.time(now())) {
+    if (deliveries.empty() && state_.next_due(queue) != ClusterTime::never() && !answers_.clock().time(now())) {
         return respond_error(poll->request, queue, no_time_yet());
     }
     wire::Response response = answers_.at_now(queue);
@@ -31,6 +31,7 @@ void QueueService::deliver(PollPtr poll, std::vector<queue::Delivery> deliveries
                 return receive_anew(std::move(poll));
             }
             body.ready = poll->ready;
+            body.dead_letters = poll->passed && state_.courier_queues().contains(response.queue);
             response.body = std::move(body);
             answers_.give_now(poll->request, response);
         }));

@@ -105,6 +105,7 @@ void QueueService::handle_catalogue(IncomingRequest call, const wire::Forward& r
             break;
         }
         case Kind::drop_copy: call.base.operation = queue::DropCopy{}; break;
+        case Kind::transfer: return transfers_.handle(call.id, request, call.deadline);
         case Kind::client_request: QUERN_UNREACHABLE();
     }
     submit_call(std::move(call), [](queue::Reply&, wire::Response&) {});

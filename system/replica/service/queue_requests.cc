@@ -4,6 +4,7 @@
 #include "system/base/client_limits.h"
 #include "system/base/planted_bug.h"
 #include "system/base/token_check.h"
+#include "system/metadata/validate.h"
 #include "system/replica/service/queue_service.h"
 
 namespace quern::replica {
@@ -51,6 +52,9 @@ void QueueService::take(IncomingRequest call, const wire::Forward& request, Cata
     if (std::optional<Error> error = check_time(decoded->token)) {
         return respond_error(call.id, call.base.queue, std::move(*error));
     }
+    if (request.header.level < metadata::ordered_level && wire::needs_ordered_level(decoded->operation)) {
+        return respond_error(call.id, call.base.queue, metadata::level_too_low(metadata::ordered_level));
+    }
     call.base.token = decoded->token;
     call.body = request.request;
     // Without a token each attempt counts for itself.
@@ -94,7 +98,7 @@ std::optional<Error> QueueService::check(const wire::ForwardHeader& header, Cata
 // since it would otherwise be proposed later without a check.
 std::optional<Error> QueueService::check_time(const Token& token) {
     if (!check_token(token, state_.time())) return std::nullopt;
-    const std::optional<ClusterTime> time = clock_.time(now());
+    const std::optional<ClusterTime> time = answers_.clock().time(now());
     return time ? check_token(token, *time) : no_time_yet();
 }
 
@@ -117,8 +121,19 @@ void QueueService::handle(IncomingRequest call, wire::Operation& operation) {
             response.body = wire::PurgeResponse{std::get<queue::PurgeReply>(reply.result).purged};
         });
     }
-    if (std::holds_alternative<wire::QueueStatusRequest>(operation)) {
-        return handle_status(std::move(call));
+    const auto* explain = std::get_if<wire::ExplainRequest>(&operation);
+    if (explain != nullptr || std::holds_alternative<wire::QueueStatusRequest>(operation)) {
+        return handle_status(std::move(call), explain);
+    }
+    auto* start = std::get_if<wire::StartRedriveRequest>(&operation);
+    auto* cancel = std::get_if<wire::CancelRedriveRequest>(&operation);
+    if (start != nullptr) call.base.operation = std::move(start->redrive);
+    if (cancel != nullptr) call.base.operation = queue::CancelRedrive{cancel->id};
+    if (start != nullptr || cancel != nullptr) {
+        return submit_call(std::move(call), [](queue::Reply& reply, wire::Response& response) {
+            const auto& redrive = std::get<queue::RedriveReply>(reply.result);
+            response.body = wire::RedriveResponse{redrive.id, redrive.moved};
+        });
     }
     if (auto* peek = std::get_if<wire::PeekRequest>(&operation)) {
         return handle_peek(std::move(call), *peek);
@@ -128,13 +143,14 @@ void QueueService::handle(IncomingRequest call, wire::Operation& operation) {
 }
 
 void QueueService::handle_receive(IncomingRequest call, const wire::ReceiveRequest& request) {
-    const queue::Receive receive{request.messages_max, request.visibility_ms, host_.env().tuning.received_bytes_max};
+    queue::Receive receive{request.messages_max, request.visibility_ms, host_.env().tuning.received_bytes_max};
     // The state machine would see the receive only once a message is ready.
     if (Result<void> valid = queue::check_receive(receive); !valid && !PLANTED(receive_checked_late)) {
         return respond_error(call.id, call.base.queue, std::move(valid.error()));
     }
     const queue::Attributes* attributes = state_.attributes(call.base.queue);
     QUERN_ASSERT(attributes != nullptr);  // check() saw it in this turn
+    if (attributes->fifo) receive.attempt = queue::hash_id(request.attempt);
     const int64_t wait_ms = request.wait_ms >= 0 ? request.wait_ms : attributes->receive_wait_ms;
     QUERN_ASSERT(!PLANTED(wait_asserted) || wait_ms <= poll_wait_ms_max);
     auto poll = std::make_unique<Poll>();
@@ -199,9 +215,14 @@ void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
     if (std::optional<Error> full = space_.refusal(call.base.queue)) {
         return respond_error(call.id, call.base.queue, std::move(*full));
     }
+    if (const queue::Attributes& attributes = *state_.attributes(call.base.queue);
+        attributes.fifo || wire::has_labels(send)) {
+        for (queue::SendEntry& entry : send.entries) queue::hash_label(entry, attributes);
+    }
     call.base.operation = queue::Send{std::move(send.entries)};
     const bool alone = call.first_attempt || PLANTED(repetition_refused_as_full);
-    if (!alone || !refusal(state_, clock_, host_.env(), call.base)) return submit_call(std::move(call), fill_sent);
+    if (!alone || !refusal(state_, answers_.clock(), host_.env(), call.base))
+        return submit_call(std::move(call), fill_sent);
     // The queue is full. Senders who go on must not fill all logs with what is refused, so there is no log entry, if
     // this node still leads and the queue is still full then. A repetition is refused in the log: an earlier attempt
     // may still be applied, and only the log can tell.
@@ -209,7 +230,7 @@ void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
     const QueueId queue = call.base.queue;
     const size_t bytes = call.body.size();
     answers_.when_leading(id, queue, bytes, [this, call = std::move(call)]() mutable {
-        std::optional<queue::SendReply> refused = refusal(state_, clock_, host_.env(), call.base);
+        std::optional<queue::SendReply> refused = refusal(state_, answers_.clock(), host_.env(), call.base);
         if (!refused) return submit_call(std::move(call), fill_sent);
         answers_.give(call.id,
                       answers_.without_entry(call.base.queue, wire::SendResponse{std::move(refused->results)}));
@@ -292,15 +313,22 @@ void QueueService::handle_visibility(IncomingRequest call, const wire::ChangeVis
     });
 }
 
-void QueueService::handle_status(IncomingRequest call) {
-    answers_.read(call.id, call.base.queue, call.body.size(), [this, queue = call.base.queue] {
+// Answers with the queue's status, or with an explanation if that is asked for.
+void QueueService::handle_status(IncomingRequest call, const wire::ExplainRequest* explain) {
+    const std::optional<MessageSeq> about = explain == nullptr ? std::nullopt : std::optional(explain->seq);
+    answers_.read(call.id, call.base.queue, call.body.size(), [this, queue = call.base.queue, about] {
         wire::Response response = answers_.at_now(queue);
+        if (about) {
+            response.body = wire::ExplainResponse{state_.explain(queue, *about, answers_.time())};
+            return response;
+        }
         wire::QueueStatusResponse body;
         body.record.id = queue;
         body.record.group = replica_->group();
         body.record.attributes = *state_.attributes(queue);
         body.record.version = state_.record_version(queue);
         body.counters = state_.counters(queue);
+        body.transfers = state_.transfers(queue);
         body.oldest_sent = state_.oldest_sent(queue);
         body.now = answers_.time();
         body.leader = options_.self;

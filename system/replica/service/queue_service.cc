@@ -21,7 +21,6 @@ private:
 
 QueueService::QueueService(GroupHost& host, ClusterClock& clock, const Options& options)
     : host_(host),
-      clock_(clock),
       options_(options),
       state_(options.tables.group),
       space_(host, state_, *options.room),
@@ -30,18 +29,20 @@ QueueService::QueueService(GroupHost& host, ClusterClock& clock, const Options& 
       askers_(host.env().tuning.waiting_request_bytes_max),
       answers_(host.env(), options.self, clock, state_, status_, askers_, *options.answers),
       polls_(host.env(), *this, options.tables.waiters_max),
-      catch_up_(host.env(), clock, state_, proposals_, askers_, *options.requests, polls_) {}
+      catch_up_(host.env(), clock, state_, proposals_, askers_, *options.requests, polls_),
+      transfers_(host, state_, space_, proposals_, askers_, answers_) {}
 
 void QueueService::set_replica(GroupReplica& replica) {
     replica_ = &replica;
     answers_.set_replica(replica);
     proposals_.set_replica(replica);
     space_.set_replica(replica);
+    transfers_.set_replica(replica);
 }
 
 std::vector<queue::Reply> QueueService::apply_commands(const raft::Entry& entry) {
     wire::CommandBatch& batch = decoder_.decode(entry.payload);
-    if (PLANTED(apply_by_local_clock)) batch.time = clock_.time(now()).value_or(batch.time);
+    if (PLANTED(apply_by_local_clock)) batch.time = answers_.clock().time(now()).value_or(batch.time);
     state_.begin_entry(entry.index, batch.time);
     std::vector<queue::Reply> replies;
     replies.reserve(batch.commands.size());
@@ -71,6 +72,9 @@ void QueueService::apply(const raft::Entry& entry) {
     }
     for (const BodyRef& body : state_.take_dead_bodies()) replica_->drop_body(body);
     space_.count_messages();
+    for (const QueueId queue : state_.take_courier_queues()) {
+        if (status_.leader_ready) transfers_.needs_courier(queue);
+    }
     proposals_.resolve(entry.index, entry.term, replies);
     const std::vector<QueueId> ready = state_.take_ready_queues();
     const std::vector<QueueId> dropped = state_.take_dropped_queues();
@@ -85,6 +89,7 @@ void QueueService::apply(const raft::Entry& entry) {
 void QueueService::leadership_lost() {
     proposals_.give_up();
     polls_.leadership_lost();
+    transfers_.leadership_lost();
 }
 
 void QueueService::status_changed(const raft::Status& status) {
@@ -97,7 +102,9 @@ void QueueService::status_changed(const raft::Status& status) {
         ticks_.stop();
         leadership_lost();
     }
-    if (became_ready) ticks_.schedule();
+    if (!became_ready) return;
+    ticks_.schedule();
+    for (const QueueId queue : state_.courier_queues()) transfers_.needs_courier(queue);
 }
 
 std::unique_ptr<SnapshotSource> QueueService::freeze() { return std::make_unique<FrozenQueue>(state_.freeze()); }

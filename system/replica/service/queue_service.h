@@ -19,6 +19,7 @@
 #include "system/replica/service/proposals.h"
 #include "system/replica/service/space_check.h"
 #include "system/replica/service/ticks.h"
+#include "system/replica/service/transfer_service.h"
 #include "system/wire/command_codec.h"
 #include "system/wire/peer_messages.h"
 
@@ -55,6 +56,7 @@ public:
     QueueMeter& queue_meter() { return decoder_.queues(); }
     const LongPolls& polls() const { return polls_; }
     const Ticks& ticks() const { return ticks_; }
+    TransferService& transfers() { return transfers_; }
 
     // StateMachine
     void apply(const raft::Entry& entry) override;
@@ -73,6 +75,7 @@ public:
         askers_.list_work(work);
         polls_.list_work(work);
         catch_up_.list_work(work);
+        transfers_.list_work(work);
     }
 
 private:
@@ -98,7 +101,7 @@ private:
     void handle_send(IncomingRequest call, wire::SendRequest& send);
     void handle_delete(IncomingRequest call, const wire::DeleteRequest& request);
     void handle_visibility(IncomingRequest call, const wire::ChangeVisibilityRequest& request);
-    void handle_status(IncomingRequest call);
+    void handle_status(IncomingRequest call, const wire::ExplainRequest* explain);
     // Proposes the call's command. `fill` then makes the answer from its reply.
     void submit_call(IncomingRequest call, Callback<void(queue::Reply&, wire::Response&)> fill);
 
@@ -121,7 +124,6 @@ private:
     void polls_parked(bool any) override { replica_->set_activity(Activity::polls_parked, any); }
 
     GroupHost& host_;
-    ClusterClock& clock_;
     const Options options_;
     GroupReplica* replica_ = nullptr;
     queue::GroupState state_;
@@ -134,6 +136,7 @@ private:
     Answers answers_;
     LongPolls polls_;
     CatchUp catch_up_;
+    TransferService transfers_;
     LifeGuard guard_;
 };
 

@@ -27,8 +27,7 @@ std::optional<Error> SpaceCheck::refusal(QueueId queue) const {
     std::optional<Error> full = check_disks();
     const Room room = least_room();
     if (full || room == Room{}) return full;
-    const queue::Counters held = state_.counters(queue);
-    return check_shares(room, state_.owner(queue), {held.live(), held.live_bytes});
+    return check_shares(room, state_.owner(queue), state_.usage(queue));
 }
 
 std::optional<Error> SpaceCheck::refusal_of_image(UserId owner, uint64_t bytes) const {

@@ -79,6 +79,21 @@ TEST_F(DeliveriesTest, a_message_without_content_is_left_out_and_logged_unless_i
     }
 }
 
+TEST_F(DeliveriesTest, in_a_fifo_queue_a_message_without_content_holds_back_the_rest_of_its_group) {
+    state = queue::GroupState();
+    apply(queue::EnsureQueue{{.fifo = true}, {}});
+    queue::Send send;
+    for (const uint64_t group : {1, 1, 1, 2}) {
+        send.entries.push_back({.content = {}, .group = group << 10, .deduplication = {1, send.entries.size()}});
+    }
+    apply(send);
+    deliveries = std::get<queue::ReceiveReply>(apply(queue::Receive{4, 60'000}).result).deliveries;
+    ASSERT_EQ(deliveries.size(), 4u);
+    std::string letters;
+    for (const wire::ReceivedMessage& message : received("a-cd")) letters += message.content.text();
+    EXPECT_EQ(letters, "ad");
+}
+
 TEST_F(DeliveriesTest, all_are_gone_when_the_last_one_is_whatever_else_is_in_the_queue) {
     EXPECT_FALSE(all_gone(state, orders, {}));
     apply(queue::Send{std::vector<queue::SendEntry>(1)});

@@ -53,6 +53,7 @@ public:
     void ask_peer(NodeId, const wire::RepairRequest&, Callback<void(Result<wire::RepairReply>)>) override {}
     void storage_failed(const Error& error) override { failures.push_back(error.code); }
     void status_changed(GroupReplica&) override {}
+    void call_couriers() override {}
     void probe_links() override {}
     NodeId self() const override { return options.self; }
     bool disk_full(NodeId node) const override { return room(node).disk_bytes == 0; }

@@ -72,6 +72,7 @@ public:
     }
     void storage_failed(const Error& error) override { ready = fail(error); }
     void status_changed(GroupReplica&) override {}
+    void call_couriers() override {}
     void probe_links() override {}
     NodeId self() const override { return NodeId(1); }
     ReplicaObserver* observer() override { return nullptr; }

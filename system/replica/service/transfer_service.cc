@@ -1,0 +1,132 @@
+#include "system/replica/service/transfer_service.h"
+
+#include "system/base/planted_bug.h"
+#include "system/base/tuning.h"
+#include "system/replica/service/deliveries.h"
+#include "system/wire/command_codec.h"
+
+namespace quern::replica {
+
+// --- who attends to which queue
+
+void TransferService::note(QueueId queue, const Visit& visit) {
+    forget(queue);
+    visits_.emplace(queue, visit);
+    due_.emplace(visit.until, queue);
+}
+
+void TransferService::forget(QueueId queue) {
+    const auto found = visits_.find(queue);
+    if (found == visits_.end()) return;
+    due_.erase({found->second.until, queue});
+    visits_.erase(found);
+}
+
+void TransferService::needs_courier(QueueId queue) {
+    if (!visits_.contains(queue)) note(queue, {});
+    host_.call_couriers();
+}
+
+void TransferService::leadership_lost() {
+    visits_.clear();
+    due_.clear();
+}
+
+void TransferService::take_unattended(std::vector<QueueId>& queues) {
+    const Tuning& tuning = host_.env().tuning;
+    for (size_t n = 0; n < tuning.courier_calls_max && !due_.empty() && due_.begin()->first <= now(); ++n) {
+        const QueueId queue = due_.begin()->second;
+        const bool has_work = state_.courier_queues().contains(queue);
+        if (has_work) queues.push_back(queue);
+        has_work && !PLANTED(courier_called_once) ? note(queue, {0, now() + tuning.courier_patience}) : forget(queue);
+    }
+}
+
+// Returns false if another courier is at work.
+bool TransferService::attend(QueueId queue, uint64_t courier) {
+    const auto found = visits_.find(queue);
+    if (found == visits_.end()) return true;
+    const Visit& last = found->second;
+    if (last.courier != 0 && last.courier != courier && now() < last.until) return false;
+    note(queue, {courier, now() + host_.env().tuning.courier_patience});
+    return true;
+}
+
+// --- steps
+
+std::optional<Error> TransferService::check(const wire::ForwardHeader& header, const queue::Command& command) {
+    const auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation);
+    const bool of_source = std::holds_alternative<queue::Tick>(command.operation) ||
+                           std::holds_alternative<queue::BeginTransfer>(command.operation) ||
+                           std::holds_alternative<queue::EndTransfer>(command.operation);
+    if (admit == nullptr && !of_source) return Error(ErrorCode::protocol_error, "that is no step of a transfer");
+    if (!state_.has_queue(header.queue)) {
+        return Error(state_.closed_by(header.queue) > header.home ? ErrorCode::queue_moving
+                                                                  : ErrorCode::needs_attributes);
+    }
+    const CatalogueVersion held = state_.record_version(header.queue);
+    if (header.record_version < held) return Error(ErrorCode::stale_catalogue);
+    if (header.record_version > held) return Error(ErrorCode::needs_attributes);
+    if (admit != nullptr) {
+        // Contents that would be refused stay out of the log. The courier then offers the batch without them.
+        if (admit->entries.empty()) return std::nullopt;
+        const ErrorCode obstacle = state_.obstacle(header.queue, admit->entries[0].content.size());
+        return obstacle == ErrorCode::ok ? space_.refusal(header.queue) : Error(obstacle);
+    }
+    if (!attend(header.queue, header.courier)) return Error(ErrorCode::already_exists, "the queue has another courier");
+    return std::nullopt;
+}
+
+void TransferService::handle(uint64_t request, const wire::Forward& forward, Instant deadline) {
+    const wire::ForwardHeader& header = forward.header;
+    wire::CommandBatch batch;
+    if (!wire::decode_commands(forward.request, batch) || batch.commands.size() != 1 ||
+        forward.request.size() > limits::batch_bytes_max) {
+        return answers_.refuse(request, header.queue, Error(ErrorCode::protocol_error, "that is no single command"));
+    }
+    queue::Command command{
+        header.queue, header.record_version, header.principal, {}, std::move(batch.commands[0].operation)};
+    if (std::optional<Error> error = check(header, command))
+        return answers_.refuse(request, header.queue, std::move(*error));
+    if (std::holds_alternative<queue::Tick>(command.operation)) return show_work(request, header.queue, true);
+    const bool with_batch = std::holds_alternative<queue::BeginTransfer>(command.operation);
+    proposals_.submit(std::move(command), forward.request, deadline,
+                      [this, request, queue = header.queue, with_batch](Result<queue::Reply> reply) {
+                          applied(request, queue, with_batch, std::move(reply));
+                      });
+}
+
+void TransferService::applied(uint64_t request, QueueId queue, bool with_batch, Result<queue::Reply> reply) {
+    const Error* error = reply ? std::get_if<Error>(&reply->result) : &reply.error();
+    if (error != nullptr) return answers_.refuse(request, queue, *error);
+    const auto* admitted = std::get_if<queue::AdmitReply>(&reply->result);
+    if (admitted == nullptr) return show_work(request, queue, with_batch);
+    wire::Response response = answers_.at_now(queue);
+    response.body = wire::TransferResponse{.admitted = *admitted};
+    answers_.give(request, std::move(response));
+}
+
+void TransferService::show_work(uint64_t request, QueueId queue, bool with_batch) {
+    if (!state_.has_queue(queue)) return answers_.refuse(request, queue, Error(state_.absence(queue)));
+    if (!state_.courier_queues().contains(queue)) forget(queue);
+    wire::Response response = answers_.at_now(queue);
+    response.time = answers_.time();
+    response.body = wire::TransferResponse{state_.transfer_work(queue)};
+    std::vector<queue::Delivery> batch = with_batch ? state_.batch(queue) : std::vector<queue::Delivery>();
+    if (batch.empty() || !askers_.has(request)) return answers_.give(request, std::move(response));
+    std::vector<BodyRef> bodies;
+    for (const queue::Delivery& message : batch) bodies.push_back(message.content);
+    // The target's answer covers all messages up to one, so none may be missing in between.
+    auto give = [this, request, response = std::move(response),
+                 batch = std::move(batch)](std::vector<Result<Buffer>> found) mutable {
+        auto& messages = std::get<wire::TransferResponse>(response.body).batch;
+        for (size_t i = 0; i < batch.size() && found[i]; ++i) {
+            messages.push_back(message_of(batch[i], std::move(*found[i])));
+        }
+        answers_.give(request, std::move(response));
+    };
+    replica_->bodies().gather(bodies, {state_.owner(queue), nullptr, [] { return false; }}, false,
+                              guard_.wrap(std::move(give)));
+}
+
+}  // namespace quern::replica
