@@ -30,6 +30,19 @@ void add_attributes(const QueueAttributes& attributes, uint32_t mask, JsonFields
     }
 }
 
+void add_policies(const metadata::QueuePolicies& policies, uint32_t mask, JsonFields& fields) {
+    if ((mask & metadata::dead_letter_queue_bit) != 0) fields.text("dead_letter_queue", policies.dead_letter_queue);
+    if ((mask & metadata::sources_bit) != 0) fields.number("sources", static_cast<int64_t>(policies.sources));
+    if ((mask & metadata::policy_bit) == 0) return;
+    std::vector<std::string_view> principals;
+    for (const metadata::Statement& statement : policies.statements) {
+        for (const std::string& principal : statement.principals) {
+            if (principals.size() < limits::policy_principals_max) principals.push_back(principal);
+        }
+    }
+    fields.texts("policy_principals", principals);
+}
+
 struct Object {
     JsonFields& fields;
     void operator()(const wire::CreateUserRequest& r) const { fields.text("user", r.name); }
@@ -48,11 +61,19 @@ struct Object {
 
 struct Change {
     JsonFields& fields;
-    // All attributes are written, since those that the client leaves out are set as well.
+    // All attributes of a plain queue are written, since those that the client leaves out are set as well.
     void operator()(const wire::CreateQueueRequest& r) const {
-        add_attributes(r.attributes, metadata::attribute_mask_all(), fields);
+        const uint32_t left_out = r.attributes.has_rules() ? 0 : metadata::ordered_mask();
+        add_attributes(r.attributes, metadata::attribute_mask_all() & ~left_out, fields);
+        if (r.policies) add_policies(*r.policies, metadata::policies_mask, fields);
     }
-    void operator()(const wire::SetAttributesRequest& r) const { add_attributes(r.attributes, r.mask, fields); }
+    void operator()(const wire::SetAttributesRequest& r) const {
+        add_attributes(r.attributes, r.mask, fields);
+        add_policies(*r.policies, r.mask, fields);
+    }
+    void operator()(const wire::StartRedriveRequest& r) const {
+        fields.text("destination", r.redrive.destination).number("per_second", r.redrive.per_second);
+    }
     void operator()(const wire::CreateUserRequest& r) const {
         if (!r.account.empty()) fields.text("account", r.account);
     }

@@ -6,6 +6,7 @@
 
 #include "system/balancer/audit.h"
 #include "system/balancer/catalogue_client.h"
+#include "system/balancer/couriers.h"
 #include "system/balancer/janitor.h"
 #include "system/balancer/leader_table.h"
 #include "system/balancer/local_access.h"
@@ -39,10 +40,11 @@ public:
           turns_(env, options_.users ? *options_.users : own_users_, env.tuning.frames_after_wait),
           context_{env,        options_, upstreams_, leaders_, leader_wait_,
                    catalogue_, load_,    budget_,    turns_,   env.metrics.counter("balancer_requests_ok"),
-                   audit_,     mover_},
+                   audit_,     mover_,   couriers_},
           catalogue_(context_),
           audit_(env, options_, catalogue_),
           mover_(context_),
+          couriers_(context_),
           janitor_(context_),
           resealer_(context_),
           acceptor_(env, acceptor_options(), *this),
@@ -112,10 +114,11 @@ private:
     RateShares<std::string> lookups_{env_.tuning.key_lookups_per_second_max};  // by address
     RecentUsers own_users_;
     UserTurns turns_;
-    Context context_;  // refers to the next three members, which are made after it
+    Context context_;  // refers to the next four members, which are made after it
     CatalogueClient catalogue_;
     Audit audit_;
     Mover mover_;
+    Couriers couriers_;
     Janitor janitor_;
     Resealer resealer_;
     std::map<uint64_t, std::unique_ptr<Session>> sessions_;  // by number
@@ -356,6 +359,7 @@ void Balancer::Impl::list_work(OpenWork& work) const {
     budget_.list_work(work);
     catalogue_.list_work(work);
     mover_.list_work(work);
+    couriers_.list_work(work);
     janitor_.list_work(work);
 }
 

@@ -71,6 +71,7 @@ public:
     bool fresh() const;
     // Returns cluster time as far as is known; 0 if it was never heard.
     ClusterTime time() const { return time_.at(context_.env.clock.now()); }
+    uint32_t level() const { return level_; }  // the cluster's, as far as is known
     // True if this incarnation is known to be gone for good.
     bool dead(QueueId queue) const { return deleted_queues_.contains(queue); }
 
@@ -163,6 +164,7 @@ private:
     metadata::MetadataCache cache_;
     FreedNames freed_names_;  // up to the cache's version
     ClusterTimeEstimate time_;
+    uint32_t level_ = metadata::fixed_level;
     Announcer announcer_;
     GroupCall watch_;
     PermitRenewals renewals_;

@@ -15,6 +15,25 @@ bool is_of_the_token(ErrorCode code) {
            code == ErrorCode::invalid_argument || code == ErrorCode::session_expired;
 }
 
+// Nobody may give away by a policy what he may not do himself. Dead letters leave their queue, and enter another.
+std::vector<Permit::Further> needed_for(const metadata::QueuePolicies& policies) {
+    using metadata::Action;
+    std::vector<Permit::Further> needed;
+    metadata::ActionSet given = 0;
+    for (const metadata::Statement& statement : policies.statements) {
+        if (statement.effect == metadata::Effect::allow) given |= statement.actions & metadata::shared_actions;
+    }
+    if (!policies.dead_letter_queue.empty()) {
+        given |= metadata::action_bit(Action::receive);
+        needed.emplace_back(Action::send, policies.dead_letter_queue);
+    }
+    for (unsigned i = 0; i < static_cast<unsigned>(Action::count); ++i) {
+        if ((given & metadata::action_bit(static_cast<Action>(i))) != 0)
+            needed.emplace_back(static_cast<Action>(i), "");
+    }
+    return needed;
+}
+
 }  // namespace
 
 CatalogueRequest::CatalogueRequest(const Context& context, AnswerSink& sink, Identity& identity, Arrived arrived)
@@ -32,6 +51,10 @@ void CatalogueRequest::authorise(Target target) {
         ask.queue_may_be_absent = true;
         ask.queue = request.queue;
     }
+    if (const auto* create = std::get_if<wire::CreateQueueRequest>(&request.operation))
+        ask.further = needed_for(*create->policies);
+    if (const auto* set = std::get_if<wire::SetAttributesRequest>(&request.operation))
+        ask.further = needed_for(*set->policies);
     ask.deadline = arrived_.deadline;
     std::optional<Result<Granted>> decision =
         permit_.ask(std::move(ask), [this](Result<Granted> granted) { on_permit(std::move(granted)); });

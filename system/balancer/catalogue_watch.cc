@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "system/balancer/catalogue_client.h"
+#include "system/balancer/couriers.h"
 #include "system/balancer/leader_table.h"
 #include "system/base/tuning.h"
 
@@ -28,7 +29,8 @@ void CatalogueClient::poll() {
     options.deadline = context_.env.clock.now() + context_.env.tuning.watch_timeout;
     options.attempt_timeout = context_.env.tuning.watch_attempt_timeout;
     const CatalogueVersion since = followed_ ? cache_.version() : CatalogueVersion{};
-    watch_.query(options, wire::Watch{since, announcer_.next(context_.env)},
+    const std::optional<wire::Announcement> own = announcer_.next(context_.env);
+    watch_.query(options, wire::Watch{since, own, !own && level_ >= metadata::ordered_level},
                  [this](Result<GroupReply> result) { on_watch_reply(std::move(result)); });
 }
 
@@ -77,6 +79,7 @@ bool CatalogueClient::take_watch(const wire::QueryReply& reply) {
         first_fill(*answer, reply.version, asked_at);
     }
     tell_placement();
+    for (const QueueId queue : answer->need_courier) context_.couriers.send(queue);
     if (answer->more) return false;
     renewals_.followed(reply.policy_version);
     return true;
@@ -114,6 +117,9 @@ void CatalogueClient::tell_placement() {
     if (!cache_.groups().empty()) context_.leaders.set_groups(cache_.groups());
 }
 
-void CatalogueClient::note(const wire::QueryReply& reply) { time_.saw(reply.time, context_.env.clock.now()); }
+void CatalogueClient::note(const wire::QueryReply& reply) {
+    time_.saw(reply.time, context_.env.clock.now());
+    level_ = std::max(level_, reply.level);
+}
 
 }  // namespace quern::balancer

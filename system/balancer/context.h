@@ -11,6 +11,7 @@ class LeaderTable;
 template <typename Key>
 class WaitLines;
 class Mover;
+class Couriers;
 class CatalogueClient;
 class Audit;
 class Budget;
@@ -35,6 +36,7 @@ struct Context {
     Counter& requests_ok;
     Audit& audit;
     Mover& mover;
+    Couriers& couriers;
 };
 
 }  // namespace quern::balancer

@@ -27,9 +27,10 @@ Result<void> check(const wire::SendRequest& request) {
     size_t bytes = 0;
     for (const queue::SendEntry& entry : request.entries) bytes += entry.content.size();
     // One message is checked against the queue's own limit as well, when it is applied.
-    if (request.entries.size() == 1 && bytes > limits::message_bytes_max) {
+    const size_t first_bytes = bytes - request.entries[0].label_bytes;
+    if (request.entries.size() == 1 && first_bytes > limits::message_bytes_max) {
         return fail(Error(ErrorCode::message_too_large, "no queue allows such a large message",
-                          limits::message_bytes_max, static_cast<int64_t>(bytes)));
+                          limits::message_bytes_max, static_cast<int64_t>(first_bytes)));
     }
     if (bytes > limits::batch_bytes_max) {
         return fail(Error(ErrorCode::batch_too_large, "the batch has too many bytes", limits::batch_bytes_max,
@@ -37,7 +38,14 @@ Result<void> check(const wire::SendRequest& request) {
     }
     return {};
 }
-Result<void> check(const wire::ReceiveRequest& request) { return check_count(request.messages_max); }
+Result<void> check(const wire::ReceiveRequest& request) {
+    if (request.attempt.empty() || queue::is_label_id(request.attempt)) return check_count(request.messages_max);
+    return fail(ErrorCode::invalid_argument, "a receive attempt id has 1 to 128 letters, digits and punctuation marks");
+}
+Result<void> check(const wire::StartRedriveRequest& request) {
+    return request.redrive.destination.empty() ? Result<void>()
+                                               : metadata::validate_queue_name(request.redrive.destination);
+}
 Result<void> check(const wire::DeleteRequest& request) { return check_batch(request.receipts.size()); }
 Result<void> check(const wire::ChangeVisibilityRequest& request) { return check_batch(request.entries.size()); }
 Result<void> check(const wire::PeekRequest& request) { return check_count(request.messages_max); }
@@ -51,10 +59,36 @@ Result<void> check(const Other&) {
 Result<void> check_bounds(const wire::Request& request) {
     // A name beside an id is checked as well, since it is kept with the request.
     if (!request.queue || !request.queue_name.empty()) {
-        Result<void> name = metadata::validate_queue_name(request.queue_name);
+        Result<void> name = metadata::validate_queue_name(metadata::resolve_queue_name(request.queue_name, {}).name);
         if (!name) return name;
     }
     return std::visit([](const auto& operation) { return check(operation); }, request.operation);
+}
+
+Result<void> check_granted(const wire::Request& request, const Granted& granted, uint32_t level) {
+    if (level < metadata::ordered_level && wire::needs_ordered_level(request.operation)) {
+        return fail(metadata::level_too_low(metadata::ordered_level));
+    }
+    if (const auto* start = std::get_if<wire::StartRedriveRequest>(&request.operation)) {
+        const std::string& from = granted.record->name.name;
+        const std::string& to = start->redrive.destination;
+        if (granted.queue.parts) return fail(ErrorCode::invalid_argument, "a queue with parts cannot be redriven");
+        if (to.empty() || (to != from && metadata::is_fifo_name(to) == metadata::is_fifo_name(from))) return {};
+        return fail(ErrorCode::invalid_argument,
+                    "the destination must be another queue of the same kind, FIFO or standard");
+    }
+    const auto* send = std::get_if<wire::SendRequest>(&request.operation);
+    if (send == nullptr) return {};
+    const std::string_view sender = granted.queue.foreign ? std::string_view(granted.account) : "";
+    for (const queue::SendEntry& entry : send->entries) {
+        if (entry.label_bytes == 0 && sender.empty()) continue;
+        const std::optional<queue::Label> label = queue::decode_label(entry.content, entry.label_bytes);
+        if (label && label->sender != sender) {
+            return fail(ErrorCode::invalid_argument,
+                        "a message's label names the sender's account if, and only if, the queue is of another one");
+        }
+    }
+    return {};
 }
 
 }  // namespace quern::balancer

@@ -9,6 +9,7 @@ namespace quern::balancer {
 bool DataRequest::check_parts() {
     const wire::Request& request = arrived_.request;
     const QueueTarget& queue = granted_.queue;
+    if (!wire::goes_to_parts(request.operation)) return true;
     const CatalogueVersion version = queue.parts ? queue.parts->version : CatalogueVersion{};
     if (request.parts_known && PLANTED(old_parts_pass)) return true;
     if (request.parts_known == version) {

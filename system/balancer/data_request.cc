@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "system/balancer/couriers.h"
 #include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
+#include "system/metadata/validate.h"
 
 namespace quern::balancer {
 
@@ -75,6 +77,14 @@ void DataRequest::judge(OnPermit on_permit) {
     if (ask.action != metadata::Action::purge || !PLANTED(purge_by_name)) ask.queue = request.queue;
     ask.name = request.queue_name;
     ask.want_record = std::holds_alternative<wire::QueueStatusRequest>(request.operation) || request.begun.ms > 0;
+    const auto* start = std::get_if<wire::StartRedriveRequest>(&request.operation);
+    if (start != nullptr || std::holds_alternative<wire::CancelRedriveRequest>(request.operation)) {
+        ask.want_record = true;
+        ask.further.emplace_back(metadata::Action::delete_message, "");
+    }
+    if (start != nullptr && !start->redrive.destination.empty()) {
+        ask.further.emplace_back(metadata::Action::send, start->redrive.destination);
+    }
     ask.deadline = patience();
     std::optional<Result<Granted>> known = permit_.ask(
         std::move(ask), [this, on_permit](Result<Granted> granted) { (this->*on_permit)(std::move(granted)); });
@@ -119,6 +129,9 @@ void DataRequest::permitted(Result<Granted> granted) {
         if (count_correction(*why)) pause_then(&DataRequest::ask_permit);
         return;
     }
+    if (Result<void> fits = check_granted(arrived_.request, *granted, context_.catalogue.level()); !fits) {
+        return refuse(std::move(fits.error()));
+    }
     granted_ = std::move(*granted);
     // Only a status needs the record from here on. A parked poll would hold its tags at nobody's cost.
     if (!std::holds_alternative<wire::QueueStatusRequest>(arrived_.request.operation)) granted_.record.reset();
@@ -153,6 +166,7 @@ wire::ForwardHeader DataRequest::header() const {
     header.principal = granted_.user;
     header.request_head_bytes = arrived_.head_bytes;
     const wire::Operation& operation = arrived_.request.operation;
+    if (wire::needs_ordered_level(operation)) header.level = context_.catalogue.level();
     if (std::holds_alternative<wire::PeekRequest>(operation)) {
         header.answer = wire::ForwardHeader::Answer::peeked_messages;
     } else if (std::holds_alternative<wire::ReceiveRequest>(operation)) {
@@ -262,7 +276,8 @@ void DataRequest::await_move(const Error& cause) {
 // queue's.
 void DataRequest::forget_record() {
     const wire::Request& request = arrived_.request;
-    if (!request.queue) return context_.catalogue.forget_queue({granted_.account, request.queue_name});
+    if (!request.queue)
+        return context_.catalogue.forget_queue(metadata::resolve_queue_name(request.queue_name, granted_.account));
     const metadata::QueueRecord* record = nullptr;
     context_.catalogue.cache().find_queue(request.queue, context_.env.clock.now(), &record);
     if (record != nullptr) context_.catalogue.forget_queue(metadata::QueueName(record->name));
@@ -329,7 +344,22 @@ void DataRequest::pause_then(void (DataRequest::*next)()) {
 void DataRequest::deliver(Answer answer) {
     const bool status = std::holds_alternative<wire::QueueStatusRequest>(arrived_.request.operation);
     if (status && answer.summary.error.code == ErrorCode::ok) return deliver_status(answer);
+    if (answer.summary.wants_courier) return deliver_after_courier(std::move(answer));
     finish(answer.summary.error.code, std::move(answer.message));
+}
+
+// Sends a courier. An empty receive waits a moment for it, so that its caller finds the dead letters where they belong.
+void DataRequest::deliver_after_courier(Answer answer) {
+    const bool waits =
+        std::holds_alternative<wire::ReceiveRequest>(arrived_.request.operation) && !answer.summary.hands_out;
+    state_ = State::pausing;
+    answer_ = std::make_unique<Answer>(std::move(answer));
+    const auto give = [this] { finish(ErrorCode::ok, wire::Encoded(std::move(answer_->message))); };
+    awaits_courier_ = std::make_unique<LifeGuard>();
+    Callback<void()> delivered;
+    if (waits) delivered = awaits_courier_->wrap(give);
+    if (!context_.couriers.send(granted_.queue.id, std::move(delivered)) || !waits) return give();
+    pause_timer_.start(std::min(patience(), context_.env.clock.now() + context_.env.tuning.dead_letter_wait), give);
 }
 
 void DataRequest::deliver_status(const Answer& answer) {
@@ -342,6 +372,7 @@ void DataRequest::deliver_status(const Answer& answer) {
     }
     QUERN_ASSERT(granted_.record.has_value());
     status->record = *granted_.record;
+    if (granted_.queue.foreign) status->record.tags.clear();
     finish(*response);
 }
 

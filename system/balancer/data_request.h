@@ -1,4 +1,4 @@
-// A request on one queue's messages: send, receive, delete, change visibility, purge, peek, status.
+// A request on one queue's messages: send, receive, delete, change visibility, purge, peek, status, explain, redrive.
 //
 // States: permitting → asking (a GroupCall at the queue's group) → answered. On the way back from asking:
 //   stale_catalogue, or a queue asked for by name is gone  → permitting anew, on a fresh catalogue
@@ -60,6 +60,7 @@ private:
     void ask_permit();
     void deliver(Answer answer);
     void deliver_status(const Answer& answer);
+    void deliver_after_courier(Answer answer);
     void refuse(Error error);
     void refuse_in_doubt(Error error);
     bool park();
@@ -84,9 +85,12 @@ private:
     Duration poll_wait_;
     uint64_t renewal_ = 0;            // its number among those whose permits are renewed
     std::unique_ptr<Answer> answer_;  // while delivering
+    std::unique_ptr<LifeGuard> awaits_courier_;
 };
 
 // Checks what can be refused without asking anybody: empty or too large batches, counts out of range.
 Result<void> check_bounds(const wire::Request& request);
+// Checks what depends on the queue, on the asker, or on the cluster's level.
+Result<void> check_granted(const wire::Request& request, const Granted& granted, uint32_t level);
 
 }  // namespace quern::balancer

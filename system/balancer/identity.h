@@ -22,6 +22,7 @@ struct QueueTarget {
     UserId owner;
     CatalogueVersion home;
     std::shared_ptr<const metadata::Parts> parts{};  // null: it has none
+    bool foreign = false;                            // it is of another account than the user
 };
 
 class Identity {

@@ -3,6 +3,7 @@
 #include "system/base/log.h"
 #include "system/base/planted_bug.h"
 #include "system/metadata/listable.h"
+#include "system/metadata/validate.h"
 
 namespace quern::balancer {
 
@@ -54,16 +55,29 @@ Permit::Decision Permit::step() {
         return granted;
     }
     if (!may(ask_.action, ask_.name)) return denied();
-    return grant_on({});
+    const Further* lacking = first_lacking(nullptr);
+    return lacking != nullptr ? denied(lacking->first, lacking->second) : grant_on({});
+}
+
+const Permit::Further* Permit::first_lacking(const metadata::QueueRecord* record) const {
+    for (const Further& further : ask_.further) {
+        const auto& [action, queue] = further;
+        const bool on_record = queue.empty() && record != nullptr;
+        if (!(on_record ? mine(*record) && metadata::allowed_on(*user_, action, *record)
+                        : may(action, queue.empty() ? ask_.name : queue))) {
+            return &further;
+        }
+    }
+    return nullptr;
 }
 
 Permit::Decision Permit::judge_queue() {
     const bool cached_user = user_ == identity_.user();
-    if (ask_.queue && cached_user && !ask_.want_record) {
+    if (ask_.queue && cached_user && !ask_.want_record && ask_.further.empty()) {
         const QueueTarget* target = identity_.recall(ask_.queue, ask_.action);
         if (target != nullptr) return grant_on(*target);
     }
-    if (!ask_.queue && !may(ask_.action, ask_.name)) return denied();
+    if (!ask_.queue && !may_by_name()) return denied();
     const metadata::QueueRecord* record = nullptr;
     if (fetched_) {
         if (!fetched_->record) return absent();
@@ -74,8 +88,7 @@ Permit::Decision Permit::judge_queue() {
         // The cache may hold another incarnation under this name by now.
         if (record != nullptr && (record->id != ask_.queue || PLANTED(queues_never_cached))) record = nullptr;
     } else {
-        const Lookup lookup =
-            context_.catalogue.cache().find_queue({user_->account, ask_.name}, context_.env.clock.now(), &record);
+        const Lookup lookup = context_.catalogue.cache().find_queue(name(), context_.env.clock.now(), &record);
         if (lookup == Lookup::absent) {
             if (followed_) return absent();
             // One read shows all who wait whether anything was made since.
@@ -91,19 +104,28 @@ Permit::Decision Permit::judge_queue() {
         fetch_queue();
         return std::nullopt;
     }
-    if (!mine(*record) && !(PLANTED(fetched_queue_of_any_account) && fetched_)) return absent();
-    if (!may(ask_.action, record->whole_name()) && !(PLANTED(permission_by_said_name) && may(ask_.action, ask_.name))) {
+    return judge_record(*record, cached_user);
+}
+
+Permit::Decision Permit::judge_record(const metadata::QueueRecord& record, bool cached_user) {
+    const bool may_be_stale = !fetched_ && !followed_ && !PLANTED(refusal_from_cache);
+    bool allowed = metadata::allowed_on(*user_, ask_.action, record);
+    if (PLANTED(fetched_queue_of_any_account) && fetched_) allowed = may(ask_.action, record.whole_name());
+    if (!allowed && !mine(record)) return may_be_stale && !ask_.queue ? refresh_first() : absent();
+    const Further* lacking = first_lacking(&record);
+    if ((!allowed || lacking != nullptr) && !(PLANTED(permission_by_said_name) && may(ask_.action, ask_.name))) {
         // The cached queue may have been deleted. A read of the user alone does not show that.
-        if (!fetched_ && !followed_ && !PLANTED(refusal_from_cache)) return refresh_first();
-        return denied();
+        if (may_be_stale) return refresh_first();
+        return allowed ? denied(lacking->first, lacking->second) : denied();
     }
     const CatalogueVersion seen_at = fetched_ ? fetched_->version : context_.catalogue.cache().version();
-    QueueTarget target{record->id,    record->group, record->version, seen_at, record->attributes_in_group(),
-                       record->owner, record->home};
-    if (record->parts.version) target.parts = std::make_shared<const metadata::Parts>(record->parts);
+    QueueTarget target{record.id,    record.group, record.version, seen_at, record.attributes_in_group(),
+                       record.owner, record.home};
+    if (record.parts.version) target.parts = std::make_shared<const metadata::Parts>(record.parts);
+    target.foreign = !mine(record);
     if (cached_user && !fetched_) identity_.remember(target, ask_.action);
     Granted granted = grant_on(target);
-    if (ask_.want_record) granted.record = *record;
+    if (ask_.want_record) granted.record = record;
     return granted;
 }
 
@@ -116,11 +138,12 @@ Granted Permit::grant_on(const QueueTarget& target) const {
     return granted;
 }
 
-Permit::Decision Permit::denied() {
+Permit::Decision Permit::denied(Action action, std::string_view queue) {
     if (!confirmed_ && !PLANTED(refusal_from_cache)) return refresh_first();
+    if (queue.empty()) queue = ask_.name;
     return fail(ErrorCode::access_denied, "user " + user_->name + " may not " +
-                                              std::string(metadata::action_name(ask_.action)) +
-                                              (ask_.name.empty() ? "" : " on queue " + printable(ask_.name)));
+                                              std::string(metadata::action_name(action)) +
+                                              (queue.empty() ? "" : " on queue " + printable(queue)));
 }
 
 // Answers that there is no such queue in the user's account. The catalogue was read to be sure.
@@ -139,11 +162,19 @@ bool Permit::may(Action action, std::string_view name) const { return metadata::
 
 bool Permit::mine(const metadata::QueueRecord& record) const { return record.name.account == user_->account; }
 
+metadata::QueueName Permit::name() const { return metadata::resolve_queue_name(ask_.name, user_->account); }
+
+// Judges what can be judged before the queue is looked up.
+bool Permit::may_by_name() const {
+    const metadata::QueueName queue = name();
+    return may(ask_.action, queue.account == user_->account ? queue.name : "");
+}
+
 void Permit::fetch_queue() {
     auto done = [this](Result<FoundQueue> queue) { on_queue(std::move(queue)); };
     CatalogueClient& catalogue = context_.catalogue;
     waiter_ = ask_.queue ? catalogue.fetch_queue(identity_.tenant, ask_.queue, ask_.deadline, done)
-                         : catalogue.fetch_queue(identity_.tenant, {user_->account, ask_.name}, ask_.deadline, done);
+                         : catalogue.fetch_queue(identity_.tenant, name(), ask_.deadline, done);
 }
 
 void Permit::refresh() {

@@ -6,7 +6,8 @@
 // version (authorised_at).
 //
 // A queue that does not exist and one that the user may not touch look the same (access_denied), unless
-// the user has the permission on the name, or may list queues or administer.
+// the user has the permission on the name, or may list queues or administer. A queue of another account does not exist
+// for a user, except for what its policy allows him.
 #pragma once
 
 #include <optional>
@@ -27,6 +28,7 @@ struct Granted {
 
 class Permit {
 public:
+    using Further = std::pair<metadata::Action, std::string>;
     struct Ask {
         metadata::Action action = metadata::Action::count;
         bool queue_must_exist = false;
@@ -36,6 +38,8 @@ public:
         bool listing = false;              // of queues: the permission on some of them is enough
         bool queue_may_be_absent = false;  // if asked for by name: then it is granted without a record
         Instant deadline;
+        // What else the user must be allowed, each on a queue of his account; no name: on this one.
+        std::vector<Further> further{};
     };
     using Done = Callback<void(Result<Granted>)>;
 
@@ -57,11 +61,16 @@ private:
 
     Decision step();
     Decision judge_queue();
+    Decision judge_record(const metadata::QueueRecord& record, bool cached_user);
     Granted grant_on(const QueueTarget& target) const;
-    Decision denied();
+    const Further* first_lacking(const metadata::QueueRecord* record) const;
+    Decision denied() { return denied(ask_.action, ask_.name); }
+    Decision denied(metadata::Action action, std::string_view name);
     Decision absent();
     bool may(metadata::Action action, std::string_view name) const;
     bool mine(const metadata::QueueRecord& record) const;
+    metadata::QueueName name() const;
+    bool may_by_name() const;
     void go_on();
     void on_user(Result<FoundUser> user);
     void on_queue(Result<FoundQueue> queue);

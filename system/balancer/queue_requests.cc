@@ -57,8 +57,9 @@ protected:
         if (granted().record) return granted().record->name;
         return {granted().account, arrived_.request.queue_name};
     }
-    // Returns the queue that the permission is for; 0 if there was none of that name.
-    QueueId incarnation() const { return granted().record ? granted().record->id : QueueId{}; }
+    // Returns the queue that the permission is for. If there was none of that name, it returns an id that no queue has:
+    // nobody has judged the policy of one that is made meanwhile.
+    QueueId incarnation() const { return granted().record ? granted().record->id : QueueId{UINT64_MAX}; }
     // Returns the record in the answer to a change. If it is of another queue than the one asked for, returns null and
     // answers the request: nobody has judged what this user may do to that queue.
     const metadata::QueueRecord* take_record(const metadata::Reply& reply) {
@@ -169,6 +170,7 @@ public:
         arrived_.request.queue = QueueId{};
         Result<void> valid = metadata::validate_attributes(create.attributes);
         if (valid) valid = metadata::validate_tags(create.tags);
+        if (valid) valid = metadata::validate_policies(*create.policies);
         if (!valid) return finish(std::move(valid.error()));
         authorise_queue(Target::name);
     }
@@ -177,7 +179,7 @@ private:
     void permitted() override { create(); }
     void create() {
         const auto& create = std::get<wire::CreateQueueRequest>(arrived_.request.operation);
-        change(metadata::CreateQueue{name(), create.attributes, create.tags});
+        change(metadata::CreateQueue{name(), create.attributes, create.tags, create.policies});
     }
     void changed(const metadata::Reply& reply) override {
         const metadata::QueueRecord* record = take_record(reply);
@@ -208,7 +210,11 @@ private:
 class ChangeQueue final : public QueueChange {
 public:
     using QueueChange::QueueChange;
-    void start() override { authorise_queue(Target::existing_queue); }
+    void start() override {
+        const auto* set = std::get_if<wire::SetAttributesRequest>(&arrived_.request.operation);
+        Result<void> valid = set == nullptr ? Result<void>() : metadata::validate_policies(*set->policies);
+        valid ? authorise_queue(Target::existing_queue) : finish(std::move(valid.error()));
+    }
 
 private:
     void permitted() override {
@@ -220,7 +226,8 @@ private:
             return change(metadata::TagQueue{name(), tag->set, tag->remove, incarnation()});
         }
         const auto& set = std::get<wire::SetAttributesRequest>(arrived_.request.operation);
-        change(metadata::SetQueueAttributes{name(), set.attributes, set.mask, incarnation()});
+        change(
+            metadata::SetQueueAttributes{name(), set.attributes, set.mask, incarnation(), set.policies, set.expected});
     }
     void changed(const metadata::Reply& reply) override {
         const metadata::QueueRecord* record = take_record(reply);
@@ -295,6 +302,12 @@ private:
             return finish(Error(ErrorCode::invalid_argument, "the number of queues on a page is not allowed",
                                 limits::listed_queues_max, list.count_max));
         }
+        if (!list.dead_letter_queue.empty()) {
+            if (auto valid = metadata::validate_queue_name(list.dead_letter_queue); !valid)
+                return finish(std::move(valid.error()));
+            if (context_.catalogue.level() < metadata::ordered_level)
+                return finish(metadata::level_too_low(metadata::ordered_level));
+        }
         foreign_ = !list.account.empty() && list.account != granted().account;
         if (foreign_) {
             if (!administers() && !PLANTED(tenants_list_each_other)) {
@@ -310,7 +323,7 @@ private:
         if (!from) return finish_page();
         const std::string& account = foreign_ ? list.account : granted().account;
         const auto wanted = static_cast<uint32_t>(list.count_max - page_.names.size() + 1);
-        ask_catalogue(wire::ListQueues{account, list.prefix, *from, wanted, granted().user});
+        ask_catalogue(wire::ListQueues{account, list.prefix, *from, wanted, granted().user, list.dead_letter_queue});
     }
     void on_catalogue_reply(const wire::QueryReply& reply) override {
         page_.version = reply.version;
