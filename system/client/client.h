@@ -26,15 +26,23 @@
 
 namespace quern::client {
 
-// One message to send: its content is the body followed by the encoded attributes.
+// One message to send: its content is the body, the encoded attributes, and the label.
 struct OutgoingMessage {
     Buffer content;
     uint32_t body_bytes = 0;
     int64_t delay_ms = -1;  // -1: the queue's
+    uint32_t label_bytes = 0;
 
     static OutgoingMessage of(Buffer body) {
         const auto bytes = static_cast<uint32_t>(body.size());
         return {std::move(body), bytes, -1};
+    }
+    // Copies the body.
+    static OutgoingMessage of(std::string_view body, const queue::Label& label) {
+        if (label == queue::Label{}) return of(Buffer::copy_of(body));
+        std::string content(body);
+        const uint32_t label_bytes = queue::append_label(label, content);
+        return {Buffer::copy_of(content), static_cast<uint32_t>(body.size()), -1, label_bytes};
     }
 };
 

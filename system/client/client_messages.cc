@@ -23,7 +23,7 @@ void Client::send_batch(const std::string& queue, std::vector<OutgoingMessage> m
     send.entries.reserve(messages.size());
     for (OutgoingMessage& message : messages) {
         QUERN_ASSERT(message.body_bytes <= message.content.size());
-        send.entries.push_back({message.content.span(), message.body_bytes, message.delay_ms});
+        send.entries.push_back({message.content.span(), message.body_bytes, message.delay_ms, message.label_bytes});
         contents.append(std::move(message.content));
     }
     wire::Request request;

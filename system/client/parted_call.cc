@@ -65,9 +65,4 @@ bool PartedCall::misunderstood() {
     return false;
 }
 
-bool goes_to_parts(const wire::Operation& operation) {
-    static_assert(std::variant_size_v<wire::Operation> == 25, "does the new operation go to the parts of a queue?");
-    return operation.index() <= wire::Operation(wire::QueueStatusRequest{}).index();
-}
-
 }  // namespace quern::client

@@ -54,8 +54,6 @@ private:
     LifeGuard guard_;
 };
 
-// True for the operations on messages.
-bool goes_to_parts(const wire::Operation& operation);
 std::unique_ptr<PartedCall> make_parted_call(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue,
                                              Asked asked);
 std::unique_ptr<PartedCall> make_parted_receive(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue,

@@ -111,6 +111,9 @@ private:
         if (const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body)) {
             auto& sum = std::get<wire::QueueStatusResponse>(sum_.body);
             if (!first) add(sum.counters, status->counters);
+            if (!first) sum.transfers.leaving += status->transfers.leaving;
+            if (!first) sum.transfers.moved += status->transfers.moved;
+            sum.transfers.obstacle = std::max(sum.transfers.obstacle, status->transfers.obstacle);
             sum.oldest_sent = std::min(sum.oldest_sent, status->oldest_sent);
             sum.parts.push_back(
                 {part, response.group, response.index, queue_->parts().is_closing(part), status->counters});

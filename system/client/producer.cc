@@ -8,6 +8,7 @@ Producer::Producer(Client& client, ProducerOptions options)
     : client_(client), options_(std::move(options)), timer_(client.env().timers) {
     QUERN_ASSERT(options_.batch_entries_max > 0 && options_.batches_under_way_max > 0);
     QUERN_ASSERT(options_.batch_entries_max <= limits::batch_entries_max);
+    if (metadata::is_fifo_name(options_.queue)) options_.batches_under_way_max = 1;
     QUERN_ASSERT(options_.batch_bytes_max <= limits::batch_bytes_max);
 }
 

@@ -3,7 +3,7 @@
 // on_room() runs when there is room again.
 //
 // If more than one batch is under way (batches_under_way_max), or the queue has parts, messages may be received in
-// another order than they were sent.
+// another order than they were sent. To a FIFO queue only one batch is under way at a time.
 #pragma once
 
 #include <deque>

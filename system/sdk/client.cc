@@ -159,8 +159,12 @@ void Client::create_queue(const std::string& queue, const QueueOptions& options,
     attributes.retention_ms = options.retention.count();
     attributes.queue_messages_max = options.messages_max;
     attributes.queue_bytes_max = options.bytes_max;
-    impl_->start(std::move(callback), [queue, attributes](Engine& engine, Completion<Done> done) {
-        engine.create_queue(queue, attributes, success_to(std::move(done)));
+    attributes.content_deduplication = options.content_deduplication ? 1 : 0;
+    attributes.priority_levels = options.priority_levels;
+    attributes.receives_max = options.receives_max;
+    const wire::CreateQueueRequest creation{attributes, {}, metadata::QueuePolicies{options.dead_letter_queue}};
+    impl_->start(std::move(callback), [queue, creation](Engine& engine, Completion<Done> done) {
+        engine.create_queue(queue, creation, success_to(std::move(done)));
     });
 }
 
@@ -168,15 +172,28 @@ Result<Done> Client::create_queue(const std::string& queue, const QueueOptions& 
     return impl_->wait<Done>([&](Callback<Done> callback) { create_queue(queue, options, std::move(callback)); });
 }
 
-void Client::send(const std::string& queue, std::string_view body, Callback<std::string> callback) {
+void Client::send(const std::string& queue, std::string_view body, const SendOptions& options,
+                  Callback<std::string> callback) {
+    client::OutgoingMessage message =
+        client::OutgoingMessage::of(body, {options.group, options.deduplication_id, options.priority});
+    message.delay_ms = std::max<int64_t>(options.delay.count(), -1);
     impl_->start(std::move(callback),
-                 [queue, content = Buffer::copy_of(body)](Engine& engine, Completion<std::string> done) mutable {
-                     engine.send(queue, std::move(content), answer_to(std::move(done), queue::message_id_to_text));
+                 [queue, message = std::move(message)](Engine& engine, Completion<std::string> done) mutable {
+                     engine.send(queue, std::move(message), answer_to(std::move(done), queue::message_id_to_text));
                  });
 }
 
+void Client::send(const std::string& queue, std::string_view body, Callback<std::string> callback) {
+    send(queue, body, {}, std::move(callback));
+}
+
+Result<std::string> Client::send(const std::string& queue, std::string_view body, const SendOptions& options) {
+    return impl_->wait<std::string>(
+        [&](Callback<std::string> callback) { send(queue, body, options, std::move(callback)); });
+}
+
 Result<std::string> Client::send(const std::string& queue, std::string_view body) {
-    return impl_->wait<std::string>([&](Callback<std::string> callback) { send(queue, body, std::move(callback)); });
+    return send(queue, body, SendOptions{});
 }
 
 namespace {
@@ -252,11 +269,12 @@ void Client::receive(const std::string& queue, std::size_t messages_max, std::ch
     const auto to_messages = [queue, renewing](const Engine::Received& received) {
         std::vector<Message> messages;
         for (const wire::ReceivedMessage& one : received.messages) {
-            const std::string_view body = one.content.text().substr(0, one.body_bytes);
+            const queue::Label label = one.label();
             messages.push_back(
-                {queue::message_id_to_text({received.queue, one.seq}), std::string(body), one.receive_count,
+                {queue::message_id_to_text({received.queue, one.seq}), std::string(one.body()), one.receive_count,
                  std::chrono::milliseconds(one.sent.ms),
-                 std::make_shared<Message::Lease>(renewing.lock(), sdk::Delivery{queue, one.seq, one.receipt})});
+                 std::make_shared<Message::Lease>(renewing.lock(), sdk::Delivery{queue, one.seq, one.receipt}),
+                 std::string(label.group), std::string(label.origin ? label.origin->queue : "")});
         }
         return messages;
     };

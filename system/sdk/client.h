@@ -87,6 +87,19 @@ struct QueueOptions {
     std::chrono::milliseconds retention = std::chrono::hours(96);     // how long a message is kept
     std::uint64_t messages_max = 0;                                   // in the queue; 0: any number
     std::uint64_t bytes_max = 0;                                      // in the queue; 0: any number
+
+    bool content_deduplication = false;  // FIFO: a message without a deduplication id has its body's hash as one
+    std::uint8_t priority_levels = 1;
+    std::string dead_letter_queue{};  // gets each message that was received `receives_max` times
+    std::uint16_t receives_max = 0;
+};
+
+// A queue whose name ends in .fifo needs a group for each message, and an id unless it deduplicates by content.
+struct SendOptions {
+    std::string group{};             // FIFO: order holds within it. Otherwise it is a tenant, and tenants take turns
+    std::string deduplication_id{};  // FIFO: for five minutes a second message with this id is not stored
+    std::uint8_t priority = 0;       // higher ones go first
+    std::chrono::milliseconds delay{-1};  // before it can be received; -1: the queue's
 };
 
 // A message that was received, and the right to finish it. If it is dropped unfinished (by an exception, or because the
@@ -99,6 +112,9 @@ struct Message {
 
     struct Lease;
     std::shared_ptr<const Lease> lease;
+
+    std::string group{};
+    std::string dead_letter_of{};  // the queue from which it came, if it is one
 };
 
 class Client {
@@ -122,6 +138,9 @@ public:
     // code "overloaded".
     Result<std::string> send(const std::string& queue, std::string_view body);
     void send(const std::string& queue, std::string_view body, Callback<std::string> callback);
+    Result<std::string> send(const std::string& queue, std::string_view body, const SendOptions& options);
+    void send(const std::string& queue, std::string_view body, const SendOptions& options,
+              Callback<std::string> callback);
     // Sends any number of messages in this order, and returns a result for each. If the cluster cannot be reached,
     // the rest is not tried. In a queue with parts, order holds only within each part.
     std::vector<Result<std::string>> send_all(const std::string& queue, const std::vector<std::string>& bodies);
@@ -133,7 +152,7 @@ public:
                  Callback<std::vector<Message>> callback);
 
     // Deletes a message whose work is finished. Also succeeds if its lease had ended; then the message may come
-    // again.
+    // again. In a FIFO queue it then fails with the code "receipt_stale".
     Result<Done> done(const Message& message);
     void done(const Message& message, Callback<Done> callback);
     // Lets the lease end after this time from now. It is not renewed any more.

@@ -13,20 +13,30 @@ Error too_many(const char* what, size_t limit, size_t actual) {
 Engine::Engine(Env env, Options options)
     : env_(env), renew_leases_(options.renew_leases), client_(env_, std::move(options.client)) {}
 
-void Engine::create_queue(const std::string& queue, const QueueAttributes& attributes, Done<void> done) {
-    client_.create_queue(queue, attributes, [done = std::move(done)](Result<metadata::QueueRecord> record) mutable {
-        if (!record) return done(fail(std::move(record.error())));
-        done({});
+void Engine::create_queue(const std::string& queue, wire::CreateQueueRequest creation, Done<void> done) {
+    wire::Request request;
+    request.queue_name = queue;
+    request.operation = std::move(creation);
+    client_.call(std::move(request), [done = std::move(done)](Result<wire::Response> response) mutable {
+        const Error& error = response ? response->error : response.error();
+        done(error.code == ErrorCode::ok ? Result<void>() : fail(error));
     });
 }
 
 // --- sending ------------------------------------------------------------------------------------------
 
-void Engine::send(const std::string& queue, Buffer body, Done<queue::MessageId> done) {
+void Engine::send(const std::string& queue, client::OutgoingMessage message, Done<queue::MessageId> done) {
     client::ProducerOptions options;
     options.queue = queue;
-    const size_t bytes = body.size();
-    if (bytes > limits::message_bytes_max) {
+    const size_t bytes = message.content.size();
+    // A FIFO queue would refuse the whole request, with the messages of other threads.
+    const std::optional<queue::Label> label = queue::decode_label(message.content.span(), message.label_bytes);
+    if (!label || (metadata::is_fifo_name(queue) && label->group.empty())) {
+        return done(fail(ErrorCode::invalid_argument,
+                         "ids have 1 to 128 letters, digits and punctuation marks, priorities are below 32, and a "
+                         "message to a FIFO queue needs a group"));
+    }
+    if (bytes - message.label_bytes > limits::message_bytes_max) {
         return done(fail(Error(ErrorCode::message_too_large, "the message is longer than any queue allows",
                                static_cast<int64_t>(limits::message_bytes_max), static_cast<int64_t>(bytes))));
     }
@@ -39,13 +49,12 @@ void Engine::send(const std::string& queue, Buffer body, Done<queue::MessageId> 
         return done(fail(too_many("too many bytes to one queue are under way in this client", options.bytes_max,
                                   producer.bytes_under_way() + bytes)));
     }
-    producer.send(client::OutgoingMessage::of(std::move(body)),
-                  [this, queue, done = std::move(done)](Result<queue::MessageId> sent) mutable {
-                      const auto found = producers_.find(queue);
-                      const bool idle = found != producers_.end() && found->second.messages_under_way() == 0;
-                      if (idle) producers_.erase(found);
-                      done(std::move(sent));
-                  });
+    producer.send(std::move(message), [this, queue, done = std::move(done)](Result<queue::MessageId> sent) mutable {
+        const auto found = producers_.find(queue);
+        const bool idle = found != producers_.end() && found->second.messages_under_way() == 0;
+        if (idle) producers_.erase(found);
+        done(std::move(sent));
+    });
 }
 
 void Engine::send_batch(const std::string& queue, const std::vector<Buffer>& bodies,

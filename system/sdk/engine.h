@@ -32,9 +32,9 @@ public:
     };
     Engine(Env env, Options options);
 
-    void create_queue(const std::string& queue, const QueueAttributes& attributes, Done<void> done);
+    void create_queue(const std::string& queue, wire::CreateQueueRequest creation, Done<void> done);
     // Sends the message together with others that are sent to the queue in the same turn of the loop.
-    void send(const std::string& queue, Buffer body, Done<queue::MessageId> done);
+    void send(const std::string& queue, client::OutgoingMessage message, Done<queue::MessageId> done);
     // Sends messages in one request, in this order. They must fit into limits::batch_entries_max and batch_bytes_max.
     void send_batch(const std::string& queue, const std::vector<Buffer>& bodies, Done<client::Client::BatchSent> done);
 

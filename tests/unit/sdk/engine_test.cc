@@ -59,25 +59,26 @@ struct EngineTest : testing::Test {
 
 TEST_F(EngineTest, sends_of_one_turn_share_a_request) {
     Answer<queue::MessageId> first, second, later;
-    engine.send("q", Buffer::copy_of("1"), first.callback());
-    engine.send("q", Buffer::copy_of("2"), second.callback());
+    engine.send("q", client::OutgoingMessage::of(Buffer::copy_of("1")), first.callback());
+    engine.send("q", client::OutgoingMessage::of(Buffer::copy_of("2")), second.callback());
     ASSERT_TRUE(w.wait([&] { return first.done() && second.done(); }));
     EXPECT_EQ(first.result->value().seq, MessageSeq(1));
     EXPECT_EQ(second.result->value().seq, MessageSeq(2));
     EXPECT_EQ(balancer.seen.size(), 1u);
-    engine.send("q", Buffer::copy_of("3"), later.callback());
+    engine.send("q", client::OutgoingMessage::of(Buffer::copy_of("3")), later.callback());
     ASSERT_TRUE(w.wait([&] { return later.done(); }));
     EXPECT_EQ(later.result->value().seq, MessageSeq(3));
 }
 
 TEST_F(EngineTest, what_is_too_much_is_refused_at_once) {
     Answer<queue::MessageId> large;
-    engine.send("q", Buffer::copy_of(std::string(limits::message_bytes_max + 1, 'x')), large.callback());
+    engine.send("q", client::OutgoingMessage::of(Buffer::copy_of(std::string(limits::message_bytes_max + 1, 'x'))),
+                large.callback());
     ASSERT_TRUE(large.done());
     EXPECT_EQ(large.error().code, ErrorCode::message_too_large);
     const size_t room = client::ProducerOptions().messages_max;
     std::vector<Answer<queue::MessageId>> sent(room + 1);
-    for (auto& one : sent) engine.send("q", Buffer::copy_of("x"), one.callback());
+    for (auto& one : sent) engine.send("q", client::OutgoingMessage::of(Buffer::copy_of("x")), one.callback());
     ASSERT_TRUE(sent.back().done());
     EXPECT_EQ(sent.back().error().code, ErrorCode::overloaded);
     ASSERT_TRUE(w.wait([&] { return sent[room - 1].done(); }));
