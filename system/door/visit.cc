@@ -212,8 +212,10 @@ void Visit::take(sqs::Exchange::Step step) {
     if (work_->polls && draining_) return refuse(stopping());
     if (work_->polls && connection_.input_closed()) return connection_.end();
     client::CallOptions options;
-    // A delete does no harm if it comes twice, so no group need remember it.
-    if (!std::holds_alternative<wire::DeleteRequest>(request.operation)) {
+    // A delete does no harm if it comes twice, so no group need remember it. Nor does a change that expects a version,
+    // and its next attempt may be another change.
+    const auto* set = std::get_if<wire::SetAttributesRequest>(&request.operation);
+    if (!std::holds_alternative<wire::DeleteRequest>(request.operation) && (set == nullptr || !set->expected)) {
         options.session = work_->invocation.session;
         options.repeats = work_->invocation.repeats;
     }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "system/metadata/validate.h"
 #include "system/sqs/actions.h"
 
 namespace quern::sqs {
@@ -23,30 +24,30 @@ std::unique_ptr<Action> get_caller_identity(const Scope& scope) { return std::ma
 
 using Target = ActionInfo::Target;
 constexpr ActionInfo all_actions[] = {
-    {"SendMessage", Target::queue, true, send_message},
-    {"ReceiveMessage", Target::queue, true, receive_message},
-    {"DeleteMessage", Target::queue, false, delete_message},
-    {"ChangeMessageVisibility", Target::queue, false, change_message_visibility},
-    {"SendMessageBatch", Target::queue, true, send_message_batch},
-    {"DeleteMessageBatch", Target::queue, true, delete_message_batch},
-    {"ChangeMessageVisibilityBatch", Target::queue, true, change_message_visibility_batch},
+    {"SendMessage", Target::shared_queue, true, send_message},
+    {"ReceiveMessage", Target::shared_queue, true, receive_message},
+    {"DeleteMessage", Target::shared_queue, false, delete_message},
+    {"ChangeMessageVisibility", Target::shared_queue, false, change_message_visibility},
+    {"SendMessageBatch", Target::shared_queue, true, send_message_batch},
+    {"DeleteMessageBatch", Target::shared_queue, true, delete_message_batch},
+    {"ChangeMessageVisibilityBatch", Target::shared_queue, true, change_message_visibility_batch},
     {"CreateQueue", Target::account, true, create_queue},
     {"GetQueueUrl", Target::account, true, get_queue_url},
     {"ListQueues", Target::account, true, list_queues},
     {"DeleteQueue", Target::queue, false, delete_queue},
-    {"PurgeQueue", Target::queue, false, purge_queue},
-    {"GetQueueAttributes", Target::queue, true, get_queue_attributes},
+    {"PurgeQueue", Target::shared_queue, false, purge_queue},
+    {"GetQueueAttributes", Target::shared_queue, true, get_queue_attributes},
     {"SetQueueAttributes", Target::queue, false, set_queue_attributes},
     {"TagQueue", Target::queue, false, tag_queue},
     {"UntagQueue", Target::queue, false, untag_queue},
     {"ListQueueTags", Target::queue, true, list_queue_tags},
     {"GetCallerIdentity", Target::identity, true, get_caller_identity},
-    {"AddPermission", Target::queue, false, nullptr},
-    {"RemovePermission", Target::queue, false, nullptr},
-    {"ListDeadLetterSourceQueues", Target::queue, true, nullptr},
-    {"StartMessageMoveTask", Target::account, true, nullptr},
-    {"CancelMessageMoveTask", Target::account, true, nullptr},
-    {"ListMessageMoveTasks", Target::account, true, nullptr},
+    {"AddPermission", Target::queue, false, add_permission},
+    {"RemovePermission", Target::queue, false, remove_permission},
+    {"ListDeadLetterSourceQueues", Target::queue, true, list_dead_letter_source_queues},
+    {"StartMessageMoveTask", Target::account, true, start_message_move_task},
+    {"CancelMessageMoveTask", Target::account, true, cancel_message_move_task},
+    {"ListMessageMoveTasks", Target::account, true, list_message_move_tasks},
 };
 
 }  // namespace
@@ -56,10 +57,32 @@ const ActionInfo* find_action(std::string_view name) {
     return found == std::end(all_actions) ? nullptr : found;
 }
 
-std::string Caller::url_of(std::string_view queue) const { return fmt::format("{}/{}/{}", origin, account, queue); }
+std::string Caller::url_of(std::string_view queue) const {
+    const metadata::QueueName full = metadata::resolve_queue_name(queue, account);
+    return fmt::format("{}/{}/{}", origin, full.account, full.name);
+}
 
 std::string Caller::arn_of(std::string_view queue) const {
-    return fmt::format("arn:aws:sqs:{}:{}:{}", region, account, queue);
+    const metadata::QueueName full = metadata::resolve_queue_name(queue, account);
+    return fmt::format("arn:aws:sqs:{}:{}:{}", region, full.account, full.name);
+}
+
+// "arn:PARTITION:sqs:REGION:ACCOUNT:NAME". Partition and region may be any.
+std::optional<std::string> Caller::queue_of(std::string_view arn) const {
+    std::array<std::string_view, 5> fields;
+    for (std::string_view& field : fields) {
+        const size_t colon = arn.find(':');
+        if (colon == std::string_view::npos) return std::nullopt;
+        field = arn.substr(0, colon);
+        arn.remove_prefix(colon + 1);
+    }
+    const bool sound =
+        fields[0] == "arn" && fields[2] == "sqs" && metadata::validate_account(fields[4]) && is_queue_name(arn);
+    return sound ? std::optional(queue_in(fields[4], arn)) : std::nullopt;
+}
+
+std::string Caller::queue_in(std::string_view its_account, std::string_view queue) const {
+    return its_account == account ? std::string(queue) : fmt::format("{}:{}", its_account, queue);
 }
 
 // The bits for version and variant take the place of the highest ones, which no id reaches.
@@ -80,7 +103,9 @@ Fault Action::misunderstood() {
     return fault_of(Error(ErrorCode::protocol_error, "the answer is of another kind").with_outcome(Outcome::unknown));
 }
 
-bool is_queue_name(std::string_view name) { return is_name(name, limits::queue_name_bytes_max, "-_"); }
+bool is_queue_name(std::string_view name) { return metadata::validate_queue_name(name).has_value(); }
+
+std::string sequence_number(MessageSeq seq) { return fmt::format("1{:019}", seq.value); }
 
 Fault no_such_queue() { return fault_of(Error(ErrorCode::queue_does_not_exist)); }
 

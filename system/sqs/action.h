@@ -22,8 +22,12 @@ struct Caller {
     ClusterId cluster{};
     std::string trace{};  // the header X-Amzn-Trace-Id
 
+    // A queue of another account is called "ACCOUNT:NAME" here, as in native requests.
     std::string url_of(std::string_view queue) const;
     std::string arn_of(std::string_view queue) const;
+    // Returns nothing if that is not the ARN of a queue.
+    std::optional<std::string> queue_of(std::string_view arn) const;
+    std::string queue_in(std::string_view its_account, std::string_view queue) const;
     // Returns a UUID of version 4. Consumers remember ids, so those of another cluster are other ones.
     std::string id_of(queue::MessageId message) const;
 };
@@ -60,18 +64,22 @@ protected:
 };
 
 struct ActionInfo {
-    // What the action is for. One for the account cannot be asked at the URL of a queue.
-    enum class Target : uint8_t { queue, account, identity };
+    // What the action is for. One for the account cannot be asked at the URL of a queue. A shared queue may be of
+    // another account.
+    enum class Target : uint8_t { shared_queue, queue, account, identity };
 
     std::string_view name;
     Target target;
     bool has_result;
-    std::unique_ptr<Action> (*make)(const Scope& scope);  // null: it is not supported
+    std::unique_ptr<Action> (*make)(const Scope& scope);
 };
 // Returns null if neither SQS nor this part of STS has such an action.
 const ActionInfo* find_action(std::string_view name);
 
 bool is_queue_name(std::string_view name);
+inline bool is_foreign(std::string_view queue) { return queue.find(':') != std::string_view::npos; }
+// Returns the number by which SQS knows a message of a FIFO queue. It has 20 digits.
+std::string sequence_number(MessageSeq seq);
 Fault no_such_queue();
 
 }  // namespace quern::sqs

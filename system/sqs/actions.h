@@ -9,6 +9,7 @@ namespace quern::sqs {
 std::unique_ptr<Action> create_queue(const Scope& scope);
 std::unique_ptr<Action> get_queue_url(const Scope& scope);
 std::unique_ptr<Action> list_queues(const Scope& scope);
+std::unique_ptr<Action> list_dead_letter_source_queues(const Scope& scope);
 std::unique_ptr<Action> delete_queue(const Scope& scope);
 std::unique_ptr<Action> purge_queue(const Scope& scope);
 std::unique_ptr<Action> get_queue_attributes(const Scope& scope);
@@ -24,12 +25,23 @@ std::map<std::string, std::string> read_tags(const Input& input, const Collectio
 std::unique_ptr<Action> send_message(const Scope& scope);
 std::unique_ptr<Action> send_message_batch(const Scope& scope);
 std::unique_ptr<Action> receive_message(const Scope& scope);
+// Returns the id of a group, of a deduplication or of an attempt, if it is given.
+std::optional<std::string_view> read_id(const Input& entry, std::string_view name);
 
 // receipt_actions.cc
 std::unique_ptr<Action> delete_message(const Scope& scope);
 std::unique_ptr<Action> delete_message_batch(const Scope& scope);
 std::unique_ptr<Action> change_message_visibility(const Scope& scope);
 std::unique_ptr<Action> change_message_visibility_batch(const Scope& scope);
+
+// permission_actions.cc
+std::unique_ptr<Action> add_permission(const Scope& scope);
+std::unique_ptr<Action> remove_permission(const Scope& scope);
+
+// move_task_actions.cc
+std::unique_ptr<Action> start_message_move_task(const Scope& scope);
+std::unique_ptr<Action> cancel_message_move_task(const Scope& scope);
+std::unique_ptr<Action> list_message_move_tasks(const Scope& scope);
 
 constexpr Input::Range visibility_range{0, 43'200, "Must be between 0 and 43200, if provided."};
 

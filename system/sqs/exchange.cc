@@ -4,6 +4,7 @@
 
 #include "system/base/checksum.h"
 #include "system/base/log.h"
+#include "system/metadata/validate.h"
 
 namespace quern::sqs {
 
@@ -31,13 +32,13 @@ Checked<void> Exchange::choose_action(const http::Request& request, const Input&
         info_ = find_action(name);
     }
     envelope_.of_sts = caller_.service == "sts";
+    const bool for_queue = info_ != nullptr && info_->target <= ActionInfo::Target::queue;
     if (info_ == nullptr || envelope_.of_sts != (info_->target == ActionInfo::Target::identity) ||
-        (info_->target != ActionInfo::Target::queue && request.path != "/" && name != "GetQueueUrl")) {
+        (!for_queue && request.path != "/" && name != "GetQueueUrl")) {
         return refuse(FaultKind::invalid_action,
                       fmt::format("The action {} is not valid for this endpoint.", printable(name)));
     }
-    if (info_->make == nullptr) return tl::unexpected(unsupported(name));
-    return info_->target == ActionInfo::Target::queue ? choose_queue(request, input) : Checked<void>();
+    return for_queue ? choose_queue(request, input) : Checked<void>();
 }
 
 // A queue is found by the path of its URL, whatever the host. Its name alone will do, too.
@@ -49,9 +50,12 @@ Checked<void> Exchange::choose_queue(const http::Request& request, const Input& 
     }
     if (path.ends_with('/')) path.remove_suffix(1);
     const size_t name_at = path.rfind('/') + 1;
-    const bool own = name_at == 0 || path.substr(0, name_at) == '/' + caller_.account + '/';
-    if (!own || !is_queue_name(path.substr(name_at))) return tl::unexpected(no_such_queue());
-    queue_ = path.substr(name_at);
+    if (name_at != 0 && (name_at < 3 || !path.starts_with('/'))) return tl::unexpected(no_such_queue());
+    const std::string_view account = name_at == 0 ? std::string_view(caller_.account) : path.substr(1, name_at - 2);
+    const bool reached = account == caller_.account ||
+                         (info_->target == ActionInfo::Target::shared_queue && metadata::validate_account(account));
+    if (!reached || !is_queue_name(path.substr(name_at))) return tl::unexpected(no_such_queue());
+    queue_ = caller_.queue_in(account, path.substr(name_at));
     return {};
 }
 

@@ -26,6 +26,7 @@ FaultKind kind_of(const Error& error) {
         case ErrorCode::unauthenticated: return FaultKind::signature_does_not_match;
         case ErrorCode::access_denied: return FaultKind::access_denied;
         case ErrorCode::overloaded: return FaultKind::request_throttled;
+        case ErrorCode::unsupported_operation: return FaultKind::unsupported_operation;
         default: return FaultKind::service_unavailable;
     }
 }
@@ -64,6 +65,7 @@ FaultInfo fault_info(FaultKind kind) {
         case queue_name_exists: return {400, "QueueAlreadyExists", QUERN_MODEL("QueueNameExists")};
         case receipt_handle_is_invalid: return QUERN_PLAIN(400, "ReceiptHandleIsInvalid");
         case request_throttled: return QUERN_PLAIN(403, "RequestThrottled");
+        case resource_not_found: return QUERN_PLAIN(404, "ResourceNotFoundException");
         case serialization: return {400, "MalformedInput", QUERN_COMMON("SerializationException")};
         case service_unavailable: return {503, "ServiceUnavailable", QUERN_COMMON("ServiceUnavailableException")};
         case signature_does_not_match: return {403, "SignatureDoesNotMatch", QUERN_COMMON("InvalidSignatureException")};

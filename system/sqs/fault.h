@@ -30,6 +30,7 @@ enum class FaultKind : uint8_t {
     queue_name_exists,
     receipt_handle_is_invalid,
     request_throttled,
+    resource_not_found,
     serialization,
     service_unavailable,
     signature_does_not_match,

@@ -73,6 +73,12 @@ void Output::flag(std::string_view name, bool value) {
     text_ += value ? "true" : "false";
 }
 
+void Output::number(std::string_view name, uint64_t value) {
+    if (!json_) return text(name, std::to_string(value));
+    json_name(name);
+    text_ += std::to_string(value);
+}
+
 void Output::begin(const Collection& names) {
     open_.push_back({&names, false});
     if (!json_) return;

@@ -15,6 +15,7 @@ public:
     // Members of the result, or of an item that was begun.
     void text(std::string_view name, std::string_view value);
     void flag(std::string_view name, bool value);
+    void number(std::string_view name, uint64_t value);
     // Begins a list or a map, whose names must outlive this object.
     void begin(const Collection& names);
 

@@ -1,6 +1,7 @@
 // The actions that make, find, change and end queues.
 #include <fmt/format.h>
 
+#include "system/metadata/validate.h"
 #include "system/sqs/actions.h"
 #include "system/sqs/queue_attributes.h"
 
@@ -16,23 +17,24 @@ public:
 
     Step begin(const Input& input) override {
         const std::string_view name = input.required("QueueName");
-        if (asks_for_fifo(input)) {
-            if (name.ends_with(".fifo")) return unsupported("FIFO queues");
+        const bool fifo = asks_for_fifo(input);
+        if (fifo && (!metadata::is_fifo_name(name) || !is_queue_name(name))) {
             return Fault{FaultKind::invalid_parameter_value,
                          "The name of a FIFO queue can only include alphanumeric characters, hyphens, or underscores, "
                          "must end with .fifo suffix and be 1 to 80 in length."};
         }
-        given_ = read_queue_attributes(input);
-        if (!is_queue_name(name)) {
+        if (!is_queue_name(name) || fifo != metadata::is_fifo_name(name)) {
             return Fault{FaultKind::invalid_parameter_value,
                          "Can only include alphanumeric characters, hyphens, or underscores. 1 to 80 in length"};
         }
         name_ = name;
-        return ask(name_, wire::CreateQueueRequest{given_.values, read_tags(input, {"tags", "Tag", "Key"})});
+        given_ = read_queue_attributes(input, caller_, name);
+        return ask(name_,
+                   wire::CreateQueueRequest{given_.values, read_tags(input, {"tags", "Tag", "Key"}), given_.policies});
     }
     Step answered(const wire::Response& response) override {
         if (const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body)) {
-            const std::string_view other = first_difference(given_, status->record.attributes);
+            const std::string_view other = first_difference(given_, status->record);
             if (!other.empty()) {
                 exists_->message = fmt::format(
                     "A queue already exists with the same name and a different value for attribute {}", other);
@@ -47,7 +49,7 @@ public:
         if (exists_ && error.code == ErrorCode::queue_does_not_exist) {
             return Fault{FaultKind::service_unavailable, "The queue was deleted at the same time; ask again."};
         }
-        if (exists_ || error.code != ErrorCode::queue_already_exists) return fault_of(error);
+        if (exists_ || error.code != ErrorCode::queue_already_exists) return fault_of(error, given_);
         exists_ = fault_of(error);
         return given_.mask == 0 ? answered({}) : ask(name_, wire::QueueStatusRequest{});
     }
@@ -65,19 +67,20 @@ public:
     Step begin(const Input& input) override {
         const std::string_view name = input.required("QueueName");
         const std::string_view owner = input.text("QueueOwnerAWSAccountId").value_or(caller_.account);
-        if (!is_queue_name(name) || owner != caller_.account) return no_such_queue();
-        output_.text("QueueUrl", caller_.url_of(name));
-        return ask(name, wire::QueueStatusRequest{});
+        if (!is_queue_name(name) || !metadata::validate_account(owner)) return no_such_queue();
+        output_.text("QueueUrl", caller_.url_of(caller_.queue_in(owner, name)));
+        return ask(caller_.queue_in(owner, name), wire::QueueStatusRequest{});
     }
 };
 
-// A token is the last name of its page.
+// Lists all queues, or those that have the request's queue as their dead-letter queue. A token is the last name of its
+// page.
 class ListQueues final : public Action {
 public:
     using Action::Action;
 
     Step begin(const Input& input) override {
-        wire::ListQueuesRequest list;
+        wire::ListQueuesRequest& list = list_;
         const std::optional<int64_t> most =
             input.number("MaxResults", {1, 1000, "MaxResults must be an integer between 1 and 1000."});
         paged_ = most.has_value();
@@ -86,17 +89,21 @@ public:
             list.after = from_base64(token).value_or("");
             if (!is_queue_name(list.after)) return invalid_value("NextToken", token, "No listing has returned it.");
         }
+        list.dead_letter_queue = queue_;
+        if (!queue_.empty()) return ask(queue_, wire::QueueStatusRequest{});
         const std::string_view prefix = input.text("QueueNamePrefix").value_or("");
-        if (!prefix.empty() && !is_queue_name(prefix)) return Done{};
+        if (!prefix.empty() && !is_name(prefix, limits::queue_name_bytes_max, "-_.")) return Done{};
         list.prefix = prefix;
-        return ask({}, std::move(list));
+        return ask({}, list);
     }
     Step answered(const wire::Response& response) override {
         static constexpr Collection urls{"QueueUrls", "QueueUrl"};
+        static constexpr Collection source_urls{"queueUrls", "QueueUrl"};
+        if (std::holds_alternative<wire::QueueStatusResponse>(response.body)) return ask({}, list_);
         const auto* page = std::get_if<wire::ListQueuesResponse>(&response.body);
         if (page == nullptr) return misunderstood();
-        if (page->names.empty()) return Done{};
-        output_.begin(urls);
+        if (page->names.empty() && queue_.empty()) return Done{};
+        output_.begin(queue_.empty() ? urls : source_urls);
         for (const std::string& name : page->names) output_.item(caller_.url_of(name));
         output_.end();
         if (paged_ && page->more) output_.text("NextToken", to_base64(page->names.back()));
@@ -105,6 +112,7 @@ public:
 
 private:
     bool paged_ = false;
+    wire::ListQueuesRequest list_;
 };
 
 template <typename Operation>
@@ -119,7 +127,7 @@ public:
     using Action::Action;
 
     Step begin(const Input& input) override {
-        names_ = read_attribute_names(input);
+        names_ = read_attribute_names(input, queue_);
         return ask(queue_, wire::QueueStatusRequest{});
     }
     Step answered(const wire::Response& response) override {
@@ -137,10 +145,14 @@ class SetQueueAttributes final : public Action {
 public:
     using Action::Action;
     Step begin(const Input& input) override {
-        const GivenAttributes given = read_queue_attributes(input);
-        if (!given.any) return missing("Attribute.Name");
-        return ask(queue_, wire::SetAttributesRequest{given.values, given.mask});
+        given_ = read_queue_attributes(input, caller_, queue_);
+        if (!given_.any) return missing("Attribute.Name");
+        return ask(queue_, wire::SetAttributesRequest{given_.values, given_.mask, given_.policies});
     }
+    Step refused(const Error& error) override { return fault_of(error, given_); }
+
+private:
+    GivenAttributes given_;
 };
 
 }  // namespace
@@ -148,6 +160,7 @@ public:
 std::unique_ptr<Action> create_queue(const Scope& scope) { return std::make_unique<CreateQueue>(scope); }
 std::unique_ptr<Action> get_queue_url(const Scope& scope) { return std::make_unique<GetQueueUrl>(scope); }
 std::unique_ptr<Action> list_queues(const Scope& scope) { return std::make_unique<ListQueues>(scope); }
+std::unique_ptr<Action> list_dead_letter_source_queues(const Scope& scope) { return list_queues(scope); }
 std::unique_ptr<Action> delete_queue(const Scope& scope) {
     return std::make_unique<WithoutParameters<wire::DeleteQueueRequest>>(scope);
 }

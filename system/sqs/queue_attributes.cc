@@ -4,6 +4,8 @@
 
 #include "system/base/log.h"
 #include "system/metadata/validate.h"
+#include "system/sqs/policy.h"
+#include "system/sqs/redrive_policies.h"
 
 namespace quern::sqs {
 
@@ -41,23 +43,42 @@ constexpr Lacking lacking[] = {
     {"KmsDataKeyReusePeriodSeconds", "300", "encryption of stored messages; encrypt the disks instead"},
     {"KmsMasterKeyId", "", "encryption of stored messages; encrypt the disks instead"},
     {"SqsManagedSseEnabled", "false", "encryption of stored messages; encrypt the disks instead"},
-    {"Policy", "", "policies; use `quern user grant` instead"},
-    {"RedriveAllowPolicy", "", "dead-letter queues"},
-    {"RedrivePolicy", "", "dead-letter queues"},
 };
 
+// The attributes of FIFO queues. Each has one of two values.
+struct Switch {
+    std::string_view name;
+    std::string_view off;
+    std::string_view on;
+};
+constexpr Switch by_content{"ContentBasedDeduplication", "false", "true"};
+constexpr Switch deduplication_scope{"DeduplicationScope", "queue", "messageGroup"};
+constexpr Switch throughput{"FifoThroughputLimit", "perQueue", "perMessageGroupId"};
+constexpr Switch fifo{"FifoQueue", "false", "true"};
+
+// A value is empty if the queue knows the attribute and has none.
 using Values = std::map<std::string_view, std::string>;
-Values values_of(const wire::QueueStatusResponse& status, std::string arn) {
+Values values_of(const wire::QueueStatusResponse& status, const Caller& caller) {
+    const metadata::QueueRecord& record = status.record;
     Values values{
         {"ApproximateNumberOfMessages", std::to_string(status.counters.ready)},
-        {"ApproximateNumberOfMessagesDelayed", std::to_string(status.counters.delayed)},
-        {"ApproximateNumberOfMessagesNotVisible", std::to_string(status.counters.leased)},
-        {"CreatedTimestamp", std::to_string(status.record.created.ms / 1000)},
-        {"LastModifiedTimestamp", std::to_string(status.record.modified.ms / 1000)},
-        {"QueueArn", std::move(arn)},
+        {"ApproximateNumberOfMessagesDelayed", std::to_string(status.counters.delayed - status.transfers.leaving)},
+        {"ApproximateNumberOfMessagesNotVisible", std::to_string(status.counters.leased + status.transfers.leaving)},
+        {"CreatedTimestamp", std::to_string(record.created.ms / 1000)},
+        {"LastModifiedTimestamp", std::to_string(record.modified.ms / 1000)},
+        {"Policy", is_text(record.policies->document) ? record.policies->document : ""},
+        {"QueueArn", caller.arn_of(caller.queue_in(record.name.account, record.name.name))},
+        {"RedriveAllowPolicy", redrive_allow_policy_of(record, caller)},
+        {"RedrivePolicy", redrive_policy_of(record, caller)},
         {"SqsManagedSseEnabled", "false"},
     };
-    for (const Setting& one : settings) values[one.name] = std::to_string(one.of(status.record.attributes) / one.unit);
+    for (const Setting& one : settings) values[one.name] = std::to_string(one.of(record.attributes) / one.unit);
+    if (!metadata::is_fifo_name(record.name.name)) return values;
+    const auto show = [&values](const Switch& one, bool on) { values[one.name] = on ? one.on : one.off; };
+    show(fifo, true);
+    show(by_content, record.attributes.content_deduplication != 0);
+    show(deduplication_scope, record.attributes.group_deduplication != 0);
+    show(throughput, record.policies->throughput_per_group);
     return values;
 }
 
@@ -65,58 +86,119 @@ Fault unknown_attribute(std::string_view name) {
     return {FaultKind::invalid_attribute_name, fmt::format("Unknown Attribute {}.", printable(name))};
 }
 
-// Judges an attribute that is no setting.
-std::optional<Fault> check_other(std::string_view name, std::string_view value) {
-    if (const Lacking* found = std::ranges::find(lacking, name, &Lacking::name); found != std::end(lacking)) {
-        return value == found->off ? std::nullopt : std::optional(unsupported(found->feature));
-    }
-    if (name == "DeduplicationScope" || name == "FifoThroughputLimit") {
+Fault invalid_attribute(std::string_view name, std::string_view reason = {}) {
+    return {FaultKind::invalid_attribute_value,
+            fmt::format("Invalid value for the parameter {}.{}{}", name, reason.empty() ? "" : " Reason: ", reason)};
+}
+
+// Programs in Python often write "True".
+bool is_value(std::string_view text, std::string_view value) {
+    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
+    return std::ranges::equal(text, value, {}, lower, lower);
+}
+
+std::optional<Fault> read_switch(const Switch& one, std::string_view text, std::string_view queue,
+                                 GivenAttributes& given) {
+    if (!metadata::is_fifo_name(queue)) {
+        if (&one == &fifo || &one == &by_content) return unknown_attribute(one.name);
         return Fault{FaultKind::invalid_attribute_name,
-                     fmt::format("You can specify the {} only when FifoQueue is set to true.", name)};
+                     fmt::format("You can specify the {} only when FifoQueue is set to true.", one.name)};
     }
-    return unknown_attribute(name);
+    const bool on = is_value(text, one.on);
+    if (!on && !is_value(text, one.off)) return invalid_attribute(one.name);
+    if (&one == &fifo && !on) return invalid_attribute(one.name, "Modifying queue type is not supported.");
+    if (&one == &by_content) {
+        given.values.content_deduplication = on ? 1 : 0;
+        given.mask |= metadata::attribute_bit("content_deduplication");
+    } else if (&one == &deduplication_scope) {
+        given.values.group_deduplication = on ? 1 : 0;
+        given.mask |= metadata::attribute_bit("group_deduplication");
+    } else if (&one == &throughput) {
+        given.policies.throughput_per_group = on;
+        given.mask |= metadata::throughput_bit;
+    }
+    return std::nullopt;
+}
+
+std::optional<Fault> read_attribute(std::string_view name, std::string_view text, const Caller& caller,
+                                    std::string_view queue, GivenAttributes& given) {
+    if (const Setting* setting = std::ranges::find(settings, name, &Setting::name); setting != std::end(settings)) {
+        const std::optional<int64_t> value = parse_integer(text);
+        if (!value || *value < setting->least || *value > setting->most) return invalid_attribute(name);
+        metadata::set_attribute_value(given.values, setting->info(), *value * setting->unit);
+        given.mask |= setting->info().bit;
+        return std::nullopt;
+    }
+    if (const Lacking* found = std::ranges::find(lacking, name, &Lacking::name); found != std::end(lacking)) {
+        return text == found->off ? std::nullopt : std::optional(unsupported(found->feature));
+    }
+    for (const Switch* one : {&by_content, &deduplication_scope, &throughput, &fifo}) {
+        if (one->name == name) return read_switch(*one, text, queue, given);
+    }
+    if (name == "RedrivePolicy") {
+        given.mask |= metadata::dead_letter_queue_bit | metadata::attribute_bit("receives_max");
+        given.redrive_policy = text.substr(0, limits::policy_bytes_max);
+        return read_redrive_policy(text, caller, given.values, given.policies);
+    }
+    if (name == "RedriveAllowPolicy") {
+        given.mask |= metadata::sources_bit;
+        return read_redrive_allow_policy(text, caller, given.policies);
+    }
+    if (name != "Policy") return unknown_attribute(name);
+    given.mask |= metadata::policy_bit;
+    return read_policy(text, caller, queue, given.policies);
 }
 
 }  // namespace
 
 bool asks_for_fifo(const Input& input) {
     const std::map<std::string_view, Input> pairs = input.map(attribute_map);
-    const auto fifo = pairs.find("FifoQueue");
-    const std::string_view value = fifo == pairs.end() ? "" : fifo->second.own_text(fifo->first);
-    return value == "true" || value == "True";
+    const auto found = pairs.find(fifo.name);
+    return found != pairs.end() && is_value(found->second.own_text(fifo.name), fifo.on);
 }
 
-GivenAttributes read_queue_attributes(const Input& input) {
+GivenAttributes read_queue_attributes(const Input& input, const Caller& caller, std::string_view queue) {
     const std::map<std::string_view, Input> pairs = input.map(attribute_map);
     GivenAttributes given{.any = !pairs.empty()};
     for (const auto& [name, parameter] : pairs) {
-        const std::string_view text = parameter.own_text(name);
-        const Setting* setting = std::ranges::find(settings, name, &Setting::name);
-        if (setting == std::end(settings)) {
-            if (std::optional<Fault> fault = check_other(name, text)) input.complain(std::move(*fault));
-            continue;
-        }
-        const std::optional<int64_t> value = parse_integer(text);
-        if (!value || *value < setting->least || *value > setting->most) {
-            input.complain(
-                {FaultKind::invalid_attribute_value, fmt::format("Invalid value for the parameter {}.", name)});
-            continue;
-        }
-        metadata::set_attribute_value(given.values, setting->info(), *value * setting->unit);
-        given.mask |= setting->info().bit;
+        std::optional<Fault> fault = read_attribute(name, parameter.own_text(name), caller, queue, given);
+        if (fault) input.complain(std::move(*fault));
     }
     return given;
 }
 
-std::string_view first_difference(const GivenAttributes& given, const QueueAttributes& existing) {
+std::string_view first_difference(const GivenAttributes& given, const metadata::QueueRecord& existing) {
+    const Caller anybody{};
+    wire::QueueStatusResponse status;
+    status.record = existing;
+    const Values before = values_of(status, anybody);
+    status.record.attributes = metadata::merge_attributes(existing.attributes, given.values, given.mask);
+    status.record.policies = metadata::merge_policies(*existing.policies, given.policies, given.mask);
+    for (const auto& [name, value] : values_of(status, anybody)) {
+        if (before.at(name) != value) return name;
+    }
     for (const Setting& one : settings) {
-        if ((given.mask & one.info().bit) != 0 && one.of(given.values) != one.of(existing)) return one.name;
+        if (one.of(status.record.attributes) != one.of(existing.attributes)) return one.name;  // by less than a unit
     }
     return {};
 }
 
-std::vector<std::string> read_attribute_names(const Input& input) {
-    const Values known = values_of({}, {});
+Fault fault_of(const Error& error, const GivenAttributes& given) {
+    const bool of_target = error.code == ErrorCode::not_found || error.code == ErrorCode::invalid_argument;
+    if (!of_target || given.redrive_policy.empty() || error.outcome != Outcome::not_applied) return fault_of(error);
+    const auto says = [&error](std::string_view words) { return error.detail.find(words) != std::string::npos; };
+    return invalid_value("RedrivePolicy", given.redrive_policy,
+                         error.code == ErrorCode::not_found ? "Dead letter target does not exist."
+                         : says("another kind")   ? "Dead-letter queue must be same type of queue as the source.."
+                         : says("does not allow") ? "The value for the dead-letter queue's RedriveAllowPolicy "
+                                                    "attribute prevents you from completing this request."
+                                                  : printable(error.detail) + '.');
+}
+
+std::vector<std::string> read_attribute_names(const Input& input, std::string_view queue) {
+    wire::QueueStatusResponse any;
+    any.record.name.name = queue;
+    const Values known = values_of(any, {});
     std::vector<std::string> names;
     for (const std::string_view name : input.texts({"AttributeNames", "AttributeName"})) {
         if (name != "All" && !known.contains(name) && std::ranges::count(lacking, name, &Lacking::name) == 0) {
@@ -130,10 +212,11 @@ std::vector<std::string> read_attribute_names(const Input& input) {
 
 void write_queue_attributes(const std::vector<std::string>& names, const wire::QueueStatusResponse& status,
                             const Caller& caller, Output& output) {
-    Values values = values_of(status, caller.arn_of(status.record.name.name));
-    if (std::ranges::count(names, "All") == 0) {
-        std::erase_if(values, [&](const auto& pair) { return std::ranges::count(names, pair.first) == 0; });
-    }
+    Values values = values_of(status, caller);
+    const bool all = std::ranges::count(names, "All") > 0;
+    std::erase_if(values, [&](const auto& pair) {
+        return pair.second.empty() || (!all && std::ranges::count(names, pair.first) == 0);
+    });
     if (values.empty()) return;
     output.begin(attribute_map);
     for (const auto& [name, value] : values) output.item(value, name);

@@ -62,6 +62,13 @@ public:
 private:
     void take(const Input& entry) override { take_receipt(entry); }
     Step request() override { return ask(queue_, wire::DeleteRequest{receipts_}); }
+    Fault refusal(size_t place, ErrorCode code) const override {
+        if (code != ErrorCode::receipt_stale) return OnReceipts::refusal(place, code);
+        Fault fault =
+            invalid_value("ReceiptHandle", queue::receipt_to_text(receipts_[place]), "The receipt handle has expired.");
+        fault.native = code;
+        return fault;
+    }
 };
 
 class ChangeVisibility final : public OnReceipts<wire::ChangeVisibilityResponse> {

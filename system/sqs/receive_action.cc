@@ -1,4 +1,5 @@
 // ReceiveMessage.
+#include "system/metadata/validate.h"
 #include "system/sqs/actions.h"
 #include "system/sqs/digest.h"
 #include "system/sqs/message_attributes.h"
@@ -40,8 +41,10 @@ public:
         add_names(input, {"AttributeNames", "AttributeName"}, system_names_);
         add_names(input, {"MessageSystemAttributeNames", "MessageSystemAttributeName"}, system_names_);
         add_names(input, {"MessageAttributeNames", "MessageAttributeName"}, user_names_);
+        const auto attempt = is_fifo() ? read_id(input, "ReceiveRequestAttemptId") : std::nullopt;
         return ask(queue_, wire::ReceiveRequest{static_cast<uint32_t>(count.value_or(1)), wait ? *wait * 1000 : -1,
-                                                visibility ? *visibility * 1000 : -1});
+                                                visibility ? *visibility * 1000 : -1, false,
+                                                std::string(attempt.value_or(""))});
     }
 
     Step answered(const wire::Response& response) override {
@@ -56,10 +59,12 @@ public:
     }
 
 private:
+    bool is_fifo() const { return metadata::is_fifo_name(queue_); }
+
     void write_message(QueueId queue, const wire::ReceivedMessage& message) {
-        std::string_view body = message.content.text().substr(0, message.body_bytes);
-        MessageAttributes attributes =
-            decode_message_attributes(message.content.text().substr(body.size())).value_or(MessageAttributes{});
+        std::string_view body = message.body();
+        const queue::Label label = message.label();
+        MessageAttributes attributes = decode_message_attributes(message.attributes()).value_or(MessageAttributes{});
         std::erase_if(attributes.user,
                       [this](const MessageAttribute& one) { return !is_asked(user_names_, one.name); });
         std::string encoded;
@@ -70,23 +75,38 @@ private:
             std::ranges::sort(attributes.user, {}, &MessageAttribute::name);
         }
         output_.begin_item();
-        output_.text("MessageId", caller_.id_of({queue, message.seq}));
+        output_.text("MessageId",
+                     caller_.id_of(label.origin ? label.origin->id : queue::MessageId{queue, message.seq}));
         output_.text("ReceiptHandle", queue::receipt_to_text(message.receipt));
         output_.text("MD5OfBody", md5_hex(body));
         output_.text("Body", body);
-        if (!system_names_.empty()) write_system_attributes(message, attributes.system);
+        if (!system_names_.empty()) write_system_attributes(message, label, attributes.system);
         write(attributes.user, output_);
         output_.end();
     }
 
-    void write_system_attributes(const wire::ReceivedMessage& message, const AttributeList& stored) {
+    // A dead letter keeps its id, its times and its counts. In a FIFO queue its id is what deduplicates.
+    void write_system_attributes(const wire::ReceivedMessage& message, const queue::Label& label,
+                                 const AttributeList& stored) {
         static constexpr Collection names{"Attributes", "Attribute", "Name"};
+        const std::string account = metadata::resolve_queue_name(queue_, caller_.account).account;
+        const queue::Origin past = label.origin.value_or(queue::Origin{{}, {}, message.sent, message.first_received});
         std::vector<std::pair<std::string_view, std::string>> all{
-            {"SenderId", caller_.account},  // only users of a queue's own account can send to it
-            {"SentTimestamp", std::to_string(message.sent.ms)},
-            {"ApproximateReceiveCount", std::to_string(message.receive_count)},
-            {"ApproximateFirstReceiveTimestamp", std::to_string(message.first_received.ms)},
+            {"SenderId", label.sender.empty() ? account : std::string(label.sender)},
+            {"SentTimestamp", std::to_string(past.sent.ms)},
+            {"ApproximateReceiveCount", std::to_string(uint64_t{past.receive_count} + message.receive_count)},
+            {"ApproximateFirstReceiveTimestamp", std::to_string(past.first_received.ms)},
         };
+        if (!label.group.empty()) all.emplace_back("MessageGroupId", label.group);
+        if (label.origin)
+            all.emplace_back("DeadLetterQueueSourceArn", caller_.arn_of(caller_.queue_in(account, past.queue)));
+        if (is_fifo()) {
+            all.emplace_back("SequenceNumber", sequence_number(message.seq));
+            all.emplace_back("MessageDeduplicationId", label.origin ? caller_.id_of(past.id)
+                                                       : label.deduplication.empty()
+                                                           ? queue::id_of_body(as_bytes(message.body()))
+                                                           : std::string(label.deduplication));
+        }
         for (const MessageAttribute& one : stored) all.emplace_back(one.name, one.value);
         std::erase_if(all, [this](const auto& pair) { return !is_asked(system_names_, pair.first); });
         if (all.empty()) return;

@@ -19,15 +19,8 @@ Fault invalid_characters() {
             "#xFFFD | #x10000 to #x10FFFF"};
 }
 
-// Returns an id of FIFO queues, if it is given.
-std::optional<std::string_view> read_id(const Input& entry, std::string_view name) {
-    const std::optional<std::string_view> id = entry.text(name);
-    if (id && !is_name(*id, 128, R"(!"#$%&'()*+,-./:;<=>?@[\]^_`{|}~)")) {
-        const auto why =
-            fmt::format("{} can only include alphanumeric and punctuation characters. 1 to 128 in length.", name);
-        entry.complain(invalid_value(name, *id, why));
-    }
-    return id;
+Fault not_for_this_kind(std::string_view parameter, std::string_view value) {
+    return invalid_value(parameter, value, "The request include parameter that is not valid for this queue type.");
 }
 
 class Send final : public EntriesAction {
@@ -38,6 +31,7 @@ private:
     struct Message {
         std::string content;
         uint32_t body_bytes = 0;
+        uint32_t label_bytes = 0;
         size_t counted_bytes = 0;  // for the size of a batch
         int64_t delay_ms = -1;
         std::string body_md5;
@@ -51,22 +45,47 @@ private:
         if (!is_text(body)) entry.complain(invalid_characters());
         const auto delay = entry.number("DelaySeconds", {0, 900, "DelaySeconds must be >= 0 and <= 900."});
         const MessageAttributes attributes = read_message_attributes(entry);
-        if (const auto id = read_id(entry, "MessageDeduplicationId")) {
-            entry.complain(invalid_value("MessageDeduplicationId", *id,
-                                         "The request include parameter that is not valid for this queue type."));
-        }
-        if (read_id(entry, "MessageGroupId")) entry.complain(unsupported("message groups"));
+        const queue::Label label = read_label(entry);
+        if (is_fifo() && delay.value_or(0) != 0)
+            entry.complain(not_for_this_kind("DelaySeconds", std::to_string(*delay)));
         if (!entry.ok()) return;
         Message& message = messages_.emplace_back();
         message.content = body;
         encode(attributes, message.content);
         message.counted_bytes = message.content.size();
         message.body_bytes = static_cast<uint32_t>(body.size());
-        if (delay) message.delay_ms = *delay * 1000;
+        if (delay && !is_fifo()) message.delay_ms = *delay * 1000;
         message.body_md5 = md5_hex(body);
         if (!attributes.user.empty()) message.attributes_md5 = md5_of(attributes.user);
         if (!attributes.system.empty()) message.system_attributes_md5 = md5_of(attributes.system);
         if (attributes.system.empty()) add_trace(message);
+        message.label_bytes = queue::append_label(label, message.content);
+    }
+
+    bool is_fifo() const { return metadata::is_fifo_name(queue_); }
+
+    // A missing id refuses the whole batch.
+    queue::Label read_label(const Input& entry) {
+        queue::Label label;
+        label.deduplication = read_id(entry, "MessageDeduplicationId").value_or("");
+        label.group = read_id(entry, "MessageGroupId").value_or("");
+        if (is_foreign(queue_)) label.sender = caller_.account;
+        if (!is_fifo() && !label.deduplication.empty()) {
+            entry.complain(not_for_this_kind("MessageDeduplicationId", label.deduplication));
+        }
+        lacks_group_ = lacks_group_ || (is_fifo() && label.group.empty() && entry.ok());
+        return label;
+    }
+
+    Step refused(const Error& error) override {
+        Fault fault = fault_of(error);
+        if (is_fifo() && fault.kind == FaultKind::invalid_parameter_value &&
+            error.code == ErrorCode::invalid_argument) {
+            fault.message =
+                "The queue should either have ContentBasedDeduplication enabled or MessageDeduplicationId provided "
+                "explicitly";
+        }
+        return fault;
     }
 
     // Tracers add their header to every request, so it is dropped if the message would then exceed 1 MiB. A queue's
@@ -79,10 +98,16 @@ private:
     }
 
     Step request() override {
+        if (lacks_group_) {
+            Fault fault = missing("MessageGroupId");
+            if (is_batch()) fault.kind = FaultKind::invalid_parameter_value;
+            return fault;
+        }
         wire::SendRequest send;
         size_t bytes = 0;
         for (const Message& message : messages_) {
-            send.entries.push_back({as_bytes(message.content), message.body_bytes, message.delay_ms});
+            send.entries.push_back(
+                {as_bytes(message.content), message.body_bytes, message.delay_ms, message.label_bytes});
             bytes += message.counted_bytes;
         }
         if (bytes <= batch_bytes_max) return ask(queue_, std::move(send));
@@ -118,6 +143,7 @@ private:
         const Message& message = messages_[place];
         output_.text("MessageId", caller_.id_of(message.id));
         output_.text("MD5OfMessageBody", message.body_md5);
+        if (is_fifo()) output_.text("SequenceNumber", sequence_number(message.id.seq));
         if (!message.attributes_md5.empty()) output_.text("MD5OfMessageAttributes", message.attributes_md5);
         if (!message.system_attributes_md5.empty()) {
             output_.text("MD5OfMessageSystemAttributes", message.system_attributes_md5);
@@ -125,9 +151,20 @@ private:
     }
 
     std::vector<Message> messages_;
+    bool lacks_group_ = false;
 };
 
 }  // namespace
+
+std::optional<std::string_view> read_id(const Input& entry, std::string_view name) {
+    const std::optional<std::string_view> id = entry.text(name);
+    if (id && !queue::is_label_id(*id)) {
+        const auto why =
+            fmt::format("{} can only include alphanumeric and punctuation characters. 1 to 128 in length.", name);
+        entry.complain(invalid_value(name, *id, why));
+    }
+    return id;
+}
 
 std::unique_ptr<Action> send_message(const Scope& scope) { return std::make_unique<Send>(scope, nullptr); }
 

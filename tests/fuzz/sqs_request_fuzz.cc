@@ -32,6 +32,12 @@ wire::Response answer_to(const wire::Request& request) {
         response.body = wire::ReceiveResponse{{message}};
     } else if (std::holds_alternative<wire::CreateQueueRequest>(request.operation)) {
         response.error = Error(ErrorCode::queue_already_exists);
+    } else if (std::holds_alternative<wire::ListQueuesRequest>(request.operation)) {
+        response.body = wire::ListQueuesResponse{{"q"}, true, {}, {}};
+    } else if (std::holds_alternative<wire::SetAttributesRequest>(request.operation)) {
+        response.body = wire::QueueResponse{};
+    } else if (std::holds_alternative<wire::StartRedriveRequest>(request.operation)) {
+        response.body = wire::RedriveResponse{};
     } else {
         response.body = wire::QueueStatusResponse{};
     }
@@ -52,7 +58,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     sqs::Exchange exchange({UserId(1), "u", "000000000000", "r", "sqs", "http://h"}, sqs::Envelope(request, "id"));
     sqs::Exchange::Step step = exchange.begin(request);
     for (int asked = 0; std::holds_alternative<wire::Request>(step); ++asked) {
-        if (asked == 2) std::abort();
+        if (asked == 4) std::abort();  // StartMessageMoveTask asks most often
         step = exchange.resume(answer_to(std::get<wire::Request>(step)));
     }
     const std::string& body = std::get<http::Response>(step).body;

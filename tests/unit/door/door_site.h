@@ -62,10 +62,10 @@ public:
           peer(site.world, from != nullptr ? *from : site.outside, {site.machine(node).name(), sqs_port}),
           world_(site.world) {}
 
-    // `members` are those of the JSON object, beside the URL of the queue "q".
+    // `members` are those of the JSON object, beside the URL of the queue.
     std::string signed_request(const std::string& action, const std::string& members = "") const {
         const std::string date = http::compact_date_text({(world_.wall_now() + clock_ahead).ns / 1'000'000});
-        const std::string body = R"({"QueueUrl":"q")" + (members.empty() ? "" : ',' + members) + '}';
+        const std::string body = R"({"QueueUrl":")" + queue + '"' + (members.empty() ? "" : ',' + members) + '}';
         const auto text = [&](const std::string& signature) {
             return fmt::format(
                 "POST / HTTP/1.1\r\nHost: door\r\nX-Amz-Target: AmazonSQS.{}\r\nX-Amz-Date: {}\r\n{}Authorization: "
@@ -104,6 +104,7 @@ public:
     }
 
     SqsKey key;
+    std::string queue = "q";
     std::string headers;  // whole lines
     std::string region = "here";
     Duration clock_ahead;

@@ -24,7 +24,8 @@ TEST(Actions, a_queue_is_found_by_the_path_of_its_url_in_the_callers_account) {
     EXPECT_EQ(queue("/111122223333/jobs/"), "jobs");
     EXPECT_EQ(queue("", "/111122223333/jobs"), "jobs");
     EXPECT_EQ(queue("jobs", "/111122223333/other"), "jobs");
-    for (const char* url : {"http://h/000000000000/jobs", "http://jobs", "http://h/111122223333/jobs/7", "a b"}) {
+    EXPECT_EQ(queue("http://h/000000000000/jobs"), "000000000000:jobs");
+    for (const char* url : {"http://jobs", "http://h/111122223333/jobs/7", "a b"}) {
         EXPECT_TRUE(says(queue(url), "NonExistentQueue")) << url;
     }
     EXPECT_TRUE(says(queue(""), "MissingParameter"));

@@ -123,17 +123,13 @@ TEST(Refusals, attributes_of_messages_are_checked) {
 }
 
 TEST(Refusals, what_quern_has_not_is_refused_and_never_ignored) {
-    for (const char* attribute : {R"("RedrivePolicy":"{}")", R"("RedriveAllowPolicy":"{}")", R"("Policy":"{}")",
-                                  R"("KmsMasterKeyId":"k")", R"("SqsManagedSseEnabled":"true")"}) {
+    for (const char* attribute : {R"("KmsMasterKeyId":"k")", R"("SqsManagedSseEnabled":"true")"}) {
         EXPECT_TRUE(says(outcome("CreateQueue", fmt::format(R"("QueueName":"q","Attributes":{{{}}})", attribute)),
                          "400 AWS.SimpleQueueService.UnsupportedOperation"));
     }
-    EXPECT_TRUE(says(outcome("SendMessage", R"("MessageBody":"x","MessageGroupId":"g")"), "UnsupportedOperation"));
-    EXPECT_TRUE(
-        says(outcome("CreateQueue", R"("QueueName":"q.fifo","Attributes":{"FifoQueue":"True"})"), "not support FIFO"));
     EXPECT_TRUE(
         says(outcome("CreateQueue", R"("QueueName":"q","Attributes":{"FifoQueue":"true"})"), "must end with .fifo"));
-    EXPECT_TRUE(says(outcome("StartMessageMoveTask", R"("SourceArn":"a")"), "does not support StartMessageMoveTask."));
+    EXPECT_TRUE(says(outcome("StartMessageMoveTask", R"("SourceArn":"a")"), "not the ARN of a queue"));
 }
 
 TEST(Refusals, have_the_texts_of_aws) {

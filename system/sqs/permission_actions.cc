@@ -1,0 +1,82 @@
+// AddPermission and RemovePermission. Each reads the queue's policy, and writes it back unless somebody else has changed
+// the queue meanwhile.
+#include <fmt/format.h>
+
+#include "system/metadata/validate.h"
+#include "system/sqs/actions.h"
+#include "system/sqs/policy.h"
+
+namespace quern::sqs {
+
+namespace {
+
+constexpr size_t permission_actions_max = 7;
+constexpr size_t permission_tries_max = 8;
+
+class ChangePermission final : public Action {
+public:
+    ChangePermission(const Scope& scope, bool adds) : Action(scope), adds_(adds) {}
+
+    Step begin(const Input& input) override {
+        permission_.label = input.required("Label");
+        if (!is_name(permission_.label, 80, "-_")) {
+            input.complain(invalid_value("Label", permission_.label,
+                                         "A label has 1 to 80 letters, digits, hyphens and underscores."));
+        }
+        if (adds_) read_grant(input);
+        return ask(queue_, wire::QueueStatusRequest{});
+    }
+    Step answered(const wire::Response& response) override {
+        const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
+        if (status == nullptr) return Done{};
+        const std::string& before = status->record.policies->document;
+        const Checked<std::string> document = adds_ ? with_permission(before, permission_, caller_.arn_of(queue_))
+                                                    : without_permission(before, permission_.label);
+        if (!document) return document.error();
+        metadata::QueuePolicies policies;
+        if (std::optional<Fault> fault = read_policy(*document, caller_, queue_, policies)) return std::move(*fault);
+        return ask(queue_,
+                   wire::SetAttributesRequest{{}, metadata::policy_bit, std::move(policies), status->record.version});
+    }
+    Step refused(const Error& error) override {
+        if (error.code != ErrorCode::queue_changed || ++tries_ == permission_tries_max) return fault_of(error);
+        return ask(queue_, wire::QueueStatusRequest{});
+    }
+
+private:
+    void read_grant(const Input& input) {
+        const std::vector<std::string_view> accounts = input.texts({"AWSAccountIds", "AWSAccountId"});
+        const std::vector<std::string_view> actions = input.texts({"Actions", "ActionName"});
+        if (accounts.empty()) input.complain(missing("AWSAccountIds"));
+        if (actions.empty()) input.complain(missing("Actions"));
+        if (actions.size() > permission_actions_max) {
+            input.complain(
+                {FaultKind::over_limit, fmt::format("{} Actions were found, maximum allowed is 7.", actions.size())});
+        }
+        if (accounts.size() > limits::policy_principals_max) {
+            input.complain({FaultKind::over_limit, "A policy has at most 50 principals."});
+        }
+        for (const std::string_view account : accounts) {
+            if (!metadata::validate_account(account))
+                input.complain(invalid_value("PrincipalId", account, "Unable to verify."));
+            if (input.ok()) permission_.accounts.emplace_back(account);
+        }
+        for (const std::string_view action : actions) {
+            if (std::optional<Fault> fault = check_shared_action(action)) input.complain(std::move(*fault));
+            if (input.ok()) permission_.actions.emplace_back(action);
+        }
+    }
+
+    const bool adds_;
+    Permission permission_;
+    size_t tries_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<Action> add_permission(const Scope& scope) { return std::make_unique<ChangePermission>(scope, true); }
+std::unique_ptr<Action> remove_permission(const Scope& scope) {
+    return std::make_unique<ChangePermission>(scope, false);
+}
+
+}  // namespace quern::sqs

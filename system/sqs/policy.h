@@ -1,0 +1,27 @@
+// A queue's policy in the language of IAM. The document is kept without its white space, and its statements are turned into those that
+// balancers enforce (metadata/authorise.h).
+//
+// Conditions, NotAction, NotPrincipal and NotResource are not judged. An Allow with one of them allows nothing. A Deny
+// with one of them is refused, so that nobody believes that it holds.
+#pragma once
+
+#include "system/sqs/action.h"
+
+namespace quern::sqs {
+
+// Sets document and statements. An empty text clears them.
+std::optional<Fault> read_policy(std::string_view text, const Caller& caller, std::string_view queue,
+                                 metadata::QueuePolicies& policies);
+
+struct Permission {
+    std::string label;
+    std::vector<std::string> accounts{};
+    std::vector<std::string> actions{};
+};
+// These return the changed document; `document` is empty if the queue has none.
+Checked<std::string> with_permission(std::string_view document, const Permission& permission, std::string_view arn);
+Checked<std::string> without_permission(std::string_view document, std::string_view label);
+// Accepts "*", and the name of an action that another account may be allowed.
+std::optional<Fault> check_shared_action(std::string_view name);
+
+}  // namespace quern::sqs
