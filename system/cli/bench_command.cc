@@ -59,6 +59,10 @@ void add_bench_command(CLI::App& app, Commands& commands) {
         ->add_option("--partitions", options->partitions, "parts that the queue may get; at most one comes in a minute")
         ->check(CLI::Range(size_t{1}, limits::parts_max))
         ->capture_default_str();
+    command->add_option("--groups", options->groups, "use a FIFO queue, and send to so many message groups in turn")
+        ->check(CLI::Range(1, 100'000'000));
+    command->add_option("--backlog", options->backlog, "messages that wait in the queue throughout a cycle")
+        ->check(CLI::Range(0, 100'000'000));
     command->add_flag("--verify", options->verify,
                       "then receive all that was acked; fail if a message is missing or came twice");
     command->parse_complete_callback([options, command] { check_options_apply(*command, options->operation); });

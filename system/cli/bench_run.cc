@@ -40,6 +40,7 @@ private:
     // Runs the loop for `time`, or until `done()`. An error of the first requests ends it early.
     void run_for(Duration time, Callback<bool()> done = nullptr);
     void prefill();
+    void fill_backlog();
     void drain();
     void print(bool json) const;
     double rate() const { return static_cast<double>(load_.measured()) * 1e9 / static_cast<double>(measured_for_.ns); }
@@ -70,6 +71,10 @@ void Bench::prefill() {
     run_for(drain_patience, [&] { return load_.idle_senders(); });
 }
 
+void Bench::fill_backlog() {
+    run_for(Duration::seconds(3600), [&] { return load_.sent() >= options_.backlog || load_.errors() > 0; });
+}
+
 void Bench::drain() {
     load_.stop_sending();
     load_.start_receiving();
@@ -88,6 +93,7 @@ Result<int> Bench::run(bool json) {
     const LoadOperation operation = operation_of(options_.operation);
     if (operation == LoadOperation::receive) prefill();
     if (operation != LoadOperation::receive) load_.start_sending();
+    if (operation == LoadOperation::cycle) fill_backlog();
     if (operation != LoadOperation::send) load_.start_receiving();
     if (operation != LoadOperation::receive) run_for(warm_up);
     load_.begin_measuring();
@@ -155,7 +161,7 @@ Result<int> run_bench(Session& session, const BenchOptions& options, const Globa
     if (!target) return fail(std::move(target.error()));
     LoadOptions load;
     load.operation = operation_of(options.operation);
-    load.queue = fmt::format("bench-{:016x}", session.env().entropy.next());
+    load.queue = fmt::format("bench-{:016x}{}", session.env().entropy.next(), options.groups > 0 ? ".fifo" : "");
     load.in_flight = options.in_flight;
     load.size_bytes = static_cast<size_t>(options.size_bytes);
     load.producers = options.producers;
@@ -163,6 +169,8 @@ Result<int> run_bench(Session& session, const BenchOptions& options, const Globa
     load.sends_per_second = options.sends_per_second;
     load.batch = options.batch;
     load.receive_batch = options.receive_batch;
+    load.groups = options.groups;
+    load.backlog = options.backlog;
     load.client = client_options(*target, session.timeout());
 
     wire::CreateQueueRequest create;

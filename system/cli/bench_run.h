@@ -18,6 +18,8 @@ struct BenchOptions {
     uint32_t batch = 1;
     uint32_t receive_batch = 100;
     uint64_t partitions = 1;
+    uint64_t groups = 0;  // 0: a standard queue
+    uint64_t backlog = 0;
     bool verify = false;
     uint64_t queues = 1000;  // that the operation "create" makes (bench_queues.h)
 };

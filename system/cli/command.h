@@ -33,6 +33,9 @@ CLI::Option* add_duration(CLI::App* command, const std::string& name, int64_t& m
 CLI::Option* add_bytes(CLI::App* command, const std::string& name, int64_t& bytes, const std::string& description);
 
 void add_queue_commands(CLI::App& app, Commands& commands);
+void add_flow_commands(CLI::App& group, Commands& commands);
+void add_redrive_commands(CLI::App& app, Commands& commands);
+void add_errors_command(CLI::App& app, Commands& commands);
 void add_send_command(CLI::App& app, Commands& commands);
 void add_receive_commands(CLI::App& app, Commands& commands);
 void add_user_commands(CLI::App& app, Commands& commands);

@@ -6,8 +6,8 @@
 
 namespace quern::cli {
 
-LineSender::LineSender(Session& session, std::string queue, LineFile lines, int64_t delay_ms)
-    : session_(session), queue_(std::move(queue)), lines_(std::move(lines)), delay_ms_(delay_ms) {}
+LineSender::LineSender(Session& session, std::string queue, LineFile lines, int64_t delay_ms, const queue::Label& label)
+    : session_(session), queue_(std::move(queue)), lines_(std::move(lines)), delay_ms_(delay_ms), label_(label) {}
 
 Result<void> LineSender::run(bool show_progress) {
     Progress progress("sent", 0, show_progress);
@@ -34,7 +34,7 @@ Result<void> LineSender::run(bool show_progress) {
 }
 
 void LineSender::fill() {
-    while (!ended_ && under_way_ < batches_under_way_max) send_batch();
+    while (!ended_ && under_way_ < (metadata::is_fifo_name(queue_) ? 1 : batches_under_way_max)) send_batch();
 }
 
 void LineSender::send_batch() {
@@ -52,7 +52,7 @@ void LineSender::send_batch() {
                                                 limits::message_bytes_max, static_cast<int64_t>(line.size())));
             break;
         }
-        messages.push_back(client::OutgoingMessage::of(Buffer::copy_of(line)));
+        messages.push_back(client::OutgoingMessage::of(line, label_));
         messages.back().delay_ms = delay_ms_;
         bytes += line.size();
     }

@@ -1,4 +1,4 @@
-// Sends each line of a file as a message, in batches, several of which are under way at a time.
+// Sends each line of a file as a message, in batches, several of which are under way at a time; to a FIFO queue one.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,8 @@ namespace quern::cli {
 
 class LineSender {
 public:
-    LineSender(Session& session, std::string queue, LineFile lines, int64_t delay_ms);
+    // The label's texts must outlive this object.
+    LineSender(Session& session, std::string queue, LineFile lines, int64_t delay_ms, const queue::Label& label);
 
     // Sends until the end of the file, the first error, or Ctrl-C, and waits for batches under way. The error names
     // the first line that was not sent.
@@ -32,6 +33,7 @@ private:
     std::string queue_;
     LineFile lines_;
     int64_t delay_ms_;
+    queue::Label label_;
     bool ended_ = false;  // no more lines are read
     size_t under_way_ = 0;
     uint64_t sent_ = 0;

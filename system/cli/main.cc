@@ -134,11 +134,13 @@ int run(int argc, char** argv) {
     add_queue_commands(app, commands);
     add_send_command(app, commands);
     add_receive_commands(app, commands);
+    add_redrive_commands(app, commands);
     add_user_commands(app, commands);
     add_cluster_commands(app, commands);
     add_certificate_commands(app, commands);
     add_bench_command(app, commands);
     add_dev_command(app, commands);
+    add_errors_command(app, commands);
     CLI::App* show_version = commands.add(app, "version", "Show the version", "  quern version\n");
     commands.run(show_version, [](const GlobalOptions& global) -> Result<int> {
         fmt::print(fmt::runtime(global.json ? "{{\"version\":\"{}\"}}\n" : "quern {}\n"), version);

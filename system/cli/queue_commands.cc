@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "system/cli/attribute_errors.h"
+#include "system/cli/attribute_options.h"
 #include "system/cli/command.h"
 #include "system/cli/output.h"
 #include "system/cli/queue_listing.h"
@@ -12,68 +13,6 @@
 namespace quern::cli {
 
 namespace {
-
-// Queue attributes as options; -1 means that the option was not given.
-struct AttributeOptions {
-    int64_t message_bytes = -1;
-    int64_t queue_messages = -1;
-    int64_t queue_bytes = -1;
-    int64_t leased_messages = -1;
-    int64_t partitions = -1;
-    int64_t visibility_ms = -1;
-    int64_t delay_ms = -1;
-    int64_t retention_ms = -1;
-    int64_t receive_wait_ms = -1;
-    std::string overflow;
-
-    void add_to(CLI::App* command) {
-        add_bytes(command, "--max-message-bytes", message_bytes, "1KiB to 1MiB, default 1MiB");
-        command->add_option("--max-messages", queue_messages, "messages the queue holds; 0: any number")
-            ->check(CLI::NonNegativeNumber);
-        add_bytes(command, "--max-bytes", queue_bytes, "bytes the queue holds; 0: any number");
-        command->add_option("--overflow", overflow, "at a maximum: reject sends, or drop the oldest")
-            ->check(CLI::IsMember({"reject", "drop_oldest"}));
-        command->add_option("--max-leased", leased_messages, "messages leased at once, default 120000")
-            ->check([](const std::string& text) {
-                return std::string(text == "0" || text.starts_with('-') ? "at least 1" : "");
-            });
-        command
-            ->add_option("--partitions", partitions,
-                         "parts it may get when it is busy, default 1; order then holds in each")
-            ->check(CLI::Range(size_t{1}, limits::parts_max));
-        add_duration(command, "--visibility", visibility_ms, "length of a lease, default 30s");
-        add_duration(command, "--delay", delay_ms, "before a message can be received, default 0s");
-        add_duration(command, "--retention", retention_ms, "how long a message is kept, default 4d");
-        add_duration(command, "--receive-wait", receive_wait_ms, "default wait of receives, default 0s");
-    }
-
-    // Sets the attributes that were given, and returns a mask of them.
-    uint32_t apply_to(QueueAttributes& attributes) const {
-        const std::pair<std::string_view, int64_t> given[] = {
-            {"message_bytes_max", message_bytes},
-            {"queue_messages_max", queue_messages},
-            {"queue_bytes_max", queue_bytes},
-            {"leased_messages_max", leased_messages},
-            {"partitions", partitions},
-            {"visibility_ms", visibility_ms},
-            {"delay_ms", delay_ms},
-            {"retention_ms", retention_ms},
-            {"receive_wait_ms", receive_wait_ms},
-            {"overflow", overflow.empty()            ? -1
-                         : overflow == "drop_oldest" ? 1
-                                                     : 0},
-        };
-        uint32_t mask = 0;
-        for (const metadata::AttributeInfo& info : metadata::attribute_table()) {
-            for (const auto& [name, value] : given) {
-                if (name != info.name || value < 0) continue;
-                metadata::set_attribute_value(attributes, info, value);
-                mask |= info.bit;
-            }
-        }
-        return mask;
-    }
-};
 
 Result<wire::Response> ask_cluster(const GlobalOptions& global, wire::Request request) {
     Result<std::unique_ptr<Session>> session = Session::open(global);
@@ -107,16 +46,18 @@ void add_queue_create(CLI::App& group, Commands& commands) {
     CLI::App* command = commands.add(group, "create", "Create a queue",
                                      "  quern queue create jobs\n"
                                      "  quern queue create jobs --visibility 5m --max-messages 100000\n"
-                                     "  quern queue create jobs --tag team=billing\n");
-    command->add_option("name", options->name, "1 to 80 of A-Z a-z 0-9 - _")->required();
+                                     "  quern queue create jobs --tag team=billing\n"
+                                     "  quern queue create orders.fifo --content-deduplication on\n"
+                                     "  quern queue create jobs --dead-letter-queue failed --max-receives 5\n");
+    command->add_option("name", options->name, "1 to 80 of A-Z a-z 0-9 - _; with .fifo at the end: a FIFO queue")
+        ->required();
     options->attributes.add_to(command);
     command->add_option("--tag", options->tags, "KEY=VALUE; may be repeated")
         ->expected(1)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
-        wire::CreateQueueRequest create;
-        options->attributes.apply_to(create.attributes);
-        create.tags = tags_of(options->tags);
+        const wire::SetAttributesRequest given = options->attributes.given();
+        const wire::CreateQueueRequest create{given.attributes, tags_of(options->tags), given.policies};
         Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, create));
         if (!response) return fail(std::move(response.error()));
         if (global.json) {
@@ -201,14 +142,12 @@ void add_queue_set(CLI::App& group, Commands& commands) {
     options->attributes.add_to(command);
     // A command that changes nothing is an error in the command line, not a success.
     command->parse_complete_callback([options] {
-        QueueAttributes ignored;
-        if (options->attributes.apply_to(ignored) == 0 && !options->name.empty()) {
+        if (options->attributes.given().mask == 0 && !options->name.empty()) {
             throw CLI::RequiredError("at least one attribute");
         }
     });
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
-        wire::SetAttributesRequest set;
-        set.mask = options->attributes.apply_to(set.attributes);
+        const wire::SetAttributesRequest set = options->attributes.given();
         Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, set));
         if (!response) return fail(std::move(response.error()));
         if (global.json) {
@@ -335,6 +274,7 @@ void add_queue_commands(CLI::App& app, Commands& commands) {
     add_queue_owner(*group, commands);
     add_queue_delete(*group, commands);
     add_queue_purge(*group, commands);
+    add_flow_commands(*group, commands);
 }
 
 }  // namespace quern::cli

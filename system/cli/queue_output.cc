@@ -33,8 +33,49 @@ std::string attribute_text(const QueueAttributes& attributes, const metadata::At
     const int64_t value = metadata::attribute_value(attributes, info);
     if (info.name == "overflow") return value == 0 ? "reject" : "drop_oldest";
     if (info.name.ends_with("_ms")) return duration_text(value);
+    if (info.name.ends_with("_deduplication")) return "on";
+    if (info.name == "paused")
+        return value == sends_paused ? "sends" : value == receives_paused ? "receives" : "sends and receives";
     if (value == 0) return "none";
     return grouped(static_cast<uint64_t>(value));
+}
+
+// The attributes of features that a queue does not use are left out.
+bool is_shown(const QueueAttributes& attributes, const metadata::AttributeInfo& info) {
+    return (info.bit & metadata::ordered_mask()) == 0 ||
+           metadata::attribute_value(attributes, info) != metadata::attribute_value({}, info);
+}
+
+std::vector<std::pair<std::string, std::string>> named(const metadata::QueuePolicies& policies) {
+    std::vector<std::pair<std::string, std::string>> rows;
+    if (!policies.dead_letter_queue.empty()) rows.emplace_back("dead_letter_queue", policies.dead_letter_queue);
+    if (policies.sources == metadata::Sources::listed) {
+        rows.emplace_back("allowed_sources", fmt::format("{}", fmt::join(policies.listed_sources, ",")));
+    } else if (policies.sources != metadata::Sources::unsaid) {
+        rows.emplace_back("allowed_sources", policies.sources == metadata::Sources::all ? "all" : "none");
+    }
+    if (!policies.document.empty()) rows.emplace_back("policy", policies.document);
+    return rows;
+}
+
+std::vector<NamedCount> named(const wire::QueueStatusResponse& status) {
+    std::vector<NamedCount> counts = named(status.counters);
+    const queue::Transfers& transfers = status.transfers;
+    if (transfers == queue::Transfers{}) return counts;
+    queue::Counters rest = status.counters;
+    rest.delayed -= transfers.leaving;
+    rest.deleted -= transfers.moved;
+    counts = named(rest);
+    counts.insert(counts.end(), {{"leaving", transfers.leaving},
+                                 {"moved", transfers.moved},
+                                 {"dead_letters_taken", transfers.dead_letters_taken}});
+    return counts;
+}
+
+std::string obstacle_of(const queue::Redrive& redrive) {
+    if (redrive.obstacle == ErrorCode::not_found)
+        return "the oldest message is no dead letter; delete it, or name a queue with --to";
+    return redrive.obstacle == ErrorCode::ok ? "" : fmt::format("the destination: {}", error_name(redrive.obstacle));
 }
 
 std::string plain_name(std::string_view name) {
@@ -58,9 +99,16 @@ void print_queue(const wire::QueueStatusResponse& status) {
         rows.push_back(
             {"oldest message", age_text(std::max<int64_t>(0, status.now.ms - status.oldest_sent.ms)) + " old"});
     }
-    for (const metadata::AttributeInfo& info : metadata::attribute_table())
-        rows.push_back({plain_name(info.name), attribute_text(status.record.attributes, info)});
-    for (const NamedCount& count : named(status.counters)) rows.push_back({count.name, grouped(count.value)});
+    for (const metadata::AttributeInfo& info : metadata::attribute_table()) {
+        if (is_shown(status.record.attributes, info))
+            rows.push_back({plain_name(info.name), attribute_text(status.record.attributes, info)});
+    }
+    for (const auto& [name, text] : named(*status.record.policies))
+        rows.push_back({name, printable(text, limits::policy_bytes_max)});
+    if (status.transfers.obstacle != ErrorCode::ok) {
+        rows.push_back({"dead letters are stuck", std::string(error_name(status.transfers.obstacle))});
+    }
+    for (const NamedCount& count : named(status)) rows.push_back({count.name, grouped(count.value)});
     for (const wire::QueueStatusResponse::Part& part : status.parts) {
         rows.push_back({fmt::format("part {}", part.id.value),
                         fmt::format("group {}, {} ready, {} leased{}", part.group.value, grouped(part.counters.ready),
@@ -85,12 +133,15 @@ void print_queue_json(const metadata::QueueRecord& record, const wire::QueueStat
             attributes[std::string(info.name)] = value;
         }
     }
+    for (const auto& [name, text] : named(*record.policies)) attributes[name] = text;
     object["tags"] = record.tags;
     if (status != nullptr) {
         object["leader"] = status->leader.value;
         if (status->oldest_sent != ClusterTime::never()) object["oldest_sent"] = time_text(status->oldest_sent);
         Json& counters = object["counters"] = Json::object();
-        for (const NamedCount& count : named(status->counters)) counters[count.name] = count.value;
+        for (const NamedCount& count : named(*status)) counters[count.name] = count.value;
+        if (status->transfers.obstacle != ErrorCode::ok)
+            object["dead_letters_stuck"] = error_name(status->transfers.obstacle);
         for (const wire::QueueStatusResponse::Part& part : status->parts) {
             Json one{{"id", part.id.value},
                      {"group", part.group.value},
@@ -119,7 +170,7 @@ void print_done(const std::string& verb, const std::string& name, const std::str
 }
 
 void print_message(const wire::ReceivedMessage& message, QueueId queue, bool receipt, bool json) {
-    const std::string_view body = message.content.text().substr(0, message.body_bytes);
+    const std::string_view body = message.body();
     const std::string id = queue::message_id_to_text({queue, message.seq});
     const std::string receipt_text = receipt ? queue::receipt_to_text(message.receipt) : "";
     if (!json) {
@@ -136,7 +187,46 @@ void print_message(const wire::ReceivedMessage& message, QueueId queue, bool rec
     object["receive_count"] = message.receive_count;
     object["sent"] = time_text(message.sent);
     if (receipt) object["leased_until"] = time_text(message.leased_until);
+    const queue::Label label = message.label();
+    if (!label.group.empty()) object["group"] = label.group;
+    if (!label.deduplication.empty()) object["deduplication_id"] = label.deduplication;
+    if (label.priority != 0) object["priority"] = label.priority;
+    if (const std::optional<queue::Origin>& origin = label.origin) {
+        object["dead_letter_of"] = {{"queue", origin->queue},
+                                    {"id", queue::message_id_to_text(origin->id)},
+                                    {"sent", time_text(origin->sent)},
+                                    {"receive_count", origin->receive_count}};
+    }
     print_json(object);
+}
+
+void print_findings(const std::vector<queue::Finding>& findings, bool json) {
+    Json list = Json::array();
+    for (const queue::Finding& finding : findings) {
+        list.push_back({{"reason", finding.reason}, {"text", finding.text}});
+        if (!json) fmt::print("{}\n", printable(finding.text, 1000));
+    }
+    if (json) print_json(Json{{"findings", list}});
+}
+
+void print_redrives(const std::vector<queue::Redrive>& redrives, bool json) {
+    std::vector<std::vector<std::string>> rows{{"id", "state", "moved", "of", "to", "started", "obstacle"}};
+    Json list = Json::array();
+    for (const queue::Redrive& one : redrives) {
+        const std::string state(queue::redrive_state_name(one.state));
+        rows.push_back({std::to_string(one.id), state, grouped(one.moved), grouped(one.to_move),
+                        one.destination.empty() ? "its source" : one.destination, time_text(one.started),
+                        obstacle_of(one)});
+        list.push_back({{"id", one.id},
+                        {"state", state},
+                        {"moved", one.moved},
+                        {"to_move", one.to_move},
+                        {"destination", one.destination},
+                        {"per_second", one.per_second},
+                        {"started", time_text(one.started)},
+                        {"obstacle", error_name(one.obstacle)}});
+    }
+    json ? print_json(Json{{"redrives", list}}) : print_table(rows);
 }
 
 }  // namespace quern::cli

@@ -24,4 +24,7 @@ void print_message(const wire::ReceivedMessage& message, QueueId queue, bool rec
 // Returns a cluster time as UTC: "2023-05-17T08:30:00.123Z".
 std::string time_text(ClusterTime time);
 
+void print_findings(const std::vector<queue::Finding>& findings, bool json);
+void print_redrives(const std::vector<queue::Redrive>& redrives, bool json);
+
 }  // namespace quern::cli

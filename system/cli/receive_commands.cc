@@ -31,7 +31,11 @@ void add_receive(CLI::App& app, Commands& commands) {
                      "meanwhile (with the permission change_visibility)")
         ->type_name("CMD")
         ->excludes(remove);
-    command->add_flag("--follow", options->follow, "go on until Ctrl-C");
+    CLI::Option* follow = command->add_flag("--follow", options->follow, "go on until Ctrl-C");
+    command
+        ->add_option("--attempt-id", options->attempt_id,
+                     "FIFO: the same id brings the same messages while they are leased")
+        ->excludes(follow);
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
@@ -40,9 +44,7 @@ void add_receive(CLI::App& app, Commands& commands) {
         Result<void> done = receiver.run();
         if (!done) return fail(std::move(done.error()));
         if (receiver.received() == 0 && !global.json && !options->follow) {
-            fmt::print(stderr,
-                       "quern: no message in {0} to receive now; `quern queue show {0}` counts those that are leased "
-                       "or delayed\n",
+            fmt::print(stderr, "quern: no message in {0} to receive now; `quern queue explain {0}` says why\n",
                        options->queue);
         }
         return receiver.commands_failed() == 0 ? 0 : 1;

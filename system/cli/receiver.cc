@@ -27,7 +27,7 @@ Result<void> Receiver::run() {
         // If some messages came before this error, they are the answer.
         if (!got && got.error().code == ErrorCode::over_limit && received_ > 0 && !options_.follow) return {};
         if (!got) return fail(std::move(got.error()));
-        if (*got == 0 && !options_.follow) return {};
+        if ((*got == 0 && !options_.follow) || !options_.attempt_id.empty()) return {};
     }
     return {};
 }
@@ -37,6 +37,7 @@ Result<size_t> Receiver::receive_some(uint32_t count_max) {
     receive.messages_max = count_max;
     receive.visibility_ms = options_.visibility_ms;
     receive.wait_ms = options_.wait_ms;
+    receive.attempt = options_.attempt_id;
     if (receive.wait_ms < 0 && options_.follow) receive.wait_ms = follow_wait_ms;
     // Once some messages came, do not wait for more.
     if (received_ > 0 && !options_.follow) receive.wait_ms = 0;
@@ -93,6 +94,7 @@ Result<void> Receiver::work_on(const wire::ReceivedMessage& message, QueueId que
 
 Result<os::ChildExit> Receiver::run_command(const wire::ReceivedMessage& message, const std::string& id) {
     ::setenv("QUERN_MESSAGE_ID", id.c_str(), 1);
+    ::setenv("QUERN_MESSAGE_GROUP", std::string(message.label().group).c_str(), 1);
     ::setenv("QUERN_RECEIVE_COUNT", std::to_string(message.receive_count).c_str(), 1);
     os::ChildOptions shell;
     shell.program = "/bin/sh";
@@ -150,7 +152,12 @@ Result<void> Receiver::remove(std::vector<wire::ReceiptBytes> receipts) {
         return fail(ErrorCode::protocol_error, "the cluster's answer belongs to another operation");
     }
     for (const ErrorCode code : removed->results) {
-        if (code != ErrorCode::ok) return fail(code, "a message was received but not deleted");
+        if (code == ErrorCode::receipt_stale) {
+            fmt::print(stderr,
+                       "quern: the lease of a message had ended before it was deleted, so it will come again\n");
+        } else if (code != ErrorCode::ok) {
+            return fail(code, "a message was received but not deleted");
+        }
     }
     return {};
 }

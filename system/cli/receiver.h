@@ -17,6 +17,7 @@ struct ReceiveOptions {
     bool remove = false;
     bool follow = false;
     std::string command;  // --exec; empty: prints the messages
+    std::string attempt_id{};
 };
 
 class Receiver {

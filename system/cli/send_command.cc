@@ -16,6 +16,11 @@ struct SendOptions {
     std::string body;
     std::string lines;
     int64_t delay_ms = -1;
+    std::string group;
+    std::string deduplication_id;
+    unsigned priority = 0;
+
+    queue::Label label() const { return {group, deduplication_id, static_cast<uint8_t>(priority)}; }
 };
 
 Result<int> send_one(const GlobalOptions& global, const SendOptions& options, bool body_given) {
@@ -28,7 +33,9 @@ Result<int> send_one(const GlobalOptions& global, const SendOptions& options, bo
     Result<std::unique_ptr<Session>> session = Session::open(global);
     if (!session) return fail(std::move(session.error()));
     wire::SendRequest send;
-    send.entries.push_back({as_bytes(body), static_cast<uint32_t>(body.size()), options.delay_ms});
+    const auto body_bytes = static_cast<uint32_t>(body.size());
+    const uint32_t label_bytes = queue::append_label(options.label(), body);
+    send.entries.push_back({as_bytes(body), body_bytes, options.delay_ms, label_bytes});
     Result<wire::Response> response = (*session)->ask(on_queue(options.queue, std::move(send)));
     if (!response) return fail(std::move(response.error()));
     const auto* answer = std::get_if<wire::SendResponse>(&response->body);
@@ -37,7 +44,10 @@ Result<int> send_one(const GlobalOptions& global, const SendOptions& options, bo
     }
     const queue::SendResult& result = answer->results.front();
     if (result.error != ErrorCode::ok) {
-        return fail(Error(result.error, fmt::format("queue {} refused the message", options.queue), result.limit,
+        const char* why = result.error != ErrorCode::invalid_argument || label_bytes == 0 ? ""
+                          : result.limit >= 0 ? ": it has no such priority; see --priorities of `quern queue set`"
+                                              : ": only a FIFO queue takes a deduplication id";
+        return fail(Error(result.error, fmt::format("queue {} refused the message{}", options.queue, why), result.limit,
                           result.actual));
     }
     const std::string id = queue::message_id_to_text({response->queue, result.seq});
@@ -51,7 +61,7 @@ Result<int> send_lines(const GlobalOptions& global, const SendOptions& options) 
     Result<std::unique_ptr<Session>> session = Session::open(global);
     if (!session) return fail(std::move(session.error()));
     (*session)->catch_interrupts();
-    LineSender sender(**session, options.queue, std::move(*lines), options.delay_ms);
+    LineSender sender(**session, options.queue, std::move(*lines), options.delay_ms, options.label());
     Result<void> done = sender.run(!global.json);
     if (!done) return fail(std::move(done.error()));
     if (global.json) {
@@ -70,13 +80,23 @@ void add_send_command(CLI::App& app, Commands& commands) {
                                      "  quern send jobs 'resize cat.jpg'\n"
                                      "  quern send jobs < picture.png        one message from stdin\n"
                                      "  quern send jobs --lines todo.txt     a message for each line\n"
-                                     "  ls | quern send jobs --lines -\n");
+                                     "  ls | quern send jobs --lines -\n"
+                                     "  quern send orders.fifo paid --group order-7 --deduplication-id payment-12\n");
     command->add_option("queue", options->queue, "the queue")->required();
     CLI::Option* body = command->add_option("body", options->body, "the message; else stdin is read");
-    command->add_option("--lines", options->lines, "send each line as a message; - is stdin")
-        ->type_name("FILE")
-        ->excludes(body);
+    CLI::Option* lines = command->add_option("--lines", options->lines, "send each line as a message; - is stdin")
+                             ->type_name("FILE")
+                             ->excludes(body);
     add_duration(command, "--delay", options->delay_ms, "before it can be received");
+    const auto is_id = [](const std::string& id) {
+        return std::string(queue::is_label_id(id) ? "" : "1 to 128 letters, digits and punctuation marks");
+    };
+    command->add_option("--group", options->group, "FIFO: order holds within it; else: the tenant")->check(is_id);
+    command->add_option("--deduplication-id", options->deduplication_id, "FIFO: for five minutes it is stored once")
+        ->check(is_id)
+        ->excludes(lines);
+    command->add_option("--priority", options->priority, "higher ones go first; default 0")
+        ->check(CLI::Range(0u, limits::priority_levels_max - 1u));
     commands.run(command, [options, body](const GlobalOptions& global) -> Result<int> {
         if (!options->lines.empty()) return send_lines(global, *options);
         return send_one(global, *options, body->count() > 0);

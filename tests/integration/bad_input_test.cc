@@ -91,11 +91,11 @@ void nothing_there(const DevCluster& cluster) {
     cluster.ok({"send", "slow", "x"});
     EXPECT_EQ(cluster.run({"peek", "slow"}).err, "");
     expect_failure(cluster.run({"peek", "slow", "--part", "1"}), {"has no part 1"});
-    expect_failure(cluster.run({"cluster", "set", "level=4"}), {"levels up to 3"});
+    expect_failure(cluster.run({"queue", "sources", "nope"}), {"there is no queue nope"});
+    expect_failure(cluster.run({"cluster", "set", "level=5"}), {"levels up to 4"});
     cluster.ok({"receive", "slow"});
     EXPECT_EQ(cluster.run({"receive", "slow"}).err,
-              "quern: no message in slow to receive now; `quern queue show slow` counts those that are leased or "
-              "delayed\n");
+              "quern: no message in slow to receive now; `quern queue explain slow` says why\n");
 }
 
 void keys_and_permissions(const DevCluster& cluster, const TemporaryFolder& folder) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstring>
 
+#include "system/queue/label.h"
+
 namespace quern::cli {
 
 namespace {
@@ -23,6 +25,7 @@ public:
         MutableBuffer filler(size);
         if (size > 0) std::memset(filler.data(), 'q', size);
         filler_ = std::move(filler).freeze();
+        if (load.options_.groups > 0) room_ = Buffer::zeros(size + limits::label_bytes_max);
     }
 
     bool may_send() const { return under_way_ < in_flight_ && load_.may_send() && !pause_timer_.pending(); }
@@ -47,6 +50,7 @@ public:
         for (uint32_t i = 0; i < load_.options_.batch; ++i) {
             if (stamped) contents.append(stamp);
             contents.append(stamped ? filler_.slice(stamp_bytes) : filler_);
+            if (load_.options_.groups > 0) contents.append(label(send.entries[i]));
         }
         wire::Request request;
         request.queue_name = load_.options_.queue;
@@ -58,6 +62,16 @@ public:
     }
 
 private:
+    // Returns the label of the next message, and makes room for it in the entry.
+    Buffer label(queue::SendEntry& entry) {
+        const uint64_t number = load_.labels_++;
+        std::string bytes;
+        entry.label_bytes =
+            queue::append_label({std::to_string(number % load_.options_.groups), std::to_string(number)}, bytes);
+        entry.content = room_.span().first(entry.body_bytes + entry.label_bytes);
+        return Buffer::copy_of(bytes);
+    }
+
     void on_sent(Instant began, Result<wire::Response> response) {
         --under_way_;
         --load_.sends_under_way_;
@@ -82,6 +96,7 @@ private:
         }
         load_.sent_ += messages;
         load_.note(LoadOperation::send, messages, load_.env_.clock.now() - began);
+        if (load_.options_.backlog > 0 && load_.receiving_) load_.start_receiving();
         fill();
     }
 
@@ -90,6 +105,7 @@ private:
     size_t in_flight_;
     size_t under_way_ = 0;
     Buffer filler_;
+    Buffer room_;  // an entry points here to state its size
     OwnedTimer pause_timer_;
 };
 
@@ -102,7 +118,7 @@ public:
           retry_timer_(load.env_.timers) {}
 
     void fill() {
-        while (under_way_ < in_flight_ && load_.receiving_ && !retry_timer_.pending()) receive();
+        while (under_way_ < in_flight_ && load_.may_receive() && !retry_timer_.pending()) receive();
     }
 
 private:
@@ -244,7 +260,11 @@ bool Load::drained() const {
 
 bool Load::may_send() const {
     if (!sending_) return false;
-    return options_.operation != LoadOperation::cycle || sent_ < deleted_ + backlog_max;
+    return options_.operation != LoadOperation::cycle || sent_ < deleted_ + options_.backlog + backlog_max;
+}
+
+bool Load::may_receive() const {
+    return receiving_ && (options_.backlog == 0 || !sending_ || sent_ > check_.received() + options_.backlog);
 }
 
 void Load::note(LoadOperation operation, uint64_t messages, Duration took) {

@@ -30,6 +30,8 @@ struct LoadOptions {
     double sends_per_second = 0;   // of all producers together, evenly; 0: as many as they can
     uint32_t batch = 1;            // messages in a send
     uint32_t receive_batch = 100;  // at most in a receive
+    uint64_t groups = 0;           // the message groups that the sends take in turn; 0: none
+    uint64_t backlog = 0;          // consumers leave so many messages waiting, as long as producers send
     client::Options client;
 };
 
@@ -68,13 +70,14 @@ private:
         Duration longest;
         void end(Instant now) { longest = std::max(longest, now - std::exchange(since, now)); }
     };
-    // If so many messages wait, producers pause until consumers catch up, so that a cycle's queue stays short.
+    // If so many more messages wait, producers pause until consumers catch up, so that a cycle's queue stays short.
     static constexpr uint64_t backlog_max = 10'000;
 
     void note(LoadOperation operation, uint64_t messages, Duration took);
     void failed(Error error);
     void keep_pace(Instant due, size_t turn);
     bool may_send() const;
+    bool may_receive() const;
 
     Env& env_;
     LoadOptions options_;
@@ -84,6 +87,7 @@ private:
     bool measuring_ = false;
     size_t sends_under_way_ = 0;
     uint64_t sent_ = 0;
+    uint64_t labels_ = 0;
     uint64_t deleted_ = 0;
     uint64_t measured_ = 0;
     uint64_t errors_ = 0;
