@@ -240,7 +240,8 @@ quern_link_for_speed(quern-sim)
 # are compiled again, and these objects come before the rooms' libraries.
 set(simulated_rooms base raft queue metadata storage wire link replica/peers replica/group replica/service
                     replica/transfer replica/host balancer client node)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/system/base/planted_bugs.h)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/system/base/planted_bugs.h
+             ${CMAKE_SOURCE_DIR}/system/base/planted_flow_bugs.h)
 foreach(room ${simulated_rooms})
     # The files that have a bug count their steps, so that the length of a turn can be judged (harness/run/turn_steps.h).
     # Hostile clients use the others, too, for checksums and encoding. A new bug changes the list, so cmake looks again.
@@ -289,7 +290,7 @@ function(quern_plan_catches bug plan invariant)
     set_tests_properties(planted_bugs.${bug}_is_caught_by_its_plan PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION ${invariant} ")
 endfunction()
 quern_plan_catches(floor_hides_changes change_hidden_by_forgotten_tombstones Q18)
-quern_plan_catches(refusal_from_old_read refused_by_a_read_for_another_request Q19 46)
+quern_plan_catches(refusal_from_old_read refused_by_a_read_for_another_request Q19 74)
 quern_plan_catches(first_attempt_without_time first_attempt_behind_its_repetition Q10)
 quern_plan_catches(welcome_without_time first_token_of_a_balancer_without_time Q10)
 quern_plan_catches(missing_bodies_stay_missing missing_body_that_nobody_asks_for L18)
@@ -373,7 +374,7 @@ quern_plan_catches(both_decisions_win queues_move_under_faults Q26)
 quern_plan_catches(moving_is_final queues_move_under_faults Q10)
 quern_plan_catches(precopy_counts_as_image contents_go_ahead Q14)
 quern_plan_catches(precopied_bodies_freed contents_go_ahead R17)
-quern_plan_catches(late_adoption_taken an_adoption_comes_late Q26)
+quern_plan_catches(late_adoption_taken an_adoption_comes_late Q26 11)
 quern_plan_catches(owner_not_told a_move_is_decided_unheard Q26)
 quern_plan_catches(part_ends_with_messages hot_queue_loses_parts Q27 2)
 quern_plan_catches(old_parts_pass hot_queue_loses_parts Q27 4)

@@ -52,6 +52,9 @@ OpKind kind_of(const wire::Request& request) {
         OpKind operator()(const wire::SetClusterRequest&) const { return OpKind::count; }
         OpKind operator()(const wire::MoveQueueRequest&) const { return OpKind::count; }
         OpKind operator()(const wire::TagQueueRequest&) const { return OpKind::count; }
+        OpKind operator()(const wire::ExplainRequest&) const { return OpKind::count; }
+        OpKind operator()(const wire::StartRedriveRequest&) const { return OpKind::count; }
+        OpKind operator()(const wire::CancelRedriveRequest&) const { return OpKind::count; }
     };
     return std::visit(Kind{}, request.operation);
 }

@@ -42,15 +42,14 @@ bool write_between_marks(const std::string& path, const std::string& name, const
 }
 
 void add_shape_option(CLI::App& command, PlanKind& kind) {
-    const std::map<std::string, PlanKind> kinds{{"swarm", PlanKind::swarm},
-                                                {"small", PlanKind::small},
-                                                {"members", PlanKind::members},
-                                                {"moves", PlanKind::moves},
-                                                {"parts", PlanKind::parts}};
+    const std::map<std::string, PlanKind> kinds{{"swarm", PlanKind::swarm},     {"small", PlanKind::small},
+                                                {"members", PlanKind::members}, {"moves", PlanKind::moves},
+                                                {"parts", PlanKind::parts},     {"features", PlanKind::features}};
     command
         .add_option("--shape", kind,
                     "what seeds draw: everything (swarm), faults for a cluster of three (small), nodes that come "
-                    "and go (members), queues that move (moves), or a hot queue (parts)")
+                    "and go (members), queues that move (moves), a hot queue (parts), or FIFO queues and dead letters "
+                    "(features)")
         ->transform(CLI::CheckedTransformer(kinds))
         ->default_str("swarm");
 }

@@ -33,6 +33,14 @@ struct Effects {
         CatalogueVersion closed_by{};  // the last move that closed it
     };
     std::map<QueueId, Place> places;
+    struct Batch {
+        QueueId target;
+        std::map<MessageSeq, ReferenceQueue::Message> messages{};
+        std::optional<queue::AdmitReply> judged{};
+        std::set<MessageSeq> taken{};
+    };
+    std::map<std::pair<QueueId, uint64_t>, Batch> batches;  // by source and number
+    std::set<QueueId> dropped;
     GroupBounds bounds;
     // Returns when the catalogue created a queue; 0 if nobody knows.
     std::function<ClusterTime(QueueId)> created = [](QueueId) { return ClusterTime{}; };

@@ -196,6 +196,8 @@ void GroupJudge::command(const queue::Command& command, const queue::Reply& repl
         remove(command.queue, queue, *d, std::get<queue::DeleteReply>(reply.result));
     } else if (const auto* v = std::get_if<queue::ChangeVisibility>(&command.operation)) {
         change(command.queue, queue, *v, std::get<queue::ChangeVisibilityReply>(reply.result));
+    } else if (!std::holds_alternative<queue::Purge>(command.operation)) {
+        transfer(command.queue, queue, command, reply);
     } else {
         const uint64_t purged = queue.purge();
         const uint64_t said = std::get<queue::PurgeReply>(reply.result).purged;
@@ -241,6 +243,7 @@ void GroupJudge::ensure(const queue::Command& command, const queue::EnsureQueue&
 
 void GroupJudge::drop(const queue::Command& command) {
     dropped_.insert(command.queue);
+    effects_.dropped.insert(command.queue);
     closed_.erase(command.queue);
     floor_ = std::max(floor_, command.record_version);
     const auto at = queues_.find(command.queue);

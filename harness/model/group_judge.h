@@ -12,6 +12,7 @@
 #include "harness/history/verdict.h"
 #include "harness/model/effects.h"
 #include "harness/model/reference_queue.h"
+#include "system/queue/label.h"
 
 namespace quern::harness {
 
@@ -77,6 +78,25 @@ private:
     void pass_time(int64_t (ReferenceQueue::*next)() const, void (ReferenceQueue::*pass)(int64_t, size_t&),
                    std::map<QueueId, int64_t>& turns);
     void note_removed(QueueId id, ReferenceQueue& queue);
+    MessageSeq store(QueueId id, ReferenceQueue& queue, const queue::SendEntry& entry, int64_t delay_ms,
+                     QueueId source);
+    void deliver(QueueId id, ReferenceQueue& queue, const queue::Delivery& delivery, int64_t visibility_ms);
+    // judge_order.cc
+    MessageSeq original_of(const ReferenceQueue& queue, const queue::SendEntry& entry) const;
+    void remember_id(ReferenceQueue& queue, const queue::SendEntry& entry, MessageSeq seq) const;
+    bool repeats_attempt(QueueId id, ReferenceQueue& queue, const queue::Receive& receive,
+                         const queue::ReceiveReply& reply, int64_t visibility_ms);
+    void pass_over(ReferenceQueue& queue, MessageSeq seq);
+    bool has_receivable(const ReferenceQueue& queue) const;
+    void check_turn(const ReferenceQueue& queue, MessageSeq seq, const std::set<MessageSeq>& with_it) const;
+    // judge_transfers.cc
+    void transfer(QueueId id, ReferenceQueue& queue, const queue::Command& command, const queue::Reply& reply);
+    void begin_transfer(QueueId id, ReferenceQueue& queue, const queue::BeginTransfer& begin,
+                        const queue::BeginReply& reply);
+    void check_redriven(ReferenceQueue& queue, const queue::BeginTransfer& begin, const std::vector<MessageSeq>& taken);
+    void admit_transfer(QueueId id, ReferenceQueue& queue, const queue::AdmitTransfer& admit,
+                        const queue::AdmitReply& reply);
+    void end_transfer(QueueId id, ReferenceQueue& queue, const queue::EndTransfer& end);
     // judge_moves.cc
     bool judge_move(const queue::Command& command, const queue::Reply& reply);
     void seal(QueueId id, CatalogueVersion move);

@@ -13,11 +13,35 @@ namespace {
 constexpr int64_t twelve_hours_ms = 12LL * 3600 * 1000;
 constexpr int64_t delay_ms_max = int64_t{1} << 50;
 
-bool invalid(const queue::SendEntry& entry) {
-    return entry.body_bytes > entry.content.size() || entry.delay_ms < -1 || entry.delay_ms > delay_ms_max;
+// Returns the error that a message must get, however much room there is.
+ErrorCode error_of(const queue::SendEntry& entry, const QueueAttributes& attributes) {
+    const std::optional<queue::Label> label = queue::decode_label(entry.content, entry.label_bytes);
+    const size_t size = entry.content.size() - std::min<size_t>(entry.label_bytes, entry.content.size());
+    if (size > attributes.message_bytes_max) return ErrorCode::message_too_large;
+    const bool sound = entry.body_bytes <= size && entry.delay_ms >= -1 && entry.delay_ms <= delay_ms_max && label &&
+                       !label->origin && label->priority < attributes.priority_levels &&
+                       (attributes.fifo ? !label->group.empty() : label->deduplication.empty());
+    if (!sound) return ErrorCode::invalid_argument;
+    return (attributes.paused & sends_paused) != 0 ? ErrorCode::queue_paused : ErrorCode::ok;
 }
 
 }  // namespace
+
+MessageSeq GroupJudge::store(QueueId id, ReferenceQueue& queue, const queue::SendEntry& entry, int64_t delay_ms,
+                             QueueId source) {
+    const queue::Label label = queue::decode_label(entry.content, entry.label_bytes).value_or(queue::Label{});
+    const uint64_t hash = hash64(entry.content);
+    ReferenceQueue::Message message{static_cast<uint32_t>(entry.content.size())};
+    message.group = label.group;
+    message.priority = std::min(label.priority, static_cast<uint8_t>(queue.attributes.priority_levels - 1));
+    message.body_hash =
+        entry.label_bytes == 0 ? hash : hash64(entry.content.first(entry.content.size() - entry.label_bytes));
+    message.source = source;
+    const MessageSeq seq = queue.accept(message, delay_ms, time_.ms);
+    sent_.insert(hash);
+    births_[{id, seq}] = {hash, message.size_bytes, index_, LogIndex(UINT64_MAX), time_};
+    return seq;
+}
 
 void GroupJudge::send(QueueId id, ReferenceQueue& queue, const queue::Send& send, const queue::SendReply& reply) {
     if (reply.results.size() != send.entries.size()) {
@@ -25,10 +49,11 @@ void GroupJudge::send(QueueId id, ReferenceQueue& queue, const queue::Send& send
     }
     for (size_t i = 0; i < send.entries.size(); ++i) {
         const queue::SendEntry& entry = send.entries[i];
-        const auto size = static_cast<uint32_t>(entry.content.size());
-        ErrorCode expected = queue.admit(size, time_.ms, removals_left_, effects_.bounds.removals_per_message_min);
-        if (expected != ErrorCode::message_too_large && invalid(entry)) {
-            expected = ErrorCode::invalid_argument;
+        const size_t size = entry.content.size();
+        ErrorCode expected = error_of(entry, queue.attributes);
+        const MessageSeq original = expected == ErrorCode::ok ? original_of(queue, entry) : MessageSeq{};
+        if (expected == ErrorCode::ok && !original) {
+            expected = queue.admit(size, time_.ms, removals_left_, effects_.bounds.removals_per_message_min);
         }
         const queue::SendResult& result = reply.results[i];
         if (result.error != expected) {
@@ -37,13 +62,12 @@ void GroupJudge::send(QueueId id, ReferenceQueue& queue, const queue::Send& send
         }
         if (result.error != ErrorCode::ok) continue;
         const int64_t delay = entry.delay_ms < 0 ? queue.attributes.delay_ms : entry.delay_ms;
-        const MessageSeq seq = queue.accept(size, delay, time_.ms);
+        const MessageSeq seq = original ? original : store(id, queue, entry, delay, {});
+        if (!original) remember_id(queue, entry, seq);
         if (seq != result.seq) {
-            found("Q11", fmt::format("a message of queue {} got number {}, expected {}", id.value, result.seq.value,
-                                     seq.value));
+            found(queue.attributes.fifo ? "Q9" : "Q11", fmt::format("a message of queue {} got number {}, expected {}",
+                                                                    id.value, result.seq.value, seq.value));
         }
-        sent_.insert(hash64(entry.content));
-        births_[{id, seq}] = {hash64(entry.content), size, index_, LogIndex(UINT64_MAX), time_};
     }
     note_removed(id, queue);
 }
@@ -51,10 +75,16 @@ void GroupJudge::send(QueueId id, ReferenceQueue& queue, const queue::Send& send
 void GroupJudge::receive(QueueId id, ReferenceQueue& queue, const queue::Receive& receive,
                          const queue::ReceiveReply& reply) {
     const int64_t visibility = receive.visibility_ms < 0 ? queue.attributes.visibility_ms : receive.visibility_ms;
-    const bool any_ready = std::any_of(queue.ready().begin(), queue.ready().end(), [&](MessageSeq seq) {
-        return !queue.past_retention(*queue.find(seq), time_.ms);
-    });
-    if (reply.deliveries.empty() && any_ready) {
+    if ((queue.attributes.paused & receives_paused) != 0) {
+        if (!reply.deliveries.empty() || !reply.passed.empty()) found("Q29", "a paused queue has served a receive");
+    } else if (repeats_attempt(id, queue, receive, reply, visibility)) {
+        return;
+    }
+    for (const MessageSeq seq : reply.passed) pass_over(queue, seq);
+    if (reply.cut_short && reply.passed.size() != effects_.bounds.passed_per_receive_max) {
+        found("L5", "a receive has given up too soon");
+    }
+    if (reply.deliveries.empty() && !reply.cut_short && has_receivable(queue)) {
         found("L5", fmt::format("a receive on queue {} found nothing while {} messages were ready", id.value,
                                 queue.ready().size()));
     }
@@ -63,30 +93,18 @@ void GroupJudge::receive(QueueId id, ReferenceQueue& queue, const queue::Receive
     uint64_t bytes = 0;
     for (const queue::Delivery& d : reply.deliveries) bytes += d.content.size_bytes;
     if (reply.deliveries.size() > 1 && bytes > receive.bytes_max) found("Q4", "more bytes than a receive may bring");
+    std::set<MessageSeq> given;
     for (const queue::Delivery& d : reply.deliveries) {
-        const std::string name = fmt::format("message {} of queue {}", d.seq.value, id.value);
-        const ReferenceQueue::Message* m = queue.find(d.seq);
-        if (m == nullptr) {
-            const bool was = births_.contains({id, d.seq});
-            found(was ? "Q3" : "Q2",
-                  name + (was ? " was handed out after it was gone" : " was handed out and never sent"));
-            continue;
-        }
-        if (queue.past_retention(*m, time_.ms)) found("Q15", name + " was handed out past retention");
-        if (m->state != queue::MessageState::ready) {
-            found(m->state == queue::MessageState::leased ? "Q4" : "Q15",
-                  fmt::format("{} was handed out at {} though due at {}", name, time_.ms, m->due_ms));
-        }
-        queue.lease(d.seq, visibility, time_.ms);
-        if (d.epoch.value != m->epoch || d.receive_count != m->epoch) {
-            found("Q6", fmt::format("{} says epoch {} and count {}, expected {}", name, d.epoch.value, d.receive_count,
-                                    m->epoch));
-        }
-        const bool times = d.sent.ms == m->sent_ms && d.first_received.ms == m->first_received_ms &&
-                           d.leased_until.ms == time_.ms + visibility;
-        if (!times) found("Q15", name + " was handed out with wrong times");
-        if (d.content.size_bytes != m->size_bytes) found("Q12", name + " has another size");
-        leases_[{id, d.seq, d.epoch}] = {index_, time_, {d.leased_until}};
+        check_turn(queue, d.seq, given);
+        deliver(id, queue, d, visibility);
+        if (queue.find(d.seq) != nullptr) given.insert(d.seq);
+    }
+    if (queue.attributes.fifo && receive.attempt && !given.empty()) queue.attempts[receive.attempt].clear();
+    for (const queue::Delivery& d : reply.deliveries) {
+        if (!given.contains(d.seq)) continue;
+        if (visibility == 0) queue.set_due(d.seq, time_.ms, time_.ms);
+        if (queue.attributes.fifo && receive.attempt)
+            queue.attempts[receive.attempt].emplace_back(d.seq, *queue.find(d.seq));
     }
     const auto leased = queue.counters().leased;
     if (visibility > 0 && !reply.deliveries.empty() && leased > queue.attributes.leased_messages_max) {
@@ -94,18 +112,52 @@ void GroupJudge::receive(QueueId id, ReferenceQueue& queue, const queue::Receive
     }
 }
 
+// A lease of no time lasts until the end of its receive.
+void GroupJudge::deliver(QueueId id, ReferenceQueue& queue, const queue::Delivery& d, int64_t visibility) {
+    const std::string name = fmt::format("message {} of queue {}", d.seq.value, id.value);
+    const ReferenceQueue::Message* m = queue.find(d.seq);
+    if (m == nullptr) {
+        const bool was = births_.contains({id, d.seq});
+        return found(was ? "Q3" : "Q2",
+                     name + (was ? " was handed out after it was gone" : " was handed out and never sent"));
+    }
+    if (queue.past_retention(*m, time_.ms)) found("Q15", name + " was handed out past retention");
+    if (m->state != queue::MessageState::ready) {
+        found(m->state == queue::MessageState::leased ? "Q4" : "Q15",
+              fmt::format("{} was handed out at {} though due at {}", name, time_.ms, m->due_ms));
+    }
+    const uint32_t receives_max = queue.attributes.receives_max;
+    if (receives_max != 0 && m->epoch >= receives_max)
+        found("Q16", name + " was handed out though it is a dead letter");
+    queue.lease(d.seq, std::max<int64_t>(visibility, 1), time_.ms);
+    if (d.epoch.value != m->epoch || d.receive_count != m->epoch) {
+        found("Q6", fmt::format("{} says epoch {} and count {}, expected {}", name, d.epoch.value, d.receive_count,
+                                m->epoch));
+    }
+    const bool times = d.sent.ms == m->sent_ms && d.first_received.ms == m->first_received_ms &&
+                       d.leased_until.ms == time_.ms + visibility;
+    if (!times) found("Q15", name + " was handed out with wrong times");
+    if (d.content.size_bytes != m->size_bytes) found("Q12", name + " has another size");
+    leases_[{id, d.seq, d.epoch}] = {index_, time_, {d.leased_until}};
+}
+
 void GroupJudge::remove(QueueId id, ReferenceQueue& queue, const queue::Delete& deletion,
                         const queue::DeleteReply& reply) {
     for (size_t i = 0; i < deletion.receipts.size(); ++i) {
         const queue::Receipt& r = deletion.receipts[i];
         const bool mine = r.queue == id && births_.contains({id, r.seq}) && r.epoch.value != 0;
-        const ErrorCode expected = mine ? ErrorCode::ok : ErrorCode::receipt_invalid;
+        const ReferenceQueue::Message* m = mine ? queue.find(r.seq) : nullptr;
+        const bool latest =
+            m != nullptr && m->epoch == r.epoch.value && m->leaving == ReferenceQueue::Message::Leaving::no;
+        const bool stale = queue.attributes.fifo && m != nullptr && (!latest || m->due_ms <= time_.ms);
+        const ErrorCode expected = !mine   ? ErrorCode::receipt_invalid
+                                   : stale ? ErrorCode::receipt_stale
+                                           : ErrorCode::ok;
         const ErrorCode result = i < reply.results.size() ? reply.results[i] : ErrorCode::protocol_error;
         if (result != expected) {
             found("Q5", fmt::format("a delete got {}, expected {}", error_name(result), error_name(expected)));
         }
-        const ReferenceQueue::Message* m = mine ? queue.find(r.seq) : nullptr;
-        if (m == nullptr || m->epoch != r.epoch.value || queue.past_retention(*m, time_.ms)) continue;
+        if (!latest || stale || queue.past_retention(*m, time_.ms)) continue;
         queue.remove(r.seq, &queue::Counters::deleted);
     }
 }
@@ -134,6 +186,7 @@ void GroupJudge::change(QueueId id, ReferenceQueue& queue, const queue::ChangeVi
         }
         if (expected != ErrorCode::ok) continue;
         queue.set_due(c.receipt.seq, until, time_.ms);
+        queue.lease_changed(c.receipt.seq);
         leases_[{id, c.receipt.seq, c.receipt.epoch}].until.push_back(ClusterTime{until});
     }
 }

@@ -13,7 +13,8 @@ struct Asked {
 
     void operator()(const queue::Send& send) const {
         for (const queue::SendEntry& entry : send.entries) {
-            text += fmt::format(" {:x}/{}/{}", hash64(entry.content), entry.body_bytes, entry.delay_ms);
+            text += fmt::format(" {:x}/{}/{}/{}", hash64(entry.content), entry.body_bytes, entry.delay_ms,
+                                entry.label_bytes);
         }
     }
     void operator()(const queue::Receive& receive) const {

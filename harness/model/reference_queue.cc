@@ -17,6 +17,13 @@ uint64_t& ReferenceQueue::count_of(MessageState state) {
 }
 
 void ReferenceQueue::put(MessageSeq seq, Message& m, MessageState state, int64_t due_ms) {
+    Service& service = tenants_[{m.group, m.priority}];
+    const bool waited = service.ready > 0;
+    service.ready += uint64_t{state == MessageState::ready} - uint64_t{m.state == MessageState::ready};
+    service.leased += uint64_t{state == MessageState::leased} - uint64_t{m.state == MessageState::leased};
+    if (!waited) service.waits_since = ++moment_;
+    if (state == MessageState::leased && m.state == MessageState::ready)
+        service.served = service.waits_since = ++moment_;
     --count_of(m.state);
     if (m.state == MessageState::ready) ready_.erase(seq);
     if (m.state != MessageState::ready) due_.erase({m.due_ms, seq});
@@ -34,6 +41,8 @@ void ReferenceQueue::remove(MessageSeq seq, uint64_t Counters::*gone) {
     put(seq, m, MessageState::ready, 0);
     ready_.erase(seq);
     --counters_.ready;
+    --tenants_[{m.group, m.priority}].ready;
+    batch.erase(seq);
     counters_.live_bytes -= m.size_bytes;
     ++(counters_.*gone);
     live_.erase(seq);
@@ -82,7 +91,6 @@ void ReferenceQueue::end_due(int64_t now, size_t& budget) {
 }
 
 ErrorCode ReferenceQueue::admit(uint64_t size_bytes, int64_t now, size_t& removals, size_t removals_each) {
-    if (size_bytes > attributes.message_bytes_max) return ErrorCode::message_too_large;
     size_t allowed = std::max(removals, removals_each);
     const auto count = [&] {
         --allowed;
@@ -103,18 +111,24 @@ ErrorCode ReferenceQueue::admit(uint64_t size_bytes, int64_t now, size_t& remova
     return fits(size_bytes) ? ErrorCode::ok : ErrorCode::queue_full;
 }
 
-MessageSeq ReferenceQueue::accept(uint32_t size_bytes, int64_t delay_ms, int64_t now) {
+MessageSeq ReferenceQueue::accept(Message message, int64_t delay_ms, int64_t now) {
     const MessageSeq seq = next_seq_;
     next_seq_ = next_seq_.next();
-    Message& m = live_[seq];
-    m.size_bytes = size_bytes;
+    Message& m = live_[seq] = std::move(message);
     m.sent_ms = now;
+    m.state = MessageState::delayed;
     ++counters_.sent;
-    counters_.live_bytes += size_bytes;
-    ++counters_.ready;
-    ready_.insert(seq);
-    if (delay_ms > 0) put(seq, m, MessageState::delayed, now + delay_ms);
+    counters_.live_bytes += m.size_bytes;
+    ++counters_.delayed;
+    delay_ms > 0 ? put(seq, m, MessageState::delayed, now + delay_ms) : put(seq, m, MessageState::ready, 0);
     return seq;
+}
+
+void ReferenceQueue::set_leaving(MessageSeq seq, Message::Leaving leaving) {
+    Message& m = live_.at(seq);
+    m.leaving = leaving;
+    leaving == Message::Leaving::no ? put(seq, m, MessageState::ready, 0)
+                                    : put(seq, m, MessageState::delayed, INT64_MAX);
 }
 
 void ReferenceQueue::lease(MessageSeq seq, int64_t visibility_ms, int64_t now) {
@@ -138,6 +152,9 @@ uint64_t ReferenceQueue::purge() {
     live_.clear();
     ready_.clear();
     due_.clear();
+    tenants_.clear();
+    seen.clear();
+    batch.clear();
     counters_.ready = counters_.delayed = counters_.leased = counters_.live_bytes = 0;
     leased_bytes_ = 0;
     counters_.purged += purged;

@@ -1,10 +1,11 @@
 // The reference model of one queue: docs/contract.md in the simplest code, with maps and scans. It shares nothing
-// with system/queue but the types of commands.
+// with system/queue but the types of commands and labels.
 #pragma once
 
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 
 #include "system/queue/command.h"
 
@@ -20,7 +21,40 @@ public:
         int64_t sent_ms = 0;
         int64_t received_ms = 0;
         int64_t first_received_ms = 0;
+        std::string group{};
+        uint8_t priority = 0;
+        uint64_t body_hash = 0;  // of all but the label
+        QueueId source{};        // of which it is a dead letter
+        uint32_t lease_changes = 0;
+        enum class Leaving : uint8_t { no, dead, redriven } leaving = Leaving::no;
     };
+    // The messages of one group and priority.
+    using Tenant = std::pair<std::string, uint8_t>;
+    struct Service {
+        uint64_t ready = 0;
+        uint64_t leased = 0;
+        // These are moments, which count up.
+        uint64_t served = 0;
+        uint64_t waits_since = 0;
+    };
+
+    // The judges keep the rest of the state.
+    struct SeenId {
+        std::string group;
+        MessageSeq seq;
+        int64_t until_ms = 0;
+        bool first = false;  // no other group had the id then
+    };
+    std::map<std::string, std::vector<SeenId>> seen;
+    std::map<queue::IdHash, std::vector<std::pair<MessageSeq, Message>>> attempts;  // each message as it was then
+    uint64_t batches = 0;
+    std::set<MessageSeq> batch;
+    struct Redrive {
+        uint64_t id = 0;  // 0: none may take messages
+        queue::StartRedrive asked{};
+        MessageSeq end{};
+        int64_t due_ms = 0;
+    } redrive;
 
     QueueAttributes attributes;
     CatalogueVersion version;
@@ -41,10 +75,15 @@ public:
     // These return when end_old() and end_due() have work next; INT64_MAX: nothing waits for them.
     int64_t next_old() const;
     int64_t next_due() const { return due_.empty() ? INT64_MAX : due_.begin()->first; }
-    // Returns the error that a message of this size must get now. Where that is allowed, it first removes messages to
+    // Returns queue_full if there is no room for a message of this size. Where that is allowed, it first removes messages to
     // make room: up to `removals`, which the entry's messages share, but always `removals_each`.
     ErrorCode admit(uint64_t size_bytes, int64_t now, size_t& removals, size_t removals_each);
-    MessageSeq accept(uint32_t size_bytes, int64_t delay_ms, int64_t now);
+    // `message` has its size and what its label says.
+    MessageSeq accept(Message message, int64_t delay_ms, int64_t now);
+    // With `no` the message is ready again.
+    void set_leaving(MessageSeq seq, Message::Leaving leaving);
+    void lease_changed(MessageSeq seq) { ++live_.at(seq).lease_changes; }
+    const std::map<Tenant, Service>& tenants() const { return tenants_; }
     void lease(MessageSeq seq, int64_t visibility_ms, int64_t now);
     void remove(MessageSeq seq, uint64_t queue::Counters::*gone);
     void set_due(MessageSeq seq, int64_t until_ms, int64_t now);
@@ -66,6 +105,8 @@ private:
     std::set<MessageSeq> ready_;
     std::set<std::pair<int64_t, MessageSeq>> due_;
     queue::Counters counters_;
+    std::map<Tenant, Service> tenants_;
+    uint64_t moment_ = 0;
     uint64_t leased_bytes_ = 0;
     MessageSeq next_seq_{1};
     std::vector<MessageSeq> removed_;

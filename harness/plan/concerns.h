@@ -30,6 +30,7 @@ enum class Concern : uint64_t {
     members = 1021,  // identity: the number of the change
     moves = 1022,    // identity: the number of the move
     hot_queue = 1023,
+    features = 1024,
 };
 
 inline uint64_t draw(uint64_t seed, Concern concern, uint64_t identity, uint64_t ordinal) {

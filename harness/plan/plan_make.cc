@@ -309,6 +309,7 @@ RunPlan make_plan(uint64_t seed, bool faults, PlanKind kind, const SwarmWeights&
     if (kind == PlanKind::members) add_disk_swap(plan);
     if (kind == PlanKind::moves || kind == PlanKind::parts) add_queue_moves(plan);
     if (kind == PlanKind::parts) add_hot_queue(plan);
+    if (kind == PlanKind::features) add_features(plan);
     if (!faults) plan.faults.faults.clear();
     if (!faults) plan.fault_points = 0;
     return plan;
@@ -348,18 +349,25 @@ void add_hot_queue(RunPlan& plan) {
     plan.think_ms = std::max<int64_t>(plan.think_ms, 400);
 }
 
+void add_features(RunPlan& plan) {
+    plan.features = 1;
+    plan.drill = 0;
+    plan.chaos_ms = std::min<int64_t>(plan.chaos_ms, 40'000);
+}
+
 void add_extras(RunPlan& plan, uint32_t hostile, const SwarmWeights& weights) {
-    if (plan.founders == 0 && plan.queue_moves == 0) add_attacks(plan, hostile);
+    if (plan.founders == 0 && plan.queue_moves == 0 && plan.features == 0) add_attacks(plan, hostile);
     const Swarm w(plan.seed, Concern::extras);
     plan.probes = 1;
     // The longest runs wait for retention, which they would not reach as calm ones.
     const bool usual = plan.founders == 0 && !plan.faults.faults.empty() && plan.attacks.empty() && plan.drill == 0 &&
                        plan.chaos_ms < 90'000;
-    const bool calm = usual && plan.queue_moves == 0 && w.between(10, 1, 4) == 1;
+    const bool calm = usual && plan.queue_moves == 0 && plan.features == 0 && w.between(10, 1, 4) == 1;
     if (calm) make_calm(plan, w);
     if (usual && !calm && w.between(12, 1, 3) == 1) add_member_changes(plan, weights);
     if (usual && !calm && (plan.queue_moves > 0 || w.between(13, 1, 3) == 1)) add_queue_moves(plan);
     if (usual && plan.member_changes > 0 && plan.queue_moves > 0 && w.between(14, 1, 2) == 1) add_hot_queue(plan);
+    if (usual && !calm && w.between(15, 1, 3) == 1) add_features(plan);
     std::vector<sim::Fault>& faults = plan.faults.faults;
     if (!faults.empty()) plan.late_answers = w.one_of(1, {0, 0, 0, 0, 3, 30});
     if (!faults.empty() && plan.founders == 0) plan.lost_syncs = w.one_of(8, {0, 0, 50, 100});

@@ -62,6 +62,7 @@ std::vector<Knob> knobs_of(RunPlan& p) {
         {"member_changes", &p.member_changes},
         {"queue_moves", &p.queue_moves},
         {"hot_queue", &p.hot_queue},
+        {"features", &p.features},
         {"replace_after_ms", &p.replace_after_ms},
         {"stop_ms", &p.stop_ms},
         {"deep_per_million", &p.deep_per_million},

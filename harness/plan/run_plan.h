@@ -25,9 +25,10 @@ struct RunPlan {
     int64_t storage_nodes = 3;
     int64_t founders = 0;  // so many storage nodes begin the cluster, and the others may join; 0: all, and it stays so
     int64_t zones = 0;
-    int64_t member_changes = 0;          // that an operator asks for while faults strike
-    int64_t queue_moves = 0;             // likewise
-    int64_t hot_queue = 0;               // 1: a further queue is so busy that it gets parts
+    int64_t member_changes = 0;  // that an operator asks for while faults strike
+    int64_t queue_moves = 0;     // likewise
+    int64_t hot_queue = 0;       // 1: a further queue is so busy that it gets parts
+    int64_t features = 0;        // 1: further queues use FIFO, tenants, priorities, pauses, dead letters and redrives
     int64_t replace_after_ms = 600'000;  // with founders: a node that is silent for so long is lost
     int64_t balancers = 2;
     int64_t data_groups = 2;
@@ -118,17 +119,19 @@ void add_member_changes(RunPlan& plan, const SwarmWeights& weights);
 void add_queue_moves(RunPlan& plan);
 // Adds a queue with parts to a plan whose members change and whose queues move. add_extras() does it for half of those.
 void add_hot_queue(RunPlan& plan);
+void add_features(RunPlan& plan);
 
 // Says what a seed may draw.
 enum class PlanKind : uint8_t {
-    swarm,    // everything
-    small,    // faults alone, at most 15 short ones, for three nodes, two balancers, eight clients and the
-              // usual workload: the run by which the simulator's speed is measured
-    members,  // as swarm, but in every run nodes come and go
-    moves,    // as swarm, but in every run queues move
-    parts,    // as members and moves together, and a hot queue spreads and gathers
+    swarm,     // everything
+    small,     // faults alone, at most 15 short ones, for three nodes, two balancers, eight clients and the
+               // usual workload: the run by which the simulator's speed is measured
+    members,   // as swarm, but in every run nodes come and go
+    moves,     // as swarm, but in every run queues move
+    parts,     // as members and moves together, and a hot queue spreads and gathers
+    features,  // as swarm, but in every run there are queues with every feature
 };
-constexpr std::array<std::string_view, 5> plan_kind_names = {"swarm", "small", "members", "moves", "parts"};
+constexpr std::array<std::string_view, 6> plan_kind_names = {"swarm", "small", "members", "moves", "parts", "features"};
 constexpr std::string_view name_of(PlanKind kind) { return plan_kind_names[static_cast<size_t>(kind)]; }
 
 // Makes the plan of a seed. `faults` allows the faults of sim/faults/plan_generate.h. Weights change how often the

@@ -118,8 +118,8 @@ CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& f
     options.sweep_ms_per_message = sweep_ms_per_message(plan);
     options.damage = std::any_of(faults.begin(), faults.end(), damages_disk);
     if (undisturbed(plan, faults) && !has_narrow_log(plan)) options.prompt_ms = 1'000;
-    options.deletions_told =
-        plan.attacks.empty() && plan.library_clients == 0 && plan.tours == 0 && plan.hot_queue == 0;
+    options.deletions_told = plan.attacks.empty() && plan.library_clients == 0 && plan.tours == 0 &&
+                             plan.hot_queue == 0 && plan.features == 0;
     if (most_clocks_are_right(plan, faults)) options.started_wall_ms = sim::world_epoch.ns / 1'000'000;
     return options;
 }

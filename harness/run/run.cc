@@ -56,11 +56,14 @@ bool Run::prepare() {
     if (plan_.library_clients > 0) library_ = std::make_unique<LibraryRun>(bed_, faults_, supervisor_);
     if (plan_.tours != 0) tours_ = std::make_unique<Tours>(bed_, faults_, supervisor_);
     if (plan_.hot_queue != 0) hot_ = std::make_unique<HotQueue>(bed_, faults_, supervisor_);
-    if (plan_.listings != 0 && plan_.attacks.empty() && !tours_ && !hot_) listing_ = std::make_unique<ListingRun>(bed_);
+    if (plan_.features != 0) features_ = std::make_unique<FeatureQueues>(bed_, supervisor_);
+    if (plan_.listings != 0 && plan_.attacks.empty() && !tours_ && !hot_ && !features_)
+        listing_ = std::make_unique<ListingRun>(bed_);
     good = good && (!library_ || library_->prepare(administrator)) && (!listing_ || listing_->prepare(administrator));
     if (plan_.founders > 0) members_ = std::make_unique<ClusterOperator>(bed_, faults_, supervisor_, crew_);
     if (plan_.queue_moves > 0) moves_ = std::make_unique<QueueOperator>(bed_, supervisor_, crew_);
     good = good && (!members_ || members_->prepare()) && (!hot_ || hot_->prepare(administrator));
+    good = good && (!features_ || features_->prepare(administrator));
     if (!good && bed_.clock().time_left()) {
         bed_.found("L2", "queues and users could not be created, without any fault");
     }
@@ -86,6 +89,7 @@ bool Run::work_under_faults() {
     if (members_) members_->start(end - bed_.now());
     if (moves_) moves_->start(end - bed_.now());
     if (hot_) hot_->start(end - bed_.now());
+    if (features_) features_->start();
     if (tours_) tours_->go_until(end);
     supervisor_.wait(end - bed_.now());
     if (undisturbed_before_drill(plan_, faults_.faults()) && has_usual_limits(plan_)) calm.judge();
@@ -102,6 +106,9 @@ std::vector<sim::Machine*> Run::client_machines() {
     for (uint32_t i = 0; hot_ && i < HotQueue::clients; ++i) {
         machines.push_back(&bed_.host().machine(HotQueue::first_client + i));
     }
+    for (uint32_t i = 0; features_ && i < FeatureQueues::clients; ++i) {
+        machines.push_back(&bed_.host().machine(FeatureQueues::first_client + i));
+    }
     if (listing_) machines.push_back(&bed_.host().machine(ListingRun::client_number));
     if (tours_) machines.push_back(&bed_.host().machine(Tours::client_number));
     return machines;
@@ -113,6 +120,7 @@ void Run::heal() {
     if (library_) library_->finish();
     if (listing_) listing_->stop();
     if (hot_) hot_->rest();
+    if (features_) features_->rest();
     if (hostile_) hostile_->rest();
     std::vector<sim::Machine*> machines = choose_core(bed_, faults_);
     supervisor_.keep_up(machines);
@@ -132,6 +140,7 @@ bool Run::settle() {
     if (members_) members_->settle_beside_messages();
     Administrator administrator(bed_, supervisor_, crew_);
     if (hot_) hot_->settle(administrator);
+    if (features_) features_->settle(administrator);
     if (moves_) moves_->settle();
     settling_.await_repairs();
     settling_.drain(plan_.queues);

@@ -11,6 +11,7 @@
 //   members     an operator who adds, drains and removes nodes                       cluster_operator.h
 //   moves       an operator who moves queues between groups                          queue_operator.h
 //   hot         clients of a queue that gets parts                                   hot_queue.h
+//   features    clients of FIFO queues, tenants and dead letters                     feature_queues.h
 //   calm        what must not happen without a fault                                 calm_watch.h
 //   hostile     hostile clients                                                      hostile_run.h
 //   settling    answers, the drain, equal replicas                                   settling.h
@@ -22,6 +23,7 @@
 
 #include "harness/run/cluster_operator.h"
 #include "harness/run/fault_injector.h"
+#include "harness/run/feature_queues.h"
 #include "harness/run/hostile_run.h"
 #include "harness/run/hot_queue.h"
 #include "harness/run/library_run.h"
@@ -69,6 +71,7 @@ private:
     std::unique_ptr<ClusterOperator> members_;  // likewise
     std::unique_ptr<QueueOperator> moves_;      // likewise
     std::unique_ptr<HotQueue> hot_;             // likewise
+    std::unique_ptr<FeatureQueues> features_;   // likewise
     Settling settling_;
     int64_t begun_ns_ = 0;
     struct {

@@ -14,8 +14,8 @@ namespace {
 
 constexpr int64_t hour_ms = 3'600'000;
 
-// The ranges of docs/contract.md, in the order of metadata::attribute_table(). The last attribute, `partitions`, is left
-// to hot_queue.h.
+// The ranges of docs/contract.md, in the order of metadata::attribute_table(). The attributes from `partitions` on are
+// left to hot_queue.h and feature_queues.h.
 constexpr std::pair<int64_t, int64_t> ranges[] = {{1'024, 1 << 20},
                                                   {0, INT64_MAX},
                                                   {0, INT64_MAX},
@@ -61,7 +61,7 @@ void Tours::records() {
 
     // One attribute changes, though the request has other values for all.
     const std::vector<metadata::AttributeInfo>& table = metadata::attribute_table();
-    QUERN_ASSERT(table.size() == std::size(ranges) + 1);
+    QUERN_ASSERT(table[std::size(ranges)].name == "partitions");
     const size_t which = random_.below(std::size(ranges));
     const metadata::AttributeInfo& attribute = table[which];
     const auto [least, most] = ranges[which];

@@ -77,7 +77,8 @@ bool WorkClient::draw_arguments(PlannedOperation& planned, Dice& dice) {
         case OpKind::set_attributes:
             // Any queue may get attributes of another one.
             planned.like_queue = dice.below(50);
-            planned.mask = metadata::attribute_mask_all() & static_cast<uint32_t>(dice.below(uint64_t{1} << 32));
+            planned.mask = metadata::attribute_mask_all() & ~metadata::ordered_mask() &
+                           static_cast<uint32_t>(dice.below(uint64_t{1} << 32));
             return planned.mask != 0;
         case OpKind::grant:
         case OpKind::revoke: return !identity_.subject.empty();

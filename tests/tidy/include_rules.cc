@@ -18,7 +18,8 @@ struct Room {
 };
 
 #define QUERN_RAFT_TYPES "system/raft/types.h"
-#define QUERN_QUEUE_TYPES "system/queue/types.h", "system/queue/command.h", "system/queue/receipt.h"
+#define QUERN_QUEUE_TYPES \
+    "system/queue/types.h", "system/queue/command.h", "system/queue/receipt.h", "system/queue/label.h"
 #define QUERN_METADATA_TYPES                                                                                         \
     "system/metadata/load.h", "system/metadata/types.h", "system/metadata/command.h", "system/metadata/authorise.h", \
         "system/metadata/listable.h", "system/metadata/replica_count.h", "system/metadata/validate.h"
@@ -86,7 +87,7 @@ const std::vector<Room>& door_rooms() {
          {"system/base"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/wire/client_messages.h", "system/http/message.h",
           "system/http/date.h"},
-         {"rapidjson/", "openssl/"}},
+         {"rapidjson/", "nlohmann/", "openssl/"}},
         {"system/door",
          {"system/base", "system/io", "system/http", "system/sqs"},
          {"system/balancer/local_access.h", "system/client/client.h"},
@@ -162,7 +163,7 @@ const std::vector<Room>& test_bed_rooms() {
          {"system/base", "sim", "harness/history", "harness/checkers", "harness/model", "harness/invariants",
           "harness/hostile", "harness/plan", "harness/workload"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, QUERN_RAFT_TYPES, "system/replica/observer.h",
-          "system/storage/wal_parse.h"},
+          "system/storage/wal_parse.h", "system/queue/group_state.h", "system/wire/command_codec.h"},
          {"malloc.h"}},
         {"harness/campaign",
          {"system/base", "system/os", "harness/history", "harness/plan", "harness/run"},

@@ -1,0 +1,131 @@
+// Q16: a message that goes to another queue has never two live copies, and never none. The judges of both groups meet in
+// Effects::batches. Q30: a redrive takes what it was asked to take, in order, and no faster.
+#include <fmt/format.h>
+
+#include "harness/model/group_judge.h"
+#include "system/base/checksum.h"
+
+namespace quern::harness {
+
+namespace {
+
+using Leaving = ReferenceQueue::Message::Leaving;
+
+}  // namespace
+
+void GroupJudge::transfer(QueueId id, ReferenceQueue& queue, const queue::Command& command, const queue::Reply& reply) {
+    if (const auto* begin = std::get_if<queue::BeginTransfer>(&command.operation)) {
+        begin_transfer(id, queue, *begin, std::get<queue::BeginReply>(reply.result));
+    } else if (const auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation)) {
+        admit_transfer(id, queue, *admit, std::get<queue::AdmitReply>(reply.result));
+    } else if (const auto* end = std::get_if<queue::EndTransfer>(&command.operation)) {
+        end_transfer(id, queue, *end);
+    } else if (const auto* start = std::get_if<queue::StartRedrive>(&command.operation)) {
+        queue.redrive = {std::get<queue::RedriveReply>(reply.result).id, *start, queue.next_seq(), time_.ms};
+    } else {
+        if (std::get<queue::CancelRedrive>(command.operation).id != queue.redrive.id)
+            found("Q30", "another redrive was cancelled");
+        queue.redrive = {};
+    }
+}
+
+void GroupJudge::begin_transfer(QueueId id, ReferenceQueue& queue, const queue::BeginTransfer& begin,
+                                const queue::BeginReply& reply) {
+    const auto is_dead = [&queue](MessageSeq seq) {
+        return queue.find(seq) != nullptr && queue.find(seq)->leaving == Leaving::dead && !queue.batch.contains(seq);
+    };
+    for (const MessageSeq seq : reply.revived) {
+        if (!is_dead(seq)) return found("Q16", fmt::format("message {} is revived, but may not be", seq.value));
+        queue.set_leaving(seq, Leaving::no);
+    }
+    if (reply.taken.empty()) return;
+    if (!queue.batch.empty()) found("Q16", "a batch begins while another is under way");
+    if (begin.redrive != 0) check_redriven(queue, begin, reply.taken);
+    Effects::Batch& batch = effects_.batches[{id, ++queue.batches}] = {begin.target};
+    for (const MessageSeq seq : reply.taken) {
+        if (begin.redrive != 0 ? !queue.ready().contains(seq) : !is_dead(seq)) {
+            return found("Q16", fmt::format("message {} is in a batch, but may not leave", seq.value));
+        }
+        if (begin.redrive != 0) queue.set_leaving(seq, Leaving::redriven);
+        queue.batch.insert(seq);
+        batch.messages[seq] = *queue.find(seq);
+    }
+}
+
+void GroupJudge::check_redriven(ReferenceQueue& queue, const queue::BeginTransfer& begin,
+                                const std::vector<MessageSeq>& taken) {
+    ReferenceQueue::Redrive& redrive = queue.redrive;
+    if (redrive.id != begin.redrive) return found("Q30", "a redrive that is over takes messages");
+    if (const int64_t rate = redrive.asked.per_second; rate != 0) {
+        const bool is_early = time_.ms < redrive.due_ms;
+        redrive.due_ms = std::max(redrive.due_ms, time_.ms - 3000) + std::ssize(taken) * 1000 / rate;
+        if (is_early || (taken.size() > 1 && redrive.due_ms > time_.ms + 100)) found("Q30", "a redrive is too fast");
+    }
+    std::set<MessageSeq> before;
+    for (const MessageSeq seq : taken) {
+        const ReferenceQueue::Message* message = queue.find(seq);
+        if (seq >= redrive.end) found("Q30", "a redrive takes a message that came after it had begun");
+        if (message != nullptr && redrive.asked.destination.empty() && message->source != begin.source) {
+            found("Q30", "a redrive takes a dead letter back to a queue from which it did not come");
+        }
+        if (queue.attributes.fifo) check_turn(queue, seq, before);
+        before.insert(seq);
+    }
+}
+
+void GroupJudge::admit_transfer(QueueId id, ReferenceQueue& queue, const queue::AdmitTransfer& admit,
+                                const queue::AdmitReply& reply) {
+    const auto known = effects_.batches.find({admit.source, admit.batch});
+    if (known == effects_.batches.end() || known->second.target != id) {
+        return found("Q16", "a queue takes a batch that was not made for it");
+    }
+    for (auto later = std::next(known); later != effects_.batches.end() && later->first.first == admit.source;
+         ++later) {
+        if (later->second.target == id && later->second.judged)
+            return found("Q16", "a batch is judged after a later one");
+    }
+    Effects::Batch& batch = known->second;
+    if (!batch.judged) {
+        queue::AdmitReply& expected = batch.judged.emplace();
+        if ((queue.attributes.paused & sends_paused) != 0) expected.obstacle = ErrorCode::queue_paused;
+        for (size_t i = 0; i < admit.entries.size() && expected.obstacle == ErrorCode::ok; ++i) {
+            const queue::SendEntry& entry = admit.entries[i];
+            expected.obstacle =
+                queue.admit(entry.content.size(), time_.ms, removals_left_, effects_.bounds.removals_per_message_min);
+            if (expected.obstacle != ErrorCode::ok) break;
+            const ReferenceQueue::Message& copy =
+                *queue.find(store(id, queue, entry, 0, admit.source_name.empty() ? QueueId{} : admit.source));
+            const auto original = batch.messages.find(expected.through = admit.numbers[i]);
+            if (original == batch.messages.end() || original->second.body_hash != copy.body_hash ||
+                original->second.group != copy.group) {
+                found("Q12", "a message has changed on its way to another queue");
+            }
+            batch.taken.insert(expected.through);
+        }
+    }
+    if (reply.through != batch.judged->through || reply.obstacle != batch.judged->obstacle) {
+        found("Q16", fmt::format("a queue says that it has taken a batch up to message {}, but has up to {}",
+                                 reply.through.value, batch.judged->through.value));
+    }
+}
+
+void GroupJudge::end_transfer(QueueId id, ReferenceQueue& queue, const queue::EndTransfer& end) {
+    if (end.batch != queue.batches || queue.batch.empty()) return;
+    const Effects::Batch& batch = effects_.batches.at({id, end.batch});
+    const bool target_is_gone = effects_.dropped.contains(batch.target);
+    for (const MessageSeq seq : std::exchange(queue.batch, {})) {
+        const bool is_there = batch.taken.contains(seq);
+        if (seq <= end.through) {
+            if (!is_there) found("Q16", fmt::format("message {} has left, and no queue has taken it", seq.value));
+            queue.remove(seq, &queue::Counters::deleted);
+            continue;
+        }
+        if ((is_there || !batch.judged) && !target_is_gone) {
+            found("Q16",
+                  fmt::format("message {} stays, though the other queue has it, or may still take it", seq.value));
+        }
+        if (queue.find(seq)->leaving == Leaving::redriven) queue.set_leaving(seq, Leaving::no);
+    }
+}
+
+}  // namespace quern::harness
