@@ -1,6 +1,7 @@
 #!/bin/bash
 # Installs what was built, builds the project of this folder against it as others would, with cmake and with
-# pkg-config, and lets its producer and its consumer work with a cluster of the installed programs.
+# pkg-config, and lets its producer and its consumer work with a cluster of the installed programs. The worker of
+# docs/examples is built in the same way, and goes through its story.
 #
 #     tests/install/install_test.sh BUILD COMPILER
 set -euo pipefail
@@ -43,6 +44,12 @@ if command -v pkg-config >/dev/null; then
 else
     echo "skipped: the build by pkg-config, which is not installed"
 fi
+
+cmake -S "$scratch/prefix/share/doc/quern/docs/examples" -B "$scratch/examples" -DCMAKE_PREFIX_PATH="$scratch/prefix" \
+    -DCMAKE_CXX_COMPILER="$compiler" >"$scratch/log" && cmake --build "$scratch/examples" >>"$scratch/log" ||
+    die "$(tail -n 40 "$scratch/log")"
+/usr/bin/python3 -B "$project/../clients/run.py" "$scratch/prefix" worker "$(realpath "$scratch/examples/worker")" ||
+    die "the worker of docs/examples failed"
 
 # Ends by itself, should nobody be left who ends it.
 cd "$scratch"

@@ -55,7 +55,7 @@ const std::vector<WordRule>& rules() {
         {"nobody sleeps",
          {"sleep_for", "sleep_until", "usleep(", "nanosleep(", "sleep("},
          {},
-         {"system/os/", "tests/integration/", "tests/conformance/", "tests/unit/os/"}},
+         {"system/os/", "tests/integration/", "tests/conformance/", "tests/unit/os/", "docs/examples/"}},
         {"one word for one idea: docs/GLOSSARY.md has it",
          {"asleep",  "asleep_", "bury",   "detour",  "Detour",  "drowsy",  "Grave",      "Graveyard",
           "mend",    "mended",  "mutant", "Mutant",  "mutants", "office",  "Scene",      "sleepy",
