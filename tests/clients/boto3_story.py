@@ -1,7 +1,9 @@
 """Debian's boto3, which speaks the Query protocol."""
 import hashlib
 import itertools
+import json
 import os
+import subprocess
 import threading
 import time
 
@@ -114,9 +116,65 @@ def batches_while_the_leader_dies(url):
     assert attributes(url)["ApproximateNumberOfMessagesNotVisible"] == "0"
 
 
+def fifo_while_the_leader_dies():
+    url = sqs.create_queue(QueueName="orders.fifo", Attributes={"FifoQueue": "true"})["QueueUrl"]
+    refused("MissingParameter", sqs.send_message, QueueUrl=url, MessageBody="x", MessageDeduplicationId="x")
+
+    def send(number, body):
+        sent = sqs.send_message(QueueUrl=url, MessageBody=body, MessageGroupId=str(number % 3),
+                                MessageDeduplicationId=str(number))
+        return sent["MessageId"], sent["SequenceNumber"]
+
+    def receive(**more):
+        return sqs.receive_message(QueueUrl=url, VisibilityTimeout=300, **more).get("Messages", [])
+
+    ids = [send(number, str(number)) for number in range(9)]
+    [held] = receive(ReceiveRequestAttemptId="first")
+    os.remove(os.environ["KILLED"])
+    print("kill the leader of orders.fifo", flush=True)
+    while not os.path.exists(os.environ["KILLED"]):
+        ids.append(send(len(ids), str(len(ids))))
+    assert [send(number, "a duplicate") for number in range(9)] == ids[:9]
+    assert receive(ReceiveRequestAttemptId="first") == [held]
+
+    def drain():
+        groups = {}
+        while messages := receive(MaxNumberOfMessages=10, AttributeNames=["MessageGroupId"]):
+            for one in messages:
+                groups.setdefault(one["Attributes"]["MessageGroupId"], []).append(int(one["Body"]))
+            entries = [{"Id": one["Body"], "ReceiptHandle": one["ReceiptHandle"]} for one in messages]
+            sqs.delete_message_batch(QueueUrl=url, Entries=entries)
+        return groups
+
+    # The lease that the dead leader gave holds up its group, and no other.
+    assert drain() == {"1": list(range(1, len(ids), 3)), "2": list(range(2, len(ids), 3))}
+    sqs.delete_message(QueueUrl=url, ReceiptHandle=held["ReceiptHandle"])
+    assert drain() == {"0": list(range(3, len(ids), 3))}
+
+
+def dead_letters(url):
+    failed = sqs.create_queue(QueueName="failed")["QueueUrl"]
+    policy = {"deadLetterTargetArn": attributes(failed)["QueueArn"], "maxReceiveCount": 2}
+    sqs.set_queue_attributes(QueueUrl=url, Attributes={"RedrivePolicy": json.dumps(policy)})
+    assert json.loads(attributes(url)["RedrivePolicy"]) == policy
+    assert sqs.list_dead_letter_source_queues(QueueUrl=failed)["queueUrls"] == [url]
+    sent = sqs.send_message(QueueUrl=url, MessageBody="poison")
+    answers = [sqs.receive_message(QueueUrl=url, VisibilityTimeout=0) for _ in range(3)]
+    assert ["Messages" in answer for answer in answers] == [True, True, False]
+    look = {"WaitTimeSeconds": 20, "VisibilityTimeout": 0, "AttributeNames": ["All"]}
+    [dead] = sqs.receive_message(QueueUrl=failed, **look)["Messages"]
+    assert dead["MessageId"] == sent["MessageId"]
+    assert dead["Attributes"]["DeadLetterQueueSourceArn"] == attributes(url)["QueueArn"]
+    subprocess.run(["quern", "redrive", "start", "failed"], check=True)
+    [back] = sqs.receive_message(QueueUrl=url, **look)["Messages"]
+    assert (back["Body"], back["Attributes"]["ApproximateReceiveCount"]) == ("poison", "1")
+    assert "Messages" not in sqs.receive_message(QueueUrl=failed)
+
+
 jobs = queues()
-for part in one_message, sizes, long_poll, batches_while_the_leader_dies:
+for part in one_message, sizes, long_poll, batches_while_the_leader_dies, dead_letters:
     part(jobs)
+fifo_while_the_leader_dies()
 sqs.delete_queue(QueueUrl=jobs)
 gone = refused("AWS.SimpleQueueService.NonExistentQueue", sqs.send_message, QueueUrl=jobs, MessageBody="x")
 assert isinstance(gone, sqs.exceptions.QueueDoesNotExist)

@@ -49,12 +49,15 @@ class Cluster:
             self.run("certificate", "authority", "--directory", self.folder)
         for number in range(1, BALANCER + 1):
             self.start_node(number)
+        self.await_health()
+        self.quern("user", "create", "team", "--access-key", KEY, "--secret-file", self.folder / "user.secret")
+        self.quern("user", "grant", "team", "all")
+
+    def await_health(self):
         deadline = time.monotonic() + 60
         while self.quern("cluster", "status", check=False).returncode != 0:
             assert time.monotonic() < deadline, "the cluster does not become healthy"
             time.sleep(0.2)
-        self.quern("user", "create", "team", "--access-key", KEY, "--secret-file", self.folder / "user.secret")
-        self.quern("user", "grant", "team", "all")
 
     def start_node(self, number):
         lines = [f"node = {number}", f'cluster = "{CLUSTER_ID}"', f'data = "{self.folder}/data{number}"',
@@ -69,9 +72,12 @@ class Cluster:
                       f'key = "{self.folder}/node-{number}.key"', f'authority = "{self.folder}/authority.crt"']
         for founder in range(1, BALANCER):
             lines += ["[[nodes]]", f"id = {founder}", f'host = "{self.host}"', f"peer_port = {7400 + founder}"]
+        (self.folder / f"node{number}.toml").write_text("\n".join(lines) + "\n")
+        self.start_process(number)
+
+    def start_process(self, number):
         config = self.folder / f"node{number}.toml"
-        config.write_text("\n".join(lines) + "\n")
-        with open(self.folder / f"log{number}", "w") as log:
+        with open(self.folder / f"log{number}", "a") as log:
             self.nodes[number] = subprocess.Popen([self.programs / "quernd", "--config", config], stdout=log, stderr=log)
 
     def run(self, *arguments, check=True):
@@ -87,6 +93,10 @@ class Cluster:
         return self.run(*login, *arguments, check=check)
 
     def kill_leader_of(self, queue):
+        """Starts a node that was killed earlier first, so that a majority remains."""
+        for number in set(range(1, BALANCER)) - set(self.nodes):
+            self.start_process(number)
+            self.await_health()
         node = self.nodes.pop(json.loads(self.quern("queue", "show", queue, "--json").stdout)["leader"])
         node.kill()
         node.wait()

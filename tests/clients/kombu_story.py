@@ -1,11 +1,26 @@
 """The SQS transport of kombu, on which Celery runs."""
+import contextlib
+import json
 import os
+import subprocess
+import time
 
 import kombu
 
-with kombu.Connection(os.environ["AWS_ENDPOINT_URL"].replace("http", "sqs"), userid=os.environ["AWS_ACCESS_KEY_ID"],
-                      password=os.environ["AWS_SECRET_ACCESS_KEY"],
-                      transport_options={"is_secure": False, "region": "eu-west-1", "wait_time_seconds": 1}) as connection:
+
+def connect(**more):
+    options = {"is_secure": False, "region": "eu-west-1", "wait_time_seconds": 1, "polling_interval": 0, **more}
+    return kombu.Connection(os.environ["AWS_ENDPOINT_URL"].replace("http", "sqs"), transport_options=options,
+                            userid=os.environ["AWS_ACCESS_KEY_ID"], password=os.environ["AWS_SECRET_ACCESS_KEY"])
+
+
+def finish(queue):
+    task = queue.get(timeout=30)
+    task.ack()
+    return task.payload
+
+
+with connect() as connection:
     tasks = connection.SimpleQueue("tasks")
     sent, after = 0, 0
     while after < 10:
@@ -24,3 +39,35 @@ with kombu.Connection(os.environ["AWS_ENDPOINT_URL"].replace("http", "sqs"), use
     tasks.put("to be purged")
     tasks.clear()
     assert tasks.qsize() == 0
+
+with connect() as connection:
+    orders = connection.SimpleQueue("orders.fifo")
+
+    def put(numbers):
+        for number in numbers:
+            orders.put(number, MessageGroupId=str(number % 2), MessageDeduplicationId=str(number))
+
+    put(range(15))
+    os.remove(os.environ["KILLED"])
+    print("kill the leader of orders.fifo", flush=True)
+    while not os.path.exists(os.environ["KILLED"]):
+        time.sleep(0.1)
+    put(range(30))
+    assert orders.qsize() == 30
+    received = [finish(orders) for _ in range(30)]
+    assert sorted(received, key=lambda number: number % 2) == [*range(0, 30, 2), *range(1, 30, 2)]
+
+# A task that is not acknowledged within a second becomes a dead letter.
+policy = json.dumps({"deadLetterTargetArn": "arn:aws:sqs:eu-west-1:000000000000:tasks", "maxReceiveCount": 1})
+with connect(visibility_timeout=1, **{"sqs-creation-attributes": {"RedrivePolicy": policy}}) as connection:
+    risky, failed = connection.SimpleQueue("risky"), connection.SimpleQueue("tasks")
+    risky.put("poison")
+    risky.get(timeout=30).reject()  # kombu forgets the task, and does not delete it
+    deadline = time.monotonic() + 30
+    while failed.qsize() == 0:
+        assert time.monotonic() < deadline, "the task does not become a dead letter"
+        with contextlib.suppress(risky.Empty):
+            raise AssertionError(f"{risky.get_nowait().payload} has come again")
+    subprocess.run(["quern", "redrive", "start", "tasks"], check=True)
+    assert finish(risky) == "poison"
+    assert failed.qsize() == 0

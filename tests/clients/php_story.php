@@ -35,3 +35,35 @@ expect($received, $sent);
 $sqs->purgeQueue($queue)->resolve();
 $sqs->deleteQueue($queue)->resolve();
 expect($sqs->queueExists(['QueueName' => 'jobs'])->isSuccess(), false);
+
+function bodies($queue, $wait) {
+    global $sqs;
+    $asked = $queue + ['MaxNumberOfMessages' => 10, 'VisibilityTimeout' => 0, 'WaitTimeSeconds' => $wait];
+    return array_map(fn($message) => $message->getBody(), $sqs->receiveMessage($asked)->getMessages());
+}
+
+function fifo($name, $attributes) {
+    global $sqs;
+    $made = $sqs->createQueue(['QueueName' => $name, 'Attributes' => $attributes + ['FifoQueue' => 'true']]);
+    return ['QueueUrl' => $made->getQueueUrl()];
+}
+
+$failed = fifo('failed.fifo', []);
+$policy = ['deadLetterTargetArn' => 'arn:aws:sqs:eu-west-1:000000000000:failed.fifo', 'maxReceiveCount' => 1];
+$orders = fifo('orders.fifo', ['RedrivePolicy' => json_encode($policy)]);
+$send = fn($body) => $sqs->sendMessage(
+    $orders + ['MessageBody' => $body, 'MessageGroupId' => $body[0], 'MessageDeduplicationId' => $body]
+)->getMessageId();
+$ids = array_map($send, ['a1', 'b1', 'a2']);
+unlink(getenv('KILLED'));
+echo "kill the leader of orders.fifo\n";
+while (!file_exists(getenv('KILLED'))) usleep(100000);
+expect($send('a1'), $ids[0]);
+$send('a3');
+$inOrder = ['a1', 'a2', 'a3', 'b1'];
+expect(bodies($orders, 0), $inOrder);
+expect(bodies($orders, 0), []);
+expect(bodies($failed, 20), $inOrder);
+passthru('quern redrive start failed.fifo');
+expect(bodies($orders, 20), $inOrder);
+expect(bodies($failed, 0), []);

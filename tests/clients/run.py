@@ -1,7 +1,8 @@
-"""run.py BUILD CLIENT: has one real client of SQS tell its story to a real cluster.
+"""run.py BUILD CLIENT [ARGUMENT...]: has one real client of SQS tell its story to a real cluster.
 
 A story finds the cluster by the usual variables of AWS. In its middle it prints "kill the leader of QUEUE", and goes on
-sending until the file $KILLED exists. It fails with an exit status other than 0.
+sending until the file $KILLED exists. It removes the file before it asks again. It fails with an exit status other
+than 0. It may also run `quern`, which logs in as the same user: Debian's clients are older than the move tasks of SQS.
 """
 import os
 import pathlib
@@ -13,7 +14,7 @@ import tempfile
 
 from cluster import KEY, SECRET, Cluster
 
-HERE = pathlib.Path(__file__).parent
+HERE = pathlib.Path(__file__).absolute().parent
 PYTHON = [sys.executable, "-B"]
 STORIES = {
     "boto3": PYTHON + [HERE / "boto3_story.py"],
@@ -23,6 +24,9 @@ STORIES = {
     "php": ["php", HERE / "php_story.php"],
     "javascript": ["node", HERE / "javascript_story.js"],
     "signatures": PYTHON + [HERE / "signatures.py"],
+    "command_line": PYTHON + [HERE / "command_line_story.py"],
+    "python_worker": PYTHON + [HERE / "worker_story.py", *PYTHON, HERE / "../../docs/examples/worker.py"],
+    "worker": PYTHON + [HERE / "worker_story.py"],  # the command line names the program
 }
 
 
@@ -45,7 +49,7 @@ def bare_environment(folder):
             "AWS_EC2_METADATA_DISABLED": "true"}
 
 
-def tell_story(build, client, folder):
+def tell_story(build, client, arguments, folder):
     environment = bare_environment(folder)
     if client == "javascript":
         environment["NODE_PATH"] = node_modules(build)
@@ -53,9 +57,11 @@ def tell_story(build, client, folder):
         killed = pathlib.Path(folder, "killed")
         environment.update(AWS_ENDPOINT_URL=cluster.url, AWS_ACCESS_KEY_ID=KEY, AWS_SECRET_ACCESS_KEY=SECRET,
                            AWS_REGION="eu-west-1", AWS_DEFAULT_REGION="eu-west-1", KILLED=str(killed))
+        environment.update(PATH=f"{build}/bin:{environment['PATH']}", QUERN_ENDPOINTS=f"{cluster.host}:7400",
+                           QUERN_KEY=KEY, QUERN_SECRET_FILE=f"{folder}/user.secret")
         if cluster.tls:
-            environment["AWS_CA_BUNDLE"] = f"{folder}/authority.crt"
-        command = ["timeout", "400", *STORIES[client]]
+            environment["AWS_CA_BUNDLE"] = environment["QUERN_AUTHORITY"] = f"{folder}/authority.crt"
+        command = ["timeout", "400", *STORIES[client], *arguments]
         with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as story:
             for line in story.stdout:
                 print(line, end="", flush=True)
@@ -87,10 +93,10 @@ def paste_dev_lines(build, folder):
     assert dev.returncode == 0
 
 
-def main(build, client):
+def main(build, client, arguments):
     with tempfile.TemporaryDirectory(prefix="quern-clients-") as folder:
-        paste_dev_lines(build, folder) if client == "dev_lines" else tell_story(build, client, folder)
+        paste_dev_lines(build, folder) if client == "dev_lines" else tell_story(build, client, arguments, folder)
 
 
 if __name__ == "__main__":
-    main(pathlib.Path(sys.argv[1]).absolute(), sys.argv[2])
+    main(pathlib.Path(sys.argv[1]).absolute(), sys.argv[2], sys.argv[3:])

@@ -1,0 +1,56 @@
+"""Helps stories to run the command `quern`."""
+import json
+import os
+import shlex
+import subprocess
+import time
+
+
+def run(line):
+    return subprocess.run(["quern", *shlex.split(line)], capture_output=True, text=True, timeout=120)
+
+
+def quern(line):
+    """Returns the output of a command that must succeed."""
+    done = run(line)
+    assert done.returncode == 0, (line, done.stderr)
+    return done.stdout
+
+
+def objects(line):
+    return [json.loads(one) for one in quern(line + " --json").splitlines()]
+
+
+def answer(line):
+    [one] = objects(line)
+    return one
+
+
+def counters(queue):
+    return answer(f"queue show {queue}")["counters"]
+
+
+def expect(got, wanted):
+    assert got == wanted, f"got {got!r} instead of {wanted!r}"
+
+
+def says(text, part):
+    assert part in text, f"{text!r} does not say {part!r}"
+
+
+def refused(line, why):
+    done = run(line)
+    assert done.returncode != 0, line
+    says(done.stderr, why)
+
+
+def until(is_so):
+    deadline = time.monotonic() + 30
+    while not is_so():
+        assert time.monotonic() < deadline, "it does not come about"
+        time.sleep(0.05)
+
+
+def kill_leader_of(queue):
+    print("kill the leader of", queue, flush=True)
+    until(lambda: os.path.exists(os.environ["KILLED"]))
