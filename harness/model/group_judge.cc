@@ -116,7 +116,9 @@ bool GroupJudge::check_token(const queue::Command& command, const queue::Reply& 
     const Error* refusal = std::get_if<Error>(&reply.result);
     const bool forgotten = refusal != nullptr && refusal->code == ErrorCode::session_expired;
     const bool honest_ones_fit = holds_all(effects_.bounds.sessions, acknowledged_.size());
-    if (forgotten && honest_ones_fit && known == nullptr && command.token.seq >= acknowledged) {
+    // A queue that moves in leaves expired sessions behind, so the group cannot tell of an expired token any more.
+    const bool left_behind = !sources_.empty() && command.token.expires < time_;
+    if (forgotten && honest_ones_fit && !left_behind && known == nullptr && command.token.seq >= acknowledged) {
         found("H1", fmt::format("session {:x} number {} was refused as if its reply had been forgotten, which nobody "
                                 "gave",
                                 command.token.session.value, command.token.seq));
