@@ -73,10 +73,15 @@ private:
         void destroy() { delete this; }
         bool is_leaf() const { return children.empty(); }
         size_t size() const { return items.size() + children.size(); }
+        // Queues work at both ends, so these look there first.
         size_t child_for(const Key& key) const {
+            if (bounds.size() == 1 || key < bounds[1]) return 0;
+            if (!(key < bounds.back())) return bounds.size() - 1;
             return static_cast<size_t>(std::upper_bound(bounds.begin() + 1, bounds.end(), key) - bounds.begin()) - 1;
         }
         size_t items_before(const Key& key) const {
+            if (items.empty() || !(items.front().key < key)) return 0;
+            if (items.back().key < key) return items.size();
             const auto is_before = [&key](const Item& item) { return item.key < key; };
             return static_cast<size_t>(std::partition_point(items.begin(), items.end(), is_before) - items.begin());
         }
