@@ -4,7 +4,10 @@
 
 #include <string>
 
+#include "system/base/prng.h"
 #include "system/queue/group_state.h"
+#include "system/queue/label.h"
+#include "tests/heap.h"
 
 namespace {
 
@@ -15,8 +18,9 @@ constexpr QueueId queue_id{1};
 constexpr CatalogueVersion version{1};
 
 struct Bench {
-    Bench() {
+    explicit Bench(bool fifo = false) {
         Attributes attributes;
+        attributes.fifo = fifo;
         attributes.leased_messages_max = 1 << 30;
         entry();
         apply(EnsureQueue{attributes, {}});
@@ -92,6 +96,39 @@ void queue_send_receive_delete(benchmark::State& state) {
 }
 BENCHMARK(queue_send_receive_delete)->Args({1, 0})->Args({10, 0})->Args({10, 1'000'000});
 
+// Sends, receives and deletes batches of 100 in a FIFO queue that holds a message in each of `range(0)` groups.
+void queue_fifo_cycle(benchmark::State& state) {
+    Bench b(true);
+    const uint32_t label_bytes = append_label({"group-12345", "0123456789abcdef"}, b.body);
+    Prng random(1);
+    std::vector<uint64_t> groups(static_cast<size_t>(state.range(0)));
+    for (uint64_t& group : groups) group = random.next();
+    size_t sent = 0;
+    const auto send = [&] {
+        Send sends = b.batch(100);
+        for (SendEntry& entry : sends.entries) {
+            entry.label_bytes = label_bytes;
+            entry.group = groups[sent++ % groups.size()];
+            entry.deduplication = {random.next(), random.next()};
+        }
+        b.entry();
+        b.apply(std::move(sends));
+    };
+    while (sent < groups.size()) send();
+    for (auto _ : state) {
+        send();
+        const Reply received = b.apply(Receive{100});
+        Delete deletes;
+        for (const Delivery& d : std::get<ReceiveReply>(received.result).deliveries) {
+            deletes.receipts.push_back({queue_id, d.seq, d.epoch});
+        }
+        benchmark::DoNotOptimize(b.apply(std::move(deletes)));
+        b.group.take_dead_bodies();
+    }
+    state.SetItemsProcessed(state.iterations() * 100);
+}
+BENCHMARK(queue_fifo_cycle)->Arg(100'000)->Iterations(10'000);
+
 // Receives from a deep backlog, while earlier leases end and are swept.
 void queue_receive(benchmark::State& state) {
     Bench b;
@@ -115,6 +152,18 @@ void queue_backlog_memory(benchmark::State& state) {
     }
 }
 BENCHMARK(queue_backlog_memory)->Unit(benchmark::kMillisecond)->Iterations(1);
+
+void queue_idle_memory(benchmark::State& state) {
+    for (auto _ : state) {
+        Bench b;
+        const size_t before = tests::heap_bytes();
+        for (uint64_t id = 2; id <= 100'001; ++id) {
+            b.group.apply({QueueId{id}, version, UserId{1}, {}, EnsureQueue{}}, nullptr);
+        }
+        state.counters["bytes_per_queue"] = static_cast<double>(tests::heap_bytes() - before) / 1e5;
+    }
+}
+BENCHMARK(queue_idle_memory)->Unit(benchmark::kMillisecond)->Iterations(1);
 
 void queue_freeze(benchmark::State& state) {
     Bench b;

@@ -105,13 +105,14 @@ bool read_part(ByteReader& in, uint8_t part, QueueExtras& extras) {
         extras.lanes.restore_mark(seq, mark);
     } else if (part == turn_part) {
         const uint64_t lane = in.u64();
-        extras.lanes.restore_turn(lane, in.varint());
+        return extras.lanes.restore_turn(lane, in.varint());
     } else if (part == id_part) {
         const IdHash id = read_hash(in);
         const ClusterTime until = read_time(in);
         if (until.ms == 0) return false;
-        const FirstSend first{MessageSeq{in.varint()}, in.u64()};
-        if (!PLANTED(ids_not_in_snapshot)) extras.seen.put(id, first, until);
+        const MessageSeq seq{in.varint()};
+        const SeenIds::Use use{id, in.u64(), until};
+        return PLANTED(ids_not_in_snapshot) || extras.seen.restore(seq, use);
     } else if (part == attempt_part) {
         const ReceiveAttempts::Place place{read_hash(in),
                                            static_cast<uint32_t>(read_at_most(in, limits::receive_entries_max - 1))};
@@ -153,16 +154,16 @@ bool ExtrasWriter::write_part(const QueueExtras& extras, ByteWriter& out) {
                 write_numbers(out, {mark.source.value, mark.label_bytes});
             });
         case turn_part:
-            return write_item_of(extras.lanes.lanes(), [&](uint64_t lane, const Lanes::Lane& state) {
+            return write_item_of(extras.lanes.line(), [&](const Lanes::Place& place, uint64_t lane) {
                 out.u8(part_);
                 out.u64(lane);
-                out.varint(state.turn);
+                out.varint(place.turn);
             });
         case id_part:
-            return write_item_of(extras.seen.items(), [&](const IdHash& id, const auto& kept) {
-                begin_with(id);
-                write_numbers(out, {number_of(kept.until), kept.value.seq.value});
-                out.u64(kept.value.group);
+            return write_item_of(extras.seen.uses(), [&](MessageSeq seq, const SeenIds::Use& use) {
+                begin_with(use.id);
+                write_numbers(out, {number_of(use.until), seq.value});
+                out.u64(use.group);
             });
         case attempt_part:
             return write_item_of(extras.attempts.places(), [&](MessageSeq seq, const ReceiveAttempts::Place& place) {

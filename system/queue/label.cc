@@ -1,6 +1,7 @@
 #include "system/queue/label.h"
 
 #include <algorithm>
+#include <cstring>
 
 #include "system/base/mac.h"
 #include "system/base/planted_bug.h"
@@ -25,8 +26,14 @@ std::optional<Origin> read_origin(ByteReader& in) {
 }  // namespace
 
 bool is_label_id(std::string_view id) {
-    return !id.empty() && id.size() <= limits::label_id_bytes_max &&
-           std::ranges::all_of(id, [](char c) { return c > ' ' && c <= '~'; });
+    if (id.empty() || id.size() > limits::label_id_bytes_max) return false;
+    // Eight bytes are judged at once. One outside 0x21 to 0x7e sets a highest bit in one of the three words.
+    for (uint64_t word = 0; id.size() >= sizeof(word); id.remove_prefix(sizeof(word))) {
+        std::memcpy(&word, id.data(), sizeof(word));
+        if (((word | (word - 0x2121212121212121) | (word + 0x0101010101010101)) & 0x8080808080808080) != 0)
+            return false;
+    }
+    return std::ranges::all_of(id, [](char c) { return c > ' ' && c <= '~'; });
 }
 
 uint32_t append_label(const Label& label, std::string& content) {

@@ -36,6 +36,10 @@ bool is_label_id(std::string_view id);
 uint32_t append_label(const Label& label, std::string& content);
 // Reads the last `label_bytes` of a content, to which the result refers. Returns nothing if they are no label.
 std::optional<Label> decode_label(ByteSpan content, uint32_t label_bytes);
+// Reads only the priority, of a label that is sound.
+inline uint8_t priority_in(ByteSpan content, uint32_t label_bytes) {
+    return label_bytes == 0 ? 0 : content[content.size() - label_bytes];
+}
 
 IdHash hash_id(std::string_view id);
 // Returns the deduplication id that a body stands for: its SHA-256 in hexadecimal.

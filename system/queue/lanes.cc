@@ -44,24 +44,53 @@ Mark Lanes::mark_of(MessageSeq seq) const {
     return mark == nullptr ? Mark{} : *mark;
 }
 
-MessageSeq Lanes::member_from(uint64_t lane, MessageSeq from) const {
-    const auto* member = members_.from({lane, from});
+MessageSeq Lanes::member_after(uint64_t lane, MessageSeq seq) const {
+    const Lane state = lanes_.get(lane);
+    if (state.first > seq) return state.first;
+    if (state.second > seq) return state.second;
+    const auto* member = state.further == 0 ? nullptr : further_.after({lane, seq});
     return member != nullptr && member->key.lane == lane ? member->key.seq : no_message;
 }
 
 MessageSeq Lanes::member_before(uint64_t lane, MessageSeq seq) const {
-    const auto* member = members_.before({lane, seq});
-    return member != nullptr && member->key.lane == lane ? member->key.seq : no_message;
+    const auto* member = further_.before({lane, seq});
+    if (member != nullptr && member->key.lane == lane) return member->key.seq;
+    const Lane state = lanes_.get(lane);
+    if (state.second && state.second < seq) return state.second;
+    return state.first && state.first < seq ? state.first : no_message;
+}
+
+void Lanes::add_member(uint64_t lane, Lane& state, MessageSeq seq) {
+    if (!state.first || seq < state.first) std::swap(seq, state.first);
+    if (!state.second || seq < state.second) std::swap(seq, state.second);
+    if (!seq) return;
+    further_.edit({lane, seq});
+    ++state.further;
+}
+
+void Lanes::remove_member(uint64_t lane, Lane& state, MessageSeq seq) {
+    if (seq == state.first) seq = state.first = state.second;
+    if (seq == state.second) {
+        seq = state.second = state.further == 0 ? MessageSeq{} : further_.after({lane, seq})->key.seq;
+    }
+    if (!seq) return;
+    further_.erase({lane, seq});
+    --state.further;
 }
 
 // Returns the message that the lane would hand out; no_message if it is closed.
-MessageSeq Lanes::head(const MessageTable& table, uint64_t lane) const {
+MessageSeq Lanes::head(const MessageTable& table, uint64_t lane, const Lane& state) const {
     if (lane == 0) {
         const MessageSeq oldest = table.next_ready(MessageSeq{0});
         if (oldest < marks_.first()->key) return oldest;
     }
-    const MessageSeq first = first_of(lane);
-    return first == no_message || table.state(first) == MessageState::ready ? first : no_message;
+    return state.first && table.state(state.first) == MessageState::ready ? state.first : no_message;
+}
+
+void Lanes::prefetch_line(size_t lanes_max) const {
+    for (const auto* place = line_.first(); place != nullptr && lanes_max-- > 0; place = line_.after(place->key)) {
+        lanes_.prefetch(place->value);
+    }
 }
 
 MessageSeq Lanes::next(const MessageTable& table) const {
@@ -69,15 +98,16 @@ MessageSeq Lanes::next(const MessageTable& table) const {
 }
 
 void Lanes::set(uint64_t lane, const Lane& before, const Lane& after) {
-    if (before == after) return;
+    if (before != after) lanes_.set(lane, after);
+    if (place_of(lane, before) == place_of(lane, after)) return;
     if (before.turn != 0) line_.erase(place_of(lane, before));
     if (after.turn != 0) line_.edit(place_of(lane, after)) = lane;
-    if (after == Lane{}) return lanes_.erase(lane);
-    lanes_.edit(lane) = after;
 }
 
 void Lanes::mark(MessageSeq seq, const Mark& mark, const Counters& counters) {
-    if (empty()) set(0, {}, {counters.ready > 0 ? ++last_turn_ : 0, counters.leased});
+    if (empty()) {
+        set(0, {}, {.turn = counters.ready > 0 ? ++last_turn_ : 0, .leased = static_cast<uint32_t>(counters.leased)});
+    }
     marks_.edit(seq) = mark;
     if (is_labelled(mark)) ++labelled_;
 }
@@ -86,8 +116,10 @@ void Lanes::follow(const MessageTable& table, MessageSeq seq, Stage before, Stag
     if (empty()) return;
     const Mark* mark = marks_.find(seq);
     const uint64_t lane = mark == nullptr ? 0 : mark->lane;
-    if (mark != nullptr && is_member(after) && !is_member(before)) members_.edit({lane, seq});
-    if (mark != nullptr && is_member(before) && !is_member(after)) members_.erase({lane, seq});
+    const Lane was = lanes_.get(lane);
+    Lane is = was;
+    if (mark != nullptr && is_member(after) && !is_member(before)) add_member(lane, is, seq);
+    if (mark != nullptr && is_member(before) && !is_member(after)) remove_member(lane, is, seq);
     if (mark != nullptr && after == Stage::absent) {
         if (is_labelled(*mark)) --labelled_;
         marks_.erase(seq);
@@ -96,13 +128,10 @@ void Lanes::follow(const MessageTable& table, MessageSeq seq, Stage before, Stag
         *this = Lanes(fifo_);
         return;
     }
-    const Lane* known = lanes_.find(lane);
-    const Lane was = known == nullptr ? Lane{} : *known;
-    Lane is = was;
     const bool served = !fifo_ && after == Stage::leased;
     if (served) ++is.leased;
     if (!fifo_ && before == Stage::leased) --is.leased;
-    if (head(table, lane) == no_message) {
+    if (head(table, lane, is) == no_message) {
         is.turn = 0;
     } else if (is.turn == 0 || (served && !PLANTED(tenant_keeps_its_turn))) {
         is.turn = ++last_turn_;
@@ -110,15 +139,23 @@ void Lanes::follow(const MessageTable& table, MessageSeq seq, Stage before, Stag
     set(lane, was, is);
 }
 
+// A snapshot may also name closed lanes.
+bool Lanes::restore_turn(uint64_t lane, uint64_t turn) {
+    if (line_.find({0, turn}) != nullptr) return false;
+    if (turn != 0) line_.edit({0, turn}) = lane;
+    return true;
+}
+
 bool Lanes::rebuild(const MessageTable& table) {
-    const SharedMap<uint64_t, Lane> turns = std::exchange(lanes_, {});
-    members_ = {};
-    line_ = {};
+    const SharedMap<Place, uint64_t> turns = std::exchange(line_, {});
+    lanes_ = {};
+    further_ = {};
     labelled_ = 0;
     if (empty()) return turns.empty() && last_turn_ == 0 && (!fifo_ || table.size() == 0);
     for (const auto* one = turns.first(); one != nullptr; one = turns.after(one->key)) {
-        if (one->value.turn != 0) lanes_.edit(one->key).turn = one->value.turn;
+        lanes_.set(one->value, {one->key.turn});
     }
+    if (lanes_.size() != turns.size()) return false;
     size_t marked = 0;
     for (MessageSeq seq = table.next(MessageSeq{0}); seq != no_message; seq = table.next(seq.next())) {
         const Mark* mark = marks_.find(seq);
@@ -130,26 +167,27 @@ bool Lanes::rebuild(const MessageTable& table) {
         const Stage stage = stage_of(table, seq);
         if (mark != nullptr) ++marked;
         if (mark != nullptr && is_labelled(*mark)) ++labelled_;
-        if (mark != nullptr && is_member(stage)) members_.edit({lane, seq});
-        if (!fifo_ && stage == Stage::leased) ++lanes_.edit(lane).leased;
-        const Lane* known = lanes_.find(lane);
-        if ((known == nullptr || known->turn == 0) && head(table, lane) == seq) return false;
+        Lane state = lanes_.get(lane);
+        if (mark != nullptr && is_member(stage)) add_member(lane, state, seq);
+        if (!fifo_ && stage == Stage::leased) ++state.leased;
+        lanes_.set(lane, state);
+        if (state.turn == 0 && head(table, lane, state) == seq) return false;
     }
     SharedSet<uint64_t> given;
-    for (const auto* one = lanes_.first(); one != nullptr; one = lanes_.after(one->key)) {
-        const uint64_t turn = one->value.turn;
-        if (turn == 0) continue;
-        if (turn > last_turn_ || given.find(turn) != nullptr || head(table, one->key) == no_message) return false;
+    for (const auto* one = turns.first(); one != nullptr; one = turns.after(one->key)) {
+        const uint64_t lane = one->value;
+        const uint64_t turn = one->key.turn;
+        if (turn > last_turn_ || given.find(turn) != nullptr || head(table, lane) == no_message) return false;
         given.edit(turn);
-        line_.edit(place_of(one->key, one->value)) = one->key;
+        line_.edit(place_of(lane, lanes_.get(lane))) = lane;
     }
     return marked == marks_.size() && labelled_ > 0;
 }
 
 bool Lanes::matches(const MessageTable& table) const {
     Lanes anew = *this;
-    return anew.rebuild(table) && labelled_ == anew.labelled_ && same_items(members_, anew.members_) &&
-           same_items(lanes_, anew.lanes_) && same_items(line_, anew.line_);
+    return anew.rebuild(table) && labelled_ == anew.labelled_ && same_items(further_, anew.further_) &&
+           lanes_ == anew.lanes_ && same_items(line_, anew.line_);
 }
 
 }  // namespace quern::queue

@@ -9,8 +9,11 @@
 // While any message has a label, every new message gets a mark. So messages without a mark are older than all that have one.
 #pragma once
 
+#include "system/base/shared_hash_map.h"
 #include "system/base/shared_map.h"
 #include "system/queue/message_table.h"
+
+#include <functional>
 
 namespace quern::queue {
 
@@ -32,10 +35,11 @@ constexpr uint64_t lane_of(uint64_t group, uint8_t priority) {
 
 class Lanes {
 public:
-    struct Lane {
-        uint64_t turn = 0;    // 0: it is closed
-        uint64_t leased = 0;  // not counted in a FIFO queue
-        bool operator==(const Lane&) const = default;
+    // Where an open lane stands in the line.
+    struct Place {
+        uint64_t rank = 0;  // by priority and leased messages
+        uint64_t turn = 0;
+        auto operator<=>(const Place&) const = default;
     };
 
     // Lanes with a few leases just take turns. Otherwise one lease that nobody ends would let its lane starve.
@@ -59,9 +63,13 @@ public:
         return no_message;
     }
     // FIFO: the oldest message of a lane, and the nearest ones of it around `seq`. Dead letters do not count.
-    MessageSeq first_of(uint64_t lane) const { return member_from(lane, MessageSeq{0}); }
-    MessageSeq member_after(uint64_t lane, MessageSeq seq) const { return member_from(lane, seq.next()); }
+    MessageSeq first_of(uint64_t lane) const { return member_after(lane, MessageSeq{0}); }
+    MessageSeq member_after(uint64_t lane, MessageSeq seq) const;
     MessageSeq member_before(uint64_t lane, MessageSeq seq) const;
+
+    // These begin to load a lane, and the first ones of the line.
+    void prefetch(uint64_t lane) const { lanes_.prefetch(lane); }
+    void prefetch_line(size_t lanes_max) const;
 
     bool empty() const { return marks_.empty(); }
     size_t open_count() const { return line_.size(); }
@@ -71,10 +79,11 @@ public:
 
     // A snapshot holds the marks and the turns. All else follows from them and the table.
     const SharedMap<MessageSeq, Mark>& marks() const { return marks_; }
-    const SharedMap<uint64_t, Lane>& lanes() const { return lanes_; }
+    const SharedMap<Place, uint64_t>& line() const { return line_; }
     uint64_t last_turn() const { return last_turn_; }
     void restore_mark(MessageSeq seq, const Mark& mark) { marks_.edit(seq) = mark; }
-    void restore_turn(uint64_t lane, uint64_t turn) { lanes_.edit(lane).turn = turn; }
+    // Returns false if another lane has that turn.
+    bool restore_turn(uint64_t lane, uint64_t turn);
     void restore_last_turn(uint64_t turn) { last_turn_ = turn; }
     // Works out the rest. Returns false if marks, turns and table do not fit together. O(messages).
     bool rebuild(const MessageTable& table);
@@ -82,29 +91,36 @@ public:
     bool matches(const MessageTable& table) const;
 
 private:
+    // Its members are the marked messages that are ready, or in a FIFO queue hold their place. Where lanes are many,
+    // most have one member, and a second while the first is in work. These cost no search in a tree.
+    struct Lane {
+        uint64_t turn = 0;   // 0: it is closed
+        MessageSeq first{};  // of its members; 0: it has none
+        MessageSeq second{};
+        uint32_t further = 0;  // members, in `further_`
+        uint32_t leased = 0;   // not counted in a FIFO queue
+        bool operator==(const Lane&) const = default;
+    };
     struct Member {
         uint64_t lane = 0;
         MessageSeq seq;
         auto operator<=>(const Member&) const = default;
     };
-    struct Place {
-        uint64_t rank = 0;  // by priority and leased messages
-        uint64_t turn = 0;
-        auto operator<=>(const Place&) const = default;
-    };
     static Place place_of(uint64_t lane, const Lane& state);
     bool is_member(Stage stage) const;
     bool is_labelled(const Mark& mark) const { return fifo_ || mark.label_bytes != 0 || mark.source; }
-    MessageSeq member_from(uint64_t lane, MessageSeq from) const;
-    MessageSeq head(const MessageTable& table, uint64_t lane) const;
+    void add_member(uint64_t lane, Lane& state, MessageSeq seq);
+    void remove_member(uint64_t lane, Lane& state, MessageSeq seq);
+    MessageSeq head(const MessageTable& table, uint64_t lane) const { return head(table, lane, lanes_.get(lane)); }
+    MessageSeq head(const MessageTable& table, uint64_t lane, const Lane& state) const;
     void set(uint64_t lane, const Lane& before, const Lane& after);
 
     bool fifo_;
     uint64_t last_turn_ = 0;
     uint64_t labelled_ = 0;
     SharedMap<MessageSeq, Mark> marks_;
-    SharedSet<Member> members_;        // marked messages that are ready, or in a FIFO queue hold their place
-    SharedMap<uint64_t, Lane> lanes_;  // all that differ from Lane{}
+    SharedHashMap<uint64_t, Lane, std::identity> lanes_;
+    SharedSet<Member> further_;
     SharedMap<Place, uint64_t> line_;
 };
 

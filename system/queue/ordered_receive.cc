@@ -11,6 +11,7 @@ ReceiveReply QueueState::receive_in_order(ApplyContext& ctx, const Receive& comm
     ReceiveReply reply;
     uint64_t bytes = 0;
     MessageSeq follower = no_message;
+    if (d.has_lanes()) d.extras->lanes.prefetch_line(count_max);
     while (reply.deliveries.size() < count_max) {
         const MessageSeq seq = follower != no_message ? follower : d.next_to_receive(ctx.time);
         if (seq == no_message) break;

@@ -21,6 +21,17 @@ const char* violated_by_redrives(const QueueExtras& extras) {
 
 }  // namespace
 
+void QueueExtras::prefetch(const Send& send) const {
+    for (const SendEntry& entry : send.entries) {
+        seen.prefetch(entry);
+        lanes.prefetch(lane_of(entry.group, 0));
+    }
+}
+
+void QueueExtras::prefetch(const Delete& deletion) const {
+    for (const Receipt& receipt : deletion.receipts) lanes.prefetch(lanes.mark_of(receipt.seq).lane);
+}
+
 void QueueExtras::follow(const MessageTable& table, MessageSeq seq, Stage before, Stage after) {
     lanes.follow(table, seq, before, after);
     if (before == Stage::leased) attempts.lease_changed(seq);

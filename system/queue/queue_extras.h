@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "system/queue/deduplication.h"
+#include "system/queue/expiring.h"
 #include "system/queue/lanes.h"
 #include "system/queue/receive_attempts.h"
 
@@ -57,6 +58,9 @@ struct QueueExtras {
     Expiring<QueueId, Arrival> arrivals;
     uint64_t dead_letters_taken = 0;
 
+    // These begin to load what the command will look up.
+    void prefetch(const Send& send) const;
+    void prefetch(const Delete& deletion) const;
     // Follows a change of a message that the table shows already.
     void follow(const MessageTable& table, MessageSeq seq, Stage before, Stage after);
     // Forgets all messages and deduplication ids, since the queue is purged.

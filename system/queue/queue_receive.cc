@@ -113,6 +113,7 @@ Reply QueueState::remove(ApplyContext& ctx, const Delete& command) {
     if (!batch_allowed(command.receipts.size())) return {batch_error(command.receipts.size())};
     DeleteReply reply;
     reply.results.reserve(command.receipts.size());
+    if (data_->extras) data_->extras->prefetch(command);
     for (const Receipt& receipt : command.receipts) reply.results.push_back(remove_one(ctx, receipt));
     return {std::move(reply)};
 }

@@ -37,6 +37,7 @@ Reply QueueState::send(ApplyContext& ctx, const Send& command) {
     if (std::optional<Error> wrong = check_batch(command)) return {std::move(*wrong)};
     SendReply reply;
     reply.results.reserve(command.entries.size());
+    if (data_->extras) data_->extras->prefetch(command);
     for (const SendEntry& entry : command.entries) {
         reply.results.push_back(send_one(ctx, entry));
         if (PLANTED(batch_judged_by_first) && reply.results.front().seq) reply.results.back().error = ErrorCode::ok;
@@ -96,7 +97,7 @@ std::optional<SendResult> QueueState::check(const SendEntry& entry) const {
 MessageSeq QueueState::original_of(const SendEntry& entry, ClusterTime now) const {
     const QueueData& d = *data_;
     if (!d.attributes.fifo || !d.extras) return {};
-    const MessageSeq first = first_send_of(d.extras->seen, entry, d.attributes, now);
+    const MessageSeq first = d.extras->seen.first_send_of(entry, d.attributes, now);
     return PLANTED(delete_forgets_id) && d.table.find(first) == nullptr ? MessageSeq{} : first;
 }
 
@@ -105,7 +106,7 @@ SendResult QueueState::send_one(ApplyContext& ctx, const SendEntry& entry) {
     if (const MessageSeq original = original_of(entry, ctx.time)) return {ErrorCode::ok, original};
     if (!make_room(ctx, entry.content.size())) return refused_as_full(entry.content.size());
     const MessageSeq seq = append(ctx, entry, entry.delay_ms < 0 ? data_->attributes.delay_ms : entry.delay_ms, {});
-    if (data_->attributes.fifo) remember_send(extras().seen, entry, seq, ctx.time);
+    if (data_->attributes.fifo) extras().seen.remember(entry, seq, ctx.time);
     return {ErrorCode::ok, seq};
 }
 
@@ -116,7 +117,7 @@ MessageSeq QueueState::append(ApplyContext& ctx, const SendEntry& entry, int64_t
     const bool delayed = delay_ms > 0;
     const MessageSeq seq = d.next_seq();
     if (entry.label_bytes != 0 || source || d.attributes.fifo || d.has_lanes()) {
-        const uint8_t asked = decode_label(entry.content, entry.label_bytes)->priority;
+        const uint8_t asked = priority_in(entry.content, entry.label_bytes);
         const uint8_t priority = std::min(asked, static_cast<uint8_t>(d.attributes.priority_levels - 1));
         d.edit_extras().lanes.mark(seq, {lane_of(entry.group, priority), source, entry.label_bytes}, d.counters);
         ctx.hash.add(lane_of(entry.group, priority));
