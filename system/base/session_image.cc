@@ -12,6 +12,15 @@ ClusterTime within_horizon(ClusterTime expires, ClusterTime now) {
     return std::min(expires, now.plus_ms(limits::request_horizon_ms_max));
 }
 
+void StoredResults::pop_front() {
+    std::string().swap(all_[dropped_++].reply);
+    if (dropped_ < size()) return;
+    all_.erase(all_.begin(), begin());
+    dropped_ = 0;
+    // Only results are counted for their user, so a session must not keep the room of a burst.
+    if (all_.capacity() > 4 * all_.size() + 8) all_.shrink_to_fit();
+}
+
 uint64_t SessionData::bytes() const {
     uint64_t sum = 0;
     for (const StoredResult& result : results) sum += result.bytes();

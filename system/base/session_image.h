@@ -2,7 +2,6 @@
 // session_table.h.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <string>
 #include <vector>
@@ -25,6 +24,29 @@ struct StoredResult {
     uint64_t bytes() const { return reply.size() + 48; }
 };
 
+// A session's results, by their numbers. A session of an SDK's call has only one, for which a deque would allocate
+// 600 bytes.
+class StoredResults {
+public:
+    using Iterator = std::vector<StoredResult>::const_iterator;
+
+    Iterator begin() const { return all_.begin() + static_cast<ptrdiff_t>(dropped_); }
+    Iterator end() const { return all_.end(); }
+    size_t size() const { return all_.size() - dropped_; }
+    bool empty() const { return size() == 0; }
+    const StoredResult& operator[](size_t at) const { return all_[dropped_ + at]; }
+    const StoredResult& front() const { return *begin(); }
+    const StoredResult& back() const { return all_.back(); }
+
+    void insert(Iterator before, StoredResult result) { all_.insert(before, std::move(result)); }
+    void push_back(StoredResult result) { all_.push_back(std::move(result)); }
+    void pop_front();
+
+private:
+    std::vector<StoredResult> all_;
+    size_t dropped_ = 0;  // the first ones, whose replies are freed
+};
+
 struct SessionData {
     uint32_t references = 1;
     SessionId id;
@@ -33,8 +55,8 @@ struct SessionData {
     // Tokens without a result that expire by then are refused: they may be from an earlier session with this id.
     ClusterTime floor{0};
     ClusterTime last_used;
-    ClusterTime expires_max{0};        // of its tokens, those that never expire aside
-    std::deque<StoredResult> results;  // by seq
+    ClusterTime expires_max{0};  // of its tokens, those that never expire aside
+    StoredResults results;
 
     SessionData() = default;
     SessionData(const SessionData& o)

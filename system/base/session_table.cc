@@ -11,7 +11,7 @@ namespace {
 // Users whose replies take less than this count as holding the same.
 constexpr uint64_t share_unit_bytes = 4096;
 
-std::deque<StoredResult>::const_iterator position(const SessionData& session, uint64_t seq) {
+StoredResults::Iterator position(const SessionData& session, uint64_t seq) {
     const auto& results = session.results;
     if (results.empty() || results.back().seq < seq) return results.end();
     return std::lower_bound(results.begin(), results.end(), seq,
