@@ -3,9 +3,10 @@
 #
 #     bench/sqs.sh [--bin FOLDER] [--runs 5] [--seconds 5] [--size 1024]
 #
-# Starts three nodes from FOLDER (build/release/bin). In each run 64 sends are under way at the first node: natively, then
-# on 64 connections of wrk. Each request has an invocation id of its own, as those of SDKs have. Prints both rates, the
-# nodes' CPU time for a message, and the median of the ratios. Needs wrk and python3-boto3.
+# Starts three nodes from FOLDER (build/release/bin). In each run 64 sends are under way at the first node: natively on
+# 4 connections, natively on 64, and on 64 connections of wrk. Each request has an invocation id of its own, as those of
+# SDKs have. Prints the rates, the nodes' CPU time for a message, and the medians of the ratios. Needs wrk and
+# python3-boto3.
 set -eu
 . "$(dirname "${BASH_SOURCE[0]}")/cluster.sh"
 
@@ -40,12 +41,17 @@ EOF
 }
 
 cpu_us() { cpu_us_of "${nodes[@]}"; }
+native_rate() {
+    quern main bench --operation send --in-flight 64 --producers "$1" --size "$size" --seconds "$seconds" --json |
+        sed -E 's/.*"rate":([0-9]+).*/\1/'
+}
+median() { sort -n "$folder/$1" | sed -n "$(((runs + 1) / 2))p"; }
 
 for run in $(seq "$runs"); do
     before=$(cpu_us)
-    native=$(quern main bench --operation send --in-flight 64 --size "$size" --seconds "$seconds" --json |
-        sed -E 's/.*"rate":([0-9]+).*/\1/')
+    native=$(native_rate 4)
     native_us=$((($(cpu_us) - before) / (native * (seconds + 1)))) # it warms up for a second
+    apart=$(native_rate 64)
 
     quern main queue create "run$run" >/dev/null
     signed_script "run$run" >"$folder/send.lua"
@@ -56,7 +62,8 @@ for run in $(seq "$runs"); do
     http_us=$((($(cpu_us) - before) / (http * seconds)))
     quern main queue delete "run$run" >/dev/null
 
-    echo "native $native a second ($native_us µs each), HTTP $http a second ($http_us µs each)"
+    echo "native $native a second ($native_us µs each), $apart on 64 connections, HTTP $http a second ($http_us µs each)"
     echo $((100 * http / native)) >>"$folder/ratios"
+    echo $((100 * http / apart)) >>"$folder/ratios_apart"
 done
-echo "HTTP reaches $(sort -n "$folder/ratios" | sed -n "$(((runs + 1) / 2))p") % of the native rate"
+echo "HTTP reaches $(median ratios) % of the native rate, and $(median ratios_apart) % of that on 64 connections"

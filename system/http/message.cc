@@ -47,14 +47,18 @@ Response plain(int status, std::string_view sentence) {
 
 BufferChain render(Response response, bool keep_alive, ClusterTime now) {
     fmt::memory_buffer text;
-    const auto out = fmt::appender(text);
-    fmt::format_to(out, "HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: {}\r\n",
-                   response.status, reason_phrase(response.status), response.content_type, response.body.size(),
-                   keep_alive ? "keep-alive" : "close");
-    if (now.ms > 0) fmt::format_to(out, "Date: {}\r\n", date_text(now));
-    for (const auto& [name, value] : response.headers) fmt::format_to(out, "{}: {}\r\n", name, value);
-    fmt::format_to(out, "\r\n");
+    const auto add = [&text](std::initializer_list<std::string_view> parts) {
+        for (const std::string_view part : parts) text.append(part);
+    };
+    add({"HTTP/1.1 ", std::to_string(response.status), " ", reason_phrase(response.status), "\r\n"});
+    add({"Content-Type: ", response.content_type, "\r\nContent-Length: ", std::to_string(response.body.size())});
+    add({"\r\nConnection: ", keep_alive ? "keep-alive" : "close", "\r\n"});
+    if (now.ms > 0) add({"Date: ", date_text(now), "\r\n"});
+    for (const auto& [name, value] : response.headers) add({name, ": ", value, "\r\n"});
+    const bool copied = text.size() + 2 + response.body.size() <= text.capacity();
+    add({"\r\n", copied ? std::string_view(response.body) : ""});
     BufferChain bytes(Buffer::copy_of(std::string_view(text.data(), text.size())));
+    if (copied) return bytes;
     auto body = std::make_unique<std::string>(std::move(response.body));
     const ByteSpan span = as_bytes(*body);
     bytes.append(Buffer::adopt(std::move(body), span));

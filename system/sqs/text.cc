@@ -7,10 +7,13 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstring>
 
 namespace quern::sqs {
 
 namespace {
+
+constexpr std::string_view hex_digits = "0123456789abcdef";
 
 bool is_letter_or_digit(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); }
 
@@ -39,8 +42,11 @@ std::optional<std::string> percent_decoded(std::string_view text) {
 }  // namespace
 
 bool is_text(std::string_view bytes) {
-    const auto is_plain = [](uint8_t c) { return c >= 0x20 && c < 0x80; };
-    bytes.remove_prefix(static_cast<size_t>(std::ranges::find_if_not(bytes, is_plain) - bytes.begin()));
+    // Eight bytes are passed at once while all of them are 0x20 to 0x7f.
+    for (uint64_t word = 0; bytes.size() >= sizeof(word); bytes.remove_prefix(sizeof(word))) {
+        std::memcpy(&word, bytes.data(), sizeof(word));
+        if (((word | (word - 0x2020202020202020)) & 0x8080808080808080) != 0) break;
+    }
     rapidjson::MemoryStream stream(bytes.data(), bytes.size());
     while (stream.Tell() < bytes.size()) {
         unsigned c = 0;
@@ -62,18 +68,23 @@ std::optional<int64_t> parse_integer(std::string_view text) {
 }
 
 std::string hex(ByteSpan bytes) {
-    constexpr std::string_view digits = "0123456789abcdef";
     std::string text(bytes.size() * 2, '0');
     for (size_t i = 0; i < bytes.size(); ++i) {
-        text[2 * i] = digits[bytes[i] >> 4];
-        text[2 * i + 1] = digits[bytes[i] & 15];
+        text[2 * i] = hex_digits[bytes[i] >> 4];
+        text[2 * i + 1] = hex_digits[bytes[i] & 15];
     }
     return text;
 }
 
 std::string uuid_text(uint64_t high, uint64_t low) {
-    return fmt::format("{:08x}-{:04x}-{:04x}-{:04x}-{:012x}", high >> 32, high >> 16 & 0xffff, high & 0xffff, low >> 48,
-                       low & 0xffff'ffff'ffff);
+    std::string text = "........-....-....-....-............";
+    unsigned written = 0;
+    for (char& c : text) {
+        if (c == '-') continue;
+        c = hex_digits[(written < 16 ? high : low) << (written % 16 * 4) >> 60];
+        ++written;
+    }
+    return text;
 }
 
 std::string to_base64(std::string_view bytes) {
