@@ -9,6 +9,7 @@ namespace quern::limits {
 
 // Names and attributes.
 constexpr size_t queue_name_bytes_max = 80;
+constexpr size_t region_bytes_max = 63;  // invalid_argument
 constexpr size_t user_name_bytes_max = 80;
 constexpr size_t tags_max = 50;
 constexpr size_t tag_key_bytes_max = 128;

@@ -47,7 +47,7 @@ bool allowed(const UserRecord& user, Action action, std::string_view queue_name)
 }
 
 bool allowed_on(const UserRecord& user, Action action, const QueueRecord& queue) {
-    const bool own = user.account == queue.name.account;
+    const bool own = queue.name.is_of(user.account);
     if (!allowed(user, action, own ? queue.whole_name() : "")) return false;
     const auto is_user = [&user](const std::string& principal) {
         return principal == "*" || principal == user.account || principal == user.account + '/' + user.name;

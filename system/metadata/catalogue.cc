@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "system/metadata/catalogue_state.h"
+#include "system/metadata/validate.h"
 
 namespace quern::metadata {
 
@@ -44,6 +45,11 @@ std::vector<const QueueRecord*> Catalogue::list_sources(const QueueName& dead_le
 std::vector<const QueueRecord*> Catalogue::list_queues(const std::string& account, const std::string& prefix,
                                                        const std::string& after, size_t count_max) const {
     std::vector<const QueueRecord*> found;
+    if (account == all_accounts) {
+        auto next = impl_->names.upper_bound(resolve_queue_name(after, {}));
+        while (next != impl_->names.end() && found.size() < count_max) found.push_back(*next++);
+        return found;
+    }
     auto position = impl_->names.lower_bound(QueueName{account, std::max(prefix, after)});
     for (; position != impl_->names.end() && found.size() < count_max; ++position) {
         const QueueName& name = (*position)->name;

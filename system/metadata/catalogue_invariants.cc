@@ -151,7 +151,7 @@ std::string CatalogueState::find_queue_contradiction() const {
         ++named[queue.group];
         if (queue.other) ++named[queue.other];
         if (!validate_queue_name(std::string(queue.whole_name()))) return "a queue has an invalid name";
-        if (!validate_account(queue.name.account)) return "a queue has an invalid account";
+        if (!validate_account_in_region(queue.name.account)) return "a queue has an invalid account";
         if (!validate_attributes(queue.attributes)) return "a queue has invalid attributes";
         if (!validate_policies(*queue.policies) ||
             !validate_kind(queue.whole_name(), queue.attributes, *queue.policies)) {

@@ -21,7 +21,7 @@ Error another_incarnation(const QueueName& name) {
 }
 
 quern::Result<void> validate_creation(const CreateQueue& command) {
-    if (auto valid = validate_account(command.name.account); !valid) return valid;
+    if (auto valid = validate_account_in_region(command.name.account); !valid) return valid;
     if (auto valid = validate_queue_name(command.name.name); !valid) return valid;
     if (auto valid = validate_attributes(command.attributes); !valid) return valid;
     if (auto valid = validate_policies(*command.policies); !valid) return valid;
@@ -271,7 +271,7 @@ CatalogueState::Result CatalogueState::run(const SetQueueOwner& command) {
     if (existing == nullptr) return no_such_queue(command.name);
     if (command.queue && command.queue != existing->id) return another_incarnation(command.name);
     const auto user = users.find(command.user);
-    if (user == users.end() || user->second.account != command.name.account) {
+    if (user == users.end() || !command.name.is_of(user->second.account)) {
         return Error(
             ErrorCode::user_does_not_exist,
             "there is no user \"" + printable(command.user, limits::user_name_bytes_max) + "\" in the queue's account");

@@ -36,6 +36,7 @@ uint32_t level_needed(const Command& command) {
         return set->setting == Setting::level ? fixed_level : elastic_level;
     }
     if (const auto* create = std::get_if<CreateQueue>(&operation)) {
+        if (create->name.has_region()) return ordered_level;
         if (is_fifo_name(create->name.name) || create->attributes.has_rules() || create->policies) return ordered_level;
         return create->attributes.partitions == 1 ? fixed_level : mobile_level;
     }

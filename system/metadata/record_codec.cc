@@ -200,7 +200,7 @@ void write_record(ByteWriter& writer, const QueueRecord& record) {
 QueueRecord read_queue(RecordReader& reader) {
     QueueRecord record;
     record.id = QueueId(reader.u64());
-    record.name.account = reader.short_text(12);
+    record.name.account = reader.short_text(limits::region_bytes_max + 1 + 12);
     record.name.name = reader.short_text(limits::queue_name_bytes_max + part_suffix_bytes_max);
     record.group = GroupId(reader.u32());
     record.attributes = read_attributes(reader);

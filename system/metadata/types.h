@@ -19,12 +19,21 @@ namespace quern::metadata {
 
 constexpr const char* default_account = "000000000000";
 
-// Queue names are unique within an account (12 digits).
+// Returns the 12 digits of an account that may have a region before it.
+inline std::string_view without_region(std::string_view account) { return account.substr(account.find(':') + 1); }
+
+// Queue names are unique within an account and a region (docs/adr/0016).
 struct QueueName {
-    std::string account;
+    std::string account;  // 12 digits; outside the cluster's own region "REGION:ACCOUNT"
     std::string name;
     auto operator<=>(const QueueName&) const = default;
+
+    bool is_of(std::string_view users_account) const { return without_region(account) == users_account; }
+    bool has_region() const { return account.find(':') != std::string::npos; }
+    std::string in_full() const { return account + ':' + name; }
 };
+// Administrators list the queues of all accounts and regions under this one. Names are then given in full.
+constexpr std::string_view all_accounts = "*";
 
 enum class QueueStateKind : uint8_t {
     active = 0,

@@ -85,6 +85,19 @@ Result<void> validate_account(std::string_view account) {
     return {};
 }
 
+Result<void> validate_region(std::string_view region) {
+    if (region.empty() || region.size() > limits::region_bytes_max || !consists_of(region, "-_")) {
+        return fail(ErrorCode::invalid_argument, "a region has 1 to 63 letters, digits, hyphens or underscores");
+    }
+    return {};
+}
+
+Result<void> validate_account_in_region(std::string_view account) {
+    const size_t colon = account.find(':');
+    const Result<void> region = colon == account.npos ? Result<void>() : validate_region(account.substr(0, colon));
+    return region ? validate_account(without_region(account)) : region;
+}
+
 Result<void> validate_tags(const std::map<std::string, std::string>& tags) {
     if (tags.size() > limits::tags_max) {
         return fail(Error(ErrorCode::invalid_argument, "a queue has too many tags", limits::tags_max,

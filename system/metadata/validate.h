@@ -14,6 +14,9 @@ namespace quern::metadata {
 Result<void> validate_queue_name(std::string_view name);
 Result<void> validate_user_name(std::string_view name);
 Result<void> validate_account(std::string_view account);
+Result<void> validate_region(std::string_view region);
+// Takes "ACCOUNT" and "REGION:ACCOUNT".
+Result<void> validate_account_in_region(std::string_view account);
 // Ranges of contract.md; the error names the attribute, the limit and the actual value.
 Result<void> validate_attributes(const QueueAttributes& attributes);
 Result<void> validate_tags(const std::map<std::string, std::string>& tags);
@@ -63,8 +66,8 @@ Result<void> validate_policies(const QueuePolicies& policies);
 // Checks that a queue's name, attributes and policies fit together.
 Result<void> validate_kind(std::string_view name, const QueueAttributes& attributes, const QueuePolicies& policies);
 
-// A request on messages names a queue of another account as "ACCOUNT:NAME". Returns the parts of such a name, or else
-// the name within the asker's account.
+// A request names a queue of another account as "ACCOUNT:NAME", and one of another region as "REGION:ACCOUNT:NAME".
+// Returns the parts of such a name, or else the name within the asker's account.
 QueueName resolve_queue_name(std::string_view name, std::string_view own_account);
 
 }  // namespace quern::metadata

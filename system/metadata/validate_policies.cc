@@ -86,8 +86,8 @@ Result<void> validate_kind(std::string_view name, const QueueAttributes& attribu
 }
 
 QueueName resolve_queue_name(std::string_view name, std::string_view own_account) {
-    const size_t colon = name.find(':');
-    const bool names_account = colon != std::string_view::npos && validate_account(name.substr(0, colon));
+    const size_t colon = name.rfind(':');
+    const bool names_account = colon != std::string_view::npos && validate_account_in_region(name.substr(0, colon));
     if (!names_account) return {std::string(own_account), std::string(name)};
     return {std::string(name.substr(0, colon)), std::string(name.substr(colon + 1))};
 }

@@ -37,6 +37,9 @@ TEST_F(Policies, all_wait_for_their_level) {
     CreateQueue ranked = make_queue("c");
     ranked.attributes.priority_levels = 2;
     EXPECT_EQ(error_of(run(ranked)), ErrorCode::unsupported_operation);
+    CreateQueue abroad = make_queue("r");
+    abroad.name.account = "there:000000000000";
+    EXPECT_EQ(error_of(run(abroad)), ErrorCode::unsupported_operation);
     ASSERT_EQ(error_of(run(SetCluster{Setting::level, ordered_level})), ErrorCode::ok);
     EXPECT_EQ(make("c.fifo"), ErrorCode::ok);
     EXPECT_EQ(chain("a", "b"), ErrorCode::ok);
