@@ -174,7 +174,7 @@ quern_room(checkers harness/checkers DEPS history)
 quern_room(model harness/model DEPS history hostile)
 quern_room(invariants harness/invariants DEPS history raft storage simworld)
 quern_room(plan harness/plan DEPS history hostile simfaults)
-quern_room(workload harness/workload DEPS plan invariants client)
+quern_room(workload harness/workload DEPS plan invariants client http)
 quern_room(run harness/run DEPS checkers model invariants workload sim)
 quern_room(campaign harness/campaign DEPS run os)
 quern_room(shrink harness/shrink DEPS campaign)
@@ -210,7 +210,7 @@ endfunction()
 quern_program(quernd system/daemon quern_node quern_os)
 quern_optimise_whole(quernd)
 quern_room(cli_job system/cli/job DEPS client)
-quern_program(quern system/cli quern_cli_job quern_sdk)
+quern_program(quern system/cli quern_cli_job quern_sdk quern_sqs)
 # Real nodes under faults. Their program is quernd with a clock that can be put wrong.
 quern_room(stopped harness/stopped DEPS model metadata storage wire)
 quern_room(chaos harness/chaos DEPS stopped checkers workload os cli_job)
@@ -239,7 +239,7 @@ quern_link_for_speed(quern-sim)
 # The simulator once more, its nodes and clients built with the planted bugs (system/base/planted_bug.h). Their rooms
 # are compiled again, and these objects come before the rooms' libraries.
 set(simulated_rooms base raft queue metadata storage wire link replica/peers replica/group replica/service
-                    replica/transfer replica/host balancer client node)
+                    replica/transfer replica/host balancer client sqs door node)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/system/base/planted_bugs.h
              ${CMAKE_SOURCE_DIR}/system/base/planted_flow_bugs.h)
 foreach(room ${simulated_rooms})

@@ -62,6 +62,7 @@ void Cluster::add_place(const std::string& name, node::Role role, NodeId id) {
     config.announce = shape_.announce;
     config.peer_at = {name, peer_port};
     if (shape_.admin_port != 0) config.admin_at = Endpoint{name, shape_.admin_port};
+    if (shape_.doors && role != node::Role::storage) config.sqs_at = Endpoint{name, sqs_port};
     config.cluster_secrets = {cluster_secret()};
     config.nodes = records_;
     config.data_groups = shape_.data_groups;

@@ -46,11 +46,13 @@ struct ClusterShape {
     ClockOptions clock{};
     DiskOptions disk{};
     uint16_t admin_port = 0;  // on every node; 0: none
+    bool doors = false;       // balancers speak SQS at `sqs_port`
     replica::ReplicaObserver* observer = nullptr;
 };
 
 constexpr uint16_t peer_port = 9000;
 constexpr uint16_t client_port = 9100;
+constexpr uint16_t sqs_port = 9324;
 constexpr const char* admin_key_id = "admin";
 constexpr const char* admin_secret = "the administrator's secret";
 

@@ -94,7 +94,7 @@ void Audit::add_queue(const wire::Request& request, const wire::Response& respon
     }
     if (record != nullptr) {
         id = record->id;
-        name = record->name.name;
+        name = record->name.has_region() ? record->name.in_full() : record->name.name;
     }
     if (!name.empty()) object.text("queue", name);
     if (id) object.number("queue_id", static_cast<int64_t>(id.value));

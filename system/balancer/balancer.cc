@@ -13,6 +13,7 @@
 #include "system/balancer/mover.h"
 #include "system/balancer/resealer.h"
 #include "system/balancer/session.h"
+#include "system/base/development_key.h"
 #include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/link/acceptor.h"
@@ -185,6 +186,8 @@ void Balancer::Impl::find_secret(const std::string& name, const std::string& add
 
 // A key that is not known here costs a read of the catalogue, even if somebody invented it.
 void Balancer::Impl::find_key(const std::string& key_id, const std::string& address, Callback<void(FoundKey)> done) {
+    // Of an IPv6 address only the first half is known here, which does not show that it is ::1.
+    if (key_id == development_key::id && !is_loopback(address)) return done(std::nullopt);
     const metadata::UserRecord* user = nullptr;
     const Instant now = env_.clock.now();
     const metadata::Lookup lookup = catalogue_.cache().find_user_by_key(key_id, now, &user);

@@ -2,6 +2,7 @@
 
 #include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
+#include "system/metadata/validate.h"
 
 namespace quern::balancer {
 
@@ -68,10 +69,15 @@ void CatalogueRequest::on_permit(Result<Granted> granted) {
     permitted();
 }
 
+metadata::QueueName CatalogueRequest::own_name() const {
+    const std::string& given = arrived_.request.queue_name;
+    metadata::QueueName name = metadata::resolve_queue_name(given, granted_.account);
+    return name.is_of(granted_.account) ? std::move(name) : metadata::QueueName{granted_.account, given};
+}
+
 void CatalogueRequest::authorise_again() {
     // A name that comes beside an id was never checked: it may be any queue's.
-    const std::string& name = granted_.record ? granted_.record->name.name : arrived_.request.queue_name;
-    context_.catalogue.forget_queue({granted_.account, name});
+    context_.catalogue.forget_queue(granted_.record ? granted_.record->name : own_name());
     permit_.ask_again(arrived_.deadline, [this](Result<Granted> granted) { on_permit(std::move(granted)); });
 }
 

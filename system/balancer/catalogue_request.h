@@ -23,6 +23,8 @@ protected:
     virtual void permitted() = 0;
 
     // Valid from permitted() on.
+    // Returns the name in the request. For one of another account it returns a name that no queue can have.
+    metadata::QueueName own_name() const;
     const Granted& granted() const {
         QUERN_ASSERT(permitted_);
         return granted_;

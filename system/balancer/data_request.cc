@@ -370,7 +370,7 @@ void DataRequest::deliver_status(const Answer& answer) {
     if (status == nullptr) {
         return refuse(Error(ErrorCode::protocol_error, "the node's answer is not a queue's status"));
     }
-    QUERN_ASSERT(granted_.record.has_value());
+    QUERN_ASSERT(granted_.record != nullptr);
     status->record = *granted_.record;
     if (granted_.queue.foreign) status->record.tags.clear();
     finish(*response);

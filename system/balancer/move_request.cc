@@ -6,6 +6,7 @@
 #include "system/balancer/queue_requests.h"
 #include "system/base/log.h"
 #include "system/base/tuning.h"
+#include "system/metadata/validate.h"
 
 namespace quern::balancer {
 
@@ -22,7 +23,7 @@ private:
 
     void read() {
         const std::string& account = order().account.empty() ? granted().account : order().account;
-        ask(wire::FindQueue{{account, arrived_.request.queue_name}});
+        ask(wire::FindQueue{metadata::resolve_queue_name(arrived_.request.queue_name, account)});
     }
     void begin_move(const metadata::QueueRecord& record) {
         metadata::Command command;

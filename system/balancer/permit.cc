@@ -125,7 +125,7 @@ Permit::Decision Permit::judge_record(const metadata::QueueRecord& record, bool 
     target.foreign = !mine(record);
     if (cached_user && !fetched_) identity_.remember(target, ask_.action);
     Granted granted = grant_on(target);
-    if (ask_.want_record) granted.record = record;
+    if (ask_.want_record) granted.record = std::make_shared<const metadata::QueueRecord>(record);
     return granted;
 }
 
@@ -158,16 +158,20 @@ Permit::Decision Permit::absent() {
                     : "there is no queue " + printable(ask_.name) + (ask_.queue ? " of this id; it was deleted" : ""));
 }
 
-bool Permit::may(Action action, std::string_view name) const { return metadata::allowed(*user_, action, name); }
+// A grant holds in every region.
+bool Permit::may(Action action, std::string_view name) const {
+    const metadata::QueueName queue = metadata::resolve_queue_name(name, user_->account);
+    return metadata::allowed(*user_, action, queue.is_of(user_->account) ? queue.name : name);
+}
 
-bool Permit::mine(const metadata::QueueRecord& record) const { return record.name.account == user_->account; }
+bool Permit::mine(const metadata::QueueRecord& record) const { return record.name.is_of(user_->account); }
 
 metadata::QueueName Permit::name() const { return metadata::resolve_queue_name(ask_.name, user_->account); }
 
 // Judges what can be judged before the queue is looked up.
 bool Permit::may_by_name() const {
     const metadata::QueueName queue = name();
-    return may(ask_.action, queue.account == user_->account ? queue.name : "");
+    return may(ask_.action, queue.is_of(user_->account) ? queue.name : "");
 }
 
 void Permit::fetch_queue() {
@@ -199,7 +203,7 @@ void Permit::on_user(Result<FoundUser> user) {
 
 void Permit::on_queue(Result<FoundQueue> queue) {
     if (!queue) return finish(fail(std::move(queue.error())));
-    fetched_ = std::move(*queue);
+    fetched_ = std::make_unique<FoundQueue>(std::move(*queue));
     go_on();
 }
 

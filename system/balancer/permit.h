@@ -21,9 +21,9 @@ struct Granted {
     UserId user;
     std::string account;
     CatalogueVersion authorised_at;
-    QueueTarget queue;                                   // for actions on an existing queue
-    std::optional<metadata::QueueRecord> record;         // if it was asked for
-    std::shared_ptr<const metadata::UserRecord> lister;  // for Ask::listing
+    QueueTarget queue;                                    // for actions on an existing queue
+    std::shared_ptr<const metadata::QueueRecord> record;  // if it was asked for
+    std::shared_ptr<const metadata::UserRecord> lister;   // for Ask::listing
 };
 
 class Permit {
@@ -88,9 +88,9 @@ private:
     CatalogueClient::Waiter waiter_;
     std::shared_ptr<const metadata::UserRecord> user_;
     CatalogueVersion user_version_;
-    std::optional<FoundQueue> fetched_;
-    bool confirmed_ = false;  // judged on a catalogue that was read after the request came
-    bool followed_ = false;   // the cache is that new, too
+    std::unique_ptr<FoundQueue> fetched_;  // a parked poll keeps its permit, which should be small
+    bool confirmed_ = false;               // judged on a catalogue that was read after the request came
+    bool followed_ = false;                // the cache is that new, too
 };
 
 }  // namespace quern::balancer

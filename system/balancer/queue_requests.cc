@@ -47,16 +47,14 @@ protected:
     void authorise_queue(Target target) {
         const wire::Request& request = arrived_.request;
         if (!request.queue) {
-            Result<void> valid = metadata::validate_queue_name(request.queue_name);
+            const metadata::QueueName given = metadata::resolve_queue_name(request.queue_name, {});
+            Result<void> valid = metadata::validate_queue_name(given.has_region() ? given.name : request.queue_name);
             if (!valid) return finish(std::move(valid.error()));
         }
         authorise(target);
     }
     // Returns the queue's name. A queue given by id is changed under its own name, whatever the request calls it.
-    metadata::QueueName name() const {
-        if (granted().record) return granted().record->name;
-        return {granted().account, arrived_.request.queue_name};
-    }
+    metadata::QueueName name() const { return granted().record ? granted().record->name : own_name(); }
     // Returns the queue that the permission is for. If there was none of that name, it returns an id that no queue has:
     // nobody has judged the policy of one that is made meanwhile.
     QueueId incarnation() const { return granted().record ? granted().record->id : QueueId{UINT64_MAX}; }
@@ -171,11 +169,21 @@ public:
         Result<void> valid = metadata::validate_attributes(create.attributes);
         if (valid) valid = metadata::validate_tags(create.tags);
         if (valid) valid = metadata::validate_policies(*create.policies);
+        if (valid) valid = check_region();
         if (!valid) return finish(std::move(valid.error()));
         authorise_queue(Target::name);
     }
 
 private:
+    // Refuses a queue that no door would ever reach.
+    Result<void> check_region() const {
+        const metadata::QueueName given = metadata::resolve_queue_name(arrived_.request.queue_name, {});
+        const std::string& own = context_.options.region;
+        if (!given.has_region() || (!own.empty() && !given.account.starts_with(own + ':'))) return {};
+        const char* why = own.empty() ? "this cluster has no regions, since sqs_region is not set; use the plain name"
+                                      : "that is the cluster's own region, whose queues have plain names";
+        return fail(ErrorCode::invalid_argument, why);
+    }
     void permitted() override { create(); }
     void create() {
         const auto& create = std::get<wire::CreateQueueRequest>(arrived_.request.operation);
@@ -308,12 +316,17 @@ private:
             if (context_.catalogue.level() < metadata::ordered_level)
                 return finish(metadata::level_too_low(metadata::ordered_level));
         }
-        foreign_ = !list.account.empty() && list.account != granted().account;
-        if (foreign_) {
-            if (!administers() && !PLANTED(tenants_list_each_other)) {
-                return finish(Error(ErrorCode::access_denied, "only administrators list queues of other accounts"));
-            }
-            if (auto valid = metadata::validate_account(list.account); !valid) return finish(std::move(valid.error()));
+        foreign_ = !list.account.empty() && metadata::without_region(list.account) != granted().account;
+        if (foreign_ && !administers() && !PLANTED(tenants_list_each_other)) {
+            return finish(Error(ErrorCode::access_denied, "only administrators list queues of other accounts"));
+        }
+        in_full_ = list.account == metadata::all_accounts;
+        if (in_full_ && !(list.prefix.empty() && list.dead_letter_queue.empty())) {
+            return finish(Error(ErrorCode::invalid_argument, "a list of all accounts has no prefix"));
+        }
+        if (!list.account.empty() && !in_full_) {
+            Result<void> valid = metadata::validate_account_in_region(list.account);
+            if (!valid) return finish(std::move(valid.error()));
         }
         ask_behind(list.after);
     }
@@ -321,7 +334,7 @@ private:
         const auto& list = std::get<wire::ListQueuesRequest>(arrived_.request.operation);
         const std::optional<std::string> from = foreign_ ? after : metadata::next_listable(*granted().lister, after);
         if (!from) return finish_page();
-        const std::string& account = foreign_ ? list.account : granted().account;
+        const std::string& account = list.account.empty() ? granted().account : list.account;
         const auto wanted = static_cast<uint32_t>(list.count_max - page_.names.size() + 1);
         ask_catalogue(wire::ListQueues{account, list.prefix, *from, wanted, granted().user, list.dead_letter_queue});
     }
@@ -334,12 +347,15 @@ private:
             // `more` is set only for a name that the user may see.
             page_.more = page_.names.size() == count_max();
             if (page_.more) return finish_page();
-            page_.names.push_back(record.name.name);
+            page_.names.push_back(listed(record));
             if (administers()) page_.owners.push_back(record.owner);
         }
         // Where names are hidden, the next read skips all names of the same denial.
-        if (answer->more) return ask_behind(answer->records.back().name.name);
+        if (answer->more) return ask_behind(listed(answer->records.back()));
         finish_page();
+    }
+    std::string listed(const metadata::QueueRecord& record) const {
+        return in_full_ ? record.name.in_full() : record.name.name;
     }
     size_t count_max() const { return std::get<wire::ListQueuesRequest>(arrived_.request.operation).count_max; }
     bool administers() const { return metadata::allowed(*granted().lister, metadata::Action::administer, ""); }
@@ -353,6 +369,7 @@ private:
     }
 
     bool foreign_ = false;  // the queues are of another account; grants are only for one's own
+    bool in_full_ = false;  // they are of all accounts
     wire::ListQueuesResponse page_;
 };
 

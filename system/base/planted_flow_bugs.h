@@ -1,4 +1,5 @@
-// The planted bugs (planted_bugs.h) of FIFO queues, tenants, priorities, pauses, dead letters and redrives.
+// The planted bugs (planted_bugs.h) of FIFO queues, tenants, priorities, pauses, dead letters, redrives,
+// subscriptions, and the port for SQS.
 #pragma once
 
 // clang-format off
@@ -60,5 +61,17 @@
     X(courier_called_once, "replica", \
       "a leader does not ask again for a courier that has given up") \
     X(passing_receive_gives_up, "replica", \
-      "a receive that has passed many dead letters answers that the queue is empty")
+      "a receive that has passed many dead letters answers that the queue is empty") \
+    X(one_credit_too_many, "client", \
+      "a subscription hands over one message more than its credit") \
+    X(followers_fetched_ahead, "client", \
+      "a subscription fetches several messages of a FIFO group at once") \
+    X(invocation_id_ignored, "sqs", \
+      "a request that an SDK repeats counts as a new one") \
+    X(old_signature_accepted, "sqs", \
+      "a signature holds for ever") \
+    X(unsigned_target_accepted, "sqs", \
+      "the header that names the action need not be signed") \
+    X(known_connection_unchecked, "door", \
+      "a signature is not checked if the last request had the same credential")
 // clang-format on

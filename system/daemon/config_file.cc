@@ -157,6 +157,7 @@ Result<DaemonConfig> load_config(const std::string& path) {
     if (config.node.role != node::Role::balancer) config.node.peer_at = reader.endpoint("peer");
     if (table.contains("admin")) config.node.admin_at = reader.endpoint("admin");
     if (table.contains("sqs")) config.node.sqs_at = reader.endpoint("sqs");
+    config.node.sqs_region = reader.text("sqs_region", "");
     config.node.data_groups = static_cast<uint32_t>(reader.number("data_groups", 1, node::data_groups_max, 4));
     config.node.replication = static_cast<uint32_t>(reader.number("replication", 1, 7, 3));
     config.node.admin_key_id = reader.text("admin_key_id", "admin");

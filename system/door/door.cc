@@ -18,7 +18,8 @@ Door::Door(Env& env, Options options, balancer::LocalAccess& balancer)
                env.metrics.counter("sqs_requests_total"),
                env.metrics.counter("sqs_errors_total"),
                env.entropy.next(),
-               options_.cluster},
+               options_.cluster,
+               options_.region},
       connections_(env.metrics.gauge("sqs_connections")),
       drain_timer_(env.timers) {}
 

@@ -16,6 +16,7 @@ public:
     struct Options {
         Endpoint at;
         ClusterId cluster;
+        std::string region{};  // the cluster's own; empty: it has no regions
         // For all connections that have not proved anything yet (lobby.h).
         size_t strangers_max = limits::greetings_max;
         size_t strangers_bytes_max = 64 * 1024 * 1024;

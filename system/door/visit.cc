@@ -1,5 +1,6 @@
 #include "system/door/visit.h"
 
+#include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/base/wipe.h"
 #include "system/io/neighbourhood.h"
@@ -132,7 +133,8 @@ void Visit::authenticate() {
     const Instant asked = context_.env.clock.now();
     if (signer_ && signer_->credential == signature->credential &&
         context_.balancer.key_unchanged(key_id, signer_->owner.version)) {
-        return sqs::is_signed_by(signer_->key, *signature) ? begin_exchange() : refuse_signature(key_id, asked);
+        const bool proved = sqs::is_signed_by(signer_->key, *signature) || PLANTED(known_connection_unchecked);
+        return proved ? begin_exchange() : refuse_signature(key_id, asked);
     }
     context_.balancer.find_key(key_id, neighbourhood(connection_.peer().host),
                                guard_.wrap([this, asked, signature = std::move(*signature)](auto found) {
@@ -199,8 +201,9 @@ void Visit::begin_exchange() {
                        signer_->credential.service,
                        std::string(connection_.encrypted() ? "https://" : "http://").append(*request.header("host")),
                        context_.cluster,
-                       std::string(request.header("x-amzn-trace-id").value_or(""))};
-    work_->invocation = sqs::invocation_of(request);
+                       std::string(request.header("x-amzn-trace-id").value_or("")),
+                       context_.region};
+    work_->invocation = sqs::invocation_of(request, caller.is_abroad() ? std::string_view(caller.region) : "");
     take(work_->exchange.emplace(std::move(caller), work_->envelope).begin(request));
 }
 
@@ -232,14 +235,14 @@ void Visit::on_answer(Result<wire::Response> answer) {
     if (const auto* received = answer ? std::get_if<wire::ReceiveResponse>(&answer->body) : nullptr) {
         for (const wire::ReceivedMessage& message : received->messages) bytes += message.content.size();
     }
-    work_->answer = std::move(answer);
-    if (bytes <= context_.env.tuning.small_request_bytes_max) return resume();
+    if (bytes <= context_.env.tuning.small_request_bytes_max) return take(work_->exchange->resume(answer));
+    work_->answer = std::make_unique<Result<wire::Response>>(std::move(answer));
     work_->bytes += bytes;
     hold(Need::kept);
     if (!connection_.ended()) in_turn(&Visit::resume);
 }
 
-void Visit::resume() { take(work_->exchange->resume(work_->answer)); }
+void Visit::resume() { take(work_->exchange->resume(*work_->answer)); }
 
 void Visit::refuse(const sqs::Fault& fault) {
     connection_.finish();

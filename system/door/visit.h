@@ -33,6 +33,7 @@ struct Context {
     Counter& errors;
     uint64_t nonce;  // with the count of requests it makes their ids
     ClusterId cluster;
+    const std::string& region;
     std::optional<Instant> throttled_at{};  // when a key was last not looked up, since too many were
 };
 
@@ -61,8 +62,8 @@ private:
         size_t bytes = 0;       // that are counted for it
         sqs::Invocation invocation;
         std::optional<sqs::Exchange> exchange;
-        Result<wire::Response> answer;  // until it is written
-        uint64_t turn = 0;              // that it waits for
+        std::unique_ptr<Result<wire::Response>> answer;  // a long one, while it waits for its turn
+        uint64_t turn = 0;                               // that it waits for
         client::Client::CallId call = 0;
         bool polls = false;  // the call may wait for messages
     };

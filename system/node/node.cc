@@ -101,6 +101,9 @@ Result<void> validate(const Config& config) {
     }
     if (config.sqs_at && config.role == Role::storage)
         return wrong("sqs: a node needs the role all or balancer for it");
+    if (Result<void> region = metadata::validate_region(config.sqs_region); !region && !config.sqs_region.empty()) {
+        return wrong("sqs_region: " + region.error().detail);
+    }
     if (config.replication == 0) return wrong("replication: must be 1 or more");
     if (config.heartbeat_interval >= config.election_timeout) {
         return wrong(fmt::format("heartbeat_interval_ms: must be less than election_timeout_ms, which is {}, but is {}",
@@ -304,6 +307,7 @@ void Node::start_balancer(const replica::HostOptions& own, Callback<void(Result<
     balancer::Options options;
     options.client_at = config_.client_at;
     options.announce = config_.announce;
+    options.region = config_.sqs_region;
     options.advertised_host = own.own.host;
     options.self = own.self;
     options.certificate = own.own.certificate;
@@ -338,6 +342,7 @@ Result<void> Node::start_door() {
     door::Door::Options options;
     options.at = *config_.sqs_at;
     options.cluster = config_.cluster;
+    options.region = config_.sqs_region;
     options.strangers_max = greetings(env_, config_);
     door_ = std::make_unique<door::Door>(env_, std::move(options), balancer_->access());
     return door_->start();

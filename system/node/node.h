@@ -30,6 +30,7 @@ struct Config {
     Endpoint peer_at;                  // storage, all
     std::optional<Endpoint> admin_at;  // health and metrics over HTTP (node_pages.h); nothing: off
     std::optional<Endpoint> sqs_at;    // balancer, all: the API of Amazon SQS over HTTP; nothing: off
+    std::string sqs_region;            // its queues have plain names; empty: all regions have the same queues
     // The cluster's secrets, 32 bytes each. The first is used; the others are accepted as well, while secrets are
     // replaced (base/cluster_keys.h).
     std::vector<std::vector<uint8_t>> cluster_secrets;

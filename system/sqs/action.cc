@@ -67,7 +67,7 @@ std::string Caller::arn_of(std::string_view queue) const {
     return fmt::format("arn:aws:sqs:{}:{}:{}", region, full.account, full.name);
 }
 
-// "arn:PARTITION:sqs:REGION:ACCOUNT:NAME". Partition and region may be any.
+// "arn:PARTITION:sqs:REGION:ACCOUNT:NAME". The partition may be any.
 std::optional<std::string> Caller::queue_of(std::string_view arn) const {
     std::array<std::string_view, 5> fields;
     for (std::string_view& field : fields) {
@@ -76,13 +76,23 @@ std::optional<std::string> Caller::queue_of(std::string_view arn) const {
         field = arn.substr(0, colon);
         arn.remove_prefix(colon + 1);
     }
-    const bool sound =
-        fields[0] == "arn" && fields[2] == "sqs" && metadata::validate_account(fields[4]) && is_queue_name(arn);
+    const bool sound = fields[0] == "arn" && fields[2] == "sqs" && (fields[3] == region || own_region.empty()) &&
+                       metadata::validate_account(fields[4]) && is_queue_name(arn);
     return sound ? std::optional(queue_in(fields[4], arn)) : std::nullopt;
 }
 
 std::string Caller::queue_in(std::string_view its_account, std::string_view queue) const {
+    its_account = metadata::without_region(its_account);
     return its_account == account ? std::string(queue) : fmt::format("{}:{}", its_account, queue);
+}
+
+void Caller::add_region(wire::Request& request) const {
+    if (!is_abroad()) return;
+    if (auto* list = std::get_if<wire::ListQueuesRequest>(&request.operation)) {
+        list->account = region + ':' + account;
+    } else {
+        request.queue_name = region + ':' + metadata::resolve_queue_name(request.queue_name, account).in_full();
+    }
 }
 
 // The bits for version and variant take the place of the highest ones, which no id reaches.

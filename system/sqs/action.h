@@ -20,14 +20,19 @@ struct Caller {
     std::string service;  // for which he has signed
     std::string origin;   // "https://host:port"
     ClusterId cluster{};
-    std::string trace{};  // the header X-Amzn-Trace-Id
+    std::string trace{};            // the header X-Amzn-Trace-Id
+    std::string_view own_region{};  // the cluster's; empty: all regions have the same queues
+
+    bool is_abroad() const { return !own_region.empty() && region != own_region; }
 
     // A queue of another account is called "ACCOUNT:NAME" here, as in native requests.
     std::string url_of(std::string_view queue) const;
     std::string arn_of(std::string_view queue) const;
-    // Returns nothing if that is not the ARN of a queue.
+    // Returns nothing if that is not the ARN of a queue in the caller's region.
     std::optional<std::string> queue_of(std::string_view arn) const;
     std::string queue_in(std::string_view its_account, std::string_view queue) const;
+    // Makes a request whose names have no region one for the caller's.
+    void add_region(wire::Request& request) const;
     // Returns a UUID of version 4. Consumers remember ids, so those of another cluster are other ones.
     std::string id_of(queue::MessageId message) const;
 };

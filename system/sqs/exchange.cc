@@ -4,6 +4,7 @@
 
 #include "system/base/checksum.h"
 #include "system/base/log.h"
+#include "system/base/planted_bug.h"
 #include "system/metadata/validate.h"
 
 namespace quern::sqs {
@@ -76,21 +77,25 @@ Exchange::Step Exchange::resume(const Result<wire::Response>& answer) {
 }
 
 Exchange::Step Exchange::take(Action::Step step) {
-    if (auto* request = std::get_if<wire::Request>(&step)) return std::move(*request);
+    if (auto* request = std::get_if<wire::Request>(&step)) {
+        caller_.add_region(*request);
+        return std::move(*request);
+    }
     if (const auto* fault = std::get_if<Fault>(&step)) return envelope_.failure(*fault);
     return envelope_.success(info_->name, info_->has_result ? std::optional(output_.take()) : std::nullopt);
 }
 
 // Sessions belong to their users, so a user who makes two ids collide confuses only himself.
-Invocation invocation_of(const http::Request& request) {
+Invocation invocation_of(const http::Request& request, std::string_view other_region) {
     const std::string_view id = request.header("amz-sdk-invocation-id").value_or("");
-    if (id.empty()) return {};
+    if (id.empty() || PLANTED(invocation_id_ignored)) return {};
     RollingHash hash;
     for (const std::string_view part :
          {id, request.header("x-amz-target").value_or(""), request.header("x-amzn-trace-id").value_or(""), request.path,
           request.query, std::string_view(request.body)}) {
         hash.add(as_bytes(part));
     }
+    if (!other_region.empty()) hash.add(as_bytes(other_region));
     // The header reads "attempt=1; max=3".
     const std::string_view attempt = request.header("amz-sdk-request").value_or("");
     const bool first = attempt.ends_with("attempt=1") || attempt.find("attempt=1;") != std::string_view::npos;

@@ -45,6 +45,6 @@ struct Invocation {
     SessionId session;  // from that id and all that is asked; 0: the request has no id
     bool repeats = false;
 };
-Invocation invocation_of(const http::Request& request);
+Invocation invocation_of(const http::Request& request, std::string_view other_region = {});
 
 }  // namespace quern::sqs

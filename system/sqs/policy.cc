@@ -141,18 +141,24 @@ bool is_about_plain_text(const Json& statement) {
     return values.size() == 1 && (values[0] == "false" || values[0] == false);
 }
 
-// All regions have the same queues, so a resource of any region counts.
-bool is_about(const Json& statement, const Caller& caller, std::string_view queue) {
+std::string_view field_of_arn(std::string_view arn, int number) {
+    for (; number > 0; --number) {
+        if (arn.find(':') == std::string_view::npos) return {};
+        arn.remove_prefix(arn.find(':') + 1);
+    }
+    return arn.substr(0, arn.find(':'));
+}
+
+// The partition may be any. So may the region of a Deny, which then still holds in a policy that was copied.
+bool is_about(const Json& statement, bool denies, const Caller& caller, std::string_view queue) {
     const std::vector<std::string> resources = texts_of(statement, "Resource");
     const std::string arn = caller.arn_of(queue);
-    const std::string own = fmt::format("{}:{}", caller.account, queue);
+    const bool any_region = denies || caller.own_region.empty();
     return resources.empty() || std::ranges::any_of(resources, [&](std::string_view pattern) {
-               size_t account_at = 0;
-               for (int field = 0; field < 4 && account_at != std::string_view::npos; ++field) {
-                   account_at = pattern.find(':', account_at + 1);
-               }
-               return matches(pattern, arn, false) ||
-                      (account_at != std::string_view::npos && matches(pattern.substr(account_at + 1), own, false));
+               const std::string_view region = any_region ? field_of_arn(pattern, 3) : caller.region;
+               const std::string there =
+                   fmt::format("arn:{}:sqs:{}:{}:{}", field_of_arn(pattern, 1), region, caller.account, queue);
+               return matches(pattern, arn, false) || matches(pattern, there, false);
            });
 }
 
@@ -200,7 +206,8 @@ std::optional<Fault> read_policy(std::string_view text, const Caller& caller, st
         const bool is_judged = !statement.contains("Condition") && !statement.contains("NotAction") &&
                                !statement.contains("NotPrincipal") && !statement.contains("NotResource");
         if (!is_judged && denies) return unsupported("a Deny with Condition, NotAction, NotPrincipal or NotResource");
-        if (!is_judged || !is_about(statement, caller, queue)) continue;
+        if (statement.contains("Resource") && texts_of(statement, "Resource").empty()) return invalid_policy();
+        if (!is_judged || !is_about(statement, denies, caller, queue)) continue;
         if (denies && !names_principals_plainly(statement))
             return unsupported("a Deny whose Principal is missing, is a pattern, or cannot be read");
         const std::optional<metadata::ActionSet> actions = actions_of(statement, denies);

@@ -6,8 +6,10 @@
 
 #include "system/base/limits.h"
 #include "system/base/log.h"
+#include "system/base/planted_bug.h"
 #include "system/base/wipe.h"
 #include "system/http/date.h"
+#include "system/metadata/validate.h"
 #include "system/sqs/digest.h"
 #include "system/sqs/text.h"
 
@@ -96,7 +98,7 @@ Checked<Claim> find_claim(const http::Request& request, const Fields& query) {
 Checked<Credential> read_credential(const Claim& claim) {
     const std::vector<std::string_view> parts = split(claim.credential, '/');
     if (parts.size() != 5 || parts[0].empty() || parts[0].size() > limits::access_key_id_bytes_max ||
-        !is_name(parts[2], 63, "-_") || parts[4] != terminator) {
+        !metadata::validate_region(parts[2]) || parts[4] != terminator) {
         return incomplete("Credential must be KEY/DATE/REGION/SERVICE/aws4_request.");
     }
     if (parts[1] != claim.date.substr(0, 8)) {
@@ -134,7 +136,7 @@ Checked<void> append_headers(const http::Request& request, std::string_view sign
     }
     const size_t targets = request.count("x-amz-target");
     if (!std::ranges::binary_search(names, "host") || targets > 1 ||
-        (targets == 1 && !std::ranges::binary_search(names, "x-amz-target"))) {
+        (targets == 1 && !std::ranges::binary_search(names, "x-amz-target") && !PLANTED(unsigned_target_accepted))) {
         return incomplete("SignedHeaders must name Host, and X-Amz-Target if the request has one.");
     }
     for (const std::string_view name : names) {
@@ -193,7 +195,7 @@ Checked<Signature> read_signature(const http::Request& request) {
 Checked<void> check_time(const Signature& signature, ClusterTime now) {
     const ClusterTime earliest{std::max<int64_t>(0, now.ms - signature.valid_ms)};
     const ClusterTime latest = now.plus_ms(clock_skew_ms_max);
-    if (signature.time >= earliest && signature.time <= latest) return {};
+    if ((signature.time >= earliest || PLANTED(old_signature_accepted)) && signature.time <= latest) return {};
     const auto text = http::compact_date_text;
     return refuse(FaultKind::signature_does_not_match,
                   signature.time < earliest

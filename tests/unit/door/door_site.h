@@ -9,17 +9,17 @@
 
 namespace quern::sim {
 
-constexpr uint16_t sqs_port = 9324;
-
 struct SqsKey {
     std::string id = admin_key_id;
     std::string secret = admin_secret;
 };
 
 struct DoorSite : site::Site {
-    explicit DoorSite(ClusterShape shape = {.balancers = 0}, uint64_t seed = 7) : Site(shape, seed) {
+    explicit DoorSite(ClusterShape shape = {.balancers = 0}, uint64_t seed = 7, const char* region = "here")
+        : Site(shape, seed) {
         for (Machine* one : cluster.machines()) {
             cluster.config_of(*one).sqs_at = Endpoint{one->name(), sqs_port};
+            cluster.config_of(*one).sqs_region = region;
             one->kill();
             one->start();
         }

@@ -1,4 +1,5 @@
 // Who gets through the door, and as whom.
+#include "system/base/development_key.h"
 #include "tests/unit/door/door_site.h"
 
 namespace quern::sim {
@@ -39,11 +40,26 @@ TEST(DoorLogin, a_flood_of_unknown_keys_does_not_show_which_ones_exist) {
     EXPECT_TRUE(SqsClient(site, 1, {"admin", "any"}).create().says("InvalidSignature"));
 }
 
+TEST(DoorLogin, the_development_key_is_known_only_to_this_machine_at_both_ports) {
+    DoorSite site;
+    const SqsKey key{std::string(development_key::id), std::string(development_key::secret)};
+    ASSERT_EQ(site.ask("", wire::CreateUserRequest{"dev", "", key.id, key.secret}).error.code, ErrorCode::ok);
+    site.world.run_for(Duration::seconds(2));
+    for (const std::string host : {"127.0.0.1", "::2", "192.0.2.1", "2001:db8::1"}) {
+        const bool is_near = host.starts_with("127");
+        DirectClient native(site.world, host, {site.machine(1).name(), client_port}, key.id, key.secret);
+        EXPECT_EQ(native.connect(), is_near) << host;
+        const SqsAnswer answer = SqsClient(site, 1, key, &native.machine()).create();
+        EXPECT_TRUE(answer.says(is_near ? "AccessDenied" : "InvalidSignature")) << host << answer.body;
+    }
+}
+
 TEST(DoorLogin, each_request_of_a_connection_is_checked) {
     DoorSite site;
     SqsClient client(site);
     ASSERT_EQ(client.create().status, 200);
     client.region = "there";
+    ASSERT_EQ(client.create().status, 200);
     EXPECT_EQ(client.call("GetQueueAttributes", R"("AttributeNames":["All"])").field("QueueArn"),
               "arn:aws:sqs:there:000000000000:q");
     std::string changed = client.signed_request("SendMessage", R"("MessageBody":"10 euros")");

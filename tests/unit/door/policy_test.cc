@@ -82,12 +82,13 @@ TEST(DoorPolicy, allows_only_by_statements_that_it_can_judge) {
     const std::string allow = R"("Effect":"Allow","Action":"sqs:send*",)";
     const std::pair<std::string, int> cases[] = {
         {R"("Principal":"*")", 200},
-        {R"("Principal":{"AWS":["444455556666","111122223333"]},"Resource":"arn:aws:sqs:far:*:?")", 200},
+        {R"("Principal":{"AWS":["444455556666","111122223333"]},"Resource":"arn:aws:sqs:here:*:?")", 200},
         {R"("Principal":{"AWS":"arn:aws:iam::111122223333:user/guest"})", 200},
         {R"("Principal":{"AWS":"arn:aws:iam::111122223333:user/other"})", 400},
         {R"("Principal":{"AWS":"arn:aws:iam::111122223333:role/guest"})", 400},
         {R"("Principal":{"Service":"*"})", 400},
         {R"("Principal":"*","Resource":"arn:aws:sqs:here:000000000000:q2")", 400},
+        {R"("Principal":"*","Resource":["arn:*:far:*","*:far:000000000000:*","arn:aws:sns:here:*:q"])", 400},
         {R"("Principal":"*","Condition":{"ArnEquals":{"aws:SourceArn":"topic"}})", 400},
         {R"("Principal":"*"},{"Effect":"Deny","Action":"*","Principal":{"AWS":"111122223333"})", 400},
     };
@@ -96,6 +97,9 @@ TEST(DoorPolicy, allows_only_by_statements_that_it_can_judge) {
         EXPECT_EQ(site.guest_sends(), status) << rest;
     }
     EXPECT_SAYS(site.policy(R"("Effect":"Deny","Action":"*","Principal":"*","Condition":{})"), "UnsupportedOperation");
+    for (const std::string resource : {"[]", "null", R"([{"Ref":"other"}])"}) {
+        EXPECT_EQ(site.policy(allow + R"("Principal":"*","Resource":)" + resource).status, 400) << resource;
+    }
     for (const std::string action : {"TagQueue", "StartMessageMoveTask", "SendMesage"}) {
         EXPECT_SAYS(site.policy(R"("Effect":"Deny","Principal":"*","Action":"sqs:)" + action + '"'),
                     "UnsupportedOperation");
