@@ -21,6 +21,12 @@ void Consumer::start() {
     poll_more();
 }
 
+void Consumer::set_room(size_t messages_held_max, uint32_t receive_messages_max) {
+    options_.messages_held_max = messages_held_max;
+    options_.receive_messages_max = receive_messages_max;
+    poll_more();
+}
+
 void Consumer::stop() {
     running_ = false;
     pause_timer_.cancel();
@@ -132,6 +138,13 @@ void Consumer::deleted(const std::vector<queue::MessageId>& ids, Result<std::vec
         client_.env().loop.post(
             guard_.wrap([this, id = ids[i], one = std::move(one)] { handler_.on_deleted(*this, id, one); }));
     }
+}
+
+bool Consumer::let_go(queue::MessageId id, const wire::ReceiptBytes& receipt) {
+    if (!leases_.holds(id, receipt)) return false;
+    leases_.release(id);
+    poll_more();
+    return true;
 }
 
 void Consumer::give_back(queue::MessageId id) {

@@ -61,6 +61,11 @@ public:
     void done(queue::MessageId id);
     void give_back(queue::MessageId id);
     size_t held() const { return leases_.size(); }
+    // Stops holding a message without asking anything. Returns false if it is not held by this receipt.
+    bool let_go(queue::MessageId id, const wire::ReceiptBytes& receipt);
+    Leases& leases() { return leases_; }
+    // Changes two of the options. Receives under way keep what they have asked for.
+    void set_room(size_t messages_held_max, uint32_t receive_messages_max);
 
 private:
     void poll_more();

@@ -36,13 +36,15 @@ void Leases::follow_client() {
     const Instant local = client_.env().clock.now();
     const ClusterTime now = client_.cluster_time();
     const int64_t step_ms = std::min<int64_t>(0, now.ms - at_delivery_.at(local).ms);
+    at_delivery_ = {};
+    at_delivery_.saw(now, local);
+    if (step_ms == 0) return;
     for (auto& [id, held] : held_) {
         held.until = held.until.plus_ms(step_ms);
         held.extend_at = held.extend_at.plus_ms(step_ms);
         if (held.extending) held.extending = held.extending->plus_ms(step_ms);
+        if (held.restarted) held.restarted = held.restarted->plus_ms(step_ms);
     }
-    at_delivery_ = {};
-    at_delivery_.saw(now, local);
 }
 
 void Leases::hold(const std::vector<wire::ReceivedMessage>& messages) {
@@ -53,8 +55,9 @@ void Leases::hold(const std::vector<wire::ReceivedMessage>& messages) {
         if (holds(id_of(message)) && outdated(message)) continue;
         const ClusterTime until = message.leased_until;
         const ClusterTime from = std::min(now, until);
-        held_[id_of(message)] = {message.receipt, std::max<int64_t>(1, until.ms - from.ms), middle(from, until), until,
-                                 message.receive_count};
+        held_[id_of(message)] = {message.receipt,       std::max<int64_t>(1, until.ms - from.ms),
+                                 middle(from, until),   until,
+                                 message.receive_count, extend_};
     }
     arm_timer();
 }
@@ -68,13 +71,25 @@ std::optional<wire::ReceiptBytes> Leases::release(queue::MessageId id) {
 }
 
 void Leases::release(queue::MessageId id, const wire::ReceiptBytes& receipt) {
+    if (holds(id, receipt)) held_.erase(id);
+}
+
+bool Leases::holds(queue::MessageId id, const wire::ReceiptBytes& receipt) const {
     const auto found = held_.find(id);
-    if (found != held_.end() && found->second.receipt == receipt) held_.erase(found);
+    return found != held_.end() && found->second.receipt == receipt;
+}
+
+// The leases that restart in one turn of the loop share a request.
+void Leases::restart(queue::MessageId id, bool extend) {
+    Held& held = held_.at(id);
+    held.extend = extend;
+    held.restarted = held.extend_at = time();
+    timer_.start(client_.env().clock.now(), [this] { due(); });
 }
 
 // Returns when something must be done about a lease.
 ClusterTime Leases::due_time(const Held& held) const {
-    return extend_ && !held.extending ? std::min(held.extend_at, held.until) : held.until;
+    return (held.extend || held.restarted) && !held.extending ? std::min(held.extend_at, held.until) : held.until;
 }
 
 void Leases::arm_timer() {
@@ -128,6 +143,7 @@ void Leases::extend(const std::vector<queue::MessageId>& ids) {
 }
 
 void Leases::extended(const std::vector<Asked>& asked, Result<std::vector<ErrorCode>> results) {
+    denied_ = !results && results.error().code == ErrorCode::access_denied;
     for (size_t i = 0; i < asked.size(); ++i) {
         const auto found = held_.find(asked[i].id);
         if (found == held_.end() || !found->second.extending) continue;
@@ -143,7 +159,8 @@ void Leases::take(Held& held, ClusterTime asked_at, ErrorCode result) const {
     if (result == ErrorCode::ok || (PLANTED(failed_extension_believed) && result != ErrorCode::receipt_stale)) {
         // The extension was applied when it was asked for or later, so the lease lasts at least until then.
         held.until = (PLANTED(extension_counted_from_answer) ? time() : asked_at).plus_ms(held.length_ms);
-        held.extend_at = middle(asked_at, held.until);
+        if (held.restarted && *held.restarted <= asked_at) held.restarted.reset();
+        if (!held.restarted) held.extend_at = middle(asked_at, held.until);
         return;
     }
     if (result == ErrorCode::receipt_stale || result == ErrorCode::receipt_invalid) {

@@ -36,8 +36,15 @@ public:
     std::optional<wire::ReceiptBytes> release(queue::MessageId id);
     // Stops keeping the lease, if the message is still held by this receipt. It may have come again since.
     void release(queue::MessageId id, const wire::ReceiptBytes& receipt);
+    // Lets a lease run its whole length from now on. Unless `extend` is set, it is not extended after that.
+    void restart(queue::MessageId id, bool extend);
+    // Leaves a lease as it is from now on.
+    void stop_extending(queue::MessageId id) { held_.at(id).extend = false; }
+    bool holds(queue::MessageId id, const wire::ReceiptBytes& receipt) const;
     bool holds(queue::MessageId id) const { return held_.contains(id); }
     size_t size() const { return held_.size(); }
+    // True if the last extension was refused for lack of the permission.
+    bool is_denied() const { return denied_; }
 
 private:
     struct Held {
@@ -46,6 +53,8 @@ private:
         ClusterTime extend_at;
         ClusterTime until;
         uint32_t receive_count = 0;
+        bool extend = false;
+        std::optional<ClusterTime> restarted{};  // until an extension succeeds that was asked for since then
         std::optional<ClusterTime> extending{};  // when the extension was asked for that is under way
         ErrorCode refused = ErrorCode::ok;       // why the last extension was refused
     };
@@ -67,6 +76,7 @@ private:
     const std::string queue_;
     const bool extend_;
     Lost lost_;
+    bool denied_ = false;
     std::map<queue::MessageId, Held> held_;
     ClusterTimeEstimate at_delivery_;  // the client's estimate when messages came last
     OwnedTimer timer_;

@@ -259,6 +259,22 @@ Sent Client::send_all(const std::string& queue, const std::vector<std::string>& 
 
 // --- receiving and finishing ------------------------------------------------------------------------------
 
+namespace {
+
+Message to_api(const std::string& queue, QueueId part, const wire::ReceivedMessage& one,
+               const std::weak_ptr<Background>& renewing) {
+    const queue::Label label = one.label();
+    return {queue::message_id_to_text({part, one.seq}),
+            std::string(one.body()),
+            one.receive_count,
+            std::chrono::milliseconds(one.sent.ms),
+            std::make_shared<Message::Lease>(renewing.lock(), sdk::Delivery{queue, one.seq, one.receipt}),
+            std::string(label.group),
+            std::string(label.origin ? label.origin->queue : "")};
+}
+
+}  // namespace
+
 void Client::receive(const std::string& queue, std::size_t messages_max, std::chrono::milliseconds wait,
                      Callback<std::vector<Message>> callback) {
     wire::ReceiveRequest request;
@@ -268,14 +284,8 @@ void Client::receive(const std::string& queue, std::size_t messages_max, std::ch
     if (impl_->renew_leases) renewing = impl_->background;
     const auto to_messages = [queue, renewing](const Engine::Received& received) {
         std::vector<Message> messages;
-        for (const wire::ReceivedMessage& one : received.messages) {
-            const queue::Label label = one.label();
-            messages.push_back(
-                {queue::message_id_to_text({received.queue, one.seq}), std::string(one.body()), one.receive_count,
-                 std::chrono::milliseconds(one.sent.ms),
-                 std::make_shared<Message::Lease>(renewing.lock(), sdk::Delivery{queue, one.seq, one.receipt}),
-                 std::string(label.group), std::string(label.origin ? label.origin->queue : "")});
-        }
+        for (const wire::ReceivedMessage& one : received.messages)
+            messages.push_back(to_api(queue, received.queue, one, renewing));
         return messages;
     };
     impl_->start(std::move(callback),
@@ -288,6 +298,33 @@ Result<std::vector<Message>> Client::receive(const std::string& queue, std::size
                                              std::chrono::milliseconds wait) {
     return impl_->wait<std::vector<Message>>(
         [&](Callback<std::vector<Message>> callback) { receive(queue, messages_max, wait, std::move(callback)); });
+}
+
+void Client::subscribe(const std::string& queue, const SubscribeOptions& options, Callback<Message> handler,
+                       Callback<Done> callback) {
+    auto translated = [queue, handler = std::move(handler),
+                       held_by = std::weak_ptr(impl_->background)](const quern::Result<wire::ReceivedMessage>& one) {
+        handler(one ? Result<Message>(to_api(queue, client::id_of(*one).queue, *one, held_by)) : to_api(one.error()));
+    };
+    impl_->start(std::move(callback), [queue, options, translated = std::move(translated)](
+                                          Engine& engine, Completion<Done> done) mutable {
+        success_to(std::move(done))(engine.subscribe({queue, options.credit, options.prefetch}, std::move(translated)));
+    });
+}
+
+Result<Done> Client::subscribe(const std::string& queue, const SubscribeOptions& options, Callback<Message> handler) {
+    return impl_->wait<Done>(
+        [&](Callback<Done> callback) { subscribe(queue, options, std::move(handler), std::move(callback)); });
+}
+
+void Client::unsubscribe(const std::string& queue, Callback<Done> callback) {
+    impl_->start(std::move(callback), [queue](Engine& engine, Completion<Done> done) {
+        engine.unsubscribe(queue, success_to(std::move(done)));
+    });
+}
+
+Result<Done> Client::unsubscribe(const std::string& queue) {
+    return impl_->wait<Done>([&](Callback<Done> callback) { unsubscribe(queue, std::move(callback)); });
 }
 
 void Client::done(const Message& message, Callback<Done> callback) {

@@ -102,6 +102,11 @@ struct SendOptions {
     std::chrono::milliseconds delay{-1};  // before it can be received; -1: the queue's
 };
 
+struct SubscribeOptions {
+    std::size_t credit = 1;    // so many messages may be in work at once; 1 to 1,000
+    std::size_t prefetch = 0;  // up to so many more are fetched ahead, and count as received; 0 to 1,000
+};
+
 // A message that was received, and the right to finish it. If it is dropped unfinished (by an exception, or because the
 // program ends), it comes again when its lease ends. So give queues a short `visibility`; long work renews its lease.
 struct Message {
@@ -150,6 +155,20 @@ public:
                                          std::chrono::milliseconds wait = std::chrono::seconds(20));
     void receive(const std::string& queue, std::size_t messages_max, std::chrono::milliseconds wait,
                  Callback<std::vector<Message>> callback);
+
+    // Pushes the queue's messages to the handler, which runs as callbacks do, and so must hand long work to another
+    // thread. A message takes one credit until done(), extend() or give_back(), until its last copy is gone, or until
+    // its lease is lost. If it has waited here, its lease is renewed when the handler gets it. The messages of a FIFO
+    // group come one after another. The handler also gets errors, such as "receipt_stale" for a lost lease; the
+    // subscription goes on after them. A client has one subscription to a queue at most. It needs the permission
+    // change_visibility.
+    Result<Done> subscribe(const std::string& queue, const SubscribeOptions& options, Callback<Message> handler);
+    void subscribe(const std::string& queue, const SubscribeOptions& options, Callback<Message> handler,
+                   Callback<Done> callback);
+    // Ends the calls of the handler, and gives back what was fetched ahead. Messages in work may still be finished.
+    // One that is on its way at this moment comes again when its lease ends.
+    Result<Done> unsubscribe(const std::string& queue);
+    void unsubscribe(const std::string& queue, Callback<Done> callback);
 
     // Deletes a message whose work is finished. Also succeeds if its lease had ended; then the message may come
     // again. In a FIFO queue it then fails with the code "receipt_stale".

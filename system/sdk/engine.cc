@@ -93,17 +93,56 @@ void Engine::hold(const std::string& queue, const std::vector<wire::ReceivedMess
     leases_.try_emplace(queue, client_, queue, true, lost).first->second.hold(messages);
 }
 
-void Engine::let_go(const Delivery& delivery) {
+client::Subscription* Engine::open_subscription(const std::string& queue) {
+    for (auto [one, end] = subscriptions_.equal_range(queue); one != end; ++one) {
+        if (!one->second.is_closed()) return &one->second;
+    }
+    return nullptr;
+}
+
+Result<void> Engine::subscribe(client::SubscriptionOptions options, client::Subscription::Handler handler) {
+    if (Result<void> valid = client::Subscription::check(options); !valid) return valid;
+    if (open_subscription(options.queue) != nullptr) {
+        return fail(ErrorCode::already_exists, "this client has subscribed to the queue already; unsubscribe first");
+    }
+    options.extend_leases = renew_leases_;
+    subscriptions_.emplace(std::piecewise_construct, std::tuple(options.queue),
+                           std::forward_as_tuple(client_, options, std::move(handler)));
+    return {};
+}
+
+void Engine::unsubscribe(const std::string& queue, Done<void> done) {
+    client::Subscription* open = open_subscription(queue);
+    if (open == nullptr) return done({});
+    open->close(guard_.wrap([this, done = std::move(done)](Result<void> result) mutable {
+        forget_closed_soon();
+        done(std::move(result));
+    }));
+}
+
+void Engine::forget_closed_soon() {
+    env_.loop.post(guard_.wrap([this] {
+        std::erase_if(subscriptions_,
+                      [](const auto& one) { return one.second.is_closed() && one.second.in_work() == 0; });
+    }));
+}
+
+void Engine::let_go(const Delivery& delivery, bool finished) {
+    const queue::MessageId id{queue::queue_of_receipt(delivery.receipt), delivery.seq};
+    for (auto [one, end] = subscriptions_.equal_range(delivery.queue); one != end; ++one) {
+        one->second.release(id, delivery.receipt, finished);
+        if (one->second.is_closed()) forget_closed_soon();
+    }
     const auto found = leases_.find(delivery.queue);
     if (found == leases_.end()) return;
-    found->second.release({queue::queue_of_receipt(delivery.receipt), delivery.seq}, delivery.receipt);
+    found->second.release(id, delivery.receipt);
     if (found->second.size() == 0) leases_.erase(found);
 }
 
 // --- finishing ----------------------------------------------------------------------------------------
 
 void Engine::finish(const Delivery& delivery, Done<void> done) {
-    let_go(delivery);
+    let_go(delivery, true);
     const Part part{delivery.queue, queue::queue_of_receipt(delivery.receipt)};
     Deletes& deletes = deletes_[part];
     deletes.receipts.push_back(delivery.receipt);

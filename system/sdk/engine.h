@@ -11,6 +11,7 @@
 
 #include "system/client/leases.h"
 #include "system/client/producer.h"
+#include "system/client/subscription.h"
 
 namespace quern::sdk {
 
@@ -44,7 +45,11 @@ public:
     };
     // Receives messages and renews their leases until let_go() or one of the calls below.
     void receive(const std::string& queue, wire::ReceiveRequest request, Done<Received> done);
-    void let_go(const Delivery& delivery);
+    // Pushes messages to the handler. Each has to come to let_go() or one of the calls below.
+    Result<void> subscribe(client::SubscriptionOptions options, client::Subscription::Handler handler);
+    // Closes the queue's subscription, if it has one.
+    void unsubscribe(const std::string& queue, Done<void> done);
+    void let_go(const Delivery& delivery, bool finished = false);
     // Deletes the message together with others of the queue that are finished in the same turn of the loop.
     void finish(const Delivery& delivery, Done<void> done);
     // Lets the lease end `lease_ms` from now.
@@ -58,6 +63,8 @@ private:
     };
     void hold(const std::string& queue, const std::vector<wire::ReceivedMessage>& messages);
     void delete_gathered(const Part& part);
+    client::Subscription* open_subscription(const std::string& queue);
+    void forget_closed_soon();
 
     Env env_;
     bool renew_leases_;
@@ -65,6 +72,7 @@ private:
     // By queue. Entries exist only while there is something in them.
     std::map<std::string, client::Producer> producers_;
     std::map<std::string, client::Leases> leases_;
+    std::multimap<std::string, client::Subscription> subscriptions_;  // closed ones stay while messages are in work
     std::map<Part, Deletes> deletes_;  // so a part that does not answer holds up no other
     LifeGuard guard_;
 };

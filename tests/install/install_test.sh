@@ -48,8 +48,10 @@ fi
 cmake -S "$scratch/prefix/share/doc/quern/docs/examples" -B "$scratch/examples" -DCMAKE_PREFIX_PATH="$scratch/prefix" \
     -DCMAKE_CXX_COMPILER="$compiler" >"$scratch/log" && cmake --build "$scratch/examples" >>"$scratch/log" ||
     die "$(tail -n 40 "$scratch/log")"
-/usr/bin/python3 -B "$project/../clients/run.py" "$scratch/prefix" worker "$(realpath "$scratch/examples/worker")" ||
-    die "the worker of docs/examples failed"
+for example in worker subscriber; do
+    /usr/bin/python3 -B "$project/../clients/run.py" "$scratch/prefix" worker "$(realpath "$scratch/examples/$example")" ||
+        die "the $example of docs/examples failed"
+done
 
 # Ends by itself, should nobody be left who ends it.
 cd "$scratch"

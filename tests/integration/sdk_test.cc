@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <future>
 #include <map>
 #include <mutex>
 #include <thread>
@@ -34,6 +35,32 @@ void expect_leased_while_held(quern::Client& client) {
     EXPECT_TRUE(client.done(again->front()));
 }
 
+// The handler finishes one message, drops one, and keeps one.
+void expect_pushed(quern::Client& client) {
+    quern::QueueOptions queue;
+    queue.visibility = std::chrono::seconds(3);
+    ASSERT_TRUE(client.create_queue("pushed", queue));
+    client.send_all("pushed", {"finished", "dropped", "kept", "fetched"});
+    std::promise<quern::Message> kept;
+    const auto handler = [&](quern::api::Result<quern::Message> message) {
+        if (message->body == "finished") client.done(*message, [](auto) {});
+        if (message->body == "kept") kept.set_value(*message);
+    };
+    EXPECT_EQ(client.subscribe("pushed", {0, 0}, handler).error().code, "invalid_argument");
+    ASSERT_TRUE(client.subscribe("pushed", {1, 15}, handler));
+    EXPECT_EQ(client.subscribe("pushed", {}, handler).error().code, "already_exists");
+    const quern::Message message = kept.get_future().get();
+    ASSERT_TRUE(client.unsubscribe("pushed"));
+    for (const char* body : {"fetched", "dropped"}) {
+        const auto rest = client.receive("pushed", 10);
+        ASSERT_TRUE(rest && rest->size() == 1);
+        EXPECT_EQ(rest->front().body, body);
+        EXPECT_TRUE(client.done(rest->front()));
+    }
+    EXPECT_TRUE(client.receive("pushed", 1, std::chrono::seconds(4))->empty()) << "the kept one is still leased";
+    EXPECT_TRUE(client.done(message));
+}
+
 TEST(Sdk, threads_share_a_client_and_what_they_hold_stays_leased) {
     const TemporaryFolder folder;
     DevCluster cluster(folder / "data", 3);
@@ -43,6 +70,7 @@ TEST(Sdk, threads_share_a_client_and_what_they_hold_stays_leased) {
     queue.visibility = std::chrono::seconds(3);
     ASSERT_TRUE(client.create_queue("jobs", queue));
     expect_leased_while_held(client);
+    expect_pushed(client);
 
     constexpr int producers = 4;
     constexpr int messages_each = 100;

@@ -25,7 +25,7 @@ const std::vector<WordRule>& rules() {
          {"std::thread", "std::jthread", "std::async", "std::mutex", "std::shared_mutex", "std::recursive_mutex",
           "std::condition_variable", "std::atomic", "std::future", "std::promise", "pthread_create", "thread_local"},
          {},
-         {"system/os/", "tests/integration/", "tests/conformance/", "tests/unit/os/", "bench/"}},
+         {"system/os/", "tests/integration/", "tests/conformance/", "tests/unit/os/", "bench/", "docs/examples/"}},
         {"time comes from Env",
          {"system_clock", "steady_clock", "high_resolution_clock", "gettimeofday", "clock_gettime", "time(nullptr)",
           "time(NULL)", "std::time("},
