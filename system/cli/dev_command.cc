@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "system/base/development_key.h"
 #include "system/cli/command.h"
 #include "system/cli/dev_changes.h"
 #include "system/cli/dev_lock.h"
@@ -28,27 +29,32 @@ std::string program_name() {
 }
 
 // Every SDK of AWS reads these variables. Older ones do not know AWS_ENDPOINT_URL, so the lines name it.
-void print_sqs_lines(const DevCluster& cluster) {
+void print_sqs_lines(const DevCluster& cluster, bool has_key) {
+    const std::string secret =
+        has_key ? std::string(development_key::secret) : fmt::format("$(cat '{}')", cluster.secret_file());
     fmt::print(R"lines(Or as Amazon SQS:
-  export AWS_ENDPOINT_URL=http://{} AWS_DEFAULT_REGION=us-east-1 AWS_REGION=us-east-1
-  export AWS_ACCESS_KEY_ID=admin AWS_SECRET_ACCESS_KEY=$(cat '{}')
+  export AWS_ENDPOINT_URL=http://{0} AWS_DEFAULT_REGION={3} AWS_REGION={3}
+  export AWS_ACCESS_KEY_ID={2} AWS_SECRET_ACCESS_KEY={1}
   aws --endpoint-url $AWS_ENDPOINT_URL sqs create-queue --queue-name jobs
   python3 -c "import boto3; print(boto3.client('sqs', endpoint_url='$AWS_ENDPOINT_URL').list_queues())"
   node -e "new (require('@aws-sdk/client-sqs').SQS)().listQueues().then(console.log)"
-  curl --aws-sigv4 aws:amz:us-east-1:sqs -u admin:$AWS_SECRET_ACCESS_KEY $AWS_ENDPOINT_URL -d Action=ListQueues
+  curl --aws-sigv4 aws:amz:{3}:sqs -u {2}:$AWS_SECRET_ACCESS_KEY $AWS_ENDPOINT_URL -d Action=ListQueues
 
 )lines",
-               cluster.sqs_endpoint(cluster.members().front()).to_string(), cluster.secret_file());
+               cluster.sqs_endpoint(cluster.members().front()).to_string(), secret,
+               has_key ? development_key::id : "admin", cluster.region.empty() ? "us-east-1" : cluster.region);
 }
 
-void print_welcome(const DevCluster& cluster, bool default_directory, Duration took) {
+void print_welcome(DevSession& session, bool default_directory) {
+    const DevCluster& cluster = session.cluster();
+    const bool has_key = session.has_development_key();
     const std::string endpoints = endpoints_text(cluster);
     std::string pages;
     for (const uint32_t node : cluster.members()) {
         pages += fmt::format("{}http://{}/metrics", pages.empty() ? "" : " ", cluster.admin_endpoint(node).to_string());
     }
     fmt::print("Quern runs: {} nodes, healthy after {}\n", cluster.members().size(),
-               duration_text(took.to_milliseconds()));
+               duration_text(session.startup_time().to_milliseconds()));
     fmt::print("  endpoints  {}\n  data       {}\n  metrics    {}\n\n", endpoints, cluster.directory, pages);
     fmt::print("Try in another terminal{}:\n", default_directory ? ", in the same directory" : "");
     if (!default_directory) {
@@ -56,7 +62,7 @@ void print_welcome(const DevCluster& cluster, bool default_directory, Duration t
     }
     const std::string program = program_name();
     fmt::print("  {0} queue create jobs && {0} send jobs 'hello'\n  {0} receive jobs --delete\n\n", program);
-    print_sqs_lines(cluster);
+    print_sqs_lines(cluster, has_key);
     fmt::print("Ctrl-C stops it; the messages stay.\n");
     std::fflush(stdout);
 }
@@ -76,7 +82,7 @@ Result<int> dev(const GlobalOptions& global, const DevOptions& options) {
     }
     const DevLock lock((*session)->cluster());
     lock.mark_running();
-    print_welcome((*session)->cluster(), options.request.directory == "quern-data", (*session)->startup_time());
+    print_welcome(**session, options.request.directory == "quern-data");
     Result<void> watched = (*session)->watch();
     fmt::print("\nstopping\n");
     std::fflush(stdout);
@@ -114,6 +120,8 @@ void add_dev_command(CLI::App& app, Commands& commands) {
                             ->add_option("--port", options->request.port,
                                          "first of three ports for each node, default 7400; cannot be changed later")
                             ->check(CLI::Range(1, 65000));
+    command->add_option("--region", options->request.region,
+                        "of SQS, whose queues have plain names here; default us-east-1; cannot be changed later");
     CLI::Option* once = command->add_option("--once", options->once, "run the main job on the lines of FILE, then stop")
                             ->type_name("FILE");
     add->add_option("--port", options->request.port, "first of its three ports; default: after those of the others")

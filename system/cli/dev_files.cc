@@ -10,6 +10,7 @@
 
 #include "system/cli/dev_record.h"
 #include "system/cli/private_file.h"
+#include "system/metadata/validate.h"
 #include "system/sdk/client_file.h"
 
 namespace quern::cli {
@@ -64,6 +65,11 @@ Result<void> check_unchanged(const DevRequest& request, const DevCluster& cluste
                           fmt::format("{} holds a cluster of {} nodes, not {}; leave --nodes out and use "
                                       "`quern dev add` or `quern dev remove`, or choose another --data",
                                       cluster.directory, members, request.nodes)));
+    }
+    if (!request.region.empty() && request.region != cluster.region) {
+        return fail(
+            ErrorCode::invalid_argument,
+            cluster.directory + " holds a cluster of another region; leave --region out, or choose another --data");
     }
     if (request.port != 0 && request.port != cluster.port) {
         return fail(Error(ErrorCode::invalid_argument,
@@ -160,6 +166,9 @@ Result<DevCluster> inspect_dev_directory(const DevRequest& request) {
         }
         if (request.nodes != 0) cluster.nodes = request.nodes;
         if (request.port != 0) cluster.port = request.port;
+        cluster.region = request.region.empty() ? "us-east-1" : request.region;
+        if (Result<void> valid = metadata::validate_region(cluster.region); !valid)
+            return fail(std::move(valid.error()));
     }
     if (cluster.port + 3 * cluster.nodes > 65536) {
         return fail(Error(ErrorCode::invalid_argument, "the port leaves no room for all nodes",

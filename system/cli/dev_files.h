@@ -30,6 +30,7 @@ struct DevCluster {
     uint32_t nodes = 3;    // that founded it
     uint16_t port = 7400;  // clients of founder n: port + n - 1; peers: + nodes; monitoring: + 2 nodes
     bool fresh = true;     // this call created it
+    std::string region{};  // its `sqs_region`; empty for a cluster that is older than regions
 
     std::map<uint32_t, uint16_t> added;  // later nodes that are still there, with the first of their three ports
     std::set<uint32_t> removed;
@@ -53,8 +54,9 @@ struct DevCluster {
 
 struct DevRequest {
     std::string directory;
-    uint32_t nodes = 0;  // 0: as the cluster has it, or 3 for a new one
-    uint16_t port = 0;   // 0: as the cluster has it, or 7400 for a new one
+    uint32_t nodes = 0;    // 0: as the cluster has it, or 3 for a new one
+    uint16_t port = 0;     // 0: as the cluster has it, or 7400 for a new one
+    std::string region{};  // empty: as the cluster has it, or us-east-1 for a new one
 };
 
 constexpr uint32_t dev_nodes_max = 7;

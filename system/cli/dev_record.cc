@@ -84,6 +84,7 @@ Result<void> read_dev_record(const std::string& path, DevCluster& cluster) {
     if (!ok) return fail(ErrorCode::corrupt, path + " does not describe a cluster");
     cluster.nodes = static_cast<uint32_t>(nodes);
     cluster.port = static_cast<uint16_t>(port);
+    cluster.region = table["region"].value_or(std::string());
     if (!read_changes(table, cluster)) return fail(ErrorCode::corrupt, path + " does not describe a cluster's nodes");
     return {};
 }
@@ -99,6 +100,7 @@ std::string dev_record(const DevCluster& cluster) {
     }
     toml::array removed;
     for (const uint32_t node : cluster.removed) removed.push_back(int64_t{node});
+    if (!cluster.region.empty()) table.insert("region", cluster.region);
     if (!added.empty()) table.insert("added", std::move(added));
     if (!removed.empty()) table.insert("removed", std::move(removed));
     return to_text(table);
@@ -116,6 +118,7 @@ std::string node_config(const DevCluster& cluster, uint32_t node) {
         {"secret_file", cluster.directory + "/cluster.secret"},
         {"audit_file", fmt::format("{}/node{}.audit", cluster.directory, node)},
     };
+    if (!cluster.region.empty()) table.insert("sqs_region", cluster.region);
     if (node <= cluster.nodes) {
         table.insert("node", int64_t{node});
         table.insert("admin_secret_file", cluster.secret_file());

@@ -5,11 +5,13 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "system/base/development_key.h"
 #include "system/cli/dev_lock.h"
 #include "system/cli/dev_record.h"
 #include "system/cli/options.h"
 #include "system/cli/output.h"
 #include "system/cli/progress.h"
+#include "system/metadata/authorise.h"
 #include "system/os/secret_file.h"
 
 namespace quern::cli {
@@ -49,6 +51,7 @@ Result<std::unique_ptr<DevSession>> DevSession::start(const DevRequest& request,
 Result<void> DevSession::bring_up() {
     nodes_ =
         std::make_unique<DevNodes>(*os_, cluster_, [this](uint32_t node, os::ChildExit how) { node_died(node, how); });
+    const bool is_new = cluster_.fresh;
     Result<void> done = nodes_->check_ports();
     if (done) done = write_dev_files(cluster_, env_.entropy);
     if (!done) return done;
@@ -59,7 +62,25 @@ Result<void> DevSession::bring_up() {
     client_ = std::make_unique<client::Client>(env_, client_options());
     done = wait_until_healthy();
     startup_time_ = env_.clock.now() - began;
-    return done;
+    return done && is_new ? add_development_key() : done;
+}
+
+Result<void> DevSession::add_development_key() {
+    const std::string user(development_key::user);
+    Result<wire::Response> done =
+        ask(wire::CreateUserRequest{user, "", std::string(development_key::id), std::string(development_key::secret)},
+            start_patience);
+    if (done)
+        done = ask(wire::GrantRequest{user, {metadata::Effect::allow, metadata::queue_actions, ""}}, start_patience);
+    return done ? Result<void>() : fail(std::move(done.error()));
+}
+
+bool DevSession::has_development_key() {
+    const Result<wire::Response> answer = ask(wire::ListUsersRequest{}, ask_timeout);
+    const auto* page = answer ? std::get_if<wire::ListUsersResponse>(&answer->body) : nullptr;
+    return page != nullptr && std::ranges::any_of(page->users, [](const auto& user) {
+               return std::ranges::count(user.key_ids, development_key::id) > 0;
+           });
 }
 
 client::Options DevSession::client_options() const {
@@ -89,18 +110,21 @@ void DevSession::pause(Duration time) {
     os_->run_until([this] { return interrupted() || !death_.empty(); }, env_.clock.now() + time);
 }
 
-std::optional<wire::ClusterStatusResponse> DevSession::ask_status() {
+Result<wire::Response> DevSession::ask(wire::Operation operation, Duration timeout) {
     auto answer = std::make_shared<std::optional<Result<wire::Response>>>();
     wire::Request request;
-    request.operation = wire::ClusterStatusRequest{};
-    client::CallOptions options;
-    options.timeout = ask_timeout;
-    client_->call(
-        std::move(request), [answer](Result<wire::Response> response) { *answer = std::move(response); }, options);
-    os_->run_until([this, answer] { return answer->has_value() || interrupted(); },
-                   env_.clock.now() + ask_timeout + ask_timeout);
-    if (!answer->has_value() || !**answer || (**answer)->error.code != ErrorCode::ok) return {};
-    auto* status = std::get_if<wire::ClusterStatusResponse>(&(**answer)->body);
+    request.operation = std::move(operation);
+    client_->call(std::move(request), [answer](Result<wire::Response> response) { *answer = std::move(response); },
+                  {timeout});
+    os_->run_until([this, answer] { return answer->has_value() || interrupted(); }, env_.clock.now() + timeout * 2);
+    if (!answer->has_value()) return fail(ErrorCode::cancelled, "interrupted while the cluster was asked");
+    if (**answer && (**answer)->error.code != ErrorCode::ok) return fail((**answer)->error);
+    return std::move(**answer);
+}
+
+std::optional<wire::ClusterStatusResponse> DevSession::ask_status() {
+    Result<wire::Response> answer = ask(wire::ClusterStatusRequest{}, ask_timeout);
+    auto* status = answer ? std::get_if<wire::ClusterStatusResponse>(&answer->body) : nullptr;
     if (status == nullptr) return {};
     known_ = *status;
     return std::move(*status);

@@ -40,12 +40,16 @@ public:
     void stop();
     // Asks one node for the cluster's state. Returns nothing if it does not answer in time.
     std::optional<wire::ClusterStatusResponse> ask_status();
+    // True unless the key was deleted, or the cluster is older than it (base/development_key.h).
+    bool has_development_key();
     // Returns the number in the directory of the node with this id, as of the last answer; 0 if there is none.
     uint32_t number_of(NodeId node) const { return member_with_id(cluster_, known_, node); }
 
 private:
     DevSession(std::unique_ptr<os::OsEnv> os, DevCluster cluster, bool quiet);
     Result<void> bring_up();
+    Result<void> add_development_key();
+    Result<wire::Response> ask(wire::Operation operation, Duration timeout);
     void node_died(uint32_t node, os::ChildExit how);
     void pause(Duration time);
     // Makes dev.toml say which nodes the cluster has removed.

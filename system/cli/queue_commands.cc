@@ -81,9 +81,10 @@ void add_queue_list(CLI::App& group, Commands& commands) {
                                      "  quern queue list --prefix billing-\n"
                                      "  quern queue list --owner team-a       for administrators, as the next ones\n"
                                      "  quern queue list --ownerless          their owners are deleted\n"
-                                     "  quern queue list --account 111122223333\n");
+                                     "  quern queue list --account 111122223333\n"
+                                     "  quern queue list --account '*'        all accounts and regions\n");
     command->add_option("--prefix", options->prefix, "only names that begin so");
-    command->add_option("--account", options->account, "12 digits; default: your own");
+    command->add_option("--account", options->account, "12 digits, REGION:ACCOUNT, or * for all; default: your own");
     CLI::Option* owner = command->add_option("--owner", options->owner, "only queues of this user");
     command->add_flag("--ownerless", options->ownerless, "only queues whose owner is deleted")->excludes(owner);
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {

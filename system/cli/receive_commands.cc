@@ -25,13 +25,20 @@ void add_receive(CLI::App& app, Commands& commands) {
     add_duration(command, "--wait", options->wait_ms, "for a first message; default: the queue's (with --follow 20s)");
     add_duration(command, "--visibility", options->visibility_ms, "length of the lease; default: the queue's");
     CLI::Option* remove = command->add_flag("--delete", options->remove, "delete what was printed");
-    command
-        ->add_option("--exec", options->command,
-                     "run CMD for each message, which is its stdin, and extend the lease "
-                     "meanwhile (with the permission change_visibility)")
-        ->type_name("CMD")
-        ->excludes(remove);
+    CLI::Option* exec = command
+                            ->add_option("--exec", options->command,
+                                         "run CMD for each message, which is its stdin, and extend the lease "
+                                         "meanwhile (with the permission change_visibility)")
+                            ->type_name("CMD")
+                            ->excludes(remove);
     CLI::Option* follow = command->add_flag("--follow", options->follow, "go on until Ctrl-C");
+    command
+        ->add_option("--prefetch", options->prefetch,
+                     "fetch up to so many messages ahead, 0 to 1000; each counts as received, also if it is given back")
+        ->check(CLI::Range(0u, 1000u))
+        ->needs(follow)
+        ->needs(exec)
+        ->excludes("--wait");
     command
         ->add_option("--attempt-id", options->attempt_id,
                      "FIFO: the same id brings the same messages while they are leased")

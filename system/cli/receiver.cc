@@ -8,13 +8,39 @@
 #include <cstdlib>
 #include <optional>
 
+#include "system/cli/output.h"
 #include "system/cli/queue_output.h"
 #include "system/client/leases.h"
+#include "system/client/subscription.h"
 #include "system/queue/receipt.h"
 
 namespace quern::cli {
 
+namespace {
+
+// True if the command cannot be run, whatever the message.
+bool is_unusable(const Result<os::ChildExit>& exit) {
+    // The shell's exit statuses for a command that is not executable, and for one that it does not find.
+    constexpr int not_executable = 126;
+    constexpr int not_found = 127;
+    return !exit || exit->status == not_executable || exit->status == not_found;
+}
+
+// True if a subscription says that a lease was lost, or had ended on the way. A receive that timed out may have leased
+// messages, too, and is repeated.
+bool is_about_a_lease(const Error& error) {
+    return error.code == ErrorCode::receipt_stale || error.code == ErrorCode::timed_out;
+}
+
+}  // namespace
+
+// Ctrl-C reaches both programs, and the command's end may be noticed first.
+bool Receiver::was_interrupted(const Result<os::ChildExit>& exit) const {
+    return session_.interrupted() || (exit && exit->signal == SIGINT);
+}
+
 Result<void> Receiver::run() {
+    if (options_.prefetch > 0) return work_on_subscription();
     while (!session_.interrupted() && !command_unusable_) {
         const uint64_t missing = options_.messages_max - std::min<uint64_t>(received_, options_.messages_max);
         if (!options_.follow && missing == 0) return {};
@@ -30,6 +56,50 @@ Result<void> Receiver::run() {
         if ((*got == 0 && !options_.follow) || !options_.attempt_id.empty()) return {};
     }
     return {};
+}
+
+Result<void> Receiver::work_on_subscription() {
+    const client::SubscriptionOptions options{options_.queue, 1, options_.prefetch, options_.visibility_ms};
+    Result<void> result = client::Subscription::check(options);
+    if (!result) return result;
+    std::optional<wire::ReceivedMessage> next;
+    client::Subscription subscription(session_.client(), options, [&](Result<wire::ReceivedMessage> pushed) {
+        if (pushed) {
+            next = std::move(*pushed);
+        } else if (is_about_a_lease(pushed.error())) {
+            print_error(pushed.error(), false);
+        } else {
+            result = fail(std::move(pushed.error()));
+        }
+    });
+    // The subscription ends before a message is given back, or else it would take that message again.
+    const auto close = [&] {
+        const auto closed = std::make_shared<bool>(subscription.is_closed());
+        subscription.close([closed](Result<void>) { *closed = true; });
+        session_.run_until([closed] { return *closed; }, session_.env().clock.now() + session_.timeout());
+    };
+    while (!subscription.is_closed()) {
+        session_.run_until([&] { return next || !result || session_.interrupted(); }, Instant::never());
+        if (!result || session_.interrupted()) break;
+        const wire::ReceivedMessage message = *std::exchange(next, std::nullopt);
+        const queue::MessageId id = client::id_of(message);
+        if (!subscription.holds(id, message.receipt)) continue;
+        ++received_;
+        const Result<os::ChildExit> exit = run_command(message, queue::message_id_to_text(id));
+        const bool held = subscription.holds(id, message.receipt);
+        if (is_unusable(exit) || was_interrupted(exit)) close();
+        if (exit && exit->ok()) {
+            if (Result<void> removed = remove({message.receipt}); !removed) result = std::move(removed);
+            if (!held) ++commands_failed_;
+        } else {
+            handle_failure(exit, queue::message_id_to_text(id), held ? std::optional(message.receipt) : std::nullopt);
+        }
+        if (!result) close();
+        subscription.release(id, message.receipt, exit && exit->ok());
+    }
+    close();
+    if (next) give_back(next->receipt);
+    return result;
 }
 
 Result<size_t> Receiver::receive_some(uint32_t count_max) {
@@ -115,14 +185,9 @@ Result<os::ChildExit> Receiver::run_command(const wire::ReceivedMessage& message
 // again and again without a pause. `leased` is the receipt, or nothing if the lease was lost.
 void Receiver::handle_failure(const Result<os::ChildExit>& exit, const std::string& id,
                               const std::optional<wire::ReceiptBytes>& leased) {
-    // The shell's exit statuses for a command that is not executable, and for one that it does not find.
-    constexpr int not_executable = 126;
-    constexpr int not_found = 127;
     ++commands_failed_;
-    command_unusable_ = !exit || exit->status == not_executable || exit->status == not_found;
-    // Ctrl-C reaches both programs, and the command's end may be noticed first.
-    const bool interrupted = session_.interrupted() || (exit && exit->signal == SIGINT);
-    const bool back = (command_unusable_ || interrupted) && leased && give_back(*leased);
+    command_unusable_ = is_unusable(exit);
+    const bool back = (command_unusable_ || was_interrupted(exit)) && leased && give_back(*leased);
     if (command_unusable_) {
         fmt::print(stderr, "quern: cannot run `{}` ({}); the message {}. Correct --exec and start again\n",
                    options_.command, exit ? "not found, or not executable" : exit.error().to_string(),

@@ -18,6 +18,7 @@ struct ReceiveOptions {
     bool follow = false;
     std::string command;  // --exec; empty: prints the messages
     std::string attempt_id{};
+    uint32_t prefetch = 0;  // with `follow` and a command
 };
 
 class Receiver {
@@ -37,6 +38,8 @@ private:
     static constexpr int64_t follow_wait_ms = 20'000;
     static constexpr uint32_t batch_max = 100;
 
+    Result<void> work_on_subscription();
+    bool was_interrupted(const Result<os::ChildExit>& exit) const;
     Result<size_t> receive_some(uint32_t count_max);
     Result<void> print(const wire::ReceiveResponse& messages, QueueId queue);
     Result<void> work_on(const wire::ReceivedMessage& message, QueueId queue);

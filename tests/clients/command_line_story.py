@@ -93,7 +93,11 @@ def redrives():
 def errors():
     [paused] = answer("errors queue_paused")["errors"]
     expect(paused["outcome"], "not_applied")
-    says(quern("errors"), paused["next_step"])
+    says(quern("errors"), paused["meaning"])
+    says(quern("errors queue_paused"), paused["next_step"])
+    says(quern("errors EmptyBatchRequest"), "status 400")
+    says(quern("errors OverLimit"), "queue_full: The queue holds")
+    expect([one["code"] for one in answer("errors QueueDoesNotExist")["errors"]], ["queue_does_not_exist"])
     refused("errors nonsense", "`quern errors` lists them")
 
 

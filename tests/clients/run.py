@@ -83,6 +83,7 @@ def paste_dev_lines(build, folder):
             lines = list(iter(lambda: dev.stdout.readline().strip(), ""))
             exports = [line for line in lines if line.startswith("export ")]
             assert len(lines) == len(exports) + 4, lines
+            assert "AWS_SECRET_ACCESS_KEY=for-this-machine-only" in exports[1]
             for line in lines[len(exports):]:
                 done = subprocess.run(["bash", "-ec", "\n".join(exports + [line])], env=environment, timeout=100,
                                       capture_output=True, text=True)

@@ -49,6 +49,30 @@ void stopped_while_it_works(const DevCluster& cluster, const TemporaryFolder& fo
     EXPECT_NE(shown.find("\"deleted\":2"), std::string::npos) << shown;
 }
 
+// Messages that were fetched ahead are back when the receiver has ended.
+void prefetched(const DevCluster& cluster, const TemporaryFolder& folder) {
+    cluster.ok({"queue", "create", "ahead"});
+    for (const char* body : {"0", "0", "2", "left"}) cluster.ok({"send", "ahead", body});
+    const char* work = "read t; echo began $t; sleep $t";
+    Program worker(asking(cluster, {"receive", "ahead", "--follow", "--prefetch", "9", "--exec", work}),
+                   folder / "ahead");
+    ASSERT_TRUE(worker.wait_for("began 2", 10));
+    const auto shown = [&] { return cluster.ok({"queue", "show", "ahead", "--json"}); };
+    EXPECT_NE(shown().find("\"leased\":2"), std::string::npos) << shown();
+    worker.signal(SIGTERM);
+    EXPECT_EQ(worker.wait(10), 0) << worker.output();
+    for (const char* count : {"\"ready\":1", "\"deleted\":3"})
+        EXPECT_NE(shown().find(count), std::string::npos) << shown();
+    Program wrong(asking(cluster, {"receive", "ahead", "--follow", "--prefetch", "9", "--exec", "./wrok"}),
+                  folder / "wrong");
+    EXPECT_EQ(wrong.wait(10), 1);
+    EXPECT_NE(shown().find("\"ready\":1"), std::string::npos) << shown();
+    Program failing(asking(cluster, {"receive", "ahead", "--follow", "--prefetch", "9", "--exec", "echo ran; exit 1"}),
+                    folder / "failing");
+    ASSERT_TRUE(failing.wait_for("comes back when its lease ends", 10)) << failing.output();
+    EXPECT_NE(shown().find("\"deleted\":3"), std::string::npos) << shown();
+}
+
 // A purge removes the message, so its lease cannot be extended.
 void lost_lease(const DevCluster& cluster, const TemporaryFolder& folder) {
     cluster.ok({"send", "jobs", "three"});
@@ -100,6 +124,7 @@ TEST(ReceiveExec, a_message_is_handled_once_however_long_its_command_takes) {
     slow_commands(cluster, folder);
     stopped_while_it_works(cluster, folder);
     lost_lease(cluster, folder);
+    prefetched(cluster, folder);
     failed_command(cluster);
     unusable_command(cluster);
     interrupted_command(cluster, folder);

@@ -1,6 +1,9 @@
 // Commands about users report success only if they changed something.
 #include <gtest/gtest.h>
 
+#include <filesystem>
+#include <fstream>
+
 #include "tests/integration/dev_cluster.h"
 
 namespace quern::tests {
@@ -35,6 +38,16 @@ void revocations(const DevCluster& cluster) {
               "{\"revoked\":\"worker\",\"grants\":[]}\n");
     // The last administrator cannot be removed, and the error says why.
     expect_refusal(cluster.run({"user", "revoke", "admin", "all"}), "is the last one who may administer");
+}
+
+// `quern dev` keeps regions apart, and its published key may use them, but not administer.
+void development_key(const DevCluster& cluster) {
+    const std::string file = cluster.directory() + "/dev.secret";
+    std::ofstream(file) << "for-this-machine-only\n";
+    std::filesystem::permissions(file, std::filesystem::perms::owner_read);
+    EXPECT_EQ(cluster.run_as("quern_dev", file, {"queue", "create", "eu-west-1:000000000000:far"}).status, 0);
+    EXPECT_NE(cluster.ok({"queue", "list", "--account", "*"}).find("eu-west-1:000000000000:far"), std::string::npos);
+    expect_refusal(cluster.run_as("quern_dev", file, {"user", "create", "x"}), "access_denied");
 }
 
 // "all" means everything that can be done with queues, so that nobody becomes an administrator by accident.
@@ -102,6 +115,7 @@ TEST(Users, nothing_is_called_done_that_did_nothing) {
     ASSERT_NO_FATAL_FAILURE(cluster.start());
     revocations(cluster);
     administrators(cluster);
+    development_key(cluster);
     limits(cluster);
     owners(cluster);
     keys(cluster);

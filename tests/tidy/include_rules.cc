@@ -73,7 +73,7 @@ const std::vector<Room>& system_rooms() {
         {"system/cli",
          {"system/base", "system/io", "system/os", "system/wire", "system/link", "system/client"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/metadata/secret_box.h", "system/sdk/target.h",
-          "system/sdk/client_file.h"},
+          "system/sdk/client_file.h", "system/sqs/fault.h"},
          {"CLI/", "nlohmann/", "posix"}},
     };
     return table;
@@ -156,7 +156,8 @@ const std::vector<Room>& test_bed_rooms() {
         {"harness/workload",
          {"system/base", "system/io", "system/client", "harness/history", "harness/hostile", "harness/plan"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "harness/invariants/belief_rules.h",
-          "harness/invariants/part_rules.h", "system/wire/client_messages.h"},
+          "harness/invariants/part_rules.h", "harness/invariants/message_ledger.h", "system/http/date.h",
+          "system/wire/client_messages.h"},
          {}},
         // Only this room sees all of a cluster.
         {"harness/run",
