@@ -380,11 +380,6 @@ void add_extras(RunPlan& plan, uint32_t hostile, const SwarmWeights& weights) {
     // before a drill, but leave their sessions behind.
     if (!plan.attacks.empty() || plan.drill == static_cast<int64_t>(Drill::churn)) return;
     if (plan.drill == 0 && (calm || w.one_of(3, {0, 1}) == 1)) plan.limits = draw_small_limits(plan.seed, !calm);
-    // Least memory relies on consumers to make room. Deduplication ids stay for five minutes, whatever consumers do.
-    if (plan.features != 0) {
-        const std::vector<std::string_view> names = limit_names();
-        plan.limits.at(static_cast<size_t>(std::ranges::find(names, "message_memory_bytes") - names.begin())) = 0;
-    }
     if (plan.drill == 0 && !calm && w.between(4, 1, 10) == 1) plan.sessions_max = w.between(5, 1, 3);
     plan.listings = w.one_of(6, {0, 0, 1});
     plan.tours = plan.listings == 0 && (calm || w.one_of(9, {0, 1}) == 1) ? 1 : 0;

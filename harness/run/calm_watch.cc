@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/run/client_numbers.h"
 #include "harness/run/tours.h"
 
 namespace quern::harness {
@@ -42,16 +43,17 @@ void CalmWatch::judge() {
             found(machines[i]->name() + " has not taken a snapshot that was due long ago");
         }
     }
-    // Tours log in again and again. All others need one connection for each of their roles.
+    // Tours log in again and again, and the client of SQS hangs up at will. All others need one connection for each of their roles.
     const std::string tourist = fmt::format("c{}", Tours::client_number);
+    const std::string sdk = fmt::format("c{}", client_numbers::of_sqs);
     sim::World& world = bed_.world();
     for (uint32_t from = 0; from < world.machine_count(); ++from) {
         const uint64_t roles = from < machines.size() && bed_.plan().balancers == 0 ? 2 : 1;
         for (const sim::Machine* to : machines) {
             const uint64_t made = world.fabric().streams_made(from, to->index());
-            if (made <= std::max(roles, connects_[{from, to->index()}]) || world.machine(from).name() == tourist)
-                continue;
-            found(fmt::format("{} connected {} times to {}", world.machine(from).name(), made, to->name()));
+            const std::string& name = world.machine(from).name();
+            if (made <= std::max(roles, connects_[{from, to->index()}]) || name == tourist || name == sdk) continue;
+            found(fmt::format("{} connected {} times to {}", name, made, to->name()));
         }
     }
 }

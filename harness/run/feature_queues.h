@@ -1,4 +1,4 @@
-// Owns the queues that use every feature, and their clients (workload/feature_client.h). The queues are theirs alone, so
+// Owns the queues that use every feature, and their clients: native ones, one of SQS, and a subscriber. The queues are theirs alone, so
 // the history of the other clients stays complete.
 #pragma once
 
@@ -7,7 +7,9 @@
 
 #include "harness/run/administrator.h"
 #include "harness/run/client_numbers.h"
+#include "harness/workload/door_client.h"
 #include "harness/workload/feature_client.h"
+#include "harness/workload/subscriber.h"
 
 namespace quern::harness {
 
@@ -22,19 +24,28 @@ public:
     bool prepare(Administrator& administrator);
     void start();
     void rest();
-    // Once there is room again, all dead letters must move and all redrives end, though no client asks for it (L11). The
-    // queues are deleted in the end.
+    // Once there is room again, all dead letters must move and all redrives end, though no client asks for it (L11). Then
+    // the queues are drained for the ledger, and deleted.
     void settle(Administrator& administrator);
+    // Deletes the queues as they are. Where memory is small, deduplication ids fill it for five minutes, and dead letters
+    // wait until the other queues are drained.
+    void abandon(Administrator& administrator);
 
 private:
     bool await(Callback<bool()> reached);
     std::string come_to_rest(Administrator& administrator);
     std::string poison_many(Administrator& administrator);
+    bool await_quiet();
+    bool drain_once(Administrator& administrator, const char* queue);
+    std::string drain(Administrator& administrator);
 
     TestBed& bed_;
     Supervisor& supervisor_;
-    Callback<void(std::string)> found_;
+    MessageLedger::Found found_;
+    MessageLedger ledger_;
     std::vector<std::unique_ptr<FeatureClient>> clients_;
+    std::optional<DoorClient> door_client_;
+    std::optional<Subscriber> subscriber_;
 };
 
 }  // namespace quern::harness

@@ -42,12 +42,6 @@ bool undisturbed(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
 // call is under way, and each time the call starts again after a pause.
 int64_t call_ms_max(const RunPlan& plan) { return has_quick_hardware(plan) ? 250 : Reasons{}.call_ms_max; }
 
-bool has_little_memory(const RunPlan& plan) {
-    NodeLimits limits;
-    set_limits(plan.limits, limits);
-    return limits.resources.message_memory_bytes != NodeResources{}.message_memory_bytes;
-}
-
 // Returns how long the sweep of one message takes, if each entry waits for a sync and an answer. With the usual limit
 // that is less than a millisecond, and counts as nothing.
 int64_t sweep_ms_per_message(const RunPlan& plan) {
@@ -90,6 +84,12 @@ Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, i
 }
 
 }  // namespace
+
+bool has_little_memory(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    return limits.resources.message_memory_bytes != NodeResources{}.message_memory_bytes;
+}
 
 bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
     return !throttles(plan.limits) && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 &&

@@ -109,6 +109,7 @@ std::vector<sim::Machine*> Run::client_machines() {
     for (uint32_t i = 0; features_ && i < FeatureQueues::clients; ++i) {
         machines.push_back(&bed_.host().machine(FeatureQueues::first_client + i));
     }
+    if (features_) machines.push_back(&bed_.host().machine(client_numbers::of_sqs));
     if (listing_) machines.push_back(&bed_.host().machine(ListingRun::client_number));
     if (tours_) machines.push_back(&bed_.host().machine(Tours::client_number));
     return machines;
@@ -136,11 +137,12 @@ bool Run::settle() {
     settling_.leaders().await_leaders();
     if (hostile_ && bed_.clock().time_left()) hostile_->evict();
     settling_.await_answers();
+    Administrator administrator(bed_, supervisor_, crew_);
+    if (features_ && has_little_memory(plan_)) features_->abandon(administrator);
     if (plan_.probes != 0) settling_.probe();
     if (members_) members_->settle_beside_messages();
-    Administrator administrator(bed_, supervisor_, crew_);
     if (hot_) hot_->settle(administrator);
-    if (features_) features_->settle(administrator);
+    if (features_ && !has_little_memory(plan_)) features_->settle(administrator);
     if (moves_) moves_->settle();
     settling_.await_repairs();
     settling_.drain(plan_.queues);

@@ -40,6 +40,7 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
     shape.storage_nodes = static_cast<uint32_t>(plan.storage_nodes);
     shape.founders = static_cast<uint32_t>(plan.founders);
     shape.zones = static_cast<uint32_t>(plan.zones);
+    shape.doors = plan.features != 0;
     if (plan.member_changes > 0) shape.balance = metadata::Balance::on;  // drills switch it on when they begin
     shape.balancers = static_cast<uint32_t>(plan.balancers);
     shape.data_groups = static_cast<uint32_t>(plan.data_groups);

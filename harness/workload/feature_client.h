@@ -1,10 +1,11 @@
 // A client of queues that use every feature: FIFO, tenants, priorities, pauses, dead letters and redrives. The groups'
 // judges check what the logs do. This client checks that each message comes with its own label, and from a queue in which
-// it can be.
+// it can be. The ledger follows most messages from queue to queue.
 #pragma once
 
 #include <deque>
 
+#include "harness/invariants/message_ledger.h"
 #include "system/base/prng.h"
 #include "system/client/client.h"
 
@@ -17,15 +18,18 @@ public:
         const char* dead_letter_queue;  // null: it is one
     };
     // Dead-letter queues come first.
-    static constexpr std::array<Queue, 5> queues{{{"f-dead", nullptr},
+    static constexpr std::array<Queue, 6> queues{{{"f-dead", nullptr},
                                                   {"f-dead.fifo", nullptr},
                                                   {"f-a", "f-dead"},
                                                   {"f-b", "f-dead"},
+                                                  {"f-d", "f-a"},
                                                   {"f-c.fifo", "f-dead.fifo"}}};
     static wire::CreateQueueRequest creation(const Queue& queue);
 
-    // `found` must outlive this object.
-    FeatureClient(Env& env, client::Options options, uint64_t seed, Callback<void(std::string)>& found);
+    // A `careful` one neither purges nor deletes queues. `ledger` and `found` must outlive this object.
+    FeatureClient(Env& env, client::Options options, uint64_t seed, bool careful, MessageLedger& ledger,
+                  MessageLedger::Found& found);
+    client::Client& library() { return client_; }
     void start();
     void stop();
     size_t calls_under_way() const { return client_.calls_under_way(); }
@@ -44,7 +48,9 @@ private:
 
     client::Client client_;
     Prng random_;
-    Callback<void(std::string)>& found_;
+    const bool careful_;
+    MessageLedger& ledger_;
+    MessageLedger::Found& found_;
     std::deque<OwnedTimer> hands_;
     bool working_ = false;
 };

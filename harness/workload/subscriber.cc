@@ -1,0 +1,70 @@
+#include "harness/workload/subscriber.h"
+
+#include <fmt/format.h>
+
+namespace quern::harness {
+
+Subscriber::Subscriber(client::Client& client, uint64_t seed, MessageLedger& ledger, MessageLedger::Found& found)
+    : client_(client), random_(seed), ledger_(ledger), found_(found), credit_(1 + random_.below(2)) {}
+
+void Subscriber::start() {
+    subscription_.emplace(client_, client::SubscriptionOptions{queue, credit_, 12, 3000, random_.chance(2, 3)},
+                          [this](const Result<wire::ReceivedMessage>& message) {
+                              if (message) begin_work(*message);
+                          });
+    send();
+}
+
+void Subscriber::stop() { subscription_.reset(); }
+
+void Subscriber::later(uint64_t ms_max, Callback<void()> what) {
+    const Duration delay = Duration::milliseconds(static_cast<int64_t>(random_.below(ms_max)));
+    client_.env().timers.start(client_.env().clock.now() + delay, guard_.wrap([this, what = std::move(what)]() mutable {
+        if (subscription_) what();
+    }));
+}
+
+void Subscriber::send() {
+    std::vector<client::OutgoingMessage> messages;
+    std::vector<std::pair<std::string, std::string>> sent;
+    for (uint64_t count = 1 + random_.below(5); count > 0; --count) {
+        const std::string group = fmt::format("g{}", random_.below(3));
+        const std::string body = fmt::format("{} {}{}", queue, MessageLedger::mark, ++last_body_);
+        ledger_.offer(body, true);
+        messages.push_back(client::OutgoingMessage::of(body, {group}));
+        sent.emplace_back(group, body);
+    }
+    client_.send_batch(queue, std::move(messages), [this, sent](const Result<client::Client::BatchSent>& batch) {
+        for (size_t i = 0; batch && i < sent.size(); ++i) {
+            const queue::SendResult& result = batch->results.at(i);
+            if (result.error != ErrorCode::ok) continue;
+            ledger_.acknowledge(sent[i].second);
+            if (!finished_.contains(result.seq)) unfinished_.emplace(sent[i].first, result.seq);
+        }
+        later(4000, [this] { send(); });
+    });
+}
+
+void Subscriber::begin_work(const wire::ReceivedMessage& message) {
+    ledger_.received(message.body());
+    if (subscription_->in_work() > credit_) found_("C4", "a subscription hands over more than its credit");
+    const std::string group(message.label().group);
+    const auto first = unfinished_.lower_bound({group, {}});
+    if (first != unfinished_.end() && first->first == group && first->second < message.seq) {
+        found_("Q7", fmt::format("a subscription hands over message {} of group {}, though {} is not finished",
+                                 message.seq.value, group, first->second.value));
+    }
+    later(random_.chance(1, 15) ? 4000 : 300, [this, message] { end_work(message); });
+}
+
+void Subscriber::end_work(const wire::ReceivedMessage& message) {
+    const bool finished = random_.chance(5, 6);
+    subscription_->release(client::id_of(message), message.receipt, finished);
+    if (!finished) return client_.change_visibility(queue, {{message.receipt, 0}}, [](auto) {});
+    finished_.insert(message.seq);
+    unfinished_.erase({std::string(message.label().group), message.seq});
+    ledger_.may_be_deleted(message.body());
+    client_.delete_message(queue, message.receipt, [](Result<void>) {});
+}
+
+}  // namespace quern::harness
