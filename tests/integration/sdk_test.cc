@@ -6,6 +6,7 @@
 #include <future>
 #include <map>
 #include <mutex>
+#include <set>
 #include <thread>
 
 #include "tests/integration/dev_cluster.h"
@@ -51,12 +52,15 @@ void expect_pushed(quern::Client& client) {
     EXPECT_EQ(client.subscribe("pushed", {}, handler).error().code, "already_exists");
     const quern::Message message = kept.get_future().get();
     ASSERT_TRUE(client.unsubscribe("pushed"));
-    for (const char* body : {"fetched", "dropped"}) {
-        const auto rest = client.receive("pushed", 10);
+    // "fetched" may have been on its way just then, and comes back with the end of its lease.
+    std::set<std::string> back;
+    while (back.size() < 2) {
+        const auto rest = client.receive("pushed");
         ASSERT_TRUE(rest && rest->size() == 1);
-        EXPECT_EQ(rest->front().body, body);
+        back.insert(rest->front().body);
         EXPECT_TRUE(client.done(rest->front()));
     }
+    EXPECT_EQ(back, (std::set<std::string>{"dropped", "fetched"}));
     EXPECT_TRUE(client.receive("pushed", 1, std::chrono::seconds(4))->empty()) << "the kept one is still leased";
     EXPECT_TRUE(client.done(message));
 }
