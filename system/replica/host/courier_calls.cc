@@ -35,6 +35,8 @@ void CourierCalls::take(const wire::CallCouriers& call) {
 
 // Half of a balancer's couriers may be busy with slow redrives.
 void CourierCalls::hand_out(wire::WatchAnswer& answer) {
+    // Calls and watches keep their rhythms, so one balancer could get every call, though it does not reach the queues.
+    if (!line_.empty() && env_.entropy.next() % 3 == 0) return;
     for (; !line_.empty() && answer.need_courier.size() < (env_.tuning.couriers_max + 1) / 2; line_.pop_front()) {
         answer.need_courier.push_back(line_.front());
         in_line_.erase(line_.front());
