@@ -16,11 +16,13 @@ uint32_t tag_in(ByteSpan file) { return static_cast<uint32_t>(hash64(file.first(
 }  // namespace
 
 DurableBodies::DurableBodies(const sim::Platter& platter, GroupId group) : platter_(platter) {
+    // This runs for each entry that is applied, so names are only compared with what surrounds their number.
+    const std::string first = storage::body_path(group, 0);
+    const std::string_view prefix = std::string_view(first).substr(0, first.find('-') + 1);
+    const std::string_view suffix = std::string_view(first).substr(first.rfind('.'));
     for (const std::string& name : platter.list(storage::body_folder)) {
-        GroupId owner;
-        uint64_t number = 0;
-        if (!storage::parse_body_name(name, owner, number) || owner != group) continue;
-        std::string path = storage::body_path(group, number);
+        std::string path = std::string(storage::body_folder).append("/").append(name);
+        if (!path.starts_with(prefix) || !path.ends_with(suffix)) continue;
         sim::InodeRef inode = platter.find(path);
         const bool name_is_durable = platter.find_durable(path) == inode;
         files_.push_back({std::move(path), std::move(inode), name_is_durable});
@@ -44,15 +46,16 @@ std::string DurableBodies::early_footer() const {
     return {};
 }
 
-std::set<BodyRef> DurableBodies::safe() const {
-    std::set<BodyRef> bodies;
+std::vector<BodyRef> DurableBodies::safe() const {
+    std::vector<BodyRef> bodies;
     for (const File& file : files_) {
         if (!file.name_is_durable) continue;
         const Result<Buffer> image = platter_.durable_image(file.path, true);
         if (!image || image->size() < storage::body_header_bytes) continue;
         const storage::BodyScan scan = storage::scan_body_segment(image->span(), tag_in(image->span()));
-        for (const storage::BodyLine& line : scan.lines) bodies.insert(line.body);
+        for (const storage::BodyLine& line : scan.lines) bodies.push_back(line.body);
     }
+    std::sort(bodies.begin(), bodies.end());
     return bodies;
 }
 

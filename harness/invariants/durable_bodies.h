@@ -2,7 +2,6 @@
 // that lies over the bytes does not count. It shares storage's format of records, but not its notion of what is durable.
 #pragma once
 
-#include <set>
 #include <string>
 #include <vector>
 
@@ -21,8 +20,8 @@ public:
     // Returns a file that has a footer although its records are not durable; empty if there is none. A start would
     // believe that footer.
     std::string early_footer() const;
-    // Reads all files, so it is slow.
-    std::set<BodyRef> safe() const;
+    // Reads all files, so it is slow. The result is sorted.
+    std::vector<BodyRef> safe() const;
 
 private:
     struct File {

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "harness/invariants/durable_bodies.h"
 #include "harness/run/turn_steps.h"
 #include "system/base/checksum.h"
@@ -67,9 +69,9 @@ void BodyAudit::check_disk(NodeId self, GroupId group) {
     if (std::exchange(read_at_[{self, group}], now) == now) return;
     replica::ReplicaHost& host = *cluster_.host(self);
     const storage::NodeStorage& storage = *host.node_storage();
-    const std::set<BodyRef> safe = files.safe();
+    const std::vector<BodyRef> safe = files.safe();
     const auto at_risk = find_live_body(host, group, log->snapshot, [&](const BodyRef& body) {
-        return !safe.contains(body) && storage.stores_body(group, body) &&
+        return !std::binary_search(safe.begin(), safe.end(), body) && storage.stores_body(group, body) &&
                !storage.missing_bodies(group).contains(body);
     });
     if (!at_risk) return;

@@ -97,14 +97,14 @@ uint64_t Inode::durable_used() const {
 }
 
 uint64_t Inode::durable_end() const {
-    std::array<uint8_t, page_bytes> page;
     for (uint64_t end = durable_used(); end > 0;) {
         const uint64_t start = (end - 1) / page_bytes * page_bytes;
-        const std::span<uint8_t> bytes(page.data(), end - start);
-        chunks_read(start, bytes);
-        for (; end > start; --end) {
-            if (bytes[end - start - 1] != 0) return end;
+        const Chunk* chunk = chunks_[start / chunk_bytes].get();
+        const Page* page = chunk ? (*chunk)[start % chunk_bytes / page_bytes].get() : nullptr;
+        for (; page != nullptr && end > start; --end) {
+            if ((*page)[end - start - 1] != 0) return end;
         }
+        end = start;
     }
     return 0;
 }
