@@ -13,6 +13,7 @@ ModelAudit::~ModelAudit() = default;
 void ModelAudit::begin_entry(Group& group, NodeId feeder, LogIndex index, ClusterTime time) {
     group.judge->begin(index, time, cluster_.world().now().ns);
     group.feeder = feeder;
+    group.fed_at = cluster_.world().now();
     group.entry_open = true;
 }
 
@@ -24,7 +25,9 @@ void ModelAudit::command_applied(NodeId self, GroupId group, LogIndex index, Clu
         g.judge = std::make_unique<GroupJudge>(group, effects_, verdict_);
     }
     if (index > g.judge->index()) begin_entry(g, self, index, time);
-    if (g.entry_open && g.feeder == self && index == g.judge->index()) g.judge->command(command, reply);
+    // An entry is applied in one instant. A feeder that died in it leaves it open, and applies it again in its next life.
+    const bool same_life = g.fed_at == cluster_.world().now();
+    if (g.entry_open && g.feeder == self && index == g.judge->index() && same_life) g.judge->command(command, reply);
 }
 
 void ModelAudit::entry_applied(NodeId self, GroupId group, LogIndex index, const replica::QueueService& data) {

@@ -29,6 +29,7 @@ private:
     struct Group {
         std::unique_ptr<GroupJudge> judge;
         NodeId feeder;  // the replica that feeds the judge in this entry
+        sim::SimTime fed_at;
         bool entry_open = false;
     };
     void begin_entry(Group& group, NodeId feeder, LogIndex index, ClusterTime time);
