@@ -99,6 +99,13 @@ void Visit::on_request(http::Request request) {
     in_turn(&Visit::authenticate);
 }
 
+// A request that waits for its key or its turn has not been read yet. In JSON, a header names its action.
+bool Visit::may_wait_long() const {
+    if (!work_ || work_->exchange) return work_ && work_->polls;
+    const std::optional<std::string_view> target = work_->request.header("x-amz-target");
+    return !target || target->ends_with("ReceiveMessage");
+}
+
 // Takes a step when it is the user's turn. A long one makes him wait longer for the next, while others are there.
 void Visit::in_turn(void (Visit::*step)()) {
     UserTurns& turns = context_.balancer.turns();

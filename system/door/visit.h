@@ -69,6 +69,7 @@ private:
     };
 
     void on_request(http::Request request) override;
+    bool may_wait_long() const override;
     bool on_request_grows() override;
     void on_input_closed() override;
     void on_answered() override { hold(balancer::Budget::Need::kept); }

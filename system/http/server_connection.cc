@@ -6,7 +6,9 @@ namespace {
 
 using Parsed = RequestParser::State;
 
-// Most requests fit the small space. Long bodies get the large one while they come.
+// Most requests fit the small space. Long bodies get the large one while they come. During a long wait the read only
+// has to show that the client goes away, or that its next request begins.
+constexpr size_t tiny_space_bytes = 16;
 constexpr size_t small_space_bytes = 2 * 1024;
 constexpr size_t large_space_bytes = 64 * 1024;
 
@@ -38,6 +40,7 @@ size_t ServerConnection::held_bytes() const {
 // --- reading
 
 size_t ServerConnection::space_wanted() const {
+    if (state_ == State::waiting && handler_.may_wait_long()) return tiny_space_bytes;
     return parser_.body_bytes() >= small_space_bytes ? large_space_bytes : small_space_bytes;
 }
 
@@ -75,8 +78,10 @@ void ServerConnection::parse() {
     timer_.cancel();
     Request request = parser_.take();
     last_ = last_ || !request.keep_alive;
-    read();  // shows when the client goes away
+    // The handler counts what is held, and the large space has done its work.
+    if (unparsed_.empty() && space_.size() == large_space_bytes) space_ = MutableBuffer();
     handler_.on_request(std::move(request));
+    read();  // shows when the client goes away
 }
 
 void ServerConnection::await_more(Parsed before) {

@@ -30,6 +30,8 @@ public:
     virtual ~ServerHandler() = default;
     // Takes a request, which is answered by respond(), at once or later.
     virtual void on_request(Request request) = 0;
+    // True if the answer to the request that was taken may be long in coming. The connection then keeps less memory.
+    virtual bool may_wait_long() const = 0;
     // Reports that more of a request has come. If this returns false, there is no room for it and it is refused.
     virtual bool on_request_grows() = 0;
     // Reports that the client has closed its side while it waits for an answer. It may be gone.

@@ -52,8 +52,8 @@ TEST_F(Parked, native_receivers_cost_no_log_entry_and_under_4_KiB_each) {
     EXPECT_EQ(last_index(), before);
 }
 
-// The door adds its exchange and a call of the client library, so these miss the aim of 4 KiB.
-TEST_F(Parked, receivers_of_sqs_cost_no_log_entry_and_under_6_KiB_each_beside_their_connections) {
+// The door adds its exchange and a call of the client library. The connection gives up its space for reading meanwhile.
+TEST_F(Parked, receivers_of_sqs_cost_no_log_entry_and_under_4_KiB_more_than_idle_connections) {
     std::deque<SqsClient> clients;
     cost_of("a connection, with both simulated ends and 16 KiB of the test's", [&] {
         while (clients.size() < receivers) ASSERT_EQ(clients.emplace_back(site).call("Nothing").status, 400);
@@ -64,7 +64,7 @@ TEST_F(Parked, receivers_of_sqs_cost_no_log_entry_and_under_6_KiB_each_beside_th
         for (SqsClient& client : clients) client.peer.write(request);
     });
     EXPECT_EQ(site.stats().parked, receivers);
-    EXPECT_LT(bytes, 6144u);
+    EXPECT_LT(bytes, 4096u);
     EXPECT_EQ(last_index(), before);
 }
 

@@ -26,7 +26,11 @@ protected:
         pass(10);
     }
 
-    void on_request(Request request) override { requests.push_back(std::string(request.path) + request.body); }
+    void on_request(Request request) override {
+        requests.push_back(std::string(request.path) + request.body);
+        held_at_request = connection->held_bytes();
+    }
+    bool may_wait_long() const override { return waits_long; }
     bool on_request_grows() override { return room; }
     void on_input_closed() override { input_closed = true; }
     void on_answered() override {}
@@ -41,6 +45,8 @@ protected:
     std::optional<sim::RawPeer> peer;
     std::vector<std::string> requests;
     bool room = true;
+    bool waits_long = false;
+    size_t held_at_request = 0;
     bool input_closed = false;
     int ends = 0;
 };
@@ -60,6 +66,26 @@ TEST_F(Server, requests_that_are_sent_ahead_are_handed_over_one_by_one) {
     EXPECT_EQ(requests, (std::vector<std::string>{"/1", "/2", "/3"}));
     EXPECT_TRUE(peer->closed);
     EXPECT_EQ(ends, 1);
+}
+
+TEST_F(Server, a_long_wait_keeps_little_memory_and_loses_no_byte_of_the_next_request) {
+    waits_long = true;
+    connect().write(get("/poll"));
+    pass(10);
+    EXPECT_LT(connection->held_bytes(), 100u);
+    waits_long = false;
+    peer->write(get("/a-path-that-is-longer-than-the-space"));
+    pass(10);
+    answer("first");
+    EXPECT_EQ(requests, (std::vector<std::string>{"/poll", "/a-path-that-is-longer-than-the-space"}));
+    EXPECT_GE(connection->held_bytes(), 2048u);
+}
+
+TEST_F(Server, the_space_for_a_long_body_is_free_when_the_request_is_handed_over) {
+    connect().write(long_post + std::string(1'000'000, 'x'));
+    pass(1000);
+    ASSERT_EQ(requests.size(), 1u);
+    EXPECT_LT(held_at_request, 4096u);
 }
 
 TEST_F(Server, a_client_that_expects_it_is_told_to_continue) {
