@@ -16,6 +16,8 @@ constexpr int64_t clocks_apart_ms_max = 1'000;
 // How long a queue that is being deleted may still be reached by its name. A balancer that has not heard of the
 // deletion uses its copy of the record until the lease ends.
 constexpr int64_t deletion_unheard_ms_max = metadata::MetadataCache::Options{}.lease.to_milliseconds();
+// How long the empty answer to a displaced poll is held back.
+constexpr Duration displaced_poll_pause = Duration::milliseconds(100);
 
 }  // namespace
 
@@ -345,7 +347,27 @@ void DataRequest::deliver(Answer answer) {
     const bool status = std::holds_alternative<wire::QueueStatusRequest>(arrived_.request.operation);
     if (status && answer.summary.error.code == ErrorCode::ok) return deliver_status(answer);
     if (answer.summary.wants_courier) return deliver_after_courier(std::move(answer));
+    if (was_displaced(answer)) return deliver_after_pause(std::move(answer));
     finish(answer.summary.error.code, std::move(answer.message));
+}
+
+// True if a poll has come back with nothing before its wait is over: the leader needed its place for a newer one.
+bool DataRequest::was_displaced(const Answer& answer) const {
+    if (!poll_ || answer.summary.error.code != ErrorCode::ok || answer.summary.hands_out) return false;
+    if (context_.env.clock.now() >= call_.poll_until()) return false;
+    const Buffer& head = answer.message.head;
+    const Result<wire::Response> response = wire::decode_response(head, static_cast<uint32_t>(head.size()));
+    const auto* received = response ? std::get_if<wire::ReceiveResponse>(&response->body) : nullptr;
+    return received != nullptr && received->ready == 0;
+}
+
+// Every client asks again after an empty answer, and so displaces the next poll. Without a pause they would do that as
+// fast as the network allows.
+void DataRequest::deliver_after_pause(Answer answer) {
+    state_ = State::pausing;
+    answer_ = std::make_unique<Answer>(std::move(answer));
+    pause_timer_.start(std::min(call_.poll_until(), context_.env.clock.now() + displaced_poll_pause),
+                       [this] { finish(ErrorCode::ok, wire::Encoded(std::move(answer_->message))); });
 }
 
 // Sends a courier. An empty receive waits a moment for it, so that its caller finds the dead letters where they belong.

@@ -61,6 +61,8 @@ private:
     void deliver(Answer answer);
     void deliver_status(const Answer& answer);
     void deliver_after_courier(Answer answer);
+    bool was_displaced(const Answer& answer) const;
+    void deliver_after_pause(Answer answer);
     void refuse(Error error);
     void refuse_in_doubt(Error error);
     bool park();

@@ -70,6 +70,7 @@ public:
     void set_payer(UserId user) { options_.payer = user; }
     // Returns when the attempt that was answered was sent.
     Instant attempt_started() const { return attempt_started_; }
+    Instant poll_until() const { return options_.poll_until; }
     bool ambiguous() const { return policy_.ambiguous(); }
     Error final_error(const Error& last) const { return policy_.final_error(last); }
 
