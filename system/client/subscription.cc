@@ -37,9 +37,19 @@ Subscription::Subscription(Client& client, SubscriptionOptions options, Handler 
     QUERN_ASSERT(check(options_).has_value());
     set_prefetch(0);
     consumer_.start();
-    if (options_.prefetch == 0) return;
-    client.queue_status(options_.queue, guard_.wrap([this](const Result<wire::QueueStatusResponse>& status) {
-        has_one_chance_ = status && status->record.attributes.receives_max == 1;
+    learn_receives();
+}
+
+// If the question fails, the next message that is finished asks it again.
+void Subscription::learn_receives() {
+    if (options_.prefetch == 0 || receives_ != Receives::unknown) return;
+    receives_ = Receives::asking;
+    client_.queue_status(options_.queue, guard_.wrap([this](const Result<wire::QueueStatusResponse>& status) {
+        if (status) {
+            receives_ = status->record.attributes.receives_max == 1 ? Receives::one : Receives::several;
+        } else {
+            receives_ = status.error().code == ErrorCode::access_denied ? Receives::several : Receives::unknown;
+        }
     }));
 }
 
@@ -50,7 +60,8 @@ Result<void> Subscription::check(const SubscriptionOptions& options) {
 }
 
 void Subscription::set_prefetch(size_t prefetch) {
-    prefetch_ = has_one_chance_ || consumer_.leases().is_denied() ? 0 : std::min(prefetch, options_.prefetch);
+    prefetch_ =
+        receives_ != Receives::several || consumer_.leases().is_denied() ? 0 : std::min(prefetch, options_.prefetch);
     const size_t room = options_.credit + prefetch_;
     const bool singly = metadata::is_fifo_name(options_.queue) && !PLANTED(followers_fetched_ahead);
     const size_t share = PLANTED(followers_fetched_ahead) ? room : room / standing_receives;
@@ -109,6 +120,7 @@ void Subscription::release(queue::MessageId id, const wire::ReceiptBytes& receip
     const bool grows = finished && found->second.is_new;
     in_work_.erase(found);
     consumer_.let_go(id, receipt);
+    if (grows && !closed_) learn_receives();
     if (grows) set_prefetch(prefetch_ + 1);
     hand_over_soon();
 }

@@ -8,7 +8,7 @@
 // keep that rare:
 //  - The prefetch begins at none, and grows with each new message that is finished. It is halved by each that has been
 //    received before, and begins anew when a lease is lost.
-//  - There is none if leases may not be extended, or if the queue allows only one receive.
+//  - There is none if leases may not be extended, if the queue allows only one receive, or while that is not known.
 //  - In a FIFO queue only the first message of a group is fetched. The others would come back with it when it fails.
 #pragma once
 
@@ -48,6 +48,8 @@ public:
     size_t in_work() const { return in_work_.size(); }
 
 private:
+    // How many receives the queue allows a message. A user who may not know that assumes several.
+    enum class Receives : uint8_t { unknown, asking, one, several };
     struct Waiting {
         wire::ReceivedMessage message;
         Instant since;
@@ -61,6 +63,7 @@ private:
     void on_lease_lost(Consumer&, queue::MessageId id) override;
     void on_error(Consumer&, const Error& error) override;
 
+    void learn_receives();
     void hand_over_soon();
     void hand_over();
     void set_prefetch(size_t prefetch);
@@ -73,7 +76,7 @@ private:
     std::deque<Waiting> waiting_;
     std::map<queue::MessageId, InWork> in_work_;
     size_t prefetch_ = 0;
-    bool has_one_chance_ = false;  // the queue allows one receive, as far as this user may know
+    Receives receives_ = Receives::unknown;
     bool closed_ = false;
     bool hand_over_posted_ = false;
     Consumer consumer_;

@@ -9,10 +9,7 @@ namespace {
 struct Subscriptions : testing::Test {
     using Bodies = std::vector<std::string>;
 
-    // Lets the prefetch grow to its limit, unless `warm` is false.
-    void subscribe(const client::SubscriptionOptions& options, bool warm = true) {
-        ASSERT_TRUE(site.settle());
-        queue = options.queue;
+    void create_queue() {
         wire::CreateQueueRequest creation;
         creation.attributes.visibility_ms = 10'000;
         creation.attributes.content_deduplication = queue.ends_with(".fifo") ? 1 : 0;
@@ -21,12 +18,22 @@ struct Subscriptions : testing::Test {
         creation.attributes.receives_max = receives_max;
         creation.policies = metadata::QueuePolicies{dead};
         site.ask(queue, creation);
+    }
+    // Lets the prefetch grow to its limit, unless `warm` is false.
+    void subscribe(const client::SubscriptionOptions& options, bool warm = true) {
+        ASSERT_TRUE(site.settle());
+        queue = options.queue;
+        if (!created_late) create_queue();
         subscription.emplace(client, options, [this](Result<wire::ReceivedMessage> message) {
             if (!message) return errors.push_back(message.error().code);
             bodies.emplace_back(message->body());
             messages[bodies.back()] = std::move(*message);
         });
         wait(500);
+        if (created_late) {
+            create_queue();
+            wait(20'000);
+        }
         for (size_t n = 0; warm && n < options.prefetch; ++n) {
             send({"w" + std::to_string(n)});
             release(bodies.back(), true);
@@ -58,6 +65,7 @@ struct Subscriptions : testing::Test {
     std::string queue;
     Bodies bodies;
     uint16_t receives_max = 2;
+    bool created_late = false;  // after the subscription has begun
     std::vector<ErrorCode> errors;
     std::map<std::string, wire::ReceivedMessage> messages;
     std::optional<client::Subscription> subscription;
@@ -137,6 +145,33 @@ TEST_F(Subscriptions, fetch_nothing_ahead_where_a_message_has_one_receive) {
     subscribe({"q", 1, 3});
     send({"a1", "a2"});
     EXPECT_EQ(counters().leased, 1u);
+}
+
+TEST_F(Subscriptions, fetch_nothing_ahead_from_such_a_queue_if_it_came_after_them) {
+    receives_max = 1;
+    created_late = true;
+    subscribe({"q", 1, 3});
+    send({"a1", "a2"});
+    EXPECT_EQ(counters().leased, 1u);
+}
+
+TEST_F(Subscriptions, fetch_ahead_from_another_queue_that_came_after_them) {
+    created_late = true;
+    subscribe({"q", 1, 3});
+    send({"a1", "a2"});
+    EXPECT_EQ(counters().leased, 2u);
+}
+
+TEST_F(Subscriptions, fetch_ahead_if_they_may_not_read_attributes) {
+    ASSERT_TRUE(site.settle());
+    const metadata::ActionSet reading = metadata::action_bit(metadata::Action::get_attributes);
+    site.ask("", wire::GrantRequest{"admin", {metadata::Effect::deny, reading, "q"}});
+    wait(3'000);
+    subscribe({"q", 1, 3});
+    send({"a1", "a2"});
+    site.ask("", wire::GrantRequest{"admin", {metadata::Effect::deny, reading, "q"}, true});
+    wait(3'000);
+    EXPECT_EQ(counters().leased, 2u);
 }
 
 TEST_F(Subscriptions, stop_fetching_ahead_when_they_may_not_extend_leases) {
