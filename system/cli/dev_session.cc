@@ -11,6 +11,7 @@
 #include "system/cli/options.h"
 #include "system/cli/output.h"
 #include "system/cli/progress.h"
+#include "system/cli/session.h"
 #include "system/metadata/authorise.h"
 #include "system/os/secret_file.h"
 
@@ -76,11 +77,15 @@ Result<void> DevSession::add_development_key() {
 }
 
 bool DevSession::has_development_key() {
-    const Result<wire::Response> answer = ask(wire::ListUsersRequest{}, ask_timeout);
-    const auto* page = answer ? std::get_if<wire::ListUsersResponse>(&answer->body) : nullptr;
-    return page != nullptr && std::ranges::any_of(page->users, [](const auto& user) {
-               return std::ranges::count(user.key_ids, development_key::id) > 0;
-           });
+    const auto has_key = [](const auto& user) { return std::ranges::count(user.key_ids, development_key::id) > 0; };
+    for (wire::ListUsersRequest request;;) {
+        const Result<wire::Response> answer = ask(request, ask_timeout);
+        const auto* page = answer ? std::get_if<wire::ListUsersResponse>(&answer->body) : nullptr;
+        if (page == nullptr || page->users.empty()) return false;
+        if (std::ranges::any_of(page->users, has_key)) return true;
+        if (!page->more) return false;
+        request.after = page->users.back().name;
+    }
 }
 
 client::Options DevSession::client_options() const {
@@ -111,15 +116,9 @@ void DevSession::pause(Duration time) {
 }
 
 Result<wire::Response> DevSession::ask(wire::Operation operation, Duration timeout) {
-    auto answer = std::make_shared<std::optional<Result<wire::Response>>>();
     wire::Request request;
     request.operation = std::move(operation);
-    client_->call(std::move(request), [answer](Result<wire::Response> response) { *answer = std::move(response); },
-                  {timeout});
-    os_->run_until([this, answer] { return answer->has_value() || interrupted(); }, env_.clock.now() + timeout * 2);
-    if (!answer->has_value()) return fail(ErrorCode::cancelled, "interrupted while the cluster was asked");
-    if (**answer && (**answer)->error.code != ErrorCode::ok) return fail((**answer)->error);
-    return std::move(**answer);
+    return ask_and_wait(*os_, *client_, std::move(request), {timeout}, [this] { return interrupted(); });
 }
 
 std::optional<wire::ClusterStatusResponse> DevSession::ask_status() {

@@ -7,6 +7,19 @@ namespace quern::cli {
 
 Session::Session(std::unique_ptr<os::OsEnv> os) : os_(std::move(os)), env_(os_->env()) {}
 
+Result<wire::Response> ask_and_wait(os::OsEnv& os, client::Client& client, wire::Request request,
+                                    const client::CallOptions& options, Callback<bool()> interrupted) {
+    // Shared with the callback, which may run after an interrupted wait.
+    auto answer = std::make_shared<std::optional<Result<wire::Response>>>();
+    client.call(
+        std::move(request), [answer](Result<wire::Response> response) { *answer = std::move(response); }, options);
+    os.run_until([&] { return answer->has_value() || interrupted(); }, Instant::never());
+    if (!answer->has_value()) return fail(ErrorCode::cancelled, "interrupted");
+    Result<wire::Response>& response = **answer;
+    if (response && response->error.code != ErrorCode::ok) return fail(std::move(response->error));
+    return std::move(response);
+}
+
 client::Options client_options(const Target& target, Duration timeout) {
     client::Options options;
     options.endpoints = target.endpoints;
@@ -99,15 +112,8 @@ Result<wire::Response> Session::finish(wire::Request request) {
 
 // Makes a request and gives up after so many interrupts. Otherwise the call ends by itself, with a reason.
 Result<wire::Response> Session::ask_until(wire::Request request, int interrupts) {
-    // Shared with the callback, which may run after an interrupted wait.
-    auto answer = std::make_shared<std::optional<Result<wire::Response>>>();
-    client_->call(std::move(request), [answer](Result<wire::Response> response) { *answer = std::move(response); });
-    os_->run_until([this, answer, interrupts] { return answer->has_value() || interrupts_ >= interrupts; },
-                   Instant::never());
-    if (!answer->has_value()) return fail(ErrorCode::cancelled, "interrupted");
-    Result<wire::Response>& response = **answer;
-    if (response && response->error.code != ErrorCode::ok) return fail(std::move(response->error));
-    return std::move(response);
+    return ask_and_wait(*os_, *client_, std::move(request), {},
+                        [this, interrupts] { return interrupts_ >= interrupts; });
 }
 
 }  // namespace quern::cli

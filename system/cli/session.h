@@ -14,6 +14,11 @@ namespace quern::cli {
 // Returns the options of a client as this tool uses it.
 client::Options client_options(const Target& target, Duration timeout);
 
+// Makes a request, and runs the loop until it is answered or `interrupted` holds. If the cluster refuses, returns its
+// error.
+Result<wire::Response> ask_and_wait(os::OsEnv& os, client::Client& client, wire::Request request,
+                                    const client::CallOptions& options, Callback<bool()> interrupted);
+
 class Session {
 public:
     // Connects to one of the endpoints. Fails at once with connection_refused if none of them listens.

@@ -18,6 +18,8 @@ public:
     void start();
     // Presses Ctrl-C and expects an orderly end.
     void stop();
+    // Returns what `quern dev` has printed since it was started.
+    std::string output() const { return program_->output(); }
     int port() const { return port_; }
     const std::string& directory() const { return directory_; }
     std::vector<std::string> dev_arguments() const;

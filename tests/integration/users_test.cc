@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "system/base/limits.h"
 #include "tests/integration/dev_cluster.h"
 
 namespace quern::tests {
@@ -122,11 +123,23 @@ TEST(Users, nothing_is_called_done_that_did_nothing) {
     cluster.stop();
 }
 
+TEST(Users, the_development_key_is_found_behind_the_first_page) {
+    const TemporaryFolder folder;
+    DevCluster cluster(folder / "data", 1);
+    ASSERT_NO_FATAL_FAILURE(cluster.start());
+    for (size_t n = 0; n < quern::limits::listed_users_max; ++n)
+        cluster.ok({"user", "create", "a" + std::to_string(n)});
+    cluster.stop();
+    ASSERT_NO_FATAL_FAILURE(cluster.start());
+    EXPECT_NE(cluster.output().find("quern_dev"), std::string::npos) << cluster.output();
+    cluster.stop();
+}
+
 TEST(Tags, are_set_and_removed_in_one_command) {
     const TemporaryFolder folder;
     DevCluster cluster(folder / "cluster", 1);
     cluster.start();
-    cluster.ok({"queue", "create", "jobs", "--tag", "a=1", "--tag", "b=2"});
+    cluster.ok({"queue", "create", "--tag", "a=1", "--tag", "b=2", "jobs"});
     cluster.ok({"queue", "tag", "jobs", "--remove", "a", "c=3"});
     const std::string shown = cluster.ok({"queue", "show", "jobs", "--json"});
     EXPECT_NE(shown.find(R"("tags":{"b":"2","c":"3"})"), std::string::npos) << shown;
