@@ -7,7 +7,6 @@
 namespace quern::cli {
 
 std::string_view meaning_of(ErrorCode code);
-// Returns nothing for a number behind the last kind.
 std::string_view meaning_of(sqs::FaultKind kind);
 
 }  // namespace quern::cli

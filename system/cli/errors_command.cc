@@ -13,79 +13,94 @@ namespace quern::cli {
 
 namespace {
 
-using ErrorList = nlohmann::ordered_json;
+// The errors that are shown, of both kinds.
+struct Found {
+    std::vector<ErrorCode> own;
+    std::vector<sqs::FaultKind> of_sqs;
+};
 
 // Returns the code that a client of SQS gets in its place; empty if the error does not reach one as itself.
-std::string sqs_code_of(ErrorCode code) {
+std::string_view sqs_code_of(ErrorCode code) {
     const sqs::FaultInfo info = sqs::fault_info(sqs::fault_of(Error(code)).kind);
     const bool passes = code == ErrorCode::queue_paused || code == ErrorCode::insufficient_storage ||
                         code == ErrorCode::unavailable || code == ErrorCode::outcome_unknown;
-    return std::string(info.of_sender() || passes ? info.code : "");
+    return info.of_sender() || passes ? info.code : "";
 }
 
-// SDKs show the code of either protocol, with or without what stands before its last word.
-ErrorList sqs_errors(const std::string& asked) {
-    ErrorList list = ErrorList::array();
-    for (uint8_t number = 0; !meaning_of(sqs::FaultKind{number}).empty(); ++number) {
+// SDKs show the code of either protocol, with or without what stands before its last word. An error of SQS is shown
+// with the cluster's errors behind it.
+Found find_errors(const std::string& asked) {
+    Found found;
+    for (uint8_t number = 0; number < sqs::fault_kinds; ++number) {
         const sqs::FaultInfo info = sqs::fault_info(sqs::FaultKind{number});
-        if (asked.empty() || asked == info.code || info.code.ends_with('.' + asked) ||
-            info.type.ends_with('#' + asked)) {
-            list.push_back({{"code", std::string(info.code)},
-                            {"status", info.status},
-                            {"meaning", std::string(meaning_of(sqs::FaultKind{number}))}});
-        }
+        if (asked.empty() || asked == info.code || info.code.ends_with('.' + asked) || info.type.ends_with('#' + asked))
+            found.of_sqs.push_back(sqs::FaultKind{number});
     }
-    return list;
-}
-
-// Returns the error of that name, or those behind the errors of SQS.
-ErrorList own_errors(const std::string& asked, const ErrorList& of_sqs) {
-    ErrorList list = ErrorList::array();
     for (const ErrorCode code : all_error_codes()) {
-        const ErrorInfo& info = error_info(code);
-        const std::string in_sqs = sqs_code_of(code);
-        const auto stands_for_it = [&in_sqs](const ErrorList& one) { return one["code"] == in_sqs; };
-        if (!asked.empty() && asked != info.name && std::none_of(of_sqs.begin(), of_sqs.end(), stands_for_it)) continue;
-        list.push_back({{"code", std::string(info.name)},
-                        {"number", static_cast<int>(code)},
-                        {"meaning", std::string(meaning_of(code))},
-                        {"outcome", std::string(outcome_name(info.outcome))},
-                        {"retryable", info.retryable},
-                        {"sqs_code", in_sqs},
-                        {"next_step", std::string(info.next_step)}});
+        const auto stands_for_it = [code](sqs::FaultKind kind) {
+            return sqs::fault_info(kind).code == sqs_code_of(code);
+        };
+        if (asked.empty() || asked == error_name(code) || std::ranges::any_of(found.of_sqs, stands_for_it))
+            found.own.push_back(code);
     }
-    return list;
+    return found;
 }
 
-void print_own_error(const ErrorList& one) {
-    const auto text = [&one](const char* name) { return one[name].get<std::string>(); };
-    fmt::print("{}: {}\n  outcome     {}\n  retryable   {}\n", text("code"), text("meaning"), text("outcome"),
-               one["retryable"].get<bool>() ? "yes" : "no");
-    if (!text("sqs_code").empty()) fmt::print("  in SQS      {}\n", text("sqs_code"));
-    if (!text("next_step").empty()) fmt::print("  what to do  {}\n", text("next_step"));
+void print_as_json(const Found& found) {
+    using Json = nlohmann::ordered_json;
+    Json all{{"errors", Json::array()}, {"sqs_errors", Json::array()}};
+    for (const ErrorCode code : found.own) {
+        const ErrorInfo& info = error_info(code);
+        all["errors"].push_back({{"code", info.name},
+                                 {"number", static_cast<int>(code)},
+                                 {"meaning", meaning_of(code)},
+                                 {"outcome", outcome_name(info.outcome)},
+                                 {"retryable", info.retryable},
+                                 {"sqs_code", sqs_code_of(code)},
+                                 {"next_step", info.next_step}});
+    }
+    for (const sqs::FaultKind kind : found.of_sqs) {
+        const sqs::FaultInfo info = sqs::fault_info(kind);
+        all["sqs_errors"].push_back({{"code", info.code}, {"status", info.status}, {"meaning", meaning_of(kind)}});
+    }
+    fmt::print("{}\n", all.dump());
+}
+
+void print_meanings(const Found& found) {
+    std::vector<std::vector<std::string>> rows{{"code", "meaning; `quern errors CODE` says more"}};
+    const auto add = [&rows](std::string_view code, std::string_view meaning) {
+        rows.push_back({std::string(code), std::string(meaning)});
+    };
+    for (const ErrorCode code : found.own) add(error_name(code), meaning_of(code));
+    for (const sqs::FaultKind kind : found.of_sqs) add(sqs::fault_info(kind).code, meaning_of(kind));
+    print_table(rows);
+}
+
+void print_in_full(const Found& found) {
+    for (const sqs::FaultKind kind : found.of_sqs) {
+        const sqs::FaultInfo info = sqs::fault_info(kind);
+        fmt::print("{} of SQS, status {}: {}\n", info.code, info.status, meaning_of(kind));
+    }
+    for (const ErrorCode code : found.own) {
+        const ErrorInfo& info = error_info(code);
+        fmt::print("{}: {}\n  outcome     {}\n  retryable   {}\n", info.name, meaning_of(code),
+                   outcome_name(info.outcome), info.retryable ? "yes" : "no");
+        if (!sqs_code_of(code).empty()) fmt::print("  in SQS      {}\n", sqs_code_of(code));
+        if (!info.next_step.empty()) fmt::print("  what to do  {}\n", info.next_step);
+    }
 }
 
 Result<int> show_errors(const std::string& asked, bool json) {
-    const ErrorList of_sqs = sqs_errors(asked);
-    const ErrorList own = own_errors(asked, of_sqs);
-    if (own.empty() && of_sqs.empty()) {
+    const Found found = find_errors(asked);
+    if (found.own.empty() && found.of_sqs.empty()) {
         return fail(ErrorCode::not_found, "no error has the code " + printable(asked) + "; `quern errors` lists them");
     }
     if (json) {
-        fmt::print("{}\n", ErrorList{{"errors", own}, {"sqs_errors", of_sqs}}.dump());
+        print_as_json(found);
     } else if (asked.empty()) {
-        std::vector<std::vector<std::string>> rows{{"code", "meaning; `quern errors CODE` says more"}};
-        for (const ErrorList* list : {&own, &of_sqs}) {
-            for (const ErrorList& one : *list)
-                rows.push_back({one["code"].get<std::string>(), one["meaning"].get<std::string>()});
-        }
-        print_table(rows);
+        print_meanings(found);
     } else {
-        for (const ErrorList& one : of_sqs) {
-            fmt::print("{} of SQS, status {}: {}\n", one["code"].get<std::string>(), one["status"].get<int>(),
-                       one["meaning"].get<std::string>());
-        }
-        for (const ErrorList& one : own) print_own_error(one);
+        print_in_full(found);
     }
     return 0;
 }

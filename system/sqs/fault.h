@@ -36,8 +36,9 @@ enum class FaultKind : uint8_t {
     signature_does_not_match,
     too_many_entries_in_batch_request,
     unknown_operation,
-    unsupported_operation,
+    unsupported_operation,  // stays the last
 };
+constexpr uint8_t fault_kinds = static_cast<uint8_t>(FaultKind::unsupported_operation) + 1;
 
 struct FaultInfo {
     int status;
