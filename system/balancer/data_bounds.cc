@@ -85,7 +85,9 @@ Result<void> check_granted(const wire::Request& request, const Granted& granted,
         const std::optional<queue::Label> label = queue::decode_label(entry.content, entry.label_bytes);
         if (label && label->sender != sender) {
             return fail(ErrorCode::invalid_argument,
-                        "a message's label names the sender's account if, and only if, the queue is of another one");
+                        sender.empty() ? "a message names its sender only if the queue is of another account"
+                                       : "the queue is of another account, so a message must name its sender: " +
+                                             granted.account + " (--sender of `quern send`)");
         }
     }
     return {};

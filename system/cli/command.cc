@@ -45,4 +45,13 @@ CLI::Option* add_bytes(CLI::App* command, const std::string& name, int64_t& byte
         ->type_name("BYTES");
 }
 
+std::map<std::string, std::string> pairs_of(const std::vector<std::string>& options) {
+    std::map<std::string, std::string> pairs;
+    for (const std::string& option : options) {
+        const size_t equals = std::min(option.find('='), option.size());
+        pairs[option.substr(0, equals)] = equals == option.size() ? "" : option.substr(equals + 1);
+    }
+    return pairs;
+}
+
 }  // namespace quern::cli

@@ -46,4 +46,7 @@ void add_certificate_commands(CLI::App& app, Commands& commands);
 void add_bench_command(CLI::App& app, Commands& commands);
 void add_dev_command(CLI::App& app, Commands& commands);
 
+// Splits options of the form KEY=VALUE. Without an equals sign the value is empty.
+std::map<std::string, std::string> pairs_of(const std::vector<std::string>& options);
+
 }  // namespace quern::cli

@@ -5,6 +5,7 @@
 #include "system/cli/queue_output.h"
 #include "system/cli/session.h"
 #include "system/metadata/validate.h"
+#include "system/sqs/message_id.h"
 
 namespace quern::cli {
 
@@ -55,25 +56,32 @@ struct ExplainOptions {
     std::string message;
 };
 
+// Reads an id of Quern, or the UUID that a client of SQS has got.
+Result<queue::MessageId> message_named(std::string text, ClusterId cluster) {
+    const bool of_sqs = text.size() == 36 && std::erase(text, '-') == 4;
+    const Result<queue::MessageId> id = queue::message_id_from_text(of_sqs ? text.insert(16, "-") : text);
+    if (!id) return fail(ErrorCode::invalid_argument, "that is no message id of Quern or of SQS");
+    return of_sqs ? sqs::message_of({id->queue.value, id->seq.value}, cluster) : *id;
+}
+
 Result<int> explain(const GlobalOptions& global, const ExplainOptions& options) {
-    const Result<queue::MessageId> id =
-        options.message.empty() ? queue::MessageId{} : queue::message_id_from_text(options.message);
-    if (!id)
-        return fail(ErrorCode::invalid_argument,
-                    "that is no message id as `quern peek --json` prints it; ids of SQS do not work here");
     Result<std::unique_ptr<Session>> session = Session::open(global);
     if (!session) return fail(std::move(session.error()));
-    wire::Request request = on_queue(options.queue, wire::ExplainRequest{id->seq});
-    if (id->queue) {
-        // A request by id goes to that queue, whatever name it has.
+    wire::Request request = on_queue(options.queue, wire::ExplainRequest{});
+    if (!options.message.empty()) {
         auto status =
             (*session)->ask_for<wire::QueueStatusResponse>(on_queue(options.queue, wire::QueueStatusRequest{}));
         if (!status) return fail(std::move(status.error()));
+        const Result<queue::MessageId> id = message_named(options.message, (*session)->client().cluster());
+        if (!id) return fail(id.error());
+        // A request by id goes to that queue, whatever name it has.
         if (status->record.id != id->queue && status->record.parts.find(id->queue) == nullptr) {
             return fail(ErrorCode::invalid_argument,
-                        "that is the id of a message of another queue, or of an earlier one of this name");
+                        "that is the id of a message of another queue, or of an earlier one of this name; in SQS a "
+                        "dead letter keeps the id that it had in its source");
         }
         request.queue = id->queue;
+        request.operation = wire::ExplainRequest{id->seq};
     }
     auto answer = (*session)->ask_for<wire::ExplainResponse>(std::move(request));
     if (!answer) return fail(std::move(answer.error()));
@@ -109,7 +117,7 @@ void add_flow_commands(CLI::App& group, Commands& commands) {
     CLI::App* command = commands.add(group, "explain", "Say why a queue, or one of its messages, does not move",
                                      "  quern queue explain jobs\n  quern queue explain jobs MESSAGE-ID\n");
     command->add_option("name", options->queue, "the queue")->required();
-    command->add_option("message", options->message, "an id, as `quern send` and `quern peek --json` print it");
+    command->add_option("message", options->message, "an id, as `quern send` prints it, or a MessageId of SQS");
     commands.run(command, [options](const GlobalOptions& global) { return explain(global, *options); });
 
     auto name = std::make_shared<std::string>();

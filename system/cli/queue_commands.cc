@@ -27,15 +27,6 @@ Result<wire::Response> ask_for_attributes(const GlobalOptions& global, wire::Req
     return fail(in_typed_units(std::move(response.error())));
 }
 
-std::map<std::string, std::string> tags_of(const std::vector<std::string>& pairs) {
-    std::map<std::string, std::string> tags;
-    for (const std::string& tag : pairs) {
-        const size_t equals = std::min(tag.find('='), tag.size());
-        tags[tag.substr(0, equals)] = equals == tag.size() ? "" : tag.substr(equals + 1);
-    }
-    return tags;
-}
-
 void add_queue_create(CLI::App& group, Commands& commands) {
     struct Options {
         std::string name;
@@ -53,11 +44,11 @@ void add_queue_create(CLI::App& group, Commands& commands) {
         ->required();
     options->attributes.add_to(command);
     command->add_option("--tag", options->tags, "KEY=VALUE; may be repeated")
-        ->expected(1)
+        ->allow_extra_args(false)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         const wire::SetAttributesRequest given = options->attributes.given();
-        const wire::CreateQueueRequest create{given.attributes, tags_of(options->tags), given.policies};
+        const wire::CreateQueueRequest create{given.attributes, pairs_of(options->tags), given.policies};
         Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, create));
         if (!response) return fail(std::move(response.error()));
         if (global.json) {
@@ -182,7 +173,7 @@ void add_queue_tag(CLI::App& group, Commands& commands) {
         }
     });
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
-        const wire::TagQueueRequest change{tags_of(options->set), options->remove};
+        const wire::TagQueueRequest change{pairs_of(options->set), options->remove};
         Result<wire::Response> response = ask_cluster(global, on_queue(options->name, change));
         if (!response) return fail(std::move(response.error()));
         print_done("changed", options->name, fmt::format("the tags of queue {} are changed", options->name),

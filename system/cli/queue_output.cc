@@ -10,6 +10,7 @@
 #include "system/cli/units.h"
 #include "system/metadata/validate.h"
 #include "system/queue/receipt.h"
+#include "system/sqs/message_attributes.h"
 
 namespace quern::cli {
 
@@ -187,10 +188,16 @@ void print_message(const wire::ReceivedMessage& message, QueueId queue, bool rec
     object["receive_count"] = message.receive_count;
     object["sent"] = time_text(message.sent);
     if (receipt) object["leased_until"] = time_text(message.leased_until);
+    const auto attributes = sqs::decode_message_attributes(message.attributes()).value_or(sqs::MessageAttributes{});
+    for (const sqs::MessageAttribute& one : attributes.user) {
+        object["attributes"][one.name] = {{"type", one.type},
+                                          {"value", one.is_binary() ? base64(one.value) : one.value}};
+    }
     const queue::Label label = message.label();
     if (!label.group.empty()) object["group"] = label.group;
     if (!label.deduplication.empty()) object["deduplication_id"] = label.deduplication;
     if (label.priority != 0) object["priority"] = label.priority;
+    if (!label.sender.empty()) object["sender"] = label.sender;
     if (const std::optional<queue::Origin>& origin = label.origin) {
         object["dead_letter_of"] = {{"queue", origin->queue},
                                     {"id", queue::message_id_to_text(origin->id)},

@@ -5,7 +5,9 @@
 #include "system/cli/line_sender.h"
 #include "system/cli/output.h"
 #include "system/cli/session.h"
+#include "system/metadata/validate.h"
 #include "system/queue/receipt.h"
+#include "system/sqs/message_attributes.h"
 
 namespace quern::cli {
 
@@ -19,9 +21,26 @@ struct SendOptions {
     std::string group;
     std::string deduplication_id;
     unsigned priority = 0;
+    std::string sender;
+    std::vector<std::string> attributes;
 
-    queue::Label label() const { return {group, deduplication_id, static_cast<uint8_t>(priority)}; }
+    queue::Label label() const { return {group, deduplication_id, static_cast<uint8_t>(priority), sender}; }
 };
+
+// Appends attributes of the type String, as a client of SQS would send them.
+Result<void> append_attributes(const std::vector<std::string>& pairs, std::string& content) {
+    sqs::MessageAttributes all;
+    for (const auto& [name, value] : pairs_of(pairs)) all.user.push_back({name, "String", value});
+    std::string bytes;
+    const auto is_short = [](const sqs::MessageAttribute& one) { return !one.name.empty() && one.name.size() <= 256; };
+    if (std::ranges::all_of(all.user, is_short)) sqs::encode(all, bytes);
+    if (sqs::decode_message_attributes(bytes) != all) {
+        return fail(ErrorCode::invalid_argument,
+                    "a message has up to 10 attributes, each NAME=TEXT, with letters, digits and -_. in the name");
+    }
+    content += bytes;
+    return {};
+}
 
 Result<int> send_one(const GlobalOptions& global, const SendOptions& options, bool body_given) {
     std::string body = options.body;
@@ -34,6 +53,7 @@ Result<int> send_one(const GlobalOptions& global, const SendOptions& options, bo
     if (!session) return fail(std::move(session.error()));
     wire::SendRequest send;
     const auto body_bytes = static_cast<uint32_t>(body.size());
+    if (Result<void> added = append_attributes(options.attributes, body); !added) return fail(added.error());
     const uint32_t label_bytes = queue::append_label(options.label(), body);
     send.entries.push_back({as_bytes(body), body_bytes, options.delay_ms, label_bytes});
     Result<wire::Response> response = (*session)->ask(on_queue(options.queue, std::move(send)));
@@ -84,9 +104,12 @@ void add_send_command(CLI::App& app, Commands& commands) {
                                      "  quern send orders.fifo paid --group order-7 --deduplication-id payment-12\n");
     command->add_option("queue", options->queue, "the queue")->required();
     CLI::Option* body = command->add_option("body", options->body, "the message; else stdin is read");
-    CLI::Option* lines = command->add_option("--lines", options->lines, "send each line as a message; - is stdin")
-                             ->type_name("FILE")
-                             ->excludes(body);
+    CLI::Option* lines =
+        command
+            ->add_option("--lines", options->lines,
+                         "send each line as a message; - is stdin. FIFO: needs --content-deduplication of the queue")
+            ->type_name("FILE")
+            ->excludes(body);
     add_duration(command, "--delay", options->delay_ms, "before it can be received");
     const auto is_id = [](const std::string& id) {
         return std::string(queue::is_label_id(id) ? "" : "1 to 128 letters, digits and punctuation marks");
@@ -97,6 +120,14 @@ void add_send_command(CLI::App& app, Commands& commands) {
         ->excludes(lines);
     command->add_option("--priority", options->priority, "higher ones go first; default 0")
         ->check(CLI::Range(0u, limits::priority_levels_max - 1u));
+    command->add_option("--attribute", options->attributes, "NAME=TEXT, as clients of SQS send them; may be repeated")
+        ->allow_extra_args(false)
+        ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+        ->excludes(lines);
+    command->add_option("--sender", options->sender, "your account, if the queue is another's: ACCOUNT:NAME")
+        ->check([](const std::string& account) {
+            return std::string(metadata::validate_account(account) ? "" : "12 digits");
+        });
     commands.run(command, [options, body](const GlobalOptions& global) -> Result<int> {
         if (!options->lines.empty()) return send_lines(global, *options);
         return send_one(global, *options, body->count() > 0);

@@ -143,6 +143,7 @@ std::unique_ptr<Call> Client::Impl::end(Call& call) {
 
 void Client::Impl::on_link_usable(const wire::HelloReply& server) {
     cluster_time_.saw(server.time, env_.clock.now());
+    cluster_ = server.cluster;
     const std::set<CallId> waiting = std::exchange(waiting_, {});
     for (const CallId id : waiting) calls_.at(id)->link_usable();
 }
@@ -178,6 +179,7 @@ ClusterTime Client::cluster_time() const {
     if (!impl_->cluster_time_.known()) return {};
     return impl_->cluster_time_.at(impl_->env_.clock.now());
 }
+ClusterId Client::cluster() const { return impl_->cluster_; }
 Env& Client::env() const { return impl_->env_; }
 
 }  // namespace quern::client

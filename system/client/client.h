@@ -110,6 +110,8 @@ public:
     size_t calls_under_way() const;
     // Returns the cluster's time as far as this client knows; 0 before the first connection.
     ClusterTime cluster_time() const;
+    // Returns the cluster's id; 0 before the first connection.
+    ClusterId cluster() const;
     Env& env() const;
 
 private:

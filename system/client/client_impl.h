@@ -56,6 +56,7 @@ private:
     KnownParts known_parts_;
     RetryBudget budget_;
     ClusterTimeEstimate cluster_time_;
+    ClusterId cluster_;
     CallId next_id_ = 1;
     size_t content_bytes_ = 0;
     std::map<CallId, std::unique_ptr<Call>> calls_;

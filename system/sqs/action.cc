@@ -4,6 +4,7 @@
 
 #include "system/metadata/validate.h"
 #include "system/sqs/actions.h"
+#include "system/sqs/message_id.h"
 
 namespace quern::sqs {
 
@@ -95,11 +96,9 @@ void Caller::add_region(wire::Request& request) const {
     }
 }
 
-// The bits for version and variant take the place of the highest ones, which no id reaches.
 std::string Caller::id_of(queue::MessageId message) const {
-    const uint64_t high = message.queue.value ^ cluster.high;
-    const uint64_t low = message.seq.value ^ cluster.low;
-    return uuid_text(high >> 12 << 16 | 0x4000 | (high & 0xfff), (low << 2 >> 2) | uint64_t{1} << 63);
+    const Uuid uuid = uuid_of(message, cluster);
+    return uuid_text(uuid.high, uuid.low);
 }
 
 wire::Request Action::ask(std::string_view queue, wire::Operation operation) {

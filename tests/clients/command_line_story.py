@@ -1,4 +1,8 @@
 """Quern's own command line, with FIFO queues, priorities, pauses, dead letters and redrives."""
+import os
+
+import boto3
+
 from command_line import answer, counters, expect, kill_leader_of, objects, quern, refused, says, until
 
 
@@ -90,6 +94,35 @@ def redrives():
     expect(answer("receive jobs")["receive_count"], 1)
 
 
+def beside_sqs():
+    sqs = boto3.client("sqs", endpoint_url=os.environ["AWS_ENDPOINT_URL"])
+    url = sqs.create_queue(QueueName="shared")["QueueUrl"]
+    sent = sqs.send_message(QueueUrl=url, MessageBody="m", MessageAttributes={
+        "b": {"DataType": "Binary", "BinaryValue": b"\0"}, "n": {"DataType": "Number", "StringValue": "1"}})
+    expect(reasons(f"shared {sent['MessageId']}"), ["ready"])
+    refused("queue explain shared nonsense", "no message id")
+    expect(answer("receive shared --delete")["attributes"],
+           {"b": {"type": "Binary", "value": "AA=="}, "n": {"type": "Number", "value": "1"}})
+    quern("send shared --attribute z=1 --attribute a=b=c body=m")
+    for wrong in "=1", "a", "a" * 257 + "=1":
+        refused(f"send shared m --attribute {wrong}", "NAME=TEXT")
+    [got] = sqs.receive_message(QueueUrl=url, MessageAttributeNames=["All"])["Messages"]
+    expect(got["Body"], "body=m")
+    expect({name: one["StringValue"] for name, one in got["MessageAttributes"].items()}, {"a": "b=c", "z": "1"})
+
+    admin = "--key admin --secret-file " + os.path.expanduser("~/admin.secret")
+    guest = answer(f"{admin} user create guest --account 444455556666")
+    quern(f"{admin} user grant guest send")
+    secret = os.path.expanduser("~/guest.secret")
+    with open(os.open(secret, os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
+        file.write(guest["secret"])
+    sqs.add_permission(QueueUrl=url, Label="guest", AWSAccountIds=["444455556666"], Actions=["SendMessage"])
+    send = f"--key {guest['key']} --secret-file {secret} send {url.split('/')[-2]}:shared hello"
+    refused(send, "444455556666 (--sender")
+    quern(f"{send} --sender 444455556666")
+    expect(answer("receive shared")["sender"], "444455556666")
+
+
 def errors():
     [paused] = answer("errors queue_paused")["errors"]
     expect(paused["outcome"], "not_applied")
@@ -101,5 +134,5 @@ def errors():
     refused("errors nonsense", "`quern errors` lists them")
 
 
-for part in fifo, priorities_and_tenants, pauses, dead_letters, redrives, errors:
+for part in fifo, priorities_and_tenants, pauses, dead_letters, redrives, beside_sqs, errors:
     part()

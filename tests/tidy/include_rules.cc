@@ -73,7 +73,8 @@ const std::vector<Room>& system_rooms() {
         {"system/cli",
          {"system/base", "system/io", "system/os", "system/wire", "system/link", "system/client"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/metadata/secret_box.h", "system/sdk/target.h",
-          "system/sdk/client_file.h", "system/sqs/fault.h"},
+          "system/sdk/client_file.h", "system/sqs/fault.h", "system/sqs/message_attributes.h",
+          "system/sqs/message_id.h"},
          {"CLI/", "nlohmann/", "posix"}},
     };
     return table;
