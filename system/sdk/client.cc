@@ -3,30 +3,12 @@
 #include <algorithm>
 #include <iterator>
 
-#include "system/os/awaited.h"
-#include "system/os/background_loop.h"
-#include "system/sdk/completion.h"
-#include "system/sdk/engine.h"
+#include "system/sdk/client_impl.h"
 #include "system/sdk/target.h"
 
 namespace quern::api {
 
 namespace {
-
-using sdk::Completion;
-using sdk::Engine;
-
-// The event loop's thread owns the engine: its first task creates it, and its last one destroys it.
-struct Background {
-    std::unique_ptr<os::BackgroundLoop> loop;
-    std::unique_ptr<Engine> engine;
-};
-
-Error to_api(const quern::Error& error) {
-    constexpr Outcome outcomes[] = {Outcome::applied, Outcome::not_applied, Outcome::unknown};
-    return {std::string(error_name(error.code)), error.to_string(), outcomes[static_cast<size_t>(error.outcome)],
-            error_info(error.code).retryable};
-}
 
 quern::Result<std::shared_ptr<Background>> start_background(const Options& options) {
     quern::Result<sdk::Target> target =
@@ -55,75 +37,29 @@ quern::Result<std::shared_ptr<Background>> start_background(const Options& optio
     return background;
 }
 
-// Returns a callback that passes the engine's result on, translated by `make`.
-template <typename T, typename Make>
-auto answer_to(Completion<T> done, Make make) {
-    return [done = std::move(done), make = std::move(make)](auto result) mutable {
-        if (!result) return done(to_api(result.error()));
-        done(make(std::move(*result)));
-    };
+client::OutgoingMessage outgoing(std::string_view body, const SendOptions& options) {
+    client::OutgoingMessage message =
+        client::OutgoingMessage::of(body, {options.group, options.deduplication_id, options.priority, options.sender});
+    message.delay_ms = std::max<int64_t>(options.delay.count(), -1);
+    return message;
 }
 
 Error never_received() {
     return to_api(quern::Error(ErrorCode::receipt_invalid, "this message was not received by a client"));
 }
 
-auto success_to(Completion<Done> done) {
-    return [done = std::move(done)](quern::Result<void> result) mutable {
-        if (!result) return done(to_api(result.error()));
-        done(Done{});
-    };
-}
-
 }  // namespace
 
 // --- the parts of a client ------------------------------------------------------------------------------
 
-struct Client::Impl {
-    explicit Impl(const Options& options) : renew_leases(options.renew_leases) {
-        quern::Result<std::shared_ptr<Background>> started = start_background(options);
-        if (started) {
-            background = std::move(*started);
-        } else {
-            wrong = to_api(started.error());
-        }
+Client::Impl::Impl(const Options& options) : renew_leases(options.renew_leases) {
+    quern::Result<std::shared_ptr<Background>> started = start_background(options);
+    if (started) {
+        background = std::move(*started);
+    } else {
+        wrong = to_api(started.error());
     }
-    ~Impl() { end(); }
-    Impl(const Impl&) = delete;
-    Impl& operator=(const Impl&) = delete;
-
-    void end() const {
-        if (background) background->loop->end([last = background] { last->engine.reset(); });
-    }
-
-    // Runs `ask(engine, completion)` in the loop.
-    template <typename T, typename Ask>
-    void start(Callback<T> callback, Ask ask) const {
-        Completion<T> done(std::move(callback));
-        if (!background) return done(wrong);
-        background->loop->post([to = background.get(), done = std::move(done), ask = std::move(ask)]() mutable {
-            done.begin();
-            ask(*to->engine, std::move(done));
-        });
-    }
-
-    // Calls `begin(callback)` and waits for the result.
-    template <typename T, typename Begin>
-    Result<T> wait(Begin begin) const {
-        if (background && background->loop->is_current_thread()) {
-            return to_api(
-                quern::Error(ErrorCode::invalid_argument,
-                             "a callback must not wait for its own client; use the calls that take a callback"));
-        }
-        auto answer = std::make_shared<os::Awaited<Result<T>>>();
-        begin([answer](Result<T> result) { answer->bring(std::move(result)); });
-        return answer->wait();
-    }
-
-    std::shared_ptr<Background> background;  // null: an option is wrong
-    Error wrong;                             // what is wrong with the options
-    bool renew_leases;
-};
+}
 
 // Shared by all copies of a message. When the last one is destroyed nobody works on the message, and its lease may
 // end.
@@ -162,9 +98,17 @@ void Client::create_queue(const std::string& queue, const QueueOptions& options,
     attributes.content_deduplication = options.content_deduplication ? 1 : 0;
     attributes.priority_levels = options.priority_levels;
     attributes.receives_max = options.receives_max;
-    const wire::CreateQueueRequest creation{attributes, {}, metadata::QueuePolicies{options.dead_letter_queue}};
+    attributes.message_bytes_max = options.message_bytes_max;
+    attributes.overflow = options.drop_oldest ? Overflow::drop_oldest : Overflow::reject;
+    attributes.group_deduplication = options.deduplication_in_group ? 1 : 0;
+    metadata::QueuePolicies policies{options.dead_letter_queue};
+    if (options.allowed_sources) {
+        policies.sources = options.allowed_sources->empty() ? metadata::Sources::none : metadata::Sources::listed;
+        policies.listed_sources = *options.allowed_sources;
+    }
+    const wire::CreateQueueRequest creation{attributes, {}, policies};
     impl_->start(std::move(callback), [queue, creation](Engine& engine, Completion<Done> done) {
-        engine.create_queue(queue, creation, success_to(std::move(done)));
+        engine.ask(queue, {}, creation, success_to(std::move(done)));
     });
 }
 
@@ -174,9 +118,7 @@ Result<Done> Client::create_queue(const std::string& queue, const QueueOptions& 
 
 void Client::send(const std::string& queue, std::string_view body, const SendOptions& options,
                   Callback<std::string> callback) {
-    client::OutgoingMessage message =
-        client::OutgoingMessage::of(body, {options.group, options.deduplication_id, options.priority});
-    message.delay_ms = std::max<int64_t>(options.delay.count(), -1);
+    client::OutgoingMessage message = outgoing(body, options);
     impl_->start(std::move(callback),
                  [queue, message = std::move(message)](Engine& engine, Completion<std::string> done) mutable {
                      engine.send(queue, std::move(message), answer_to(std::move(done), queue::message_id_to_text));
@@ -200,18 +142,20 @@ namespace {
 
 using Sent = std::vector<Result<std::string>>;
 
-// Returns the end of the request that begins with this body: the index after its last one.
-size_t request_end(const std::vector<std::string>& bodies, size_t begin) {
-    size_t bytes = bodies[begin].size();
-    size_t end = begin + 1;
-    while (end < bodies.size() && end - begin < limits::batch_entries_max &&
-           bytes + bodies[end].size() <= limits::batch_bytes_max && bodies[end].size() <= limits::message_bytes_max) {
-        bytes += bodies[end++].size();
+// Returns the messages of the request that begins with this one. It ends before one that no queue would take.
+std::vector<client::OutgoingMessage> next_request(size_t begin, size_t end, const MessageAt& message_at) {
+    std::vector<client::OutgoingMessage> messages;
+    for (size_t bytes = 0; begin < end && messages.size() < limits::batch_entries_max; ++begin) {
+        const auto [body, options] = message_at(begin);
+        client::OutgoingMessage message = outgoing(body, options);
+        bytes += message.content.size();
+        if (bytes > limits::batch_bytes_max || !Engine::check(message)) break;
+        messages.push_back(std::move(message));
     }
-    return end;
+    return messages;
 }
 
-Sent to_api(const client::Client::BatchSent& batch) {
+Sent results_of(const client::Client::BatchSent& batch) {
     Sent sent;
     for (const queue::SendResult& result : batch.results) {
         if (result.error == ErrorCode::ok) {
@@ -226,24 +170,35 @@ Sent to_api(const client::Client::BatchSent& batch) {
 
 }  // namespace
 
-Sent Client::send_all(const std::string& queue, const std::vector<std::string>& bodies) {
+Sent Client::send_all(const std::string& queue, const std::vector<std::string>& bodies, const SendOptions& options) {
+    if (bodies.size() > 1 && !options.deduplication_id.empty()) {
+        const char* why =
+            "only the first message with a deduplication id would be stored; send_each() takes one for each";
+        return Sent(bodies.size(), to_api(quern::Error(ErrorCode::invalid_argument, why)));
+    }
+    return impl_->send_all(queue, bodies.size(), [&](size_t i) { return MessageAt::result_type(bodies[i], options); });
+}
+
+Sent Client::send_each(const std::string& queue, const std::vector<Outgoing>& messages) {
+    return impl_->send_all(queue, messages.size(),
+                           [&](size_t i) { return MessageAt::result_type(messages[i].body, messages[i].options); });
+}
+
+Sent Client::Impl::send_all(const std::string& queue, size_t count, const MessageAt& message_at) const {
     Sent sent;
-    sent.reserve(bodies.size());
-    while (sent.size() < bodies.size()) {
-        const size_t begin = sent.size();
-        if (bodies[begin].size() > limits::message_bytes_max) {
-            sent.push_back(send(queue, bodies[begin]));  // fails, since it is too large
+    sent.reserve(count);
+    while (sent.size() < count) {
+        std::vector<client::OutgoingMessage> messages = next_request(sent.size(), count, message_at);
+        if (messages.empty()) {
+            const auto [body, options] = message_at(sent.size());
+            sent.emplace_back(to_api(Engine::check(outgoing(body, options)).error()));
             continue;
         }
-        const size_t end = request_end(bodies, begin);
-        std::vector<Buffer> contents;
-        for (size_t i = begin; i < end; ++i) contents.push_back(Buffer::copy_of(bodies[i]));
-        Result<Sent> answer = impl_->wait<Sent>([&](Callback<Sent> callback) {
-            impl_->start(
-                std::move(callback), [queue, contents = std::move(contents)](Engine& engine, Completion<Sent> done) {
-                    engine.send_batch(queue, contents,
-                                      answer_to(std::move(done), [](const auto& batch) { return to_api(batch); }));
-                });
+        const size_t end = sent.size() + messages.size();
+        Result<Sent> answer = wait<Sent>([&](Callback<Sent> callback) {
+            start(std::move(callback), [queue, messages = std::move(messages)](Engine& engine, Completion<Sent> done) {
+                engine.send_batch(queue, messages, answer_to(std::move(done), results_of));
+            });
         });
         if (answer) {
             std::move(answer->begin(), answer->end(), std::back_inserter(sent));
@@ -252,7 +207,7 @@ Sent Client::send_all(const std::string& queue, const std::vector<std::string>& 
         Error error = answer.error();
         sent.resize(end, error);
         error.outcome = Outcome::not_applied;  // the others were not sent
-        sent.resize(bodies.size(), error);
+        sent.resize(count, error);
     }
     return sent;
 }
@@ -261,8 +216,8 @@ Sent Client::send_all(const std::string& queue, const std::vector<std::string>& 
 
 namespace {
 
-Message to_api(const std::string& queue, QueueId part, const wire::ReceivedMessage& one,
-               const std::weak_ptr<Background>& renewing) {
+Message message_of(const std::string& queue, QueueId part, const wire::ReceivedMessage& one,
+                   const std::weak_ptr<Background>& renewing) {
     const queue::Label label = one.label();
     return {queue::message_id_to_text({part, one.seq}),
             std::string(one.body()),
@@ -277,15 +232,20 @@ Message to_api(const std::string& queue, QueueId part, const wire::ReceivedMessa
 
 void Client::receive(const std::string& queue, std::size_t messages_max, std::chrono::milliseconds wait,
                      Callback<std::vector<Message>> callback) {
+    receive(queue, ReceiveOptions{messages_max, wait}, std::move(callback));
+}
+
+void Client::receive(const std::string& queue, const ReceiveOptions& options, Callback<std::vector<Message>> callback) {
     wire::ReceiveRequest request;
-    request.messages_max = static_cast<uint32_t>(std::min<size_t>(messages_max, UINT32_MAX));
-    request.wait_ms = wait.count();
+    request.messages_max = static_cast<uint32_t>(std::min<size_t>(options.messages_max, UINT32_MAX));
+    request.wait_ms = options.wait.count();
+    request.attempt = options.attempt_id;
     std::weak_ptr<Background> renewing;
     if (impl_->renew_leases) renewing = impl_->background;
     const auto to_messages = [queue, renewing](const Engine::Received& received) {
         std::vector<Message> messages;
         for (const wire::ReceivedMessage& one : received.messages)
-            messages.push_back(to_api(queue, received.queue, one, renewing));
+            messages.push_back(message_of(queue, received.queue, one, renewing));
         return messages;
     };
     impl_->start(std::move(callback),
@@ -296,15 +256,20 @@ void Client::receive(const std::string& queue, std::size_t messages_max, std::ch
 
 Result<std::vector<Message>> Client::receive(const std::string& queue, std::size_t messages_max,
                                              std::chrono::milliseconds wait) {
+    return receive(queue, ReceiveOptions{messages_max, wait});
+}
+
+Result<std::vector<Message>> Client::receive(const std::string& queue, const ReceiveOptions& options) {
     return impl_->wait<std::vector<Message>>(
-        [&](Callback<std::vector<Message>> callback) { receive(queue, messages_max, wait, std::move(callback)); });
+        [&](Callback<std::vector<Message>> callback) { receive(queue, options, std::move(callback)); });
 }
 
 void Client::subscribe(const std::string& queue, const SubscribeOptions& options, Callback<Message> handler,
                        Callback<Done> callback) {
     auto translated = [queue, handler = std::move(handler),
                        held_by = std::weak_ptr(impl_->background)](const quern::Result<wire::ReceivedMessage>& one) {
-        handler(one ? Result<Message>(to_api(queue, client::id_of(*one).queue, *one, held_by)) : to_api(one.error()));
+        handler(one ? Result<Message>(message_of(queue, client::id_of(*one).queue, *one, held_by))
+                    : to_api(one.error()));
     };
     impl_->start(std::move(callback), [queue, options, translated = std::move(translated)](
                                           Engine& engine, Completion<Done> done) mutable {

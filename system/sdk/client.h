@@ -5,9 +5,9 @@
 //     if (!sent) std::cerr << sent.error().text << '\n';
 //
 // A call that succeeded is kept by a majority of the cluster's disks. One that failed says whether it took effect.
-// Every call but send_all() has a second form, which returns at once and gives the result to a callback. Callbacks
-// run in the client's own thread, one after another, exactly once. They may call the forms with callbacks; a form
-// that waits fails there. They must not let exceptions out.
+// Every call but send_all() and send_each() has a second form, which returns at once and gives the result to a
+// callback. Callbacks run in the client's own thread, one after another, exactly once. They may call the forms with
+// callbacks; a form that waits fails there. They must not let exceptions out.
 #pragma once
 
 #include <chrono>
@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -92,6 +93,12 @@ struct QueueOptions {
     std::uint8_t priority_levels = 1;
     std::string dead_letter_queue{};  // gets each message that was received `receives_max` times
     std::uint16_t receives_max = 0;
+
+    std::uint64_t message_bytes_max = 1024 * 1024;
+    bool drop_oldest = false;             // a full queue makes room that way, and does not refuse sends
+    bool deduplication_in_group = false;  // FIFO: a deduplication id counts within its group only
+    // Up to 10 queues whose dead-letter queue this one may be. Without a list, any may use it.
+    std::optional<std::vector<std::string>> allowed_sources{};
 };
 
 // A queue whose name ends in .fifo needs a group for each message, and an id unless it deduplicates by content.
@@ -100,11 +107,50 @@ struct SendOptions {
     std::string deduplication_id{};  // FIFO: for five minutes a second message with this id is not stored
     std::uint8_t priority = 0;       // higher ones go first
     std::chrono::milliseconds delay{-1};  // before it can be received; -1: the queue's
+    std::string sender{};                 // your account, if the queue is another account's: "ACCOUNT:NAME"
+};
+
+struct Outgoing {
+    std::string body;
+    SendOptions options{};
+};
+
+struct ReceiveOptions {
+    std::size_t messages_max = 1;  // up to 1,000
+    std::chrono::milliseconds wait = std::chrono::seconds(20);
+    // FIFO: for five minutes a receive with the same id gets the same messages, while their leases are unchanged.
+    std::string attempt_id{};
 };
 
 struct SubscribeOptions {
     std::size_t credit = 1;    // so many messages may be in work at once; 1 to 1,000
     std::size_t prefetch = 0;  // up to so many more are fetched ahead, and count as received; 0 to 1,000
+};
+
+// Leases go on during a pause, and messages can be finished.
+struct Paused {
+    bool sends = true;     // they fail with the code "queue_paused"
+    bool receives = true;  // they get nothing
+};
+
+// One answer to why a queue or a message does not move.
+struct Finding {
+    std::string reason;  // stable, for programs: "leased"
+    std::string text;
+};
+
+struct RedriveOptions {
+    std::string destination{};     // empty: each dead letter goes back to where it came from
+    std::uint32_t per_second = 0;  // 0: as fast as it can
+};
+
+struct Redrive {
+    std::uint64_t id = 0;
+    std::string state;  // "running", "cancelling", "completed", "cancelled" or "failed"
+    std::string destination;
+    std::uint64_t moved = 0;
+    std::uint64_t to_move = 0;
+    std::string obstacle;  // the code of the error for which it waits, or has failed; empty: none
 };
 
 // A message that was received, and the right to finish it. If it is dropped unfinished (by an exception, or because the
@@ -148,13 +194,19 @@ public:
               Callback<std::string> callback);
     // Sends any number of messages in this order, and returns a result for each. If the cluster cannot be reached,
     // the rest is not tried. In a queue with parts, order holds only within each part.
-    std::vector<Result<std::string>> send_all(const std::string& queue, const std::vector<std::string>& bodies);
+    std::vector<Result<std::string>> send_all(const std::string& queue, const std::vector<std::string>& bodies,
+                                              const SendOptions& options = {});
+    // Does the same for messages that have options of their own. If one of them lacks the group or id that a FIFO
+    // queue needs, its whole request of up to 1,000 fails, and the rest is not tried.
+    std::vector<Result<std::string>> send_each(const std::string& queue, const std::vector<Outgoing>& messages);
 
     // Returns one or more messages (up to 1,000), or none if none came in time.
     Result<std::vector<Message>> receive(const std::string& queue, std::size_t messages_max = 1,
                                          std::chrono::milliseconds wait = std::chrono::seconds(20));
     void receive(const std::string& queue, std::size_t messages_max, std::chrono::milliseconds wait,
                  Callback<std::vector<Message>> callback);
+    Result<std::vector<Message>> receive(const std::string& queue, const ReceiveOptions& options);
+    void receive(const std::string& queue, const ReceiveOptions& options, Callback<std::vector<Message>> callback);
 
     // Pushes the queue's messages to the handler, which runs as callbacks do, and so must hand long work to another
     // thread. A message takes one credit until done(), extend() or give_back(), until its last copy is gone, or until
@@ -180,6 +232,22 @@ public:
     // Ends the lease, so that the message can be received again, at once or after a while.
     Result<Done> give_back(const Message& message, std::chrono::milliseconds after = std::chrono::seconds(0));
     void give_back(const Message& message, std::chrono::milliseconds after, Callback<Done> callback);
+
+    // Pauses what is named, and resumes the other.
+    Result<Done> set_paused(const std::string& queue, Paused paused);
+    void set_paused(const std::string& queue, Paused paused, Callback<Done> callback);
+    // Says why a queue does not move, or one of its messages if an id is given.
+    Result<std::vector<Finding>> explain(const std::string& queue, const std::string& message_id = "");
+    void explain(const std::string& queue, const std::string& message_id, Callback<std::vector<Finding>> callback);
+    // Begins to move the messages that the queue has now, and returns the redrive's id. A queue has one at a time.
+    Result<std::uint64_t> start_redrive(const std::string& queue, const RedriveOptions& options = {});
+    void start_redrive(const std::string& queue, const RedriveOptions& options, Callback<std::uint64_t> callback);
+    // Ends a redrive that runs. What has moved stays moved.
+    Result<Done> cancel_redrive(const std::string& queue, std::uint64_t id);
+    void cancel_redrive(const std::string& queue, std::uint64_t id, Callback<Done> callback);
+    // Returns the queue's last ten redrives, the oldest first.
+    Result<std::vector<Redrive>> redrives(const std::string& queue);
+    void redrives(const std::string& queue, Callback<std::vector<Redrive>> callback);
 
 private:
     struct Impl;

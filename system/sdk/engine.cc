@@ -1,5 +1,7 @@
 #include "system/sdk/engine.h"
 
+#include "system/metadata/validate.h"
+
 namespace quern::sdk {
 
 namespace {
@@ -13,34 +15,44 @@ Error too_many(const char* what, size_t limit, size_t actual) {
 Engine::Engine(Env env, Options options)
     : env_(env), renew_leases_(options.renew_leases), client_(env_, std::move(options.client)) {}
 
-void Engine::create_queue(const std::string& queue, wire::CreateQueueRequest creation, Done<void> done) {
+void Engine::ask(const std::string& queue, QueueId part, wire::Operation operation, Done<wire::Response> done) {
     wire::Request request;
+    request.queue = part;
     request.queue_name = queue;
-    request.operation = std::move(creation);
+    request.operation = std::move(operation);
     client_.call(std::move(request), [done = std::move(done)](Result<wire::Response> response) mutable {
-        const Error& error = response ? response->error : response.error();
-        done(error.code == ErrorCode::ok ? Result<void>() : fail(error));
+        if (response && response->error.code != ErrorCode::ok) return done(fail(std::move(response->error)));
+        done(std::move(response));
     });
 }
 
 // --- sending ------------------------------------------------------------------------------------------
 
+Result<void> Engine::check(const client::OutgoingMessage& message) {
+    const std::optional<queue::Label> label = queue::decode_label(message.content.span(), message.label_bytes);
+    if (!label || (!label->sender.empty() && !metadata::validate_account(label->sender))) {
+        return fail(
+            ErrorCode::invalid_argument,
+            "ids have 1 to 128 letters, digits and punctuation marks, priorities are below 32, and a sender has "
+            "12 digits");
+    }
+    if (message.body_bytes <= limits::message_bytes_max) return {};
+    return fail(Error(ErrorCode::message_too_large, "the message is longer than any queue allows",
+                      static_cast<int64_t>(limits::message_bytes_max), message.body_bytes));
+}
+
 void Engine::send(const std::string& queue, client::OutgoingMessage message, Done<queue::MessageId> done) {
     client::ProducerOptions options;
     options.queue = queue;
     const size_t bytes = message.content.size();
-    // A FIFO queue would refuse the whole request, with the messages of other threads.
-    const std::optional<queue::Label> label = queue::decode_label(message.content.span(), message.label_bytes);
-    if (!label || (metadata::is_fifo_name(queue) && label->group.empty())) {
-        return done(fail(ErrorCode::invalid_argument,
-                         "ids have 1 to 128 letters, digits and punctuation marks, priorities are below 32, and a "
-                         "message to a FIFO queue needs a group"));
+    if (Result<void> sound = check(message); !sound) return done(fail(std::move(sound.error())));
+    // Without a group, or with a wrong sender, the whole request is refused, with the messages of other threads.
+    const queue::Label label = *queue::decode_label(message.content.span(), message.label_bytes);
+    if (metadata::is_fifo_name(queue) && label.group.empty()) {
+        return done(fail(ErrorCode::invalid_argument, "a message to a FIFO queue needs a group"));
     }
-    if (bytes - message.label_bytes > limits::message_bytes_max) {
-        return done(fail(Error(ErrorCode::message_too_large, "the message is longer than any queue allows",
-                               static_cast<int64_t>(limits::message_bytes_max), static_cast<int64_t>(bytes))));
-    }
-    client::Producer& producer = producers_.try_emplace(queue, client_, options).first->second;
+    const std::pair key(queue, std::string(label.sender));
+    client::Producer& producer = producers_.try_emplace(key, client_, options).first->second;
     if (producer.messages_under_way() >= options.messages_max) {
         return done(fail(too_many("too many messages to one queue are under way in this client", options.messages_max,
                                   producer.messages_under_way() + 1)));
@@ -49,19 +61,16 @@ void Engine::send(const std::string& queue, client::OutgoingMessage message, Don
         return done(fail(too_many("too many bytes to one queue are under way in this client", options.bytes_max,
                                   producer.bytes_under_way() + bytes)));
     }
-    producer.send(std::move(message), [this, queue, done = std::move(done)](Result<queue::MessageId> sent) mutable {
-        const auto found = producers_.find(queue);
+    producer.send(std::move(message), [this, key, done = std::move(done)](Result<queue::MessageId> sent) mutable {
+        const auto found = producers_.find(key);
         const bool idle = found != producers_.end() && found->second.messages_under_way() == 0;
         if (idle) producers_.erase(found);
         done(std::move(sent));
     });
 }
 
-void Engine::send_batch(const std::string& queue, const std::vector<Buffer>& bodies,
+void Engine::send_batch(const std::string& queue, std::vector<client::OutgoingMessage> messages,
                         Done<client::Client::BatchSent> done) {
-    std::vector<client::OutgoingMessage> messages;
-    messages.reserve(bodies.size());
-    for (const Buffer& body : bodies) messages.push_back(client::OutgoingMessage::of(body));
     client_.send_batch(queue, std::move(messages), std::move(done));
 }
 

@@ -33,11 +33,15 @@ public:
     };
     Engine(Env env, Options options);
 
-    void create_queue(const std::string& queue, wire::CreateQueueRequest creation, Done<void> done);
+    // Makes any request, to the queue or to one of its parts. The cluster's error comes as the result's.
+    void ask(const std::string& queue, QueueId part, wire::Operation operation, Done<wire::Response> done);
+    // Refuses a message that no queue would take.
+    static Result<void> check(const client::OutgoingMessage& message);
     // Sends the message together with others that are sent to the queue in the same turn of the loop.
     void send(const std::string& queue, client::OutgoingMessage message, Done<queue::MessageId> done);
     // Sends messages in one request, in this order. They must fit into limits::batch_entries_max and batch_bytes_max.
-    void send_batch(const std::string& queue, const std::vector<Buffer>& bodies, Done<client::Client::BatchSent> done);
+    void send_batch(const std::string& queue, std::vector<client::OutgoingMessage> messages,
+                    Done<client::Client::BatchSent> done);
 
     struct Received {
         QueueId queue;
@@ -70,7 +74,7 @@ private:
     bool renew_leases_;
     client::Client client_;
     // By queue. Entries exist only while there is something in them.
-    std::map<std::string, client::Producer> producers_;
+    std::map<std::pair<std::string, std::string>, client::Producer> producers_;  // and by sender
     std::map<std::string, client::Leases> leases_;
     std::multimap<std::string, client::Subscription> subscriptions_;  // closed ones stay while messages are in work
     std::map<Part, Deletes> deletes_;  // so a part that does not answer holds up no other

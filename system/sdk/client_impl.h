@@ -1,0 +1,88 @@
+// How the calls of a program's client reach its loop, and how their results come back. Private to this room.
+#pragma once
+
+#include "system/os/awaited.h"
+#include "system/os/background_loop.h"
+#include "system/sdk/client.h"
+#include "system/sdk/completion.h"
+#include "system/sdk/engine.h"
+
+namespace quern::api {
+
+using sdk::Completion;
+using sdk::Engine;
+
+// The event loop's thread owns the engine: its first task creates it, and its last one destroys it.
+struct Background {
+    std::unique_ptr<os::BackgroundLoop> loop;
+    std::unique_ptr<Engine> engine;
+};
+
+inline Error to_api(const quern::Error& error) {
+    constexpr Outcome outcomes[] = {Outcome::applied, Outcome::not_applied, Outcome::unknown};
+    return {std::string(error_name(error.code)), error.to_string(), outcomes[static_cast<size_t>(error.outcome)],
+            error_info(error.code).retryable};
+}
+
+// Returns a callback that passes the engine's result on, translated by `make`.
+template <typename T, typename Make>
+auto answer_to(Completion<T> done, Make make) {
+    return [done = std::move(done), make = std::move(make)](auto result) mutable {
+        if (!result) return done(to_api(result.error()));
+        done(make(std::move(*result)));
+    };
+}
+
+inline auto success_to(Completion<Done> done) {
+    return [done = std::move(done)](const auto& result) mutable {
+        if (!result) return done(to_api(result.error()));
+        done(Done{});
+    };
+}
+
+// Returns the body and the options of one of several messages.
+using MessageAt = std::function<std::pair<std::string_view, const SendOptions&>(size_t)>;
+
+struct Client::Impl {
+    explicit Impl(const Options& options);
+    ~Impl() { end(); }
+    Impl(const Impl&) = delete;
+    Impl& operator=(const Impl&) = delete;
+
+    void end() const {
+        if (background) background->loop->end([last = background] { last->engine.reset(); });
+    }
+
+    // Runs `ask(engine, completion)` in the loop.
+    template <typename T, typename Ask>
+    void start(Callback<T> callback, Ask ask) const {
+        Completion<T> done(std::move(callback));
+        if (!background) return done(wrong);
+        background->loop->post([to = background.get(), done = std::move(done), ask = std::move(ask)]() mutable {
+            done.begin();
+            ask(*to->engine, std::move(done));
+        });
+    }
+
+    // Calls `begin(callback)` and waits for the result.
+    template <typename T, typename Begin>
+    Result<T> wait(Begin begin) const {
+        if (background && background->loop->is_current_thread()) {
+            return to_api(
+                quern::Error(ErrorCode::invalid_argument,
+                             "a callback must not wait for its own client; use the calls that take a callback"));
+        }
+        auto answer = std::make_shared<os::Awaited<Result<T>>>();
+        begin([answer](Result<T> result) { answer->bring(std::move(result)); });
+        return answer->wait();
+    }
+
+    std::vector<Result<std::string>> send_all(const std::string& queue, size_t count,
+                                              const MessageAt& message_at) const;
+
+    std::shared_ptr<Background> background;  // null: an option is wrong
+    Error wrong;                             // what is wrong with the options
+    bool renew_leases;
+};
+
+}  // namespace quern::api

@@ -1,0 +1,125 @@
+// Tests that the client for programs reaches FIFO batches, pauses, explanations, redrives and the rules of queues.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <future>
+#include <thread>
+
+#include "system/sdk/client.h"
+#include "tests/integration/dev_cluster.h"
+
+namespace quern::tests {
+namespace {
+
+using Texts = std::vector<std::string>;
+constexpr std::chrono::seconds no_wait(0);
+
+Texts bodies_in(quern::Client& client, const std::string& queue) {
+    Texts bodies;
+    const auto messages = client.receive(queue, 1000, no_wait);
+    for (const quern::Message& message : *messages) bodies.push_back(message.body);
+    return bodies;
+}
+
+void expect_fifo_batches(quern::Client& client) {
+    quern::QueueOptions options;
+    options.deduplication_in_group = true;
+    ASSERT_TRUE(client.create_queue("orders.fifo", options));
+    std::vector<quern::Outgoing> all{{"b", {"b", "0"}}, {"unsound", {"a a", "x"}}};
+    for (int n = 0; n < 1001; ++n) all.push_back({std::to_string(n), {"a", std::to_string(n)}});
+    const auto sent = client.send_each("orders.fifo", all);
+    ASSERT_EQ(sent.size(), all.size());
+    for (size_t n = 0; n < sent.size(); ++n) ASSERT_EQ(sent[n].ok(), n != 1) << n;
+    EXPECT_EQ(*client.send_all("orders.fifo", {"again"}, {"a", "0"}).at(0), *sent[2]);
+    EXPECT_FALSE(client.send_all("orders.fifo", {"one", "two"}, {"a", "0"}).at(1));
+    EXPECT_NE(*sent[0], *sent[2]) << "an id counts within its group";
+
+    const quern::ReceiveOptions attempt{2, no_wait, "first"};
+    const auto held = client.receive("orders.fifo", attempt);
+    ASSERT_TRUE(held && held->size() == 2);
+    EXPECT_EQ(client.receive("orders.fifo", attempt)->at(1).id, held->at(1).id);
+    EXPECT_EQ(client.explain("orders.fifo", *sent.back())->at(0).reason, "behind_group_head");
+}
+
+void expect_limits_and_pauses(quern::Client& client) {
+    quern::QueueOptions options;
+    options.messages_max = 2;
+    options.drop_oldest = true;
+    options.message_bytes_max = 1024;
+    ASSERT_TRUE(client.create_queue("newest", options));
+    const auto sent = client.send_all("newest", {"1", "2"});
+    EXPECT_TRUE(client.send("newest", "3"));
+    EXPECT_EQ(client.send("newest", std::string(1025, 'x')).error().code, "message_too_large");
+    ASSERT_TRUE(client.set_paused("newest", {true, false}));
+    EXPECT_EQ(client.send("newest", "4").error().code, "queue_paused");
+    ASSERT_TRUE(client.set_paused("newest", {false, true}));
+    const auto findings = client.explain("newest");
+    EXPECT_EQ(std::ranges::count(*findings, "receives_paused", &quern::Finding::reason), 1);
+    ASSERT_TRUE(client.set_paused("newest", {false, false}));
+    EXPECT_EQ(bodies_in(client, "newest"), (Texts{"2", "3"}));
+    EXPECT_EQ(client.explain("orders.fifo", *sent.at(1)).error().code, "invalid_argument");
+}
+
+// Sends that begin in one callback begin in one turn of the loop, and would share a request.
+void expect_senders_apart(quern::Client& client) {
+    ASSERT_TRUE(client.create_queue("own"));
+    std::promise<bool> wrong;
+    std::promise<bool> right;
+    client.send("own", "first", [&](const auto&) {
+        quern::SendOptions options;
+        options.sender = "111122223333";
+        client.send("own", "wrong", options, [&](const auto& sent) { wrong.set_value(sent.ok()); });
+        client.send("own", "right", [&](const auto& sent) { right.set_value(sent.ok()); });
+    });
+    EXPECT_FALSE(wrong.get_future().get());
+    EXPECT_TRUE(right.get_future().get());
+}
+
+bool latest_redrive_becomes(quern::Client& client, const std::string& state) {
+    for (int tries = 0; tries < 600; ++tries) {
+        if (client.redrives("failed")->back().state == state) return true;
+        std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    }
+    return false;
+}
+
+void expect_redrives(quern::Client& client) {
+    quern::QueueOptions options;
+    options.allowed_sources = Texts{"jobs"};
+    ASSERT_TRUE(client.create_queue("failed", options));
+    options = {};
+    options.dead_letter_queue = "failed";
+    options.receives_max = 1;
+    EXPECT_FALSE(client.create_queue("other", options));
+    ASSERT_TRUE(client.create_queue("jobs", options));
+    client.send_all("failed", Texts(100, "m"));
+
+    const auto slow = client.start_redrive("failed", {"jobs", 1});
+    ASSERT_TRUE(slow) << slow.error().text;
+    ASSERT_TRUE(client.cancel_redrive("failed", *slow));
+    ASSERT_TRUE(latest_redrive_becomes(client, "cancelled"));
+    ASSERT_TRUE(client.start_redrive("failed", {"jobs"}));
+    ASSERT_TRUE(latest_redrive_becomes(client, "completed"));
+    const std::vector<quern::Redrive> both = *client.redrives("failed");
+    EXPECT_GT(both.at(1).moved, 50u);
+    EXPECT_EQ(both.at(0).moved + both.at(1).moved, 100u);
+    EXPECT_EQ(bodies_in(client, "jobs").size(), 100u);
+}
+
+TEST(Sdk, reaches_all_that_queues_can_do) {
+    const TemporaryFolder folder;
+    DevCluster cluster(folder / "data", 1);
+    ASSERT_NO_FATAL_FAILURE(cluster.start());
+    quern::Options options;
+    options.endpoints = {"127.0.0.1:" + std::to_string(cluster.port())};
+    options.secret_file = cluster.directory() + "/admin.secret";
+    quern::Client client(options);
+    expect_fifo_batches(client);
+    expect_limits_and_pauses(client);
+    expect_senders_apart(client);
+    expect_redrives(client);
+    cluster.stop();
+}
+
+}  // namespace
+}  // namespace quern::tests
