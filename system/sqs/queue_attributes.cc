@@ -39,8 +39,9 @@ struct Lacking {
     std::string_view off;
     std::string_view feature;
 };
+constexpr std::string_view key_reuse_period = "KmsDataKeyReusePeriodSeconds";
 constexpr Lacking lacking[] = {
-    {"KmsDataKeyReusePeriodSeconds", "300", "encryption of stored messages; encrypt the disks instead"},
+    {key_reuse_period, "300", "encryption of stored messages; encrypt the disks instead"},
     {"KmsMasterKeyId", "", "encryption of stored messages; encrypt the disks instead"},
     {"SqsManagedSseEnabled", "false", "encryption of stored messages; encrypt the disks instead"},
 };
@@ -129,8 +130,13 @@ std::optional<Fault> read_attribute(std::string_view name, std::string_view text
         given.mask |= setting->info().bit;
         return std::nullopt;
     }
+    // As in SQS, the period means nothing without a key. Tools for provisioning set it all the same.
+    if (name == key_reuse_period) {
+        const std::optional<int64_t> seconds = parse_integer(text);
+        return seconds && *seconds >= 60 && *seconds <= 86'400 ? std::nullopt : std::optional(invalid_attribute(name));
+    }
     if (const Lacking* found = std::ranges::find(lacking, name, &Lacking::name); found != std::end(lacking)) {
-        return text == found->off ? std::nullopt : std::optional(unsupported(found->feature));
+        return is_value(text, found->off) ? std::nullopt : std::optional(unsupported(found->feature));
     }
     for (const Switch* one : {&by_content, &deduplication_scope, &throughput, &fifo}) {
         if (one->name == name) return read_switch(*one, text, queue, given);

@@ -122,6 +122,17 @@ TEST(Refusals, attributes_of_messages_are_checked) {
              "Message system attribute name 'a0' is invalid."));
 }
 
+TEST(Refusals, settings_that_ask_for_no_encryption_are_taken) {
+    const auto with = [](std::string_view name, std::string_view value) {
+        return outcome("CreateQueue", fmt::format(R"("QueueName":"q","Attributes":{{"{}":"{}"}})", name, value));
+    };
+    EXPECT_EQ(with("SqsManagedSseEnabled", "False"), "asks");
+    for (const char* seconds : {"60", "86400"}) EXPECT_EQ(with("KmsDataKeyReusePeriodSeconds", seconds), "asks");
+    for (const char* seconds : {"59", "86401"}) {
+        EXPECT_TRUE(says(with("KmsDataKeyReusePeriodSeconds", seconds), "400 InvalidAttributeValue"));
+    }
+}
+
 TEST(Refusals, what_quern_has_not_is_refused_and_never_ignored) {
     for (const char* attribute : {R"("KmsMasterKeyId":"k")", R"("SqsManagedSseEnabled":"true")"}) {
         EXPECT_TRUE(says(outcome("CreateQueue", fmt::format(R"("QueueName":"q","Attributes":{{{}}})", attribute)),
