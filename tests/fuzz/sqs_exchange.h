@@ -1,17 +1,15 @@
-// Fuzzes the parameters of all actions, in both protocols. The input is a form, or an action's name, a line feed and
-// JSON. Whatever it is, the response is text that the client can read, and the cluster is asked nothing that it would
-// take for an attack.
+// Takes a request of SQS through all its steps, for the targets of both protocols. Whatever it is, the response is text
+// that the client can read, and the cluster is asked nothing that it would take for an attack.
+#pragma once
+
 #include <cstdlib>
 
 #include "system/sqs/exchange.h"
-#include "system/sqs/json_reader.h"
 
-namespace {
-
-using namespace quern;
+namespace quern::fuzz {
 
 // Returns an answer of the right kind, with results that differ.
-wire::Response answer_to(const wire::Request& request) {
+inline wire::Response answer_to(const wire::Request& request) {
     const wire::Encoded encoded = wire::encode(request);
     BufferChain whole(encoded.head);
     whole.append(encoded.attachments);
@@ -44,26 +42,17 @@ wire::Response answer_to(const wire::Request& request) {
     return response;
 }
 
-}  // namespace
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-    const std::string_view bytes = as_text({data, size});
-    const size_t line = bytes.find('\n');
-    const bool json = line != std::string_view::npos;
-    const std::string target = "AmazonSQS." + std::string(bytes.substr(0, line));
-    http::Request request;
-    request.path = "/";
-    request.body = bytes.substr(line + 1);
-    if (json) request.headers.push_back({"x-amz-target", target});
+// Returns the body of the response.
+inline std::string exchange_all(const http::Request& request) {
     sqs::Exchange exchange({UserId(1), "u", "000000000000", "r", "sqs", "http://h"}, sqs::Envelope(request, "id"));
     sqs::Exchange::Step step = exchange.begin(request);
     for (int asked = 0; std::holds_alternative<wire::Request>(step); ++asked) {
         if (asked == 4) std::abort();  // StartMessageMoveTask asks most often
         step = exchange.resume(answer_to(std::get<wire::Request>(step)));
     }
-    const std::string& body = std::get<http::Response>(step).body;
-    rapidjson::StringStream stream(body.c_str());
-    rapidjson::BaseReaderHandler<> ignore;
-    if (!sqs::is_text(body) || (json && !body.empty() && !rapidjson::Reader().Parse(stream, ignore))) std::abort();
-    return 0;
+    std::string& body = std::get<http::Response>(step).body;
+    if (!sqs::is_text(body)) std::abort();
+    return std::move(body);
 }
+
+}  // namespace quern::fuzz
