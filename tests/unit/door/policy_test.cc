@@ -89,6 +89,9 @@ TEST(DoorPolicy, allows_only_by_statements_that_it_can_judge) {
         {R"("Principal":{"Service":"*"})", 400},
         {R"("Principal":"*","Resource":"arn:aws:sqs:here:000000000000:q2")", 400},
         {R"("Principal":"*","Resource":["arn:*:far:*","*:far:000000000000:*","arn:aws:sns:here:*:q"])", 400},
+        {R"("Principal":"*","NotResource":"arn:aws:sqs:here:000000000000:q")", 400},
+        {R"("Principal":"*","NotAction":"sqs:SendMessage")", 400},
+        {R"("Principal":"*","NotPrincipal":{"AWS":"111122223333"})", 400},
         {R"("Principal":"*","Condition":{"ArnEquals":{"aws:SourceArn":"topic"}})", 400},
         {R"("Principal":"*"},{"Effect":"Deny","Action":"*","Principal":{"AWS":"111122223333"})", 400},
     };

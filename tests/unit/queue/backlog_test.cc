@@ -50,6 +50,23 @@ TEST(Lanes, ids_count_for_their_owner_until_they_are_freed_without_any_command) 
     EXPECT_EQ(f.group.next_deadline(), ClusterTime::never());
 }
 
+TEST(Deduplication, an_id_counts_in_its_group_after_it_has_ended_in_another) {
+    Labelled f({.fifo = true, .group_deduplication = 1});
+    f.send_to({"a", "id"});
+    f.now += 200'000;
+    const MessageSeq first = f.send_to({"b", "id"}).seq;
+    f.now += 200'000;
+    EXPECT_EQ(f.send_to({"b", "id"}).seq, first);
+    EXPECT_GT(f.send_to({"a", "id"}).seq, first);
+}
+
+TEST(DeadLetters, are_ready_at_once_in_a_queue_that_delays_sends) {
+    Labelled f({.delay_ms = 5000});
+    const SendEntry entry{.content = f.content(1), .body_bytes = 1};
+    f.apply(orders, AdmitTransfer{QueueId{8}, 1, ClusterTime{f.now}, "source", {MessageSeq{1}}, {entry}});
+    EXPECT_EQ(f.receive().size(), 1u);
+}
+
 // S94.
 TEST(DeadLetters, one_receive_passes_over_a_bounded_number_and_says_so) {
     GroupFixture f({.receives_max = 1});
