@@ -104,11 +104,10 @@ void LeaderWatch::await_leaders() {
         if (copies) excused = excused + (bed_.now() - before);
     }
     if (!bed_.clock().time_left()) return;
-    led_ns_ = bed_.now().ns;
-    unled_ns_ = led() ? led_ns_ - excused.ns : INT64_MAX;
+    looked_ns_ = bed_.now().ns;
+    unled_ns_ = led() ? looked_ns_ - excused.ns : INT64_MAX;
     judge(reach);
-    looked_ns_ = led_ns_;
-    for (const GroupId group : bed_.cluster().groups()) first_elections_.see(group, true, led_ns_);
+    for (const GroupId group : bed_.cluster().groups()) first_elections_.see(group, true, looked_ns_);
     supervisor_.after_each_run([this] { look(); });
 }
 
@@ -116,11 +115,15 @@ void LeaderWatch::await_leaders() {
 void LeaderWatch::look() {
     const int64_t now_ns = bed_.now().ns;
     // A group that had a leader at the last look is not blamed for a long time in which nobody looked.
-    if (std::exchange(looked_ns_, now_ns) == led_ns_) led_ns_ = std::max(led_ns_, now_ns - between_looks.ns);
-    bool kept = true;
-    for (const GroupId group : bed_.cluster().groups()) kept &= first_elections_.see(group, led(group), now_ns);
-    if (kept) led_ns_ = now_ns;
-    if (now_ns - std::max(led_ns_, healed_ns_) > bed_.cluster().shape().election_timeout.ns) unled_ns_ = now_ns;
+    const int64_t led_ns = std::max(std::exchange(looked_ns_, now_ns), now_ns - between_looks.ns);
+    for (const GroupId group : bed_.cluster().groups()) {
+        if (first_elections_.see(group, led(group), now_ns)) {
+            lost_ns_.erase(group);
+        } else if (now_ns - lost_ns_.try_emplace(group, led_ns).first->second >
+                   bed_.cluster().shape().election_timeout.ns) {
+            unled_ns_ = now_ns;
+        }
+    }
 }
 
 void LeaderWatch::await_first_leaders(Duration within) {
