@@ -37,6 +37,8 @@ DoorClient::Options door_options(TestBed& bed) {
     DoorClient::Options options{bed.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret};
     for (Endpoint& door : options.doors) door.port = sim::sqs_port;
     options.repeats_invocation_ids = has_usual_limits(bed.plan()) && bed.plan().sessions_max == 0;
+    const uint32_t host = bed.host().machine(client_numbers::of_sqs).index();
+    options.corrupted = [&bed, host] { return bed.world().fabric().corrupted_for(host); };
     return options;
 }
 

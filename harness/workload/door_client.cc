@@ -108,6 +108,7 @@ void DoorClient::attempt() {
                          of_connection_->wrap([this](Result<std::unique_ptr<Connection>> made) {
                              if (!made) return give_up_attempt();
                              connection_ = std::move(*made);
+                             corrupted_before_ = options_.corrupted();
                              read();
                              write();
                          }));
@@ -126,7 +127,7 @@ void DoorClient::write() {
 
 void DoorClient::read() {
     connection_->read(space_, of_connection_->wrap([this](Result<size_t> size) {
-        if (!size || *size == 0) return give_up_attempt();
+        if (!size || *size == 0 || options_.corrupted() != corrupted_before_) return give_up_attempt();
         received_ += as_text(std::span(space_).first(*size));
         take_answers();
         if (connection_ != nullptr) read();

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 
 #include "harness/invariants/message_ledger.h"
 #include "harness/workload/sqs_request.h"
@@ -23,6 +24,9 @@ public:
         // A repetition is recognised only while its group has room for the session. If this is false, each attempt is a
         // call of its own.
         bool repeats_invocation_ids = true;
+        // Counts the segments that were changed on their way here. HTTP has no checksum, so the client hangs up after
+        // one, as TLS would.
+        std::function<uint64_t()> corrupted{};
     };
     // `ledger` and `found` must outlive this object.
     DoorClient(Env& env, Options options, uint64_t seed, MessageLedger& ledger, MessageLedger::Found& found);
@@ -60,6 +64,7 @@ private:
     std::deque<Call> calls_;  // the first `written_` have left on this connection
     size_t written_ = 0;
     bool writing_ = false;
+    uint64_t corrupted_before_ = 0;  // this connection was made
     uint64_t last_call_ = 0;
     size_t messages_received_ = 0;
     std::string received_;

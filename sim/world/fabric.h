@@ -93,6 +93,8 @@ public:
     size_t stream_count() const;
     // Returns how often one host has connected to the other.
     uint64_t streams_made(HostIndex from, HostIndex to) const { return link(from, to).streams_made; }
+    // Returns how many segments were changed on their way to the host.
+    uint64_t corrupted_for(HostIndex host) const { return hosts_[host].corrupted; }
     // `observer` is called with each segment that sets out. It must not change the world. An empty callback ends
     // this.
     void set_observer(Callback<void(const Flight&)> observer) { observer_ = std::move(observer); }
@@ -130,6 +132,7 @@ private:
         size_t window_bytes = 0;
         uint16_t next_port = 49152;
         uint64_t connect_ordinal = 0;
+        uint64_t corrupted = 0;
         std::map<uint16_t, ListenerState> listeners;
     };
     struct Link {

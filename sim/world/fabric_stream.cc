@@ -156,7 +156,10 @@ void Fabric::dispatch(StreamId id, int side, Segment segment, Duration extra) {
     const uint32_t corruption = link(from.host, to.host).corrupt_per_million;
     if (corruption > 0 && !segment.data.empty()) {
         const uint64_t random = draw(seed_, Concern::corruption, from.identity, ordinal);
-        if (bounded(random, 1'000'000) < corruption) corrupt(segment, mix64(random));
+        if (bounded(random, 1'000'000) < corruption) {
+            corrupt(segment, mix64(random));
+            ++hosts_[to.host].corrupted;
+        }
     }
     const SimTime when = arrival(from.host, to.host, from.identity, ordinal + 16, segment.data.size()) + extra;
     from.last_arrival = std::max(from.last_arrival, when);

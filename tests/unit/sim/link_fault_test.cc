@@ -123,6 +123,8 @@ TEST_F(LinkFault, corruption_flips_one_bit_of_a_segment) {
     EXPECT_GE(differing, 1);
     EXPECT_LE(differing, 2);  // a write may have gone out as two segments
     EXPECT_GE(world.counters().count(FaultKind::corrupt_bytes), 1u);
+    EXPECT_EQ(fabric.corrupted_for(1), static_cast<uint64_t>(differing));
+    EXPECT_EQ(fabric.corrupted_for(0), 0u);
 }
 
 TEST_F(LinkFault, refusing_host) {
