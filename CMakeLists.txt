@@ -386,7 +386,7 @@ add_test(NAME planted_bugs.leaders_that_move_excuse_no_new_connections
          COMMAND quern-sim-planted replay --quiet --bug links_made_again_and_again
                  --plan ${CMAKE_SOURCE_DIR}/tests/seeds/plans/leaders_follow_links_that_come_and_go.plan)
 set_tests_properties(planted_bugs.leaders_that_move_excuse_no_new_connections PROPERTIES
-                     PASS_REGULAR_EXPRESSION "VIOLATION L20 .*has connected")
+                     PASS_REGULAR_EXPRESSION "VIOLATION L20 .* connects to ")
 add_test(NAME planted_bugs.a_failure_names_the_command_that_replays_it
          COMMAND quern-sim-planted run --seeds 1..1 --bug ack_before_sync)
 set_tests_properties(planted_bugs.a_failure_names_the_command_that_replays_it PROPERTIES

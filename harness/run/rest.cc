@@ -15,24 +15,26 @@ constexpr Duration rest_within = Duration::seconds(60);
 
 // A leader that has room for only a few reads refuses some of the watches of a resting cluster, and balancers rightly
 // ask other replicas then. If they also close idle links within seconds, they have to connect again and again.
-bool redials_by_its_limits(TestBed& bed, const sim::Machine& machine) {
+bool balancers_redial(TestBed& bed) {
     const Tuning& tuning = bed.cluster().shape().tuning;
-    node::Node* node = bed.cluster().node_on(machine);
-    const bool only_balances = node != nullptr && node->balancer() != nullptr && node->host() == nullptr;
-    return only_balances && tuning.reads_pending_max < Tuning{}.reads_pending_max &&
-           tuning.idle_link_time < rest_within && bed.cluster().storage_machines().size() > tuning.linked_nodes_min;
+    return tuning.reads_pending_max < Tuning{}.reads_pending_max && tuning.idle_link_time < rest_within &&
+           bed.cluster().storage_machines().size() > tuning.linked_nodes_min;
 }
 
-// Describes how much has been done so far. Two equal lists mean that nothing was done in between.
-std::vector<std::string> work_done(TestBed& bed, const std::vector<sim::Machine*>& machines, bool with_writes) {
-    std::vector<std::string> done;
+// Counts what has been done so far, by the words that describe it. At rest no count grows.
+std::map<std::string, int64_t> work_done(TestBed& bed, const std::vector<sim::Machine*>& machines, bool with_writes) {
+    std::map<std::string, int64_t> done;
     for (sim::Machine* from : machines) {
-        const uint64_t batches = from->env().metrics.counter("wal_batches_total").value;
-        if (with_writes) done.push_back(fmt::format("{} has written {} batches", from->name(), batches));
-        if (redials_by_its_limits(bed, *from)) continue;
+        const auto count = [from](const char* name) {
+            return static_cast<int64_t>(from->env().metrics.counter(name).value);
+        };
+        if (with_writes) done[from->name() + " writes batches"] = count("wal_batches_total");
+        const bool redials = balancers_redial(bed);
+        const std::string connects = from->name() + " connects to ";
+        if (redials) done[connects + "others"] = -count("balancer_links_made_on_demand");
         for (const sim::Machine* to : machines) {
-            const uint64_t connects = bed.world().fabric().streams_made(from->index(), to->index());
-            done.push_back(fmt::format("{} has connected {} times to {}", from->name(), connects, to->name()));
+            done[connects + (redials ? "others" : to->name())] +=
+                static_cast<int64_t>(bed.world().fabric().streams_made(from->index(), to->index()));
         }
     }
     return done;
@@ -105,14 +107,15 @@ void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines, bool l
     // A link is given up after three pings without an answer, so a shorter rest would not show that this goes on.
     const Duration length = std::max(Duration::seconds(2), bed.cluster().shape().ping_interval * 4);
     const sim::SimTime limit = bed.now() + rest_within;
-    std::vector<std::string> now = work_done(bed, machines, !leaders_may_move);
+    std::map<std::string, int64_t> now = work_done(bed, machines, !leaders_may_move);
     while (bed.clock().time_left()) {
         bed.clock().run_for(length);
-        const std::vector<std::string> before = std::exchange(now, work_done(bed, machines, !leaders_may_move));
-        const auto differs = std::ranges::mismatch(now, before).in1;
-        if (differs == now.end()) return;
+        const auto before = std::exchange(now, work_done(bed, machines, !leaders_may_move));
+        const auto grown =
+            std::ranges::find_if(now, [&](const auto& one) { return one.second > before.at(one.first); });
+        if (grown == now.end()) return;
         if (bed.now() < limit) continue;
-        return bed.found("L20", "no client asks for anything, but there is no rest: " + *differs);
+        return bed.found("L20", "no client asks for anything, but there is no rest: " + grown->first);
     }
 }
 

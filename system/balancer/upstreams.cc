@@ -84,6 +84,7 @@ void Upstreams::need(NodeId id) {
     Node& node = found->second;
     node.needed = env_.clock.now();
     if (node.link != nullptr) return;
+    env_.metrics.counter("balancer_links_made_on_demand").add();
     dial_anew(node);
     node.dialling = std::make_unique<OwnedTimer>(env_.timers);
     node.dialling->start(node.needed + env_.tuning.node_answer_patience, [this, &node] { end_dialling(node); });
