@@ -465,6 +465,8 @@
       "a late DropCopy removes a queue that has come back") \
     X(precopy_counts_as_image, "queue", \
       "a group that has the pre-copy of a queue takes its image for a repetition") \
+    X(precopy_of_ended_move, "queue", \
+      "a mover gets a pre-copy though its move was given up") \
     X(precopied_bodies_freed, "queue", \
       "the bodies that an image takes over are freed with its pre-copy") \
     X(both_decisions_win, "metadata", \

@@ -22,7 +22,7 @@ public:
     // queue_image.cc
     Result<void> check_movable(const QueueState& queue) const;
     Result<QueueImageParts> image_of(QueueId id, MessageSeq contents_from) const;
-    std::optional<QueueImageParts> precopy_of(QueueId id, MessageSeq end) const;
+    std::optional<QueueImageParts> precopy_of(QueueId id, CatalogueVersion move, MessageSeq end) const;
 
     ClusterTime next_deadline();
     GroupImage image() const;

@@ -50,8 +50,8 @@ Result<QueueImageParts> GroupState::image_of(QueueId queue, MessageSeq contents_
     return impl_->image_of(queue, contents_from);
 }
 
-std::optional<QueueImageParts> GroupState::precopy_of(QueueId queue, MessageSeq end) const {
-    return impl_->precopy_of(queue, end);
+std::optional<QueueImageParts> GroupState::precopy_of(QueueId queue, CatalogueVersion move, MessageSeq end) const {
+    return impl_->precopy_of(queue, move, end);
 }
 
 bool GroupState::remembers(UserId principal, const Token& token) const {

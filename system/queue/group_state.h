@@ -83,8 +83,10 @@ public:
     // Returns the image of a closed copy, without the contents of messages before `contents_from`. over_limit if the
     // whole would be too large. O(messages + remembered replies).
     Result<QueueImageParts> image_of(QueueId queue, MessageSeq contents_from = {}) const;
-    // Returns the pre-copy of the messages before `end`; nothing unless the queue is open, and short enough to move.
-    std::optional<QueueImageParts> precopy_of(QueueId queue, MessageSeq end = MessageSeq{UINT64_MAX}) const;
+    // Returns the pre-copy of the messages before `end`; nothing unless the queue is open and short enough to move, and
+    // the move is not over.
+    std::optional<QueueImageParts> precopy_of(QueueId queue, CatalogueVersion move,
+                                              MessageSeq end = MessageSeq{UINT64_MAX}) const;
     // True if a receive now would hand out or pass over something, or be refused because of the limit of leases.
     bool has_ready(QueueId queue) const;
     // Returns for how many receives of one message there is something: ready messages, or open groups of a FIFO queue.

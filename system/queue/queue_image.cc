@@ -120,9 +120,11 @@ Result<QueueImageParts> GroupState::Impl::image_of(QueueId id, MessageSeq conten
     return parts;
 }
 
-std::optional<QueueImageParts> GroupState::Impl::precopy_of(QueueId id, MessageSeq end) const {
+std::optional<QueueImageParts> GroupState::Impl::precopy_of(QueueId id, CatalogueVersion move, MessageSeq end) const {
     const QueueState* queue = find_open(id);
     if (queue == nullptr || !check_movable(*queue)) return std::nullopt;
+    // The copy would carry the decision that has ended the move, and so the DropCopy of that decision would spare it.
+    if (move < queue->data().home && !PLANTED(precopy_of_ended_move)) return std::nullopt;
     QUERN_ASSERT(end.value > 0);
     end = std::min(end, queue->data().next_seq());
     GroupImage state;

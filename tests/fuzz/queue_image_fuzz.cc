@@ -20,7 +20,8 @@ std::string make_precopy() {
     (void)group.apply({fuzzed, CatalogueVersion(1), {}, {}, EnsureQueue{}}, nullptr);
     const Send send{std::vector<SendEntry>(100, {content, precopied_bytes, -1})};
     (void)group.apply({fuzzed, CatalogueVersion(1), {}, {}, send}, content.data());
-    return std::string(group.precopy_of(fuzzed).value().head.text()) + std::string(100 * precopied_bytes, 'p');
+    const QueueImageParts parts = group.precopy_of(fuzzed, CatalogueVersion(2)).value();
+    return std::string(parts.head.text()) + std::string(100 * precopied_bytes, 'p');
 }
 
 }  // namespace

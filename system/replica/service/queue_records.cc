@@ -16,6 +16,7 @@ struct ImageAnswer {
     Answers& answers;
     uint64_t id;
     QueueId queue;
+    CatalogueVersion move;
     queue::QueueImageParts parts;
 
     void operator()(std::vector<Result<Buffer>> found) {
@@ -38,7 +39,7 @@ struct ImageAnswer {
 
     // The queue was open while its bodies were read. Returns false if more has happened to it than that messages went.
     bool leave_out_deleted(std::vector<Result<Buffer>>& found) {
-        std::optional<queue::QueueImageParts> now = state.precopy_of(queue, parts.precopy_end);
+        std::optional<queue::QueueImageParts> now = state.precopy_of(queue, move, parts.precopy_end);
         if (!now) return false;
         std::vector<Result<Buffer>> kept;
         for (size_t i = 0; i < found.size() && kept.size() < now->bodies.size(); ++i) {
@@ -55,7 +56,7 @@ std::optional<queue::QueueImageParts> precopy_for(const wire::ForwardHeader& sea
                                                   const Tuning& tuning) {
     if (seal.contents_from != MessageSeq{1} || !state.has_queue(seal.queue)) return std::nullopt;
     if (state.counters(seal.queue).live_bytes < tuning.precopy_bytes_min) return std::nullopt;
-    return state.precopy_of(seal.queue);
+    return state.precopy_of(seal.queue, seal.record_version);
 }
 
 }  // namespace
@@ -72,15 +73,15 @@ void QueueService::handle_catalogue(IncomingRequest call, const wire::Forward& r
         case Kind::seal_queue: {
             const uint64_t id = call.id;
             const QueueId queue = header.queue;
-            const auto give = [this, id, queue](queue::QueueImageParts parts) {
+            const CatalogueVersion move = header.record_version;
+            const auto give = [this, id, queue, move](queue::QueueImageParts parts) {
                 const std::vector<BodyRef> bodies = parts.bodies;
                 replica_->bodies().gather(bodies, {UserId{}, nullptr, [this, id] { return !awaited(id); }}, false,
-                                          ImageAnswer{state_, answers_, id, queue, std::move(parts)});
+                                          ImageAnswer{state_, answers_, id, queue, move, std::move(parts)});
             };
             if (auto parts = precopy_for(header, state_, host_.env().tuning)) return give(std::move(*parts));
             call.base.operation = queue::SealQueue{};
-            auto sealed = [this, id, queue, give, move = header.record_version,
-                           from = header.contents_from](Result<queue::Reply> reply) {
+            auto sealed = [this, id, queue, give, move, from = header.contents_from](Result<queue::Reply> reply) {
                 const Error* error = reply ? std::get_if<Error>(&reply->result) : &reply.error();
                 if (error != nullptr) return respond_error(id, queue, *error);
                 // A later command of the same entry may have opened the queue again.

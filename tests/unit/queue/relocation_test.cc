@@ -22,7 +22,10 @@ struct Relocation : testing::Test {
     static std::string image_of(GroupFixture& f, uint64_t contents_from = 0) {
         return bytes_of(f, f.group.image_of(orders, MessageSeq(contents_from)).value());
     }
-    static std::string precopy_of(GroupFixture& f) { return bytes_of(f, f.group.precopy_of(orders).value()); }
+    static constexpr CatalogueVersion first_move{10};
+    static std::string precopy_of(GroupFixture& f) {
+        return bytes_of(f, f.group.precopy_of(orders, first_move).value());
+    }
     static std::string bytes_of(GroupFixture& f, const QueueImageParts& parts) {
         std::string image(parts.head.text());
         for (const BodyRef& body : parts.bodies) image += f.contents.substr(body.offset_bytes, body.size_bytes);
@@ -163,13 +166,24 @@ TEST_F(Relocation, a_precopy_outlasts_earlier_decisions_replaces_no_image_and_go
 
 TEST_F(Relocation, only_an_open_queue_that_may_move_has_a_precopy) {
     a.send_many(limits::moved_messages_max + 1, 1);
-    EXPECT_FALSE(a.group.precopy_of(orders));
+    EXPECT_FALSE(a.group.precopy_of(orders, first_move));
     a.remove(a.receipt(a.receive().at(0)));
-    EXPECT_EQ(a.group.precopy_of(orders).value().bodies.size(), limits::moved_messages_max);
-    EXPECT_EQ(a.group.precopy_of(orders, MessageSeq(4)).value().bodies.size(), 2u);
+    EXPECT_EQ(a.group.precopy_of(orders, first_move).value().bodies.size(), limits::moved_messages_max);
+    EXPECT_EQ(a.group.precopy_of(orders, first_move, MessageSeq(4)).value().bodies.size(), 2u);
     ASSERT_EQ(at(a, 10, SealQueue{}), ok);
-    EXPECT_FALSE(a.group.precopy_of(orders));
-    EXPECT_FALSE(b.group.precopy_of(orders));
+    EXPECT_FALSE(a.group.precopy_of(orders, first_move));
+    EXPECT_FALSE(b.group.precopy_of(orders, first_move));
+}
+
+TEST_F(Relocation, a_move_that_was_given_up_gets_no_precopy_and_the_next_move_gets_one) {
+    a.send(3);
+    const std::string in_time = precopy_of(a);
+    ASSERT_EQ(open(a, 11), ok);
+    EXPECT_FALSE(a.group.precopy_of(orders, first_move));
+    EXPECT_TRUE(a.group.precopy_of(orders, CatalogueVersion(12)));
+    ASSERT_EQ(adopt(b, in_time, 10), ok);
+    ASSERT_EQ(at(b, 11, DropCopy{}), ok);
+    EXPECT_EQ(b.group.queue_count(), 0u);
 }
 
 TEST_F(Relocation, a_closed_queue_answers_nobody_and_time_does_not_pass_in_it) {
