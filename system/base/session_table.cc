@@ -59,14 +59,18 @@ void SessionTable::remove(Ends& ends, Line line, Place& place) {
 
 SessionTable::Place& SessionTable::insert(Shared<SessionData> data) {
     const UserId user = data->user;
-    Place& place = places_[Key{data->id, user}];
-    QUERN_ASSERT(!place.data);
+    Place& place = places_.add({data->id, user});
     place.data = std::move(data);
     place.user = &users_[user];
     append(all_, of_all, place);
     append(place.user->sessions, of_user, place);
     sessions_held_.add(user, 1);
     return place;
+}
+
+SessionTable::Place& SessionTable::find_or_begin(const Key& key) {
+    Place* const found = places_.find(key);
+    return found != nullptr ? *found : insert(make_session(key.session, key.user, floor_under(key.user)));
 }
 
 void SessionTable::use(Place& place, ClusterTime now) {
@@ -113,6 +117,19 @@ void SessionTable::end(Place& place, ClusterTime now) {
     if (user.sessions.oldest == nullptr && user.floor == ClusterTime{}) users_.erase(key.user);
 }
 
+// In a full table each new session ends the oldest, which has long left the processor's cache. So the next three are
+// loaded ahead, each one pointer deeper than the one behind it.
+void SessionTable::prefetch_next() const {
+    const Place* first = all_.oldest;
+    const Place* second = first != nullptr ? first->newer[of_all] : nullptr;
+    if (second == nullptr) return;
+    places_.prefetch({first->data->id, first->data->user});
+    __builtin_prefetch(std::to_address(first->data->results.begin()));
+    __builtin_prefetch(&second->data->id);
+    __builtin_prefetch(&second->data->results);
+    __builtin_prefetch(second->newer[of_all]);
+}
+
 // Forgets sessions and replies until all bounds hold. The user who holds most gives way. If no user has more than one
 // session, the least recently used session of all goes.
 void SessionTable::keep_bounds(Place& current, ClusterTime now) {
@@ -121,6 +138,7 @@ void SessionTable::keep_bounds(Place& current, ClusterTime now) {
         const UserId most = *sessions_held_.heaviest();
         const Ends& ends = sessions_held_.held(most) > 1 ? users_.at(most).sessions : all_;
         end(*ends.oldest, now);
+        prefetch_next();
     }
     while (bytes_held_.total() > bounds_.bytes_max) {
         Place& oldest = *users_.at(*bytes_held_.heaviest()).sessions.oldest;
@@ -168,12 +186,12 @@ SessionTable::Check SessionTable::check(UserId user, const Token& token, uint64_
     if (token.acked_below > token.seq && !PLANTED(sessions_without_bound)) {
         return {TokenState::acknowledged, nullptr};
     }
-    const auto found = places_.find(key_of(PLANTED(reply_for_any_user) ? UserId{1} : user, token));
-    if (found == places_.end()) {
+    Place* const found = places_.find(key_of(PLANTED(reply_for_any_user) ? UserId{1} : user, token));
+    if (found == nullptr) {
         if (token.expires <= floor_under(user)) return {TokenState::forgotten, nullptr};
         return {now > token.expires ? TokenState::late : TokenState::fresh, nullptr};
     }
-    Place& place = found->second;
+    Place& place = *found;
     if (token.acked_below > place.data->low) {
         SessionData& session = place.data.edit();
         while (!session.results.empty() && session.results.front().seq < token.acked_below) {
@@ -215,17 +233,15 @@ Error SessionTable::refusal(TokenState state, const Token& token, ClusterTime no
 }
 
 bool SessionTable::remembers(UserId user, const Token& token) const {
-    const auto place = places_.find(key_of(PLANTED(reply_for_any_user) ? UserId{1} : user, token));
-    if (place == places_.end()) return false;
-    const auto found = position(*place->second.data, token.seq);
-    return found != place->second.data->results.end() && found->seq == token.seq;
+    const Place* place = places_.find(key_of(PLANTED(reply_for_any_user) ? UserId{1} : user, token));
+    if (place == nullptr) return false;
+    const auto found = position(*place->data, token.seq);
+    return found != place->data->results.end() && found->seq == token.seq;
 }
 
 void SessionTable::remember(UserId user, const Token& token, uint64_t fingerprint, ClusterTime now, std::string reply) {
     const Key key = key_of(user, token);
-    const auto found = places_.find(key);
-    Place& place =
-        found != places_.end() ? found->second : insert(make_session(key.session, key.user, floor_under(key.user)));
+    Place& place = find_or_begin(key);
     use(place, now);
     SessionData& session = place.data.edit();
     session.low = std::max(session.low, token.acked_below);
@@ -252,9 +268,10 @@ void SessionTable::join(const SessionImage& arrived, ClusterTime now) {
         join(*session, now);
     }
     // The other group may have forgotten any session that it does not name.
-    for (auto& [key, place] : places_) {
+    for (Place* place = all_.oldest; place != nullptr; place = place->newer[of_all]) {
+        const Key key{place->data->id, place->data->user};
         const ClusterTime floor = floor_there(key.user);
-        if (floor > place.data->floor && !known_there.contains(key)) place.data.edit().floor = floor;
+        if (floor > place->data->floor && !known_there.contains(key)) place->data.edit().floor = floor;
     }
     floor_ = std::max(floor_, arrived.floor);
     for (const auto& [user, floor] : arrived.floors) {
@@ -268,9 +285,7 @@ void SessionTable::join(const SessionImage& arrived, ClusterTime now) {
 
 // Where both groups have a reply to one token, the one that is here stays.
 void SessionTable::join(const SessionData& arrived, ClusterTime now) {
-    const auto found = places_.find({arrived.id, arrived.user});
-    Place& place = found != places_.end() ? found->second
-                                          : insert(make_session(arrived.id, arrived.user, floor_under(arrived.user)));
+    Place& place = find_or_begin({arrived.id, arrived.user});
     use(place, now);
     SessionData& session = place.data.edit();
     while (!session.results.empty() && session.results.front().seq < arrived.low) drop_first(session);

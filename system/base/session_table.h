@@ -22,6 +22,7 @@
 #include <set>
 #include <string>
 
+#include "system/base/bucket_map.h"
 #include "system/base/error.h"
 #include "system/base/session_image.h"
 #include "system/base/shares.h"
@@ -78,6 +79,9 @@ private:
         UserId user;
         auto operator<=>(const Key&) const = default;
     };
+    struct Fold {
+        uint64_t operator()(const Key& key) const { return key.session.value ^ key.user.value << 32; }
+    };
     struct User;
     // Each session stands in two lists, from least to most recently used: that of all sessions, and that of its user's.
     enum Line : uint8_t { of_all, of_user };
@@ -101,10 +105,12 @@ private:
     static void append(Ends& ends, Line line, Place& place);
     static void remove(Ends& ends, Line line, Place& place);
     Place& insert(Shared<SessionData> data);
+    Place& find_or_begin(const Key& key);
     void use(Place& place, ClusterTime now);
     ClusterTime floor_under(UserId user) const;
     void raise_floor(UserId id, User& user, ClusterTime floor, ClusterTime now);
     void end(Place& place, ClusterTime now);
+    void prefetch_next() const;
     void drop_first(SessionData& session);
     void keep_bounds(Place& current, ClusterTime now);
     void join(const SessionData& arrived, ClusterTime now);
@@ -113,7 +119,7 @@ private:
     void merge_floors(ClusterTime now);
 
     SessionBounds bounds_;
-    std::map<Key, Place> places_;
+    BucketMap<Key, Place, Fold> places_;
     std::map<UserId, User> users_;
     Ends all_;
     Shares<UserId> sessions_held_;
