@@ -120,8 +120,8 @@ Result<void> Budget::hold(Tenant& tenant, uint64_t bytes, Need need) {
         if (!end_largest(own_fault ? tenant.user : claim.who, why)) return fail(why);
         if (tenant.number == 0) return {};
     }
-    const size_t erased = tenants_.erase(place_of(tenant));
-    QUERN_ASSERT(erased == 1);
+    auto place = tenants_.extract(place_of(tenant));
+    QUERN_ASSERT(!place.empty());
     if (bytes > tenant.bytes) {
         memory_.add(tenant.user, bytes - tenant.bytes, tenant.weight);
     } else {
@@ -129,7 +129,8 @@ Result<void> Budget::hold(Tenant& tenant, uint64_t bytes, Need need) {
     }
     tenant.bytes = bytes;
     QUERN_ASSERT(memory_.held(tenant.user) >= tenant.bytes);
-    tenants_.emplace(place_of(tenant), &tenant);
+    place.key() = place_of(tenant);
+    tenants_.insert(std::move(place));
     return {};
 }
 

@@ -111,11 +111,10 @@ void Visit::in_turn(void (Visit::*step)()) {
     UserTurns& turns = context_.balancer.turns();
     const UserId payer = user();
     if (turns.step(payer)) {
-        const bool long_step = work_->bytes > context_.env.tuning.small_request_bytes_max;
+        if (work_->bytes <= context_.env.tuning.small_request_bytes_max) return (this->*step)();
         const Instant begun = context_.env.clock.now();
         (this->*step)();
-        if (long_step) turns.spent(payer, context_.env.clock.now() - begun);
-        return;
+        return turns.spent(payer, context_.env.clock.now() - begun);
     }
     work_->turn = turns.wait(payer, [this, step] {
         work_->turn = 0;

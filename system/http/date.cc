@@ -1,5 +1,6 @@
 #include "system/http/date.h"
 
+#include <fmt/compile.h>
 #include <fmt/format.h>
 
 #include <array>
@@ -46,8 +47,8 @@ std::string date_text(ClusterTime time) {
     constexpr std::array weekdays{"Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"};
     constexpr std::array months{"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
     const Civil at = civil_of(time.ms / 1000);
-    return fmt::format("{}, {:02} {} {} {:02}:{:02}:{:02} GMT", weekdays[time.ms / 1000 / day_seconds % 7], at.day,
-                       months[at.month - 1], at.year, at.hour, at.minute, at.second);
+    return fmt::format(FMT_COMPILE("{}, {:02} {} {} {:02}:{:02}:{:02} GMT"), weekdays[time.ms / 1000 / day_seconds % 7],
+                       at.day, months[at.month - 1], at.year, at.hour, at.minute, at.second);
 }
 
 std::string compact_date_text(ClusterTime time) {

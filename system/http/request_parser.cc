@@ -113,7 +113,7 @@ void RequestParser::feed_head(std::string_view& bytes) {
         bytes.remove_prefix(piece.size());
         if (!head_.ends_with('\n')) return;
         const std::string_view all = head_;
-        const std::string_view line = all.substr(all.substr(0, all.size() - 1).rfind('\n') + 1);
+        const std::string_view line = all.substr(std::exchange(line_begin_, all.size()));
         if (line.size() < 2 || line.find('\r') != line.size() - 2) return refuse(400, "A line must end with CR LF.");
         if (line[0] == ':') return refuse(400, "A header needs a name.");
         if (line[0] == ' ' || line[0] == '\t') return refuse(400, "A header may not go on in the next line.");
@@ -123,6 +123,7 @@ void RequestParser::feed_head(std::string_view& bytes) {
 
 void RequestParser::parse_head() {
     std::string head = std::exchange(head_, {});
+    line_begin_ = 0;
     // Names of headers go to lower case. The first line that is not empty has none.
     for (size_t at = head.find('\n', 2); at != std::string::npos; at = head.find('\n', at)) {
         for (++at; at < head.size() && head[at] != ':' && head[at] != '\n'; ++at) head[at] = lower(head[at]);

@@ -54,7 +54,8 @@ private:
     const size_t body_bytes_max_;
     std::unique_ptr<Machine> machine_;
     State state_ = State::idle;
-    std::string head_;  // until it is whole
+    std::string head_;       // until it is whole
+    size_t line_begin_ = 0;  // in `head_`, of the line that is not whole yet
     size_t body_bytes_ = 0;
     uint32_t last_bytes_ = 0;  // of the body with its framing
     Request request_;

@@ -9,10 +9,10 @@ namespace quern::sqs {
 namespace {
 
 http::Response response_of(const Envelope& envelope, int status, std::string body) {
-    return {status,
-            envelope.protocol == Protocol::json ? "application/x-amz-json-1.0" : "text/xml",
-            {{"x-amzn-RequestId", envelope.request_id}},
-            std::move(body)};
+    http::Response response{
+        status, envelope.protocol == Protocol::json ? "application/x-amz-json-1.0" : "text/xml", {}, std::move(body)};
+    response.headers.emplace_back("x-amzn-RequestId", envelope.request_id);
+    return response;
 }
 
 // The content may have megabytes, so it is copied only once.

@@ -10,6 +10,8 @@ namespace quern::sqs {
 
 namespace {
 
+constexpr size_t usual_bytes = 255;  // the answer to a send fits
+
 // What stands for each byte, padded so that it is copied in one step. A body may consist of nothing but escapes.
 struct Escape {
     std::array<char, 7> text{};
@@ -55,7 +57,11 @@ void Output::escaped(std::string_view value) {
 
 // Begins a member, or an item of a list if there is no name.
 void Output::json_name(std::string_view name) {
-    if (!text_.empty() && text_.back() != '{' && text_.back() != '[') text_ += ',';
+    if (text_.empty()) {
+        text_.reserve(usual_bytes);
+        text_ += '{';
+    }
+    if (text_.back() != '{' && text_.back() != '[') text_ += ',';
     if (name.empty()) return;
     escaped(name);
     text_ += ':';
@@ -122,7 +128,8 @@ void Output::end() {
 
 std::string Output::take() {
     QUERN_ASSERT(open_.empty());
-    return json_ ? '{' + std::exchange(text_, {}) + '}' : std::exchange(text_, {});
+    if (json_) text_ += text_.empty() ? "{}" : "}";
+    return std::exchange(text_, {});
 }
 
 }  // namespace quern::sqs

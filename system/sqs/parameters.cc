@@ -4,8 +4,37 @@
 #include <rapidjson/error/en.h>
 #include <rapidjson/memorystream.h>
 
+#include <cstring>
+
 #include "system/base/log.h"
 #include "system/sqs/json_reader.h"
+
+namespace quern::sqs {
+
+// UTF-8 whose strings the reader copies in runs of bytes.
+struct InRuns : rapidjson::UTF8<> {};
+
+}  // namespace quern::sqs
+
+// The reader calls this for each byte of a string that is no quote, backslash or control character. It takes the words
+// behind that byte with it, as long as they have none of these either.
+template <>
+struct rapidjson::Transcoder<quern::sqs::InRuns, rapidjson::UTF8<>> : Transcoder<UTF8<>, UTF8<>> {
+    template <typename Output>
+    static bool Transcode(MemoryStream& in, Output& out) {
+        constexpr uint64_t each = 0x0101010101010101;
+        const auto below = [](uint64_t word, uint8_t bound) { return (word - each * bound) & ~word & each * 0x80; };
+        const char* end = in.src_ + 1;
+        for (uint64_t word = 0; in.end_ - end >= 8; end += 8) {
+            std::memcpy(&word, end, sizeof(word));
+            if ((below(word, 0x20) | below(word ^ each * '"', 1) | below(word ^ each * '\\', 1)) != 0) break;
+        }
+        if (end == in.src_ + 1) return Transcoder<UTF8<>, UTF8<>>::Transcode(in, out);
+        const auto size = static_cast<SizeType>(end - in.src_);
+        std::memcpy(out.Push(size), std::exchange(in.src_, end), size);
+        return true;
+    }
+};
 
 namespace quern::sqs {
 
@@ -80,7 +109,10 @@ Checked<Parameter> parse_json(std::string_view body) {
     TreeBuilder builder;
     rapidjson::MemoryStream stream(body.data(), body.size());
     constexpr unsigned flags = rapidjson::kParseIterativeFlag | rapidjson::kParseNumbersAsStringsFlag;
-    const rapidjson::ParseResult parsed = rapidjson::Reader().Parse<flags>(stream, builder);
+    constexpr size_t stack_bytes = 4096;  // at first
+    rapidjson::CrtAllocator allocator;
+    rapidjson::GenericReader<InRuns, rapidjson::UTF8<>> reader(&allocator, stack_bytes);
+    const rapidjson::ParseResult parsed = reader.Parse<flags>(stream, builder);
     if (parsed.Code() == rapidjson::kParseErrorTermination) return refuse(FaultKind::serialization, builder.complaint);
     if (parsed && stream.Tell() == body.size()) return std::move(builder.root);
     return refuse(FaultKind::serialization,

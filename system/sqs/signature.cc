@@ -1,5 +1,6 @@
 #include "system/sqs/signature.h"
 
+#include <fmt/compile.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -35,6 +36,7 @@ tl::unexpected<Fault> incomplete(std::string_view why) {
 
 std::vector<std::string_view> split(std::string_view text, char separator) {
     std::vector<std::string_view> parts;
+    parts.reserve(8);
     for (size_t at = 0; at <= text.size(); at += parts.back().size() + 1) {
         parts.push_back(text.substr(at, text.find(separator, at) - at));
     }
@@ -187,7 +189,7 @@ Checked<Signature> read_signature(const http::Request& request) {
     if (!canonical) return tl::unexpected(canonical.error());
     const std::string_view scope = claim->credential.substr(credential->key_id.size() + 1);
     return Signature{std::move(*credential), *time, *seconds * 1000,
-                     fmt::format("{}\n{}\n{}\n{}", algorithm, claim->date, scope, sha256_hex(*canonical)),
+                     fmt::format(FMT_COMPILE("{}\n{}\n{}\n{}"), algorithm, claim->date, scope, sha256_hex(*canonical)),
                      std::string(claim->signature)};
 }
 

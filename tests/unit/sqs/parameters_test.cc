@@ -1,0 +1,34 @@
+// Strings of JSON are copied a word at a time, so each special byte is tried at each place of a word.
+#include "system/sqs/parameters.h"
+
+#include <gtest/gtest.h>
+
+namespace quern::sqs {
+namespace {
+
+std::optional<std::string> read_string(const std::string& raw) {
+    const Checked<Parameter> tree = parse_json(R"({"a":")" + raw + R"(","b":"behind the string"})");
+    return tree ? tree->members.at("a").text : std::nullopt;
+}
+
+TEST(JsonStrings, end_and_have_escapes_at_any_place) {
+    for (size_t before = 0; before < 26; ++before) {
+        const std::string plain(before, 'x');
+        EXPECT_EQ(read_string(plain), plain);
+        EXPECT_EQ(read_string(plain + R"(\")" + plain + R"(\\\u00e4)" + plain), plain + '"' + plain + "\\ä" + plain);
+        EXPECT_FALSE(parse_json(R"({"a":")" + plain));
+    }
+}
+
+TEST(JsonStrings, take_every_byte_but_control_characters_at_any_place) {
+    for (size_t before = 0; before < 18; ++before) {
+        for (int byte = 0; byte < 256; ++byte) {
+            if (byte == '"' || byte == '\\') continue;
+            const std::string raw = std::string(before, 'x') + static_cast<char>(byte) + std::string(16, 'y');
+            ASSERT_EQ(read_string(raw), byte < 0x20 ? std::nullopt : std::optional(raw)) << byte << " at " << before;
+        }
+    }
+}
+
+}  // namespace
+}  // namespace quern::sqs
