@@ -35,7 +35,7 @@ private:
     Supervisor& supervisor_;
     int64_t healed_ns_ = 0;
     int64_t looked_ns_ = 0;
-    std::map<GroupId, int64_t> lost_ns_;  // for each group that had no leader at the last look, since when
+    std::map<GroupId, int64_t> lost_ns_;  // says since when each group has lacked a leader
     int64_t unled_ns_ = 0;                // when some group was last without one for an election timeout
     FirstElections first_elections_;
     NeededCopies copies_;

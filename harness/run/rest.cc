@@ -24,12 +24,12 @@ bool balancers_redial(TestBed& bed) {
 // Counts what has been done so far, by the words that describe it. At rest no count grows.
 std::map<std::string, int64_t> work_done(TestBed& bed, const std::vector<sim::Machine*>& machines, bool with_writes) {
     std::map<std::string, int64_t> done;
+    const bool redials = balancers_redial(bed);
     for (sim::Machine* from : machines) {
         const auto count = [from](const char* name) {
             return static_cast<int64_t>(from->env().metrics.counter(name).value);
         };
         if (with_writes) done[from->name() + " writes batches"] = count("wal_batches_total");
-        const bool redials = balancers_redial(bed);
         const std::string connects = from->name() + " connects to ";
         if (redials) done[connects + "others"] = -count("balancer_links_made_on_demand");
         for (const sim::Machine* to : machines) {

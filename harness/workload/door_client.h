@@ -64,7 +64,7 @@ private:
     std::deque<Call> calls_;  // the first `written_` have left on this connection
     size_t written_ = 0;
     bool writing_ = false;
-    uint64_t corrupted_before_ = 0;  // this connection was made
+    uint64_t corrupted_before_ = 0;  // what that count was when this connection was made
     uint64_t last_call_ = 0;
     size_t messages_received_ = 0;
     std::string received_;
