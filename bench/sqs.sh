@@ -65,5 +65,7 @@ for run in $(seq "$runs"); do
     echo "native $native a second ($native_us µs each), $apart on 64 connections, HTTP $http a second ($http_us µs each)"
     echo $((100 * http / native)) >>"$folder/ratios"
     echo $((100 * http / apart)) >>"$folder/ratios_apart"
+    echo $((100 * apart / native)) >>"$folder/ratios_native"
 done
 echo "HTTP reaches $(median ratios) % of the native rate, and $(median ratios_apart) % of that on 64 connections"
+echo "native clients on 64 connections reach $(median ratios_native) % of the native rate"
