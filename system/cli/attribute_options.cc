@@ -46,7 +46,7 @@ void AttributeOptions::add_to(CLI::App* command) {
         ->delimiter(',')
         ->allow_extra_args(false)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-    command->add_flag("--no-policy", no_policy, "remove the policy that SQS callers have set");
+    command->add_flag("--no-policy", no_policy, "remove the queue's policy");
 }
 
 wire::SetAttributesRequest AttributeOptions::given() const {

@@ -34,6 +34,7 @@ CLI::Option* add_bytes(CLI::App* command, const std::string& name, int64_t& byte
 
 void add_queue_commands(CLI::App& app, Commands& commands);
 void add_flow_commands(CLI::App& group, Commands& commands);
+void add_policy_command(CLI::App& group, Commands& commands);
 void add_redrive_commands(CLI::App& app, Commands& commands);
 void add_errors_command(CLI::App& app, Commands& commands);
 void add_send_command(CLI::App& app, Commands& commands);

@@ -267,6 +267,7 @@ void add_queue_commands(CLI::App& app, Commands& commands) {
     add_queue_delete(*group, commands);
     add_queue_purge(*group, commands);
     add_flow_commands(*group, commands);
+    add_policy_command(*group, commands);
 }
 
 }  // namespace quern::cli

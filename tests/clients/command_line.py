@@ -6,13 +6,13 @@ import subprocess
 import time
 
 
-def run(line):
-    return subprocess.run(["quern", *shlex.split(line)], capture_output=True, text=True, timeout=120)
+def run(line, stdin=None):
+    return subprocess.run(["quern", *shlex.split(line)], input=stdin, capture_output=True, text=True, timeout=120)
 
 
-def quern(line):
+def quern(line, stdin=None):
     """Returns the output of a command that must succeed."""
-    done = run(line)
+    done = run(line, stdin)
     assert done.returncode == 0, (line, done.stderr)
     return done.stdout
 
@@ -38,8 +38,8 @@ def says(text, part):
     assert part in text, f"{text!r} does not say {part!r}"
 
 
-def refused(line, why):
-    done = run(line)
+def refused(line, why, stdin=None):
+    done = run(line, stdin)
     assert done.returncode != 0, line
     says(done.stderr, why)
 

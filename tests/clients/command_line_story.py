@@ -1,4 +1,5 @@
 """Quern's own command line, with FIFO queues, priorities, pauses, dead letters and redrives."""
+import json
 import os
 
 import boto3
@@ -121,6 +122,19 @@ def beside_sqs():
     refused(send, "444455556666 (--sender")
     quern(f"{send} --sender 444455556666")
     expect(answer("receive shared")["sender"], "444455556666")
+
+    def policy(effect, queue, **more):
+        return json.dumps({"Statement": {"Effect": effect, "Principal": {"AWS": "444455556666"}, "Action": "sqs:SendMessage",
+                                         "Resource": f"arn:aws:sqs:eu-west-1:{url.split('/')[-2]}:{queue}", **more}})
+    says(quern("queue policy shared", stdin=policy("Allow", "other")), "in force: 0")
+    refused(f"{send} --sender 444455556666", "queue_does_not_exist")
+    says(quern("queue policy shared", stdin=policy("Allow", "shared")), "in force: 1")
+    refused("queue policy shared", "--no-policy", stdin="")
+    refused("queue policy shared", "the policy is refused", stdin="{")
+    refused("queue policy shared", "a Deny with Condition", stdin=policy("Deny", "shared", Condition={}))
+    quern(f"{send} --sender 444455556666")
+    kept = sqs.get_queue_attributes(QueueUrl=url, AttributeNames=["Policy"])["Attributes"]["Policy"]
+    expect(json.loads(kept), json.loads(policy("Allow", "shared")))
 
 
 def errors():
