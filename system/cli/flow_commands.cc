@@ -75,7 +75,7 @@ Result<int> explain(const GlobalOptions& global, const ExplainOptions& options) 
         const Result<queue::MessageId> id = message_named(options.message, (*session)->client().cluster());
         if (!id) return fail(id.error());
         // A request by id goes to that queue, whatever name it has.
-        if (status->record.id != id->queue && status->record.parts.find(id->queue) == nullptr) {
+        if (!status->record.has_part(id->queue)) {
             return fail(ErrorCode::invalid_argument,
                         "that is the id of a message of another queue, or of an earlier one of this name; in SQS a "
                         "dead letter keeps the id that it had in its source");

@@ -10,7 +10,7 @@
 #include "system/cli/units.h"
 #include "system/metadata/validate.h"
 #include "system/queue/receipt.h"
-#include "system/sqs/message_attributes.h"
+#include "system/wire/message_attributes.h"
 
 namespace quern::cli {
 
@@ -188,8 +188,8 @@ void print_message(const wire::ReceivedMessage& message, QueueId queue, bool rec
     object["receive_count"] = message.receive_count;
     object["sent"] = time_text(message.sent);
     if (receipt) object["leased_until"] = time_text(message.leased_until);
-    const auto attributes = sqs::decode_message_attributes(message.attributes()).value_or(sqs::MessageAttributes{});
-    for (const sqs::MessageAttribute& one : attributes.user) {
+    const auto attributes = wire::decode_message_attributes(message.attributes()).value_or(wire::MessageAttributes{});
+    for (const wire::MessageAttribute& one : attributes.user) {
         object["attributes"][one.name] = {{"type", one.type},
                                           {"value", one.is_binary() ? base64(one.value) : one.value}};
     }

@@ -7,7 +7,7 @@
 #include "system/cli/session.h"
 #include "system/metadata/validate.h"
 #include "system/queue/receipt.h"
-#include "system/sqs/message_attributes.h"
+#include "system/wire/message_attributes.h"
 
 namespace quern::cli {
 
@@ -29,16 +29,14 @@ struct SendOptions {
 
 // Appends attributes of the type String, as a client of SQS would send them.
 Result<void> append_attributes(const std::vector<std::string>& pairs, std::string& content) {
-    sqs::MessageAttributes all;
-    for (const auto& [name, value] : pairs_of(pairs)) all.user.push_back({name, "String", value});
-    std::string bytes;
-    const auto is_short = [](const sqs::MessageAttribute& one) { return !one.name.empty() && one.name.size() <= 256; };
-    if (std::ranges::all_of(all.user, is_short)) sqs::encode(all, bytes);
-    if (sqs::decode_message_attributes(bytes) != all) {
+    wire::AttributeList all;
+    for (const auto& [name, value] : pairs_of(pairs)) all.push_back({name, "String", value});
+    const Result<std::string> bytes = wire::encode_user_attributes(std::move(all));
+    if (!bytes) {
         return fail(ErrorCode::invalid_argument,
                     "a message has up to 10 attributes, each NAME=TEXT, with letters, digits and -_. in the name");
     }
-    content += bytes;
+    content += *bytes;
     return {};
 }
 

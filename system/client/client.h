@@ -37,10 +37,11 @@ struct OutgoingMessage {
         const auto bytes = static_cast<uint32_t>(body.size());
         return {std::move(body), bytes, -1};
     }
-    // Copies the body.
-    static OutgoingMessage of(std::string_view body, const queue::Label& label) {
-        if (label == queue::Label{}) return of(Buffer::copy_of(body));
+    // Copies the body. `attributes` are encoded already.
+    static OutgoingMessage of(std::string_view body, const queue::Label& label, std::string_view attributes = {}) {
+        if (label == queue::Label{} && attributes.empty()) return of(Buffer::copy_of(body));
         std::string content(body);
+        content += attributes;
         const uint32_t label_bytes = queue::append_label(label, content);
         return {Buffer::copy_of(content), static_cast<uint32_t>(body.size()), -1, label_bytes};
     }

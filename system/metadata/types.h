@@ -133,6 +133,7 @@ struct QueueRecord {
 
     // True for all parts but the first. Their names are "QUEUE/ID", which nobody can ask for.
     bool is_further_part() const { return !parts.all.empty() && parts.all.front().id != id; }
+    bool has_part(QueueId part) const { return part == id || parts.find(part) != nullptr; }
     // True for a part that is to end. That is a move to its own group, and the decision "moved" deletes it.
     bool is_ending() const { return other == group; }
     // Returns the name on which permissions are judged.

@@ -5,6 +5,7 @@
 
 #include "system/sdk/client_impl.h"
 #include "system/sdk/target.h"
+#include "system/wire/message_attributes.h"
 
 namespace quern::api {
 
@@ -37,10 +38,16 @@ quern::Result<std::shared_ptr<Background>> start_background(const Options& optio
     return background;
 }
 
-client::OutgoingMessage outgoing(std::string_view body, const SendOptions& options) {
-    client::OutgoingMessage message =
-        client::OutgoingMessage::of(body, {options.group, options.deduplication_id, options.priority, options.sender});
+// Fails for a message that no queue would take.
+quern::Result<client::OutgoingMessage> outgoing(std::string_view body, const SendOptions& options) {
+    wire::AttributeList list;
+    for (const Attribute& one : options.attributes) list.push_back({one.name, one.type, one.value});
+    const quern::Result<std::string> attributes = wire::encode_user_attributes(std::move(list));
+    if (!attributes) return fail(attributes.error());
+    client::OutgoingMessage message = client::OutgoingMessage::of(
+        body, {options.group, options.deduplication_id, options.priority, options.sender}, *attributes);
     message.delay_ms = std::max<int64_t>(options.delay.count(), -1);
+    if (const quern::Result<void> sound = Engine::check(message); !sound) return fail(sound.error());
     return message;
 }
 
@@ -118,10 +125,11 @@ Result<Done> Client::create_queue(const std::string& queue, const QueueOptions& 
 
 void Client::send(const std::string& queue, std::string_view body, const SendOptions& options,
                   Callback<std::string> callback) {
-    client::OutgoingMessage message = outgoing(body, options);
+    quern::Result<client::OutgoingMessage> message = outgoing(body, options);
     impl_->start(std::move(callback),
                  [queue, message = std::move(message)](Engine& engine, Completion<std::string> done) mutable {
-                     engine.send(queue, std::move(message), answer_to(std::move(done), queue::message_id_to_text));
+                     if (!message) return done(to_api(message.error()));
+                     engine.send(queue, std::move(*message), answer_to(std::move(done), queue::message_id_to_text));
                  });
 }
 
@@ -147,10 +155,11 @@ std::vector<client::OutgoingMessage> next_request(size_t begin, size_t end, cons
     std::vector<client::OutgoingMessage> messages;
     for (size_t bytes = 0; begin < end && messages.size() < limits::batch_entries_max; ++begin) {
         const auto [body, options] = message_at(begin);
-        client::OutgoingMessage message = outgoing(body, options);
-        bytes += message.content.size();
-        if (bytes > limits::batch_bytes_max || !Engine::check(message)) break;
-        messages.push_back(std::move(message));
+        quern::Result<client::OutgoingMessage> message = outgoing(body, options);
+        if (!message) break;
+        bytes += message->content.size();
+        if (bytes > limits::batch_bytes_max) break;
+        messages.push_back(std::move(*message));
     }
     return messages;
 }
@@ -191,7 +200,7 @@ Sent Client::Impl::send_all(const std::string& queue, size_t count, const Messag
         std::vector<client::OutgoingMessage> messages = next_request(sent.size(), count, message_at);
         if (messages.empty()) {
             const auto [body, options] = message_at(sent.size());
-            sent.emplace_back(to_api(Engine::check(outgoing(body, options)).error()));
+            sent.emplace_back(to_api(outgoing(body, options).error()));
             continue;
         }
         const size_t end = sent.size() + messages.size();
@@ -216,6 +225,16 @@ Sent Client::Impl::send_all(const std::string& queue, size_t count, const Messag
 
 namespace {
 
+std::vector<Attribute> attributes_of(const wire::ReceivedMessage& message) {
+    wire::MessageAttributes stored =
+        wire::decode_message_attributes(message.attributes()).value_or(wire::MessageAttributes{});
+    std::vector<Attribute> all;
+    for (wire::MessageAttribute& one : stored.user) {
+        all.push_back({std::move(one.name), std::move(one.value), std::move(one.type)});
+    }
+    return all;
+}
+
 Message message_of(const std::string& queue, QueueId part, const wire::ReceivedMessage& one,
                    const std::weak_ptr<Background>& renewing) {
     const queue::Label label = one.label();
@@ -225,7 +244,8 @@ Message message_of(const std::string& queue, QueueId part, const wire::ReceivedM
             std::chrono::milliseconds(one.sent.ms),
             std::make_shared<Message::Lease>(renewing.lock(), sdk::Delivery{queue, one.seq, one.receipt}),
             std::string(label.group),
-            std::string(label.origin ? label.origin->queue : "")};
+            std::string(label.origin ? label.origin->queue : ""),
+            attributes_of(one)};
 }
 
 }  // namespace

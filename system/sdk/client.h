@@ -101,6 +101,14 @@ struct QueueOptions {
     std::optional<std::vector<std::string>> allowed_sources{};
 };
 
+// Goes along with a message, as in SQS, whose clients see it too. It counts for the message's size.
+struct Attribute {
+    std::string name;             // letters, digits and -_.
+    std::string value;            // not empty
+    std::string type = "String";  // or "Number" or "Binary", perhaps with a label: "Binary.png"
+    bool operator==(const Attribute&) const = default;
+};
+
 // A queue whose name ends in .fifo needs a group for each message, and an id unless it deduplicates by content.
 struct SendOptions {
     std::string group{};             // FIFO: order holds within it. Otherwise it is a tenant, and tenants take turns
@@ -108,6 +116,7 @@ struct SendOptions {
     std::uint8_t priority = 0;       // higher ones go first
     std::chrono::milliseconds delay{-1};  // before it can be received; -1: the queue's
     std::string sender{};                 // your account, if the queue is another account's: "ACCOUNT:NAME"
+    std::vector<Attribute> attributes{};  // up to 10
 };
 
 struct Outgoing {
@@ -165,7 +174,8 @@ struct Message {
     std::shared_ptr<const Lease> lease;
 
     std::string group{};
-    std::string dead_letter_of{};  // the queue from which it came, if it is one
+    std::string dead_letter_of{};         // the queue from which it came, if it is one
+    std::vector<Attribute> attributes{};  // sorted by name
 };
 
 class Client {

@@ -40,8 +40,7 @@ void explain_message(Engine& engine, const std::string& queue, queue::MessageId 
         [&engine, queue, id, done = std::move(done)](quern::Result<wire::Response> response) mutable {
             if (!response) return done(to_api(response.error()));
             const auto* status = std::get_if<wire::QueueStatusResponse>(&response->body);
-            if (status == nullptr ||
-                (status->record.id != id.queue && status->record.parts.find(id.queue) == nullptr)) {
+            if (status == nullptr || !status->record.has_part(id.queue)) {
                 return done(to_api(quern::Error(ErrorCode::invalid_argument, "that message is of another queue")));
             }
             engine.ask(queue, id.queue, wire::ExplainRequest{id.seq},

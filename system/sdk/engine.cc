@@ -36,9 +36,10 @@ Result<void> Engine::check(const client::OutgoingMessage& message) {
             "ids have 1 to 128 letters, digits and punctuation marks, priorities are below 32, and a sender has "
             "12 digits");
     }
-    if (message.body_bytes <= limits::message_bytes_max) return {};
+    const size_t bytes = message.content.size() - message.label_bytes;
+    if (bytes <= limits::message_bytes_max) return {};
     return fail(Error(ErrorCode::message_too_large, "the message is longer than any queue allows",
-                      static_cast<int64_t>(limits::message_bytes_max), message.body_bytes));
+                      static_cast<int64_t>(limits::message_bytes_max), static_cast<int64_t>(bytes)));
 }
 
 void Engine::send(const std::string& queue, client::OutgoingMessage message, Done<queue::MessageId> done) {

@@ -64,7 +64,8 @@ private:
     void write_message(QueueId queue, const wire::ReceivedMessage& message) {
         std::string_view body = message.body();
         const queue::Label label = message.label();
-        MessageAttributes attributes = decode_message_attributes(message.attributes()).value_or(MessageAttributes{});
+        MessageAttributes attributes =
+            wire::decode_message_attributes(message.attributes()).value_or(MessageAttributes{});
         std::erase_if(attributes.user,
                       [this](const MessageAttribute& one) { return !is_asked(user_names_, one.name); });
         std::string encoded;

@@ -51,7 +51,7 @@ private:
         if (!entry.ok()) return;
         Message& message = messages_.emplace_back();
         message.content = body;
-        encode(attributes, message.content);
+        wire::encode(attributes, message.content);
         message.counted_bytes = message.content.size();
         message.body_bytes = static_cast<uint32_t>(body.size());
         if (delay && !is_fifo()) message.delay_ms = *delay * 1000;
@@ -93,7 +93,7 @@ private:
     void add_trace(Message& message) {
         std::string bytes;
         if (!caller_.trace.empty() && caller_.trace.size() <= trace_bytes_max && is_text(caller_.trace))
-            encode({{}, {{"AWSTraceHeader", "String", caller_.trace}}}, bytes);
+            wire::encode({{}, {{"AWSTraceHeader", "String", caller_.trace}}}, bytes);
         if (message.content.size() + bytes.size() <= batch_bytes_max) message.content += bytes;
     }
 

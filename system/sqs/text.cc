@@ -2,24 +2,15 @@
 
 #include <fmt/format.h>
 #include <openssl/evp.h>
-#include <rapidjson/encodings.h>
-#include <rapidjson/memorystream.h>
 
 #include <algorithm>
 #include <charconv>
-#include <cstring>
 
 namespace quern::sqs {
 
 namespace {
 
 constexpr std::string_view hex_digits = "0123456789abcdef";
-
-bool is_letter_or_digit(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); }
-
-bool is_one_of(char c, std::string_view others) {
-    return is_letter_or_digit(c) || others.find(c) != std::string_view::npos;
-}
 
 std::optional<std::string> percent_decoded(std::string_view text) {
     std::string bytes;
@@ -40,26 +31,6 @@ std::optional<std::string> percent_decoded(std::string_view text) {
 }
 
 }  // namespace
-
-bool is_text(std::string_view bytes) {
-    // Eight bytes are passed at once while all of them are 0x20 to 0x7f.
-    for (uint64_t word = 0; bytes.size() >= sizeof(word); bytes.remove_prefix(sizeof(word))) {
-        std::memcpy(&word, bytes.data(), sizeof(word));
-        if (((word | (word - 0x2020202020202020)) & 0x8080808080808080) != 0) break;
-    }
-    rapidjson::MemoryStream stream(bytes.data(), bytes.size());
-    while (stream.Tell() < bytes.size()) {
-        unsigned c = 0;
-        if (!rapidjson::UTF8<>::Decode(stream, &c)) return false;
-        if (c < 0x20 ? c != '\t' && c != '\n' && c != '\r' : c == 0xfffe || c == 0xffff) return false;
-    }
-    return true;
-}
-
-bool is_name(std::string_view text, size_t bytes_max, std::string_view others) {
-    return !text.empty() && text.size() <= bytes_max &&
-           std::ranges::all_of(text, [others](char c) { return is_one_of(c, others); });
-}
 
 std::optional<int64_t> parse_integer(std::string_view text) {
     int64_t value = 0;
@@ -108,7 +79,7 @@ std::optional<std::string> from_base64(std::string_view text) {
 std::string percent_encoded(std::string_view bytes, std::string_view kept) {
     std::string text;
     for (const char c : bytes) {
-        if (is_one_of(c, "-._~") || is_one_of(c, kept)) {
+        if (wire::is_name_character(c, "-._~") || kept.find(c) != std::string_view::npos) {
             text += c;
         } else {
             text += fmt::format("%{:02X}", static_cast<uint8_t>(c));

@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "system/base/buffer.h"
+#include "system/wire/characters.h"
 
 namespace quern::sqs {
 
-// True for UTF-8 that has only the characters of XML 1.0: #x9, #xA, #xD, #x20-#xD7FF, #xE000-#xFFFD, #x10000-#x10FFFF.
-bool is_text(std::string_view bytes);
-// True if there are 1 to `bytes_max` characters, each of them a letter or digit of ASCII, or one of `others`.
-bool is_name(std::string_view text, size_t bytes_max, std::string_view others);
+using wire::is_name;
+using wire::is_text;
+
 // Reads a whole decimal number that may be negative.
 std::optional<int64_t> parse_integer(std::string_view text);
 

@@ -60,6 +60,35 @@ void expect_limits_and_pauses(quern::Client& client) {
     EXPECT_EQ(client.explain("orders.fifo", *sent.at(1)).error().code, "invalid_argument");
 }
 
+void expect_attributes(quern::Client& client) {
+    using Attributes = std::vector<quern::Attribute>;
+    ASSERT_TRUE(client.create_queue("marked"));
+    const auto code_for = [&](const std::string& body, const Attributes& attributes) {
+        const quern::SendOptions options{.group = "tenant", .attributes = attributes};
+        const auto sent = client.send_all("marked", {body}, options).at(0);
+        EXPECT_EQ(client.send("marked", body, options).ok(), sent.ok());
+        return sent ? "ok" : sent.error().code;
+    };
+    const Attributes three{{"z", "text"}, {"a", std::string(1, '\0'), "Binary.png"}, {"n", "-1.5", "Number"}};
+    ASSERT_EQ(code_for("body", three), "ok");
+    const quern::Message got = client.receive("marked", 1, no_wait)->at(0);
+    EXPECT_EQ(got.body + got.group, "bodytenant");
+    EXPECT_EQ(got.attributes, (Attributes{three[1], three[2], three[0]}));
+
+    Attributes many;
+    while (many.size() < 10) many.push_back({"n" + std::to_string(many.size()), "1"});
+    EXPECT_EQ(code_for("m", many), "ok");
+    many.push_back({"eleventh", "1"});
+    for (const Attributes& wrong :
+         {many, {{"a", "1"}, {"a", "2"}}, {{"", "1"}}, {{"a", "x", "Number"}}, {{"a", "1", ""}}}) {
+        EXPECT_EQ(code_for("m", wrong), "invalid_argument");
+    }
+    const std::string fills(1024 * 1024 - std::string_view("maString").size(), 'x');
+    EXPECT_EQ(code_for("m", {{"a", fills}}), "ok");
+    EXPECT_EQ(code_for("mm", {{"a", fills}}), "message_too_large");
+    EXPECT_EQ(code_for("m", {{"a", std::string(16 * 1024 * 1024, 'x')}}), "message_too_large");
+}
+
 // Sends that begin in one callback begin in one turn of the loop, and would share a request.
 void expect_senders_apart(quern::Client& client) {
     ASSERT_TRUE(client.create_queue("own"));
@@ -116,6 +145,7 @@ TEST(Sdk, reaches_all_that_queues_can_do) {
     quern::Client client(options);
     expect_fifo_batches(client);
     expect_limits_and_pauses(client);
+    expect_attributes(client);
     expect_senders_apart(client);
     expect_redrives(client);
     cluster.stop();

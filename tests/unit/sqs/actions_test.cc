@@ -143,8 +143,8 @@ TEST(Actions, attributes_are_stored_in_as_many_bytes_as_sqs_counts) {
     std::string bytes;
     encode(attributes, bytes);
     EXPECT_EQ(bytes, std::string("\2\1\2\2\0\0ab.x12\4\15\0\1\0\0AWSTraceHeaderr", 12 + 21));
-    EXPECT_EQ(decode_message_attributes(bytes), attributes);
-    EXPECT_FALSE(decode_message_attributes(bytes.substr(0, bytes.size() - 1)));
+    EXPECT_EQ(wire::decode_message_attributes(bytes), attributes);
+    EXPECT_FALSE(wire::decode_message_attributes(bytes.substr(0, bytes.size() - 1)));
 }
 
 TEST(Actions, creating_a_queue_that_exists_compares_what_is_given) {
