@@ -33,6 +33,10 @@ public:
         const Checked<std::string> document = adds_ ? with_permission(before, permission_, caller_.arn_of(queue_))
                                                     : without_permission(before, permission_.label);
         if (!document) return document.error();
+        if (!says_what_holds(*status->record.policies)) {
+            return Fault{FaultKind::invalid_attribute_value,
+                         "The text of the queue's policy differs from what is enforced. Check it, and set it again."};
+        }
         metadata::QueuePolicies policies;
         if (std::optional<Fault> fault = read_policy(*document, caller_, queue_, policies)) return std::move(*fault);
         return ask(queue_,
@@ -44,6 +48,13 @@ public:
     }
 
 private:
+    // A native client may store any text beside its statements. That text must not come into force with the rights of
+    // somebody who changes another part of it.
+    bool says_what_holds(const metadata::QueuePolicies& stored) const {
+        metadata::QueuePolicies said;
+        return !read_policy(stored.document, caller_, queue_, said) && said.statements == stored.statements;
+    }
+
     void read_grant(const Input& input) {
         const std::vector<std::string_view> accounts = input.texts({"AWSAccountIds", "AWSAccountId"});
         const std::vector<std::string_view> actions = input.texts({"Actions", "ActionName"});

@@ -105,10 +105,11 @@ bool names_principals_plainly(const Json& statement) {
     if (found->is_object() &&
         found->size() != found->count("AWS") + found->count("Service") + found->count("Federated"))
         return false;
-    const std::vector<std::string> given =
-        found->is_object() ? texts_of(*found, "AWS") : texts_of(statement, "Principal");
-    const auto is_no_role = [](const std::string& one) { return one.find(":role/") == std::string::npos; };
-    return std::ranges::count_if(given, is_no_role) == std::ssize(principals_of(statement));
+    const Json given = found->is_object() ? list_of(*found, "AWS") : list_of(statement, "Principal");
+    const auto is_no_role = [](const Json& one) {
+        return !one.is_string() || one.get<std::string>().find(":role/") == std::string::npos;
+    };
+    return std::count_if(given.begin(), given.end(), is_no_role) == std::ssize(principals_of(statement));
 }
 
 // Returns nothing for a Deny that would not stop all that it names. Who may not receive may not peek either.
@@ -129,6 +130,12 @@ std::optional<metadata::ActionSet> actions_of(const Json& statement, bool denies
     if (denies && (named != actions || actions == 0)) return std::nullopt;
     const bool receives = (actions & metadata::action_bit(Native::receive)) != 0;
     return actions | (receives ? metadata::action_bit(Native::peek) : 0);
+}
+
+bool has_only_judged_members(const Json& statement) {
+    size_t judged = 0;
+    for (const char* name : {"Sid", "Effect", "Principal", "Action", "Resource"}) judged += statement.count(name);
+    return judged == statement.size();
 }
 
 // True if the statement's only condition is that the request has come without TLS.
@@ -171,6 +178,12 @@ std::optional<Json> document_of(std::string_view text) {
 
 Fault invalid_policy() { return {FaultKind::invalid_attribute_value, "Invalid value for the parameter Policy."}; }
 
+bool has_known_version(const Json& document) {
+    return std::ranges::all_of(texts_of(document, "Version"), [](const std::string& version) {
+        return version == "2008-10-17" || version == "2012-10-17";
+    });
+}
+
 Json one_or_list(const std::vector<std::string>& values, std::string_view before, std::string_view after) {
     Json list = Json::array();
     for (const std::string& value : values) list.push_back(fmt::format("{}{}{}", before, value, after));
@@ -183,16 +196,47 @@ bool has_label(const Json& statement, std::string_view label) {
 
 std::string text_of(const Json& document) { return document.dump(-1, ' ', false, Json::error_handler_t::replace); }
 
+std::string mistake_in(const Json& statement, const Caller& caller, std::string_view queue) {
+    metadata::QueuePolicies alone;
+    if (const auto fault = read_policy(text_of(Json::object({{"Statement", statement}})), caller, queue, alone)) {
+        if (fault->message != invalid_policy().message) return "is refused: " + fault->message;
+        return "needs the Effect Allow or Deny, and texts as its Resource";
+    }
+    if (texts_of(statement, "Effect")[0] == "Deny" && is_about_plain_text(statement)) return {};
+    if (!has_only_judged_members(statement)) return "has a member besides Sid, Effect, Principal, Action and Resource";
+    if (alone.statements.empty()) return "has no Resource that matches " + caller.arn_of(queue);
+    if (alone.statements[0].actions == 0) return "names no Action that has a permission, such as sqs:SendMessage";
+    if (alone.statements[0].principals.empty()) return "names no account or user as its Principal";
+    return {};
+}
+
 }  // namespace
+
+std::string find_policy_mistake(std::string_view text, const Caller& caller, std::string_view queue) {
+    if (text.size() > limits::policy_bytes_max) {
+        return fmt::format("the policy has {} bytes, and may have {}", text.size(), limits::policy_bytes_max);
+    }
+    const std::optional<Json> document = document_of(text);
+    if (!document) {
+        const Checked<Parameter> parsed = parse_json(text);
+        return parsed ? "the policy must be a JSON object in UTF-8"
+                      : "the policy cannot be read: " + parsed.error().message;
+    }
+    if (!has_known_version(*document)) return "the Version must be 2012-10-17 or 2008-10-17";
+    size_t number = 0;
+    for (const Json& statement : list_of(*document, "Statement")) {
+        ++number;
+        const std::string mistake = mistake_in(statement, caller, queue);
+        if (!mistake.empty()) return fmt::format("statement {} {}", number, mistake);
+    }
+    return number == 0 ? "the policy has no Statement" : "";
+}
 
 std::optional<Fault> read_policy(std::string_view text, const Caller& caller, std::string_view queue,
                                  metadata::QueuePolicies& policies) {
     if (text.empty()) return std::nullopt;
     const std::optional<Json> document = document_of(text);
-    if (!document) return invalid_policy();
-    for (const std::string& version : texts_of(*document, "Version")) {
-        if (version != "2008-10-17" && version != "2012-10-17") return invalid_policy();
-    }
+    if (!document || !has_known_version(*document)) return invalid_policy();
     const Json statements = list_of(*document, "Statement");
     if (statements.size() > limits::policy_statements_max) {
         return Fault{FaultKind::over_limit, "A policy has at most 20 statements."};
@@ -203,9 +247,9 @@ std::optional<Fault> read_policy(std::string_view text, const Caller& caller, st
         const bool denies = effect[0] == "Deny";
         // A node with TLS has no port without it.
         if (denies && is_about_plain_text(statement) && caller.origin.starts_with("https:")) continue;
-        const bool is_judged = !statement.contains("Condition") && !statement.contains("NotAction") &&
-                               !statement.contains("NotPrincipal") && !statement.contains("NotResource");
-        if (!is_judged && denies) return unsupported("a Deny with Condition, NotAction, NotPrincipal or NotResource");
+        const bool is_judged = has_only_judged_members(statement);
+        if (!is_judged && denies)
+            return unsupported("a Deny with Condition, NotAction, NotPrincipal, NotResource or an unknown member");
         if (statement.contains("Resource") && texts_of(statement, "Resource").empty()) return invalid_policy();
         if (!is_judged || !is_about(statement, denies, caller, queue)) continue;
         if (denies && !names_principals_plainly(statement))

@@ -1,8 +1,8 @@
 // A queue's policy in the language of IAM. The document is kept without its white space, and its statements are turned into those that
 // balancers enforce (metadata/authorise.h).
 //
-// Conditions, NotAction, NotPrincipal and NotResource are not judged. An Allow with one of them allows nothing. A Deny
-// with one of them is refused, so that nobody believes that it holds.
+// Conditions, NotAction, NotPrincipal, NotResource and unknown members are not judged. An Allow with one of them allows
+// nothing. A Deny with one of them is refused, so that nobody believes that it holds.
 #pragma once
 
 #include "system/sqs/action.h"
@@ -12,6 +12,9 @@ namespace quern::sqs {
 // Sets document and statements. An empty text clears them.
 std::optional<Fault> read_policy(std::string_view text, const Caller& caller, std::string_view queue,
                                  metadata::QueuePolicies& policies);
+// SQS keeps statements that have no effect, and gives one text for most faults. This tells a person of the first of
+// either, and returns an empty text if there is none.
+std::string find_policy_mistake(std::string_view text, const Caller& caller, std::string_view queue);
 
 struct Permission {
     std::string label;
