@@ -34,9 +34,9 @@ bool LineFile::next(std::string_view& line) {
     return true;
 }
 
-Result<std::string> read_standard_input() {
+Result<std::string> read_standard_input(const char* what) {
     if (::isatty(STDIN_FILENO) != 0) {
-        fmt::print(stderr, "quern: type the message, then Ctrl-D on a line of its own\n");
+        fmt::print(stderr, "quern: type the {}, then Ctrl-D on a line of its own\n", what);
     }
     std::string text;
     std::array<char, 16 * 1024> chunk;

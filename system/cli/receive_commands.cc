@@ -63,7 +63,7 @@ Result<void> check_part(Session& session, const wire::Request& request) {
     if (!request.queue) return {};
     auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(request.queue_name, wire::QueueStatusRequest{}));
     if (!status) return fail(std::move(status.error()));
-    if (status->record.id == request.queue || status->record.parts.find(request.queue) != nullptr) return {};
+    if (status->record.has_part(request.queue)) return {};
     const std::string text = fmt::format("queue {0} has no part {1}; `quern queue show {0}` lists its parts",
                                          request.queue_name, request.queue.value);
     return fail(Error(ErrorCode::invalid_argument, text).with_advice());

@@ -30,11 +30,14 @@ struct SendOptions {
 // Appends attributes of the type String, as a client of SQS would send them.
 Result<void> append_attributes(const std::vector<std::string>& pairs, std::string& content) {
     wire::AttributeList all;
-    for (const auto& [name, value] : pairs_of(pairs)) all.push_back({name, "String", value});
+    for (const std::string& pair : pairs) {
+        for (const auto& [name, value] : pairs_of({pair})) all.push_back({name, "String", value});
+    }
     const Result<std::string> bytes = wire::encode_user_attributes(std::move(all));
     if (!bytes) {
-        return fail(ErrorCode::invalid_argument,
-                    "a message has up to 10 attributes, each NAME=TEXT, with letters, digits and -_. in the name");
+        Error error = bytes.error();
+        error.detail.insert(0, "--attribute NAME=TEXT: ");
+        return fail(std::move(error));
     }
     content += *bytes;
     return {};

@@ -41,6 +41,7 @@ Result<std::unique_ptr<Session>> Session::open(const GlobalOptions& options) {
     if (!os) return fail(std::move(os.error()));
     std::unique_ptr<Session> session(new Session(std::move(*os)));
     session->timeout_ = options.timeout();
+    session->encrypted_ = target->tls.has_value();
     session->endpoints_ = target->endpoints;
     Result<void> found = session->find_listener(target->endpoints);
     if (!found) return fail(std::move(found.error()));

@@ -49,6 +49,7 @@ public:
     os::OsEnv& os() { return *os_; }
     client::Client& client() { return *client_; }
     Duration timeout() const { return timeout_; }
+    bool encrypted() const { return encrypted_; }
 
 private:
     explicit Session(std::unique_ptr<os::OsEnv> os);
@@ -59,6 +60,7 @@ private:
     Env env_;
     Duration timeout_;
     std::vector<Endpoint> endpoints_;
+    bool encrypted_ = false;
     int interrupts_ = 0;
     std::unique_ptr<client::Client> client_;
     std::unique_ptr<os::StopSignals> signals_;

@@ -107,6 +107,8 @@ def beside_sqs():
     quern("send shared --attribute z=1 --attribute a=b=c body=m")
     for wrong in "=1", "a", "a" * 257 + "=1":
         refused(f"send shared m --attribute {wrong}", "NAME=TEXT")
+    refused("send shared m --attribute AWS.a=1", "reserved")
+    refused("send shared m --attribute a=1 --attribute a=2", "same name")
     [got] = sqs.receive_message(QueueUrl=url, MessageAttributeNames=["All"])["Messages"]
     expect(got["Body"], "body=m")
     expect({name: one["StringValue"] for name, one in got["MessageAttributes"].items()}, {"a": "b=c", "z": "1"})
@@ -126,12 +128,18 @@ def beside_sqs():
     def policy(effect, queue, **more):
         return json.dumps({"Statement": {"Effect": effect, "Principal": {"AWS": "444455556666"}, "Action": "sqs:SendMessage",
                                          "Resource": f"arn:aws:sqs:eu-west-1:{url.split('/')[-2]}:{queue}", **more}})
-    says(quern("queue policy shared", stdin=policy("Allow", "other")), "in force: 0")
+    quern("queue set shared --no-policy")
+    refused("queue policy shared", "--region", stdin=policy("Allow", "shared"))
+    refused("queue policy shared --region us-east-1", "no Resource", stdin=policy("Allow", "shared"))
+    set_policy = "queue policy shared --region eu-west-1"
+    refused(set_policy, "--no-policy", stdin="")
+    refused(set_policy, "statement 1 has no Resource", stdin=policy("Deny", "other"))
     refused(f"{send} --sender 444455556666", "queue_does_not_exist")
-    says(quern("queue policy shared", stdin=policy("Allow", "shared")), "in force: 1")
-    refused("queue policy shared", "--no-policy", stdin="")
-    refused("queue policy shared", "the policy is refused", stdin="{")
-    refused("queue policy shared", "a Deny with Condition", stdin=policy("Deny", "shared", Condition={}))
+    quern("queue create shared-failed")
+    quern("queue set shared --dead-letter-queue shared-failed --max-receives 5")
+    in_full = set_policy.replace("shared", url.split("/")[-2] + ":shared")
+    assert "changed" in json.loads(quern(in_full + " --json", stdin=policy("Allow", "shared")))
+    says(quern("queue show shared"), "shared-failed")
     quern(f"{send} --sender 444455556666")
     kept = sqs.get_queue_attributes(QueueUrl=url, AttributeNames=["Policy"])["Attributes"]["Policy"]
     expect(json.loads(kept), json.loads(policy("Allow", "shared")))
