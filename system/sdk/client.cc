@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "system/metadata/validate.h"
 #include "system/sdk/client_impl.h"
 #include "system/sdk/target.h"
 #include "system/wire/message_attributes.h"
@@ -41,7 +42,8 @@ quern::Result<std::shared_ptr<Background>> start_background(const Options& optio
 // Fails for a message that no queue would take.
 quern::Result<client::OutgoingMessage> outgoing(std::string_view body, const SendOptions& options) {
     wire::AttributeList list;
-    for (const Attribute& one : options.attributes) list.push_back({one.name, one.type, one.value});
+    for (const Attribute& one : options.attributes)
+        list.push_back({.name = one.name, .type = one.type, .value = one.value});
     const quern::Result<std::string> attributes = wire::encode_user_attributes(std::move(list));
     if (!attributes) return fail(attributes.error());
     client::OutgoingMessage message = client::OutgoingMessage::of(
@@ -95,7 +97,9 @@ Client& Client::operator=(Client&& other) noexcept = default;
 
 // --- queues and sending -----------------------------------------------------------------------------------
 
-void Client::create_queue(const std::string& queue, const QueueOptions& options, Callback<Done> callback) {
+namespace {
+
+wire::CreateQueueRequest creation_of(const QueueOptions& options) {
     QueueAttributes attributes;
     attributes.visibility_ms = options.visibility.count();
     attributes.delay_ms = options.delay.count();
@@ -113,10 +117,28 @@ void Client::create_queue(const std::string& queue, const QueueOptions& options,
         policies.sources = options.allowed_sources->empty() ? metadata::Sources::none : metadata::Sources::listed;
         policies.listed_sources = *options.allowed_sources;
     }
-    const wire::CreateQueueRequest creation{attributes, {}, policies};
-    impl_->start(std::move(callback), [queue, creation](Engine& engine, Completion<Done> done) {
-        engine.ask(queue, {}, creation, success_to(std::move(done)));
-    });
+    return {attributes, {}, policies};
+}
+
+}  // namespace
+
+void Client::create_queue(const std::string& queue, const QueueOptions& options, Callback<Done> callback) {
+    impl_->order(queue, creation_of(options), std::move(callback));
+}
+
+void Client::change_queue(const std::string& queue, const QueueOptions& options, Callback<Done> callback) {
+    const wire::CreateQueueRequest all = creation_of(options);
+    uint32_t mask = metadata::dead_letter_queue_bit | metadata::sources_bit;
+    for (const char* name :
+         {"visibility_ms", "delay_ms", "retention_ms", "queue_messages_max", "queue_bytes_max", "content_deduplication",
+          "priority_levels", "receives_max", "message_bytes_max", "overflow", "group_deduplication"}) {
+        mask |= metadata::attribute_bit(name);
+    }
+    impl_->order(queue, wire::SetAttributesRequest{all.attributes, mask, all.policies}, std::move(callback));
+}
+
+Result<Done> Client::change_queue(const std::string& queue, const QueueOptions& options) {
+    return impl_->wait<Done>([&](Callback<Done> callback) { change_queue(queue, options, std::move(callback)); });
 }
 
 Result<Done> Client::create_queue(const std::string& queue, const QueueOptions& options) {
@@ -230,7 +252,7 @@ std::vector<Attribute> attributes_of(const wire::ReceivedMessage& message) {
         wire::decode_message_attributes(message.attributes()).value_or(wire::MessageAttributes{});
     std::vector<Attribute> all;
     for (wire::MessageAttribute& one : stored.user) {
-        all.push_back({std::move(one.name), std::move(one.value), std::move(one.type)});
+        all.push_back({.name = std::move(one.name), .value = std::move(one.value), .type = std::move(one.type)});
     }
     return all;
 }

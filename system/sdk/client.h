@@ -193,6 +193,15 @@ public:
     // Creates a queue. Also succeeds if the queue exists and has these options.
     Result<Done> create_queue(const std::string& queue, const QueueOptions& options = {});
     void create_queue(const std::string& queue, const QueueOptions& options, Callback<Done> callback);
+    // Gives a queue all of these options, also those that are left at their defaults.
+    Result<Done> change_queue(const std::string& queue, const QueueOptions& options);
+    void change_queue(const std::string& queue, const QueueOptions& options, Callback<Done> callback);
+    // Deletes all messages of a queue, also those that are leased.
+    Result<Done> purge(const std::string& queue);
+    void purge(const std::string& queue, Callback<Done> callback);
+    // Deletes a queue with its messages.
+    Result<Done> delete_queue(const std::string& queue);
+    void delete_queue(const std::string& queue, Callback<Done> callback);
 
     // Sends a message and returns its id. Messages that several threads or callbacks send at the same time share
     // requests. Up to 10,000 messages and 32 MiB to one queue may be under way; beyond that a call fails with the

@@ -50,13 +50,27 @@ void explain_message(Engine& engine, const std::string& queue, queue::MessageId 
 
 }  // namespace
 
+void Client::purge(const std::string& queue, Callback<Done> callback) {
+    impl_->order(queue, wire::PurgeRequest{}, std::move(callback));
+}
+
+Result<Done> Client::purge(const std::string& queue) {
+    return impl_->wait<Done>([&](Callback<Done> callback) { purge(queue, std::move(callback)); });
+}
+
+void Client::delete_queue(const std::string& queue, Callback<Done> callback) {
+    impl_->order(queue, wire::DeleteQueueRequest{}, std::move(callback));
+}
+
+Result<Done> Client::delete_queue(const std::string& queue) {
+    return impl_->wait<Done>([&](Callback<Done> callback) { delete_queue(queue, std::move(callback)); });
+}
+
 void Client::set_paused(const std::string& queue, Paused paused, Callback<Done> callback) {
     wire::SetAttributesRequest set{{}, metadata::attribute_bit("paused")};
     set.attributes.paused =
         static_cast<uint8_t>((paused.sends ? sends_paused : 0) | (paused.receives ? receives_paused : 0));
-    impl_->start(std::move(callback), [queue, set](Engine& engine, Completion<Done> done) {
-        engine.ask(queue, {}, set, success_to(std::move(done)));
-    });
+    impl_->order(queue, set, std::move(callback));
 }
 
 Result<Done> Client::set_paused(const std::string& queue, Paused paused) {

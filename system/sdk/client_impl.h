@@ -64,6 +64,13 @@ struct Client::Impl {
         });
     }
 
+    // Makes a request whose answer says nothing but success.
+    void order(const std::string& queue, wire::Operation operation, Callback<Done> callback) const {
+        start(std::move(callback), [queue, operation = std::move(operation)](Engine& engine, Completion<Done> done) {
+            engine.ask(queue, {}, operation, success_to(std::move(done)));
+        });
+    }
+
     // Calls `begin(callback)` and waits for the result.
     template <typename T, typename Begin>
     Result<T> wait(Begin begin) const {

@@ -89,6 +89,28 @@ void expect_attributes(quern::Client& client) {
     EXPECT_EQ(code_for("m", {{"a", std::string(16 * 1024 * 1024, 'x')}}), "message_too_large");
 }
 
+void expect_changes_and_ends(quern::Client& client) {
+    ASSERT_TRUE(client.create_queue("brief"));
+    quern::QueueOptions options;
+    options.messages_max = 1;
+    options.delay = options.visibility = std::chrono::seconds(1);
+    options.retention = std::chrono::hours(1);
+    options.bytes_max = options.message_bytes_max = 4096;
+    options.priority_levels = 2;
+    options.dead_letter_queue = "marked";
+    options.receives_max = 3;
+    options.allowed_sources = Texts{};
+    const auto changed = client.change_queue("brief", options);
+    ASSERT_TRUE(changed) << changed.error().text;
+    EXPECT_TRUE(client.create_queue("brief", options)) << "it has these options now";
+    EXPECT_TRUE(client.send("brief", "1"));
+    EXPECT_EQ(client.send("brief", "2").error().code, "queue_full");
+    ASSERT_TRUE(client.purge("brief"));
+    EXPECT_TRUE(client.send("brief", "3"));
+    ASSERT_TRUE(client.delete_queue("brief"));
+    EXPECT_EQ(client.send("brief", "4").error().code, "queue_does_not_exist");
+}
+
 // Sends that begin in one callback begin in one turn of the loop, and would share a request.
 void expect_senders_apart(quern::Client& client) {
     ASSERT_TRUE(client.create_queue("own"));
@@ -146,6 +168,7 @@ TEST(Sdk, reaches_all_that_queues_can_do) {
     expect_fifo_batches(client);
     expect_limits_and_pauses(client);
     expect_attributes(client);
+    expect_changes_and_ends(client);
     expect_senders_apart(client);
     expect_redrives(client);
     cluster.stop();
