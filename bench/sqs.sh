@@ -23,7 +23,7 @@ wait_healthy main
 # Prints a script for wrk. The signature does not cover the invocation id, so one will do for a run.
 signed_script() {
     /usr/bin/python3 - "$url" "$1" "$size" "$(cat "$folder/main/admin.secret")" <<'EOF'
-import json, sys
+import json, sys, uuid
 from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
@@ -33,11 +33,19 @@ headers = {"X-Amz-Target": "AmazonSQS.SendMessage", "Content-Type": "application
 request = AWSRequest("POST", url, headers, body)
 SigV4Auth(Credentials("admin", secret), "sqs", "us-east-1").add_auth(request)
 lines = [f"Host: {url[7:-1]}", f"Content-Length: {len(body)}", "amz-sdk-request: attempt=1"]
+lines += ["User-Agent: " + "sdk/1.0 " * 20]
 lines += [f"{name}: {value}" for name, value in request.headers.items()]
 head = "\r\n".join(["POST / HTTP/1.1", *lines, "amz-sdk-invocation-id: "])
 rest = "\r\n\r\n" + body
-print(f"n = 0\nfunction request() n = n + 1; return {json.dumps(head)} .. n .. {json.dumps(rest)} end")
+print(f"n = 0\nfunction request() n = n + 1; return {json.dumps(head + str(uuid.uuid4())[:28])} .. n .. {json.dumps(rest)} end")
 EOF
+}
+
+# send_over_http QUEUE SECONDS
+send_over_http() {
+    signed_script "$1" >"$folder/send.lua"
+    wrk --threads 1 --connections 64 --duration "${2}s" --timeout 10s --script "$folder/send.lua" "$url" >"$folder/wrk"
+    ! grep -E 'Non-2xx|Socket errors' "$folder/wrk" || exit 1
 }
 
 cpu_us() { cpu_us_of "${nodes[@]}"; }
@@ -54,12 +62,15 @@ for run in $(seq "$runs"); do
     apart=$(native_rate 64)
 
     quern main queue create "run$run" >/dev/null
-    signed_script "run$run" >"$folder/send.lua"
+    send_over_http "run$run" 1
+    warming=$(awk '/requests in/ { print $1 }' "$folder/wrk")
     before=$(cpu_us)
-    wrk --threads 1 --connections 64 --duration "${seconds}s" --timeout 10s --script "$folder/send.lua" "$url" >"$folder/wrk"
-    ! grep -E 'Non-2xx|Socket errors' "$folder/wrk" || exit 1
+    send_over_http "run$run" "$seconds"
     http=$(awk '/^Requests\/sec/ { printf "%d", $2 }' "$folder/wrk")
     http_us=$((($(cpu_us) - before) / (http * seconds)))
+    answered=$((warming + $(awk '/requests in/ { print $1 }' "$folder/wrk")))
+    stored=$(quern main queue show "run$run" --json | field ready)
+    [ "$stored" -ge $answered ] || { echo "$answered sends were answered, but $stored are stored" >&2 && exit 1; }
     quern main queue delete "run$run" >/dev/null
 
     echo "native $native a second ($native_us µs each), $apart on 64 connections, HTTP $http a second ($http_us µs each)"
