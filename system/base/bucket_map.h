@@ -1,5 +1,6 @@
 // A hash table whose buckets are trees. A look-up usually costs two cache misses, where one tree costs a dozen. Keys
-// that were chosen to collide cost what they would in one tree, so clients may choose them.
+// that were chosen to collide cost what they would in one tree, so clients may choose them, unlike those of a
+// SharedHashMap.
 //
 // It offers no order, so its layout cannot reach replicated state. A value keeps its address until it is erased.
 #pragma once

@@ -21,6 +21,8 @@ constexpr size_t attribute_name_bytes_max = 256;  // and of a type
 // By their kinds, from 1 on. The last is that of system attributes.
 constexpr std::array<std::string_view, 4> base_types{"String", "Number", "Binary", "String"};
 constexpr size_t base_type_bytes = 6;
+// In front of each attribute. It takes the room of the base type, so that sizes are those of SQS.
+constexpr size_t attribute_head_bytes = base_type_bytes;
 constexpr uint8_t system_kind = 4;
 
 // Returns 0 if the type is none.
@@ -114,8 +116,8 @@ std::optional<MessageAttributes> decode_message_attributes(std::string_view byte
         return std::string(std::exchange(bytes, bytes.substr(size)).substr(0, size));
     };
     while (!bytes.empty()) {
-        if (bytes.size() < base_type_bytes || !attributes.system.empty()) return {};
-        const ByteSpan head = as_bytes(bytes).first(base_type_bytes);
+        if (bytes.size() < attribute_head_bytes || !attributes.system.empty()) return {};
+        const ByteSpan head = as_bytes(bytes).first(attribute_head_bytes);
         bytes.remove_prefix(head.size());
         const size_t name_bytes = head[1] + size_t{1};
         const size_t value_bytes = head[3] | size_t{head[4]} << 8 | size_t{head[5]} << 16;

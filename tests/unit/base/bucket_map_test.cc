@@ -36,7 +36,10 @@ TEST(BucketMap, has_as_many_buckets_as_its_size_needs) {
     BucketMap<uint64_t, int, Itself> table;
     for (uint64_t key = 0; key < 1024; ++key) table.add(key);
     EXPECT_EQ(table.buckets(), 512u);
-    for (uint64_t key = 0; key < 1024; ++key) table.erase(key);
+    table.add(1024);
+    for (uint64_t key = 1024; key >= 256; --key) table.erase(key);
+    EXPECT_EQ(table.buckets(), 1024u) << "keys that come and go at a boundary must not rebuild the table each time";
+    for (uint64_t key = 0; key < 256; ++key) table.erase(key);
     EXPECT_LE(table.buckets(), 2u);
 }
 

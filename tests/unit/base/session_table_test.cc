@@ -153,5 +153,14 @@ TEST(SessionImage, of_an_earlier_version_is_brought_within_the_bounds) {
     EXPECT_EQ(image.floor, start.plus_ms(limits::request_horizon_ms_max));
 }
 
+TEST(SessionTable, the_floor_of_another_group_reaches_the_sessions_of_all_users) {
+    Fixture f;
+    for (const UserId user : {ann, bob}) f.remember(user, token(1, 1));
+    SessionImage there;
+    there.floor = token(1, 2).expires;
+    f.table.join(there, f.now);
+    for (const UserId user : {ann, bob}) EXPECT_EQ(f.check(user, token(1, 2)), TokenState::forgotten);
+}
+
 }  // namespace
 }  // namespace quern

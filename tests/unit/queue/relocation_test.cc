@@ -177,12 +177,14 @@ TEST_F(Relocation, only_an_open_queue_that_may_move_has_a_precopy) {
 
 TEST_F(Relocation, a_move_that_was_given_up_gets_no_precopy_and_the_next_move_gets_one) {
     a.send(3);
+    ASSERT_EQ(at(a, 11, EnsureQueue{}), ok);  // a change of the record does not end the move
     const std::string in_time = precopy_of(a);
-    ASSERT_EQ(open(a, 11), ok);
+    ASSERT_EQ(open(a, 12), ok);
     EXPECT_FALSE(a.group.precopy_of(orders, first_move));
-    EXPECT_TRUE(a.group.precopy_of(orders, CatalogueVersion(12)));
+    EXPECT_FALSE(a.group.precopy_of(orders, CatalogueVersion(11)));
+    EXPECT_TRUE(a.group.precopy_of(orders, CatalogueVersion(13)));
     ASSERT_EQ(adopt(b, in_time, 10), ok);
-    ASSERT_EQ(at(b, 11, DropCopy{}), ok);
+    ASSERT_EQ(at(b, 12, DropCopy{}), ok);
     EXPECT_EQ(b.group.queue_count(), 0u);
 }
 

@@ -147,6 +147,22 @@ TEST(Actions, attributes_are_stored_in_as_many_bytes_as_sqs_counts) {
     EXPECT_FALSE(wire::decode_message_attributes(bytes.substr(0, bytes.size() - 1)));
 }
 
+TEST(Actions, stored_attributes_are_read_only_if_they_keep_the_rules) {
+    const auto comes_back = [](const AttributeList& list) {
+        std::string bytes;
+        wire::encode({list, {}}, bytes);
+        return wire::decode_message_attributes(bytes) == MessageAttributes{list, {}};
+    };
+    EXPECT_TRUE(comes_back({{"a", "Binary", std::string(70'000, 'x')}}));
+    EXPECT_FALSE(comes_back({{"a", "Number.x", "one"}}));
+    EXPECT_FALSE(comes_back({{"a", "String", "1"}, {"a", "String", "2"}}));
+    AttributeList many;
+    for (char name = 'a'; many.size() < 10; ++name) many.push_back({{name}, "String", "1"});
+    EXPECT_TRUE(comes_back(many));
+    many.push_back({"z", "String", "1"});
+    EXPECT_FALSE(comes_back(many));
+}
+
 TEST(Actions, creating_a_queue_that_exists_compares_what_is_given) {
     const auto again = [](int64_t delay_ms) {
         wire::QueueStatusResponse status;

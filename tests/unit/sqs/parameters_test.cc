@@ -30,5 +30,14 @@ TEST(JsonStrings, take_every_byte_but_control_characters_at_any_place) {
     }
 }
 
+TEST(JsonStrings, are_not_read_beyond_the_end_of_the_body) {
+    const std::string longer = R"({"a":")" + std::string(40, 'x') + R"("})";
+    for (size_t size = 6; size < 30; ++size) {
+        const Checked<Parameter> tree = parse_json(std::string_view(longer).substr(0, size));
+        ASSERT_FALSE(tree);
+        EXPECT_NE(tree.error().message.find("at byte " + std::to_string(size) + '.'), std::string::npos) << size;
+    }
+}
+
 }  // namespace
 }  // namespace quern::sqs
