@@ -30,17 +30,31 @@ void add_attributes(const QueueAttributes& attributes, uint32_t mask, JsonFields
     }
 }
 
+// Returns "allow send purge to 2". The number says how many of the principals, in their order, belong to the statement.
+std::string text_of(const metadata::Statement& statement) {
+    std::string text = statement.effect == metadata::Effect::allow ? "allow" : "deny";
+    for (uint8_t number = 0; number < static_cast<uint8_t>(metadata::Action::count); ++number) {
+        const auto action = static_cast<metadata::Action>(number);
+        if ((statement.actions & metadata::action_bit(action)) != 0)
+            text.append(" ").append(metadata::action_name(action));
+    }
+    return text + " to " + std::to_string(statement.principals.size());
+}
+
 void add_policies(const metadata::QueuePolicies& policies, uint32_t mask, JsonFields& fields) {
     if ((mask & metadata::dead_letter_queue_bit) != 0) fields.text("dead_letter_queue", policies.dead_letter_queue);
     if ((mask & metadata::sources_bit) != 0) fields.number("sources", static_cast<int64_t>(policies.sources));
     if ((mask & metadata::policy_bit) == 0) return;
     std::vector<std::string_view> principals;
+    std::vector<std::string> statements;
     for (const metadata::Statement& statement : policies.statements) {
+        if (statements.size() < limits::policy_statements_max) statements.push_back(text_of(statement));
         for (const std::string& principal : statement.principals) {
             if (principals.size() < limits::policy_principals_max) principals.push_back(principal);
         }
     }
     fields.texts("policy_principals", principals);
+    fields.texts("policy_statements", std::vector<std::string_view>(statements.begin(), statements.end()));
 }
 
 struct Object {

@@ -1,0 +1,24 @@
+#include "system/balancer/audit_line.h"
+
+#include <gtest/gtest.h>
+
+#include "system/metadata/validate.h"
+
+namespace quern::balancer {
+namespace {
+
+// A Deny and an Allow once had the same line, and the text of a policy need not say what is enforced.
+TEST(AuditLine, says_what_the_statements_of_a_policy_allow_and_deny) {
+    using metadata::Action;
+    metadata::QueuePolicies policies;
+    policies.statements = {
+        {metadata::Effect::allow, metadata::action_bit(Action::send), {"111122223333", "444455556666"}},
+        {metadata::Effect::deny, metadata::action_bit(Action::purge), {"*"}}};
+    JsonFields fields;
+    add_change(wire::SetAttributesRequest{{}, metadata::policy_bit, policies}, fields);
+    EXPECT_NE(fields.text().find(R"("policy_statements":["allow send to 2","deny purge to 1"])"), std::string::npos)
+        << fields.text();
+}
+
+}  // namespace
+}  // namespace quern::balancer
