@@ -14,7 +14,7 @@ namespace {
 
 struct PolicyOptions {
     std::string queue;
-    std::string region;
+    std::string region = "*";
 };
 
 Result<int> set_policy(const GlobalOptions& global, const PolicyOptions& options) {
@@ -23,6 +23,9 @@ Result<int> set_policy(const GlobalOptions& global, const PolicyOptions& options
     if (!document) return fail(document.error());
     if (document->empty()) {
         return fail(ErrorCode::invalid_argument, "the input is empty; `quern queue set --no-policy` removes a policy");
+    }
+    if (options.region != "*") {
+        if (Result<void> valid = metadata::validate_region(options.region); !valid) return fail(valid.error());
     }
     Result<std::unique_ptr<Session>> session = Session::open(global);
     if (!session) return fail(std::move(session.error()));
@@ -33,10 +36,10 @@ Result<int> set_policy(const GlobalOptions& global, const PolicyOptions& options
     sqs::Caller owner;
     owner.account = metadata::without_region(name.account);
     owner.region = name.has_region() ? name.account.substr(0, name.account.find(':')) : options.region;
-    owner.own_region = owner.region.empty() ? std::string_view("unknown") : owner.region;
+    owner.own_region = owner.region;
     owner.origin = (*session)->encrypted() ? "https:" : "http:";
     std::string mistake = sqs::find_policy_mistake(*document, owner, name.name);
-    if (owner.region.empty() && mistake.ends_with(owner.arn_of(name.name))) mistake += "; --region names its region";
+    if (owner.region == "*" && mistake.ends_with(owner.arn_of(name.name))) mistake += "; --region names its region";
     if (!mistake.empty()) return fail(ErrorCode::invalid_argument, mistake);
     metadata::QueuePolicies policies;
     if (const auto fault = sqs::read_policy(*document, owner, name.name, policies)) {

@@ -34,8 +34,9 @@ public:
                                                     : without_permission(before, permission_.label);
         if (!document) return document.error();
         if (!says_what_holds(*status->record.policies)) {
-            return Fault{FaultKind::invalid_attribute_value,
-                         "The text of the queue's policy differs from what is enforced. Check it, and set it again."};
+            return Fault{
+                FaultKind::invalid_attribute_value,
+                "The text of the queue's policy differs from what is enforced. Do not trust it; write a new one."};
         }
         metadata::QueuePolicies policies;
         if (std::optional<Fault> fault = read_policy(*document, caller_, queue_, policies)) return std::move(*fault);

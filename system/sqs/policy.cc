@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <nlohmann/json.hpp>
 
 #include "system/metadata/validate.h"
@@ -132,6 +133,24 @@ std::optional<metadata::ActionSet> actions_of(const Json& statement, bool denies
     return actions | (receives ? metadata::action_bit(Native::peek) : 0);
 }
 
+// What is not read must not be there, since it may be meant to forbid something.
+bool has_only_known_members(const Json& document) {
+    return document.size() == document.count("Version") + document.count("Id") + document.count("Statement");
+}
+
+bool has_texts_where_needed(const Json& statement) {
+    return std::ranges::all_of(std::array{"Effect", "Action", "Resource"}, [&](const char* name) {
+        return texts_of(statement, name).size() == list_of(statement, name).size();
+    });
+}
+
+// False if a resource is no ARN, or has a variable. It may mean this queue, though it does not match.
+bool names_resources_plainly(const Json& statement) {
+    return std::ranges::all_of(texts_of(statement, "Resource"), [](const std::string& one) {
+        return (one.starts_with("arn:") || one.starts_with('*')) && one.find("${") == std::string::npos;
+    });
+}
+
 bool has_only_judged_members(const Json& statement) {
     size_t judged = 0;
     for (const char* name : {"Sid", "Effect", "Principal", "Action", "Resource"}) judged += statement.count(name);
@@ -200,7 +219,7 @@ std::string mistake_in(const Json& statement, const Caller& caller, std::string_
     metadata::QueuePolicies alone;
     if (const auto fault = read_policy(text_of(Json::object({{"Statement", statement}})), caller, queue, alone)) {
         if (fault->message != invalid_policy().message) return "is refused: " + fault->message;
-        return "needs the Effect Allow or Deny, and texts as its Resource";
+        return "needs the Effect Allow or Deny, and texts as its Action and Resource";
     }
     if (texts_of(statement, "Effect")[0] == "Deny" && is_about_plain_text(statement)) return {};
     if (!has_only_judged_members(statement)) return "has a member besides Sid, Effect, Principal, Action and Resource";
@@ -229,14 +248,15 @@ std::string find_policy_mistake(std::string_view text, const Caller& caller, std
         const std::string mistake = mistake_in(statement, caller, queue);
         if (!mistake.empty()) return fmt::format("statement {} {}", number, mistake);
     }
-    return number == 0 ? "the policy has no Statement" : "";
+    if (number == 0) return "the policy has no Statement";
+    return has_only_known_members(*document) ? "" : "the policy has a member besides Version, Id and Statement";
 }
 
 std::optional<Fault> read_policy(std::string_view text, const Caller& caller, std::string_view queue,
                                  metadata::QueuePolicies& policies) {
     if (text.empty()) return std::nullopt;
     const std::optional<Json> document = document_of(text);
-    if (!document || !has_known_version(*document)) return invalid_policy();
+    if (!document || !has_known_version(*document) || !has_only_known_members(*document)) return invalid_policy();
     const Json statements = list_of(*document, "Statement");
     if (statements.size() > limits::policy_statements_max) {
         return Fault{FaultKind::over_limit, "A policy has at most 20 statements."};
@@ -244,6 +264,7 @@ std::optional<Fault> read_policy(std::string_view text, const Caller& caller, st
     for (const Json& statement : statements) {
         const std::vector<std::string> effect = texts_of(statement, "Effect");
         if (effect.size() != 1 || (effect[0] != "Allow" && effect[0] != "Deny")) return invalid_policy();
+        if (!has_texts_where_needed(statement)) return invalid_policy();
         const bool denies = effect[0] == "Deny";
         // A node with TLS has no port without it.
         if (denies && is_about_plain_text(statement) && caller.origin.starts_with("https:")) continue;
@@ -251,6 +272,7 @@ std::optional<Fault> read_policy(std::string_view text, const Caller& caller, st
         if (!is_judged && denies)
             return unsupported("a Deny with Condition, NotAction, NotPrincipal, NotResource or an unknown member");
         if (statement.contains("Resource") && texts_of(statement, "Resource").empty()) return invalid_policy();
+        if (denies && !names_resources_plainly(statement)) return unsupported("a Deny whose Resource is no plain ARN");
         if (!is_judged || !is_about(statement, denies, caller, queue)) continue;
         if (denies && !names_principals_plainly(statement))
             return unsupported("a Deny whose Principal is missing, is a pattern, or cannot be read");

@@ -131,6 +131,7 @@ def beside_sqs():
     quern("queue set shared --no-policy")
     refused("queue policy shared", "--region", stdin=policy("Allow", "shared"))
     refused("queue policy shared --region us-east-1", "no Resource", stdin=policy("Allow", "shared"))
+    refused("queue policy shared", "--region", stdin=policy("Allow", "shared").replace("eu-west-1", ""))
     set_policy = "queue policy shared --region eu-west-1"
     refused(set_policy, "--no-policy", stdin="")
     refused(set_policy, "statement 1 has no Resource", stdin=policy("Deny", "other"))

@@ -20,6 +20,23 @@ TEST(PolicyText, what_cannot_be_judged_allows_nothing_and_is_refused_as_a_deny) 
     EXPECT_TRUE(read_policy(policy_with(deny_send + R"("Principal":{"AWS":444455556666})"), owner(), "q", read));
 }
 
+TEST(PolicyText, is_refused_if_a_part_that_may_forbid_something_would_not_be_read) {
+    const std::string deny_all = deny_send + R"("Principal":"*",)";
+    metadata::QueuePolicies read;
+    EXPECT_FALSE(read_policy(policy_with(deny_all + R"("Resource":["*","arn:other"])"), owner(), "q", read));
+    for (const std::string& text : {
+             policy_with(R"("Effect":"Deny","Principal":"*","Action":["sqs:PurgeQueue",["sqs:SendMessage"]])"),
+             policy_with(R"("Effect":["Allow",["Deny"]],"Principal":"*","Action":"*")"),
+             policy_with(deny_all + R"("Resource":["arn:other",["*"]])"),
+             policy_with(deny_all + R"("Resource":"/111122223333/q")"),
+             policy_with(deny_all + R"("Resource":"arn:aws:sqs:eu:${aws:ResourceAccount}:q")"),
+             R"({"Condition":{},"Statement":{)" + allow_send + "}}",
+         }) {
+        EXPECT_TRUE(read_policy(text, owner(), "q", read)) << text;
+        EXPECT_NE(find_policy_mistake(text, owner(), "q"), "") << text;
+    }
+}
+
 TEST(PolicyText, a_person_is_told_the_first_mistake) {
     const std::string sound = policy_with(allow_send);
     const std::pair<std::string, std::string_view> mistakes[] = {
