@@ -106,7 +106,7 @@ struct Attribute {
     std::string name;             // letters, digits and -_.
     std::string value;            // not empty
     std::string type = "String";  // or "Number" or "Binary", perhaps with a label: "Binary.png"
-    bool operator==(const Attribute&) const = default;
+    bool operator==(const Attribute& o) const { return name == o.name && value == o.value && type == o.type; }
 };
 
 // A queue whose name ends in .fifo needs a group for each message, and an id unless it deduplicates by content.
