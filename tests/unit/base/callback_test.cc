@@ -56,7 +56,7 @@ TEST(Callback, what_it_holds_is_destroyed_once) {
         EXPECT_EQ(living, 1);
         one = [] {};
         EXPECT_EQ(living, 0);
-        one = [guest = Guest(living), many = std::array<int, 40>{}] {};
+        one = [guest = Guest(living), many = std::array<int, 40>{}] { (void)many; };
         EXPECT_EQ(living, 1);
         one.reset();
         EXPECT_EQ(living, 0);
