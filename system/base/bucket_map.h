@@ -5,6 +5,7 @@
 // It offers no order, so its layout cannot reach replicated state. A value keeps its address until it is erased.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <utility>

@@ -12,8 +12,8 @@ namespace quern::sqs {
 // Sets document and statements. An empty text clears them.
 std::optional<Fault> read_policy(std::string_view text, const Caller& caller, std::string_view queue,
                                  metadata::QueuePolicies& policies);
-// SQS keeps statements that have no effect, and gives one text for most faults. This tells a person of the first of
-// either, and returns an empty text if there is none.
+// Returns a sentence about the first fault, or the first statement that would have no effect; empty if there is none.
+// read_policy() says less, since it answers as SQS does.
 std::string find_policy_mistake(std::string_view text, const Caller& caller, std::string_view queue);
 
 struct Permission {
