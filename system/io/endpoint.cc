@@ -19,8 +19,10 @@ Result<Endpoint> Endpoint::parse(const std::string& text) {
 }
 
 bool is_loopback(const std::string& host) {
-    return host == "localhost" || host == "::1" || host == "[::1]" || host.starts_with("127.") ||
-           host.starts_with("::ffff:127.");
+    const std::string_view address = std::string_view(host).substr(host.starts_with("::ffff:") ? 7 : 0);
+    // 127.example.org is a name.
+    return host == "localhost" || host == "::1" || host == "[::1]" ||
+           (address.starts_with("127.") && address.find_first_not_of("0123456789.") == std::string_view::npos);
 }
 
 bool is_wildcard(const std::string& host) {
