@@ -9,8 +9,9 @@ namespace quern::metadata {
 namespace {
 
 constexpr std::array<std::string_view, static_cast<size_t>(Action::count)> names = {
-    "send",           "receive",      "delete_message", "change_visibility", "purge", "get_attributes",
-    "set_attributes", "create_queue", "delete_queue",   "list_queues",       "peek",  "administer",
+    "send",           "receive",        "delete_message", "change_visibility", "purge",
+    "get_attributes", "set_attributes", "create_queue",   "delete_queue",      "list_queues",
+    "peek",           "administer",     "observe",
 };
 
 }  // namespace
@@ -35,8 +36,8 @@ bool covers(const Grant& grant, std::string_view queue_name) {
 bool allowed(const UserRecord& user, Action action, std::string_view queue_name) {
     if (action >= Action::count) return false;
     // Administration concerns the whole cluster, whatever queue the request names.
-    if (action == Action::administer) queue_name = {};
-    bool allow = false;
+    if (action == Action::administer || action == Action::observe) queue_name = {};
+    bool allow = action == Action::observe && allowed(user, Action::administer, {});
     for (const Grant& grant : user.grants) {
         if ((grant.actions & action_bit(action)) == 0) continue;
         if (!covers(grant, queue_name) && !PLANTED(grants_without_prefix)) continue;

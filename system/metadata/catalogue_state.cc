@@ -45,6 +45,10 @@ uint32_t level_needed(const Command& command) {
         if (given.has_rules() || set->policies || set->expected) return ordered_level;
         return given.partitions == 1 ? fixed_level : mobile_level;
     }
+    const auto* added = std::get_if<AddGrant>(&operation);
+    const auto* removed = std::get_if<RemoveGrant>(&operation);
+    const ActionSet granted = added != nullptr ? added->grant.actions : removed != nullptr ? removed->grant.actions : 0;
+    if ((granted & action_bit(Action::observe)) != 0) return operated_level;
     if (is_one_of<MoveQueue, DecideMove, ForgetCopy, CreateGroup, EndGroup, AddPart, ClosePart, EndPart>(command)) {
         return mobile_level;
     }

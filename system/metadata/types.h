@@ -72,7 +72,8 @@ enum class Action : uint8_t {
     delete_queue,
     list_queues,
     peek,
-    administer,  // users, nodes, cluster
+    administer,  // users, nodes, cluster; it includes `observe`
+    observe,     // the state of the cluster, and of the queues of all accounts; no message
     count
 };
 std::string_view action_name(Action action);
@@ -80,7 +81,9 @@ std::string_view action_name(Action action);
 Action action_from(std::string_view name);
 using ActionSet = uint32_t;
 constexpr ActionSet action_bit(Action action) { return 1u << static_cast<unsigned>(action); }
-constexpr ActionSet all_actions = (1u << static_cast<unsigned>(Action::count)) - 1;
+constexpr ActionSet known_actions = (1u << static_cast<unsigned>(Action::count)) - 1;
+// These allow everything, and every level of a cluster knows them.
+constexpr ActionSet all_actions = known_actions & ~action_bit(Action::observe);
 constexpr ActionSet queue_actions = all_actions & ~(1u << static_cast<unsigned>(Action::administer));
 
 enum class Effect : uint8_t { allow = 0, deny = 1 };
@@ -178,11 +181,12 @@ struct UserRecord {
 };
 
 // The level of a cluster says what may be written into its logs. It rises only when all nodes can read that.
-constexpr uint32_t fixed_level = 1;    // nodes and replicas stay as they were at the first start
-constexpr uint32_t elastic_level = 2;  // nodes come and go, and groups move
-constexpr uint32_t mobile_level = 3;   // queues move and get parts, and groups are made and ended
-constexpr uint32_t ordered_level = 4;  // labels, FIFO queues, pauses, dead letters and policies
-constexpr uint32_t newest_level = ordered_level;
+constexpr uint32_t fixed_level = 1;     // nodes and replicas stay as they were at the first start
+constexpr uint32_t elastic_level = 2;   // nodes come and go, and groups move
+constexpr uint32_t mobile_level = 3;    // queues move and get parts, and groups are made and ended
+constexpr uint32_t ordered_level = 4;   // labels, FIFO queues, pauses, dead letters and policies
+constexpr uint32_t operated_level = 5;  // the action `observe`
+constexpr uint32_t newest_level = operated_level;
 
 // What the planner does of itself. It always moves replicas off nodes that are draining or lost.
 enum class Balance : uint8_t {

@@ -113,7 +113,7 @@ Result<void> validate_grant(const Grant& grant) {
     if (grant.effect != Effect::allow && grant.effect != Effect::deny) {
         return fail(ErrorCode::invalid_argument, "a grant either allows or denies");
     }
-    if (grant.actions == 0 || (grant.actions & ~all_actions) != 0) {
+    if (grant.actions == 0 || (grant.actions & ~known_actions) != 0) {
         return fail(ErrorCode::invalid_argument, "a grant must name at least one action, and only known ones");
     }
     const std::string_view names = only_queue(grant).value_or(grant.queue_prefix);
@@ -166,9 +166,10 @@ Result<void> validate_zone(std::string_view zone) {
 }
 
 Error level_too_low(uint32_t needed) {
-    const std::string lack = needed >= ordered_level  ? "its queues are plain standard queues"
-                             : needed >= mobile_level ? "its queues neither move nor get parts"
-                                                      : "its nodes are fixed";
+    const std::string lack = needed >= operated_level  ? "it does not know the action observe"
+                             : needed >= ordered_level ? "its queues are plain standard queues"
+                             : needed >= mobile_level  ? "its queues neither move nor get parts"
+                                                       : "its nodes are fixed";
     return Error(ErrorCode::unsupported_operation,
                  "this cluster was made by an earlier version, and " + lack +
                      ": upgrade all nodes, then `quern cluster set level=" + std::to_string(needed) + "`");

@@ -58,7 +58,9 @@ TEST(Authorise, each_action_is_its_own_permission) {
         UserRecord user;
         user.grants = {allow(action_bit(static_cast<Action>(granted)))};
         for (unsigned asked = 0; asked < static_cast<unsigned>(Action::count); ++asked) {
-            EXPECT_EQ(allowed(user, static_cast<Action>(asked), "q"), granted == asked);
+            const bool implied =
+                static_cast<Action>(granted) == Action::administer && static_cast<Action>(asked) == Action::observe;
+            EXPECT_EQ(allowed(user, static_cast<Action>(asked), "q"), granted == asked || implied);
         }
     }
 }

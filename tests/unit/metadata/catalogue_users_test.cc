@@ -157,7 +157,7 @@ TEST_F(CatalogueUsers, sixty_four_grants_fit_and_one_more_does_not) {
 
 TEST_F(CatalogueUsers, invalid_grants_and_absent_users_are_refused) {
     EXPECT_EQ(error_of(run(AddGrant{"ann", allow(0)})), ErrorCode::invalid_argument);
-    EXPECT_EQ(error_of(run(AddGrant{"ann", allow(all_actions + 1)})), ErrorCode::invalid_argument);
+    EXPECT_EQ(error_of(run(AddGrant{"ann", allow(known_actions + 1)})), ErrorCode::invalid_argument);
     EXPECT_EQ(error_of(run(RemoveGrant{"ann", allow(0)})), ErrorCode::invalid_argument);
     EXPECT_EQ(error_of(run(AddGrant{"bob", allow(1)})), ErrorCode::user_does_not_exist);
     EXPECT_EQ(error_of(run(RemoveGrant{"bob", allow(1)})), ErrorCode::user_does_not_exist);

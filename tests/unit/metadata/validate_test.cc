@@ -107,7 +107,7 @@ TEST(ValidateGrants, actions_and_prefixes) {
     EXPECT_FALSE(validate_grant({Effect::allow, 1, "$"}));
     EXPECT_FALSE(validate_grant({Effect::allow, 1, "a$$"}));
     EXPECT_FALSE(validate_grant({Effect::allow, 0, ""}));
-    EXPECT_FALSE(validate_grant({Effect::allow, all_actions + 1, ""}));
+    EXPECT_FALSE(validate_grant({Effect::allow, known_actions + 1, ""}));
     EXPECT_FALSE(validate_grant({static_cast<Effect>(2), 1, ""}));
     EXPECT_NE(validate_grant({Effect::allow, 1, "a*"}).error().detail.find("leave out the '*'"), std::string::npos);
     EXPECT_FALSE(validate_grant({Effect::allow, 1, "a*b"}));

@@ -1,0 +1,68 @@
+// The kinds of problems, and their alerts.
+#include <fmt/format.h>
+
+#include "system/metadata/problems.h"
+
+namespace quern::metadata {
+
+namespace {
+
+using enum ProblemCode;
+
+constexpr ProblemKind kinds[] = {
+    {group_stopped, "group_stopped", "Queues stand still, since a group has lost its majority", "30s", true,
+     // A node that is cut off sees all groups stopped. It is believed only if no node sees the catalogue.
+     R"(max by (job) (quern_problem{code="group_stopped"} * on (job, instance) quern_catalogue_reachable) > 0 or max by (job) (quern_catalogue_reachable) == 0 or absent(quern_catalogue_reachable))"},
+    {disk_full, "disk_full", "A disk is full, and sends are refused", "0s", true},
+    {node_silent, "node_silent", "A node does not answer", "2m", false,
+     R"(max by (job) (quern_problem{code="node_silent"}) > 0)"},
+    {replicas_missing, "replicas_missing", "A group lacks replicas, and nobody is making them", "15m", false,
+     R"(max by (job) (quern_problem{code="replicas_missing"}) > 0)"},
+    {disk_slow, "disk_slow", "A disk needs more than 100 ms for a sync", "5m"},
+    {disk_filling, "disk_filling", "A disk is full within six hours, or has little room left", "5m"},
+    {clock_off, "clock_off", "A clock is off by more than half of what is allowed", "5m"},
+    {certificate_ends, "certificate_ends", "A certificate ends within 14 days", "0s"},
+    // A node does not know the versions of the others.
+    {versions_mixed, "versions_mixed", "The nodes run different versions", "1d", false,
+     "count by (job) (count by (job, version) (quern_build_info)) > 1"},
+    {sends_refused, "sends_refused", "A queue is full, and refuses sends", "1m"},
+    {dead_letters, "dead_letters", "A queue holds dead letters, and some came in the last hour", "5m", false,
+     R"(quern_problem{code="dead_letters"} > 0 and on (job) sum by (job) (increase(quern_messages_total{event="dead"}[1h])) > 0)"},
+    // The node has waited already, for as long as the queue's tag says.
+    {queue_waits, "queue_waits", "Messages are ready, and nobody receives them", "0s"},
+};
+
+std::string alert_name(std::string_view code) {
+    std::string name = "Quern";
+    for (size_t i = 0; i < code.size(); ++i) {
+        const bool begins_word = i == 0 || code[i - 1] == '_';
+        if (code[i] != '_') name += begins_word ? static_cast<char>(code[i] - 'a' + 'A') : code[i];
+    }
+    return name;
+}
+
+}  // namespace
+
+std::span<const ProblemKind> problem_kinds() { return kinds; }
+
+std::string alert_rules() {
+    std::string rules = "# Made by `quern alerts`. Do not edit.\ngroups:\n  - name: quern\n    rules:\n";
+    for (const ProblemKind& kind : kinds) {
+        const std::string usual = fmt::format(R"(quern_problem{{code="{}"}} > 0)", kind.name);
+        rules += fmt::format(R"(      - alert: {0}
+        expr: '{1}'
+        for: {2}
+        labels:
+          severity: {3}
+          problem: {4}
+        annotations:
+          summary: {5}
+          description: '`quern cluster status` names it. The runbook is {4} in /usr/share/doc/quern/docs/runbooks.md.'
+)",
+                             alert_name(kind.name), kind.condition.empty() ? usual : kind.condition, kind.alert_after,
+                             kind.urgent ? "critical" : "warning", kind.name, kind.summary);
+    }
+    return rules;
+}
+
+}  // namespace quern::metadata

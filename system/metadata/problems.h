@@ -1,0 +1,62 @@
+// The one list of what can need an operator. `quern cluster status`, the console, the metric `problem`, the alerts and the
+// runbooks are all made from it. Pure.
+#pragma once
+
+#include <optional>
+#include <span>
+
+#include "system/metadata/observation.h"
+
+namespace quern::metadata {
+
+struct ProblemKind {
+    ProblemCode code;
+    std::string_view name;
+    std::string_view summary;
+    std::string_view alert_after;  // for so long it must last, as Prometheus writes it
+    bool urgent = false;           // its alert wakes somebody
+    std::string_view condition{};  // of the alert; empty: the metric `problem` is above 0
+};
+// Returns all kinds, in the order of their codes.
+std::span<const ProblemKind> problem_kinds();
+// Returns the rules for Prometheus, as in docs/deploy/alerts.yml.
+std::string alert_rules();
+
+struct GroupHealth {
+    GroupId id{};
+    Nodes voters{};
+    Nodes absent{};  // those of them that do not answer, or do not hear the leader
+    bool has_leader = false;
+    bool lacks_replicas = false;  // some are lost, or it has fewer than the settings ask for
+    bool moves = false;
+};
+
+// What is known of a cluster. A balancer has the reports of all nodes that answer; a node has only its own.
+struct Survey {
+    ClusterTime time{};
+    std::vector<GroupHealth> groups{};
+    Nodes silent{};  // active or draining nodes that do not answer
+    std::vector<HealthReport> reports{};
+};
+
+// Returns the queues of all reports, with the parts of each added up, those that wait longest first.
+std::vector<QueueReport> merged_queues(const std::vector<HealthReport>& reports);
+// Returns all problems, the worst first.
+std::vector<Problem> find_problems(const Survey& survey);
+// True unless group 0 has stopped, or whoever made the survey is cut off from it.
+bool catalogue_works(const Survey& survey);
+// Returns the nodes without any one of which a group that works would have no majority.
+Nodes needed_nodes(const Survey& survey);
+// Returns the text of the worst problem. Those of single queues leave the cluster healthy.
+std::string health_sentence(const Survey& survey, const std::vector<Problem>& problems);
+
+// Returns for how long the queue's messages may wait unserved: ten minutes, or what its tag `alert-after` says, such as
+// "90s", "30m", "2h", "1d" or "never".
+int64_t alert_after_ms(const QueueRecord& queue);
+// Returns nothing if that tag is there, and is no such time.
+std::optional<int64_t> tagged_alert_after_ms(const std::map<std::string, std::string>& tags);
+
+// Adds a chart to another one. Of times the longer one counts.
+void add_series(Series& sum, const Series& part);
+
+}  // namespace quern::metadata

@@ -1,0 +1,99 @@
+#include "system/metadata/problems.h"
+
+#include <gtest/gtest.h>
+
+namespace quern::metadata {
+namespace {
+
+constexpr int64_t day_ms = 86'400'000;
+
+struct Problems : testing::Test {
+    Problems() {
+        for (const NodeId node : all) survey.reports.push_back({node, "1.0"});
+        for (const uint32_t group : {0u, 7u}) survey.groups.push_back({GroupId(group), all, {}, true});
+    }
+    std::string said() const { return health_sentence(survey, find_problems(survey)); }
+    HealthReport& second() { return survey.reports[1]; }
+
+    const Nodes all = {NodeId(1), NodeId(2), NodeId(3)};
+    const std::string healthy = "Healthy. Any one of the 3 nodes may fail.";
+    Survey survey{ClusterTime{100 * day_ms}};
+};
+
+TEST_F(Problems, kinds_stand_in_the_order_of_their_codes) {
+    for (size_t i = 0; i < problem_kinds().size(); ++i) EXPECT_EQ(static_cast<size_t>(problem_kinds()[i].code), i);
+    EXPECT_EQ(problem_kinds().back().code, ProblemCode::queue_waits);
+}
+
+TEST_F(Problems, each_threshold_has_two_sides_and_the_worst_problem_speaks) {
+    second().certificate_ends_ms = 114 * day_ms;
+    second().clock_allowed_us = 50'000;
+    second().clock_offset_us = -25'000;
+    second().full_in_ms = day_ms / 4;
+    second().sync_p99_us = 100'000;
+    EXPECT_EQ(said(), healthy);
+    --second().certificate_ends_ms;
+    EXPECT_EQ(said(), "Node 2's certificate ends in 13 d.");
+    --second().clock_offset_us;
+    EXPECT_EQ(said(), "Node 2's clock is 25 ms behind.");
+    --second().full_in_ms;
+    EXPECT_EQ(said(), "Node 2 is full in about 5 h.");
+    ++second().sync_p99_us;
+    EXPECT_EQ(said(), "Node 2 needs about 100 ms for a sync.");
+    EXPECT_EQ(find_problems(survey).size(), 4u);
+}
+
+TEST_F(Problems, a_group_without_a_majority_has_stopped_though_it_names_a_leader) {
+    survey.reports.resize(1);
+    survey.reports[0].replicas = {{GroupId(7), 3}};
+    survey.groups[1].absent = {NodeId(2), NodeId(3)};
+    EXPECT_EQ(said(), "3 queues stand still: group 7 has no majority without nodes 2, 3.");
+    EXPECT_TRUE(find_problems(survey).front().urgent);
+}
+
+TEST_F(Problems, a_cluster_is_not_healthy_unless_it_can_spare_each_node) {
+    survey.groups[1].absent = {NodeId(3)};
+    EXPECT_EQ(said(), "A replica of group 7 does not hear its leader.");
+    survey.groups[1].moves = true;
+    EXPECT_EQ(said(), "Working, but queues would stop without any of nodes 1, 2.");
+    survey.groups[1] = {GroupId(7), {NodeId(2)}, {}, true};
+    EXPECT_EQ(said(), "Working, but queues would stop without node 2.");
+}
+
+TEST_F(Problems, a_queue_waits_only_while_none_of_its_parts_is_served) {
+    QueueReport part{
+        .id = QueueId(9), .name = {default_account, "jobs"}, .ready = 2, .unserved_ms = 11, .alert_after_ms = 10};
+    survey.reports[0].queues = second().queues = {part};
+    EXPECT_EQ(find_problems(survey).at(0).text, "jobs has 4 messages and no consumer.");
+    EXPECT_EQ(said(), healthy);
+    second().queues[0].unserved_ms = 10;
+    EXPECT_TRUE(find_problems(survey).empty());
+}
+
+TEST_F(Problems, the_nodes_that_are_behind_are_named_though_they_are_most) {
+    for (HealthReport& report : survey.reports) report.version = "1.9";
+    second().version = "1.10";
+    EXPECT_EQ(said(), "Nodes 1, 3 run an earlier version than 1.10.");
+}
+
+TEST_F(Problems, a_node_that_says_it_is_needed_is_believed) {
+    second().needed = 1;
+    EXPECT_EQ(said(), "Working, but queues would stop without node 2.");
+}
+
+TEST(AlertAfter, a_tag_that_is_no_time_changes_nothing) {
+    QueueRecord queue;
+    for (const auto& [tag, ms] : {std::pair<const char*, int64_t>{"2h", 7'200'000},
+                                  {"never", observed_number_max},
+                                  {"86400s", day_ms},
+                                  {"2", 600'000},
+                                  {"h", 600'000},
+                                  {"-1s", 600'000},
+                                  {"99999999999999999d", 600'000}}) {
+        queue.tags["alert-after"] = tag;
+        EXPECT_EQ(alert_after_ms(queue), ms) << tag;
+    }
+}
+
+}  // namespace
+}  // namespace quern::metadata
