@@ -64,7 +64,8 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const DeleteUserRequest&
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const ListUsersRequest& list) {
     const auto after = make_text(builder, list.after);
-    return {fb::Operation::ListUsersRequest, fb::CreateListUsersRequest(builder, after, list.count_max).Union()};
+    return {fb::Operation::ListUsersRequest,
+            fb::CreateListUsersRequest(builder, after, list.count_max, list.own).Union()};
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const GrantRequest& grant) {
@@ -94,8 +95,9 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const SetOwnerRequest& s
     return {fb::Operation::SetOwnerRequest, fb::CreateSetOwnerRequest(builder, user).Union()};
 }
 
-EncodedOperation make_admin(FlatBufferBuilder& builder, const ClusterStatusRequest&) {
-    return {fb::Operation::ClusterStatusRequest, fb::CreateClusterStatusRequest(builder).Union()};
+EncodedOperation make_admin(FlatBufferBuilder& builder, const ClusterStatusRequest& status) {
+    const auto look = make_look(builder, status.look.get());
+    return {fb::Operation::ClusterStatusRequest, fb::CreateClusterStatusRequest(builder, look).Union()};
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const TransferLeaderRequest& transfer) {
@@ -145,7 +147,7 @@ StartRedriveRequest read(Reader& reader, const fb::StartRedriveRequest& from) {
     return {{reader.text(from.destination()), from.per_second()}};
 }
 ListUsersRequest read(Reader& reader, const fb::ListUsersRequest& from) {
-    return {reader.text(from.after()), from.count_max()};
+    return {reader.text(from.after()), from.count_max(), from.own()};
 }
 CreateUserRequest read(Reader& reader, const fb::CreateUserRequest& from) {
     return {reader.text(from.name()), reader.text(from.account()), reader.text(from.key_id()),
@@ -187,7 +189,8 @@ Result<Operation> read_admin(Reader& reader, const fb::Request& from) {
         }
         case fb::Operation::SetOwnerRequest:
             return SetOwnerRequest{reader.text(from.operation_as_SetOwnerRequest()->user())};
-        case fb::Operation::ClusterStatusRequest: return ClusterStatusRequest{};
+        case fb::Operation::ClusterStatusRequest:
+            return ClusterStatusRequest{read_look(reader, from.operation_as_ClusterStatusRequest()->look())};
         case fb::Operation::TransferLeaderRequest: {
             const auto& transfer = *from.operation_as_TransferLeaderRequest();
             return TransferLeaderRequest{GroupId(transfer.group()), NodeId(transfer.target())};

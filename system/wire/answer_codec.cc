@@ -76,9 +76,10 @@ struct AnswerMaker {
         const auto settings = make_settings(builder, a.settings);
         const auto moves = make_moves(builder, a.moves);
         const auto load = make_load(builder, a.load);
-        return {
-            fb::Answer::GroupStatusAnswer,
-            fb::CreateGroupStatusAnswer(builder, groups, a.queues, a.users, secrets, settings, moves, load).Union()};
+        const auto report = make_report(builder, a.report.get());
+        return {fb::Answer::GroupStatusAnswer,
+                fb::CreateGroupStatusAnswer(builder, groups, a.queues, a.users, secrets, settings, moves, load, report)
+                    .Union()};
     }
     EncodedAnswer operator()(const MeetAnswer& a) const {
         const auto nodes = make_tables<fb::NodeRecord>(builder, a.nodes, make_node);
@@ -130,6 +131,7 @@ GroupStatusAnswer read(Reader& reader, const fb::GroupStatusAnswer& from) {
     answer.settings = read_settings(reader, from.settings());
     answer.moves = read_moves(reader, from.moves());
     answer.load = read_load(reader, from.load());
+    answer.report = read_report(reader, from.report());
     return answer;
 }
 ChangeAnswer read(Reader& reader, const fb::ChangeAnswer& from) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <variant>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "system/base/token.h"
 #include "system/metadata/command.h"
 #include "system/metadata/load.h"
+#include "system/metadata/observation.h"
 #include "system/queue/command.h"
 #include "system/queue/label.h"
 #include "system/queue/receipt.h"
@@ -83,6 +85,7 @@ struct DeleteUserRequest {
 struct ListUsersRequest {
     std::string after;  // continue behind this name
     uint32_t count_max = limits::listed_users_max;
+    bool own = false;  // lists the asker alone, and needs no permission
 };
 struct GrantRequest {
     std::string user;
@@ -106,7 +109,9 @@ struct SetShareRequest {
 struct SetOwnerRequest {
     std::string user;
 };
-struct ClusterStatusRequest {};
+struct ClusterStatusRequest {
+    std::shared_ptr<const metadata::Look> look{};  // unless it is null, the answer has an observation
+};
 struct TransferLeaderRequest {
     GroupId group;
     NodeId target;
@@ -291,6 +296,7 @@ struct ClusterStatusResponse {
     bool healthy = false;                               // every group has a leader and all its replicas
     std::optional<metadata::ClusterRecord> settings{};  // nothing: the leader of group 0 did not answer
     Moves moves{};
+    std::shared_ptr<const metadata::Observation> observation{};  // null unless it was asked for
 
     // Returns how many groups have data on the node, or may have.
     size_t groups_on(NodeId node) const {

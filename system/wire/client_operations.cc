@@ -32,7 +32,7 @@ constexpr std::array<OperationInfo, std::variant_size_v<Operation>> table{{
     {"delete_user", Action::administer, true},
     {"list_users", Action::administer, false},
     {"grant", Action::administer, true},
-    {"cluster_status", Action::administer, false},
+    {"cluster_status", Action::observe, false},
     {"transfer_leader", Action::administer, false},
     {"add_key", Action::administer, true},
     {"remove_key", Action::administer, true},

@@ -50,10 +50,11 @@ EncodedBody make_admin(FlatBufferBuilder& builder, const ClusterStatusResponse& 
     const auto groups = make_tables<fb::GroupSummary>(builder, body.groups, make_group_summary);
     const auto settings = make_settings(builder, body.settings);
     const auto moves = make_moves(builder, body.moves);
+    const auto observation = make_observation(builder, body.observation.get());
     const fb::Uuid cluster = make_uuid(body.cluster);
     return {fb::ResponseBody::ClusterStatusResponse,
             fb::CreateClusterStatusResponse(builder, &cluster, body.version.value, body.queues, body.users, nodes,
-                                            groups, body.healthy, settings, moves)
+                                            groups, body.healthy, settings, moves, observation)
                 .Union()};
 }
 
@@ -68,6 +69,7 @@ ClusterStatusResponse read_cluster_status(Reader& reader, const fb::ClusterStatu
     status.healthy = from.healthy();
     status.settings = read_settings(reader, from.settings());
     status.moves = read_moves(reader, from.moves());
+    status.observation = read_observation(reader, from.observation());
     return status;
 }
 

@@ -86,11 +86,12 @@ Encoded encode(const Forward& message) {
     FlatBufferBuilder builder(256);
     Offset<fb::QueueAttributes> attributes;
     if (ensure) attributes = make_attributes(builder, header.attributes);
-    const auto root = fb::CreateForward(builder, header.group.value, header.queue.value, header.record_version.value,
-                                        header.authorised_at.value, header.principal.value, header.deadline_ms,
-                                        header.request_head_bytes, static_cast<uint8_t>(header.kind), attributes,
-                                        static_cast<uint8_t>(header.answer), header.owner.value, header.first_attempt,
-                                        header.home.value, header.contents_from.value, header.level, header.courier);
+    const auto asker = make_text_if_any(builder, header.asker.text());
+    const auto root = fb::CreateForward(
+        builder, header.group.value, header.queue.value, header.record_version.value, header.authorised_at.value,
+        header.principal.value, header.deadline_ms, header.request_head_bytes, static_cast<uint8_t>(header.kind),
+        attributes, static_cast<uint8_t>(header.answer), header.owner.value, header.first_attempt, header.home.value,
+        header.contents_from.value, header.level, header.courier, asker);
     return {finish(builder, root, forward_identifier), BufferChain(message.request)};
 }
 
@@ -116,6 +117,8 @@ Result<Forward> decode_forward(const Frame& frame) {
     header.contents_from = MessageSeq(from.contents_from());
     header.level = from.level();
     header.courier = from.courier();
+    const ByteSpan asker = reader.bytes(from.asker());
+    if (!asker.empty()) header.asker = Buffer::copy_of(asker.first(std::min(asker.size(), asker_bytes_max)));
     header.answer =
         reader.in_range(from.answer(), ForwardHeader::Answer::received_messages, "the answer is of an unknown kind");
     if (header.kind == ForwardHeader::Kind::ensure_queue) {

@@ -53,6 +53,8 @@ struct Leading {
 Encoded encode(const Leading& message);
 Result<Leading> decode_leading(const Frame& frame);
 
+constexpr size_t asker_bytes_max = 256;
+
 // With this a balancer passes on a client's request. The request's body follows as attachment, unchanged.
 // `authorised_at` is the catalogue version the permission was judged at: a node that knows a newer policy_version
 // refuses with stale_catalogue.
@@ -91,6 +93,7 @@ struct ForwardHeader {
     MessageSeq contents_from{};
     uint32_t level = 0;    // the cluster's, if the request needs a certain one; an older balancer does not say it
     uint64_t courier = 0;  // transfer: tells the couriers of a queue apart
+    Buffer asker{};        // for people: "USER KEY ADDRESS" of who receives, deletes, purges or asks why; may be empty
 };
 struct Forward {
     ForwardHeader header;
@@ -133,6 +136,7 @@ struct ListQueues {
     uint32_t count_max = 1000;
     UserId user;                      // whose turn it takes; 0: the cluster asks for itself
     std::string dead_letter_queue{};  // see ListQueuesRequest
+    bool with_places = false;         // the records have their groups and parts, besides ids, names and owners
 };
 struct ListUsers {
     std::string after;
@@ -144,6 +148,7 @@ struct ListDeleting {  // queues whose deletion or move is not finished, by id, 
 };
 struct GroupStatus {  // of all groups this node hosts; any node answers for itself
     bool load_alone = false;
+    std::shared_ptr<const metadata::Look> look{};  // unless it is null, the answer has a report
 };
 struct Change {  // a catalogue command
     metadata::Command command;
@@ -208,6 +213,7 @@ struct GroupStatusAnswer {
     std::optional<metadata::ClusterRecord> settings{};  // from the leader of group 0 alone
     Moves moves{};
     std::optional<metadata::NodeLoad> load{};  // if that alone was asked for
+    std::shared_ptr<const metadata::HealthReport> report{};
 };
 struct MeetAnswer {
     std::vector<metadata::NodeRecord> nodes;

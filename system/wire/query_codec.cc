@@ -41,7 +41,8 @@ struct QueryMaker {
         const auto after = make_text(builder, q.after);
         const auto target = make_text_if_any(builder, q.dead_letter_queue);
         return {fb::Query::ListQueues,
-                fb::CreateListQueues(builder, account, prefix, after, q.count_max, q.user.value, target).Union()};
+                fb::CreateListQueues(builder, account, prefix, after, q.count_max, q.user.value, target, q.with_places)
+                    .Union()};
     }
     EncodedQuery operator()(const CallCouriers& q) const {
         const auto queues = make_ids(builder, q.queues);
@@ -55,7 +56,8 @@ struct QueryMaker {
         return {fb::Query::ListDeleting, fb::CreateListDeleting(builder, q.after.value).Union()};
     }
     EncodedQuery operator()(const GroupStatus& q) const {
-        return {fb::Query::GroupStatus, fb::CreateGroupStatus(builder, q.load_alone).Union()};
+        return {fb::Query::GroupStatus,
+                fb::CreateGroupStatus(builder, q.load_alone, make_look(builder, q.look.get())).Union()};
     }
     EncodedQuery operator()(const Change& q) const {
         const auto command = make_command(builder, q.command);
@@ -73,7 +75,8 @@ struct QueryMaker {
 ListQueues read(Reader& reader, const fb::ListQueues& from) {
     return {reader.text(from.account()), reader.text(from.prefix()),
             reader.text(from.after()),   from.count_max(),
-            UserId(from.user()),         reader.text(from.dead_letter_queue())};
+            UserId(from.user()),         reader.text(from.dead_letter_queue()),
+            from.with_places()};
 }
 
 Watch read(Reader& reader, const fb::Watch& from) {
@@ -102,7 +105,10 @@ Query read_query(Reader& reader, const fb::QueryFrame& from) {
             return ListUsers{reader.text(list.after()), list.count_max(), UserId(list.user())};
         }
         case fb::Query::ListDeleting: return ListDeleting{QueueId(from.query_as_ListDeleting()->after())};
-        case fb::Query::GroupStatus: return GroupStatus{from.query_as_GroupStatus()->load_alone()};
+        case fb::Query::GroupStatus: {
+            const auto& status = *from.query_as_GroupStatus();
+            return GroupStatus{status.load_alone(), read_look(reader, status.look())};
+        }
         case fb::Query::Change: return Change{read_command(reader, from.query_as_Change()->command())};
         case fb::Query::TransferLeader: {
             const auto& transfer = *from.query_as_TransferLeader();

@@ -88,7 +88,7 @@ metadata::Grant read_grant(Reader& reader, const fb::Grant* table) {
     reader.require(table != nullptr, "a grant is missing");
     if (!reader.ok()) return grant;
     grant.effect = reader.in_range(table->effect(), metadata::Effect::deny, "effect is out of range");
-    reader.require((table->actions() & ~metadata::all_actions) == 0, "an action is unknown");
+    reader.require((table->actions() & ~metadata::known_actions) == 0, "an action is unknown");
     grant.actions = table->actions();
     grant.queue_prefix = reader.text(table->queue_prefix());
     return grant;
@@ -131,7 +131,7 @@ std::vector<metadata::Grant> read_grants(Reader& reader, const flatbuffers::Vect
     for (size_t i = 0; i < size; ++i) {
         const auto at = Reader::index(i);
         grants[i].effect = reader.in_range(effects->Get(at), metadata::Effect::deny, "effect is out of range");
-        reader.require((actions->Get(at) & ~metadata::all_actions) == 0, "an action is unknown");
+        reader.require((actions->Get(at) & ~metadata::known_actions) == 0, "an action is unknown");
         grants[i].actions = actions->Get(at);
         grants[i].queue_prefix = reader.text(prefixes->Get(at));
     }

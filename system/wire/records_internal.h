@@ -3,6 +3,7 @@
 #pragma once
 
 #include "proto/common_generated.h"
+#include "proto/observation_generated.h"
 #include "proto/records_generated.h"
 #include "system/base/ids.h"
 #include "system/base/token.h"
@@ -81,6 +82,14 @@ template <typename Table>
 metadata::SetCluster read_setting(Reader& reader, const Table& from) {
     return {reader.in_range(from.setting(), metadata::Setting::balance, "the setting is unknown"), from.value()};
 }
+
+// observation_codec.cc. Each is absent for null.
+Offset<fb::Look> make_look(FlatBufferBuilder& builder, const metadata::Look* look);
+std::shared_ptr<const metadata::Look> read_look(Reader& reader, const fb::Look* table);
+Offset<fb::HealthReport> make_report(FlatBufferBuilder& builder, const metadata::HealthReport* report);
+std::shared_ptr<const metadata::HealthReport> read_report(Reader& reader, const fb::HealthReport* table);
+Offset<fb::Observation> make_observation(FlatBufferBuilder& builder, const metadata::Observation* observation);
+std::shared_ptr<const metadata::Observation> read_observation(Reader& reader, const fb::Observation* table);
 
 Offset<flatbuffers::Vector<uint32_t>> make_nodes(FlatBufferBuilder& builder, const std::vector<NodeId>& nodes);
 std::vector<NodeId> read_nodes(Reader& reader, const flatbuffers::Vector<uint32_t>* nodes);

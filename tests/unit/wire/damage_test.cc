@@ -233,7 +233,7 @@ TEST(Damage, out_of_range_values_are_refused) {
     request.operation = ReceiveRequest{1, -2, -1};
     frame = samples::frame_of(FrameKind::request, encode(request));
     EXPECT_FALSE(decode_request(frame.body, frame.head_bytes));
-    request.operation = GrantRequest{"u", {metadata::Effect::allow, metadata::all_actions + 1, ""}};
+    request.operation = GrantRequest{"u", {metadata::Effect::allow, metadata::known_actions + 1, ""}};
     frame = samples::frame_of(FrameKind::request, encode(request));
     EXPECT_FALSE(decode_request(frame.body, frame.head_bytes));
     std::vector<RaftMessage> messages(1);

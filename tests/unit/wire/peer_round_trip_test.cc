@@ -93,6 +93,23 @@ TEST(PeerRoundTrip, nodes_that_meet_and_the_settings_arrive) {
     EXPECT_TRUE(std::get<GroupStatus>(decode_query(asked).value()).load_alone);
 }
 
+TEST(PeerRoundTrip, numbers_of_a_look_and_a_report_are_cut_down) {
+    const metadata::Look look{.events_max = UINT32_MAX, .until = ClusterTime::never()};
+    const Frame asked =
+        samples::frame_of(FrameKind::query, encode(Query(GroupStatus{false, std::make_shared<metadata::Look>(look)})));
+    const metadata::Look read = *std::get<GroupStatus>(decode_query(asked).value()).look;
+    EXPECT_EQ(read.events_max, metadata::observed_events_max);
+    EXPECT_EQ(read.until.ms, metadata::observed_number_max);
+    QueryReply reply;
+    reply.answer.emplace<GroupStatusAnswer>().report = std::make_shared<metadata::HealthReport>(
+        metadata::HealthReport{.ready = INT64_MAX, .clock_offset_us = INT64_MIN});
+    const Frame answered = samples::frame_of(FrameKind::query_reply, encode(reply));
+    const metadata::HealthReport report =
+        *std::get<GroupStatusAnswer>(decode_query_reply(answered).value().answer).report;
+    EXPECT_EQ(report.ready, metadata::observed_number_max);
+    EXPECT_EQ(report.clock_offset_us, -metadata::observed_number_max);
+}
+
 TEST(PeerRoundTrip, announcements_and_their_answers_arrive) {
     for (const std::optional<Announcement>& said :
          {std::optional<Announcement>(), std::optional(Announcement{NodeId(7), "b1:7400", 310, true, false}),
