@@ -100,7 +100,13 @@ Reply GroupState::Impl::apply_to_queue(const Command& command, const uint8_t* pa
     ApplyContext ctx = context(payload);
     hash.add(command.queue.value);
     hash.add(command.operation.index());
+    const QueueData* data = &queue->data();
+    const Counters before = data->counters;
+    const uint64_t dead_before = data->dead_letters_taken();
     Reply reply = execute(*queue, command, ctx);
+    data = &queue->data();
+    if (!data->move) totals.change(before, data->counters, std::holds_alternative<EndTransfer>(command.operation));
+    totals.events.dead += data->dead_letters_taken() - dead_before;
     changed(*queue);
     return reply;
 }
@@ -138,6 +144,7 @@ Reply GroupState::Impl::ensure(const Command& command, const EnsureQueue& operat
         return {Done{}};  // the record that opens it will be newer than this one
     }
     if (queue != nullptr && (queue->data().move || operation.home > queue->data().home)) {
+        if (queue->data().move) totals.add(queue->data().counters);
         queue->set_place(std::max(operation.home, queue->data().home), {});
         hash.add(operation.home.value);
         changed(*queue);
@@ -175,6 +182,7 @@ Reply GroupState::Impl::drop(const Command& command) {
 void GroupState::Impl::remove(QueueState& queue) {
     const QueueId id = queue.id();
     ApplyContext ctx = context(nullptr);
+    if (!queue.data().move) totals.remove(queue.data().counters);
     queue.retire(ctx);
     count(queue, {});
     std::erase(ready, id);

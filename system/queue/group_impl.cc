@@ -18,6 +18,7 @@ GroupState::Impl::Impl(GroupImage image, const GroupBounds& bounds)
                                       std::forward_as_tuple(q.id, std::move(q.data), bounds));
         it->second.due_turn = q.due_turn;
         it->second.excess_turn = q.excess_turn;
+        if (!it->second.data().move) totals.add(it->second.data().counters);
         changed(it->second);
     }
     for (RetiredTable& table : image.retired) retired.retire(std::move(table));
@@ -97,9 +98,12 @@ void GroupState::Impl::sweep(QueueSchedule& schedule) {
         QueueState& queue = *find(first->queue);
         hash.add(queue.id().value);
         const size_t part = std::min(left, of_one_queue);
+        const Counters before = queue.data().counters;
         const size_t done = due ? queue.sweep_due(ctx, part) : queue.sweep_excess(ctx, part);
         QUERN_ASSERT(done > 0 && done <= part);
         left -= done;
+        totals.change(before, queue.data().counters);
+        if (due) totals.events.lease_ended += before.leased - queue.data().counters.leased;
         if (!PLANTED(first_queue_holds_up_all)) (due ? queue.due_turn : queue.excess_turn) = time;
         changed(queue);
     }
@@ -190,6 +194,7 @@ void GroupState::Impl::check_invariants() {
     uint64_t announced = 0;
     uint64_t held = 0;
     std::map<UserId, Usage> used;
+    Totals open;
     for (const auto& [id, queue] : queues) {
         const QueueData& data = queue.data();
         const char* wrong = violated_in_table(data, time);
@@ -202,10 +207,12 @@ void GroupState::Impl::check_invariants() {
         QUERN_ASSERT(queue.excess_place.at <= deadline<false>(queue));
         if (queue.announced) ++announced;
         held += queue.usage().messages;
+        if (!data.move) open.add(data.counters);
         if (queue.usage() != Usage()) used[queue.data().owner] += queue.usage();
     }
     QUERN_ASSERT(held == live);
     QUERN_ASSERT(used == usage);
+    QUERN_ASSERT(open.counts == totals.counts);
     QUERN_ASSERT(announced == ready.size());
     QUERN_ASSERT(sessions.consistent(time));
     for (const RetiredTable& table : retired.tables()) {

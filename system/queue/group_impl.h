@@ -6,6 +6,7 @@
 #include "system/queue/chores.h"
 #include "system/queue/group_image.h"
 #include "system/queue/stored_reply.h"
+#include "system/queue/totals.h"
 
 namespace quern::queue {
 
@@ -39,6 +40,7 @@ public:
     RollingHash hash;
     uint64_t live = 0;              // messages of all queues, as Usage counts them
     std::map<UserId, Usage> usage;  // of the queues' owners
+    Totals totals;
 
     // Outputs, taken by the driver.
     std::vector<BodyRef> dead;

@@ -135,6 +135,24 @@ public:
     // The part of memory_bytes() that remembers what was answered to which token.
     uint64_t session_memory_bytes() const;
 
+    // --- for people who watch (summaries.cc) ----------------------------------------------------
+    // Returns the messages of all open queues.
+    const MessageCounts& message_counts() const;
+    // Returns what has happened since the last call.
+    MessageEvents take_events();
+    struct Summary {
+        QueueId queue;
+        Counters counters;
+        uint64_t dead_letters = 0;  // at most so many; 0 unless its oldest or its newest message is one
+        ClusterTime oldest_sent;
+        bool receives_paused = false;
+    };
+    std::optional<Summary> summary(QueueId queue) const;  // nothing unless the queue is open
+    // Visits the open ones among the next `count_max` queues behind `after`. Returns the last one; 0 if none follows.
+    QueueId survey(QueueId after, size_t count_max, const std::function<void(const Summary&)>& visit) const;
+    // Returns when this lease began; nothing if it has ended.
+    std::optional<ClusterTime> lease_begun(const Receipt& lease) const;
+
     // --- snapshots and checking -----------------------------------------------------------------
     std::unique_ptr<FrozenGroup> freeze() const;
     // Rebuilds from all chunks of a snapshot in order. corrupt if they do not decode.

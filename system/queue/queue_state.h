@@ -68,6 +68,7 @@ struct QueueData {
 
     MessageSeq next_seq() const { return MessageSeq{counters.sent + 1}; }
     QueueExtras& edit_extras();
+    uint64_t dead_letters_taken() const { return extras ? extras->dead_letters_taken : 0; }
     bool has_lanes() const { return extras && !extras->lanes.empty(); }
     Mark mark_of(MessageSeq seq) const { return extras ? extras->lanes.mark_of(seq) : Mark{}; }
     // Returns the message that a receive would look at first, or no_message.

@@ -52,6 +52,34 @@ struct Counters {
     bool operator==(const Counters&) const = default;
 };
 
+// What has happened to messages. One that goes to another queue counts as `moved`, and there as `sent` again.
+struct MessageEvents {
+    uint64_t sent = 0;
+    uint64_t received = 0;
+    uint64_t deleted = 0;
+    uint64_t lease_ended = 0;  // since its time was over
+    uint64_t dead = 0;         // it has come into a dead-letter queue
+    uint64_t moved = 0;
+    uint64_t expired = 0;
+    uint64_t purged = 0;
+    uint64_t dropped = 0;
+};
+constexpr std::pair<std::string_view, uint64_t MessageEvents::*> message_events[] = {
+    {"sent", &MessageEvents::sent},       {"received", &MessageEvents::received},
+    {"deleted", &MessageEvents::deleted}, {"lease_ended", &MessageEvents::lease_ended},
+    {"dead", &MessageEvents::dead},       {"moved", &MessageEvents::moved},
+    {"expired", &MessageEvents::expired}, {"purged", &MessageEvents::purged},
+    {"dropped", &MessageEvents::dropped}};
+
+// The live messages of several queues.
+struct MessageCounts {
+    uint64_t ready = 0;
+    uint64_t delayed = 0;
+    uint64_t leased = 0;
+    uint64_t live() const { return ready + delayed + leased; }
+    bool operator==(const MessageCounts&) const = default;
+};
+
 // Stands for an id that a client has chosen: the first half of its SHA-256. Zero: there is none.
 struct IdHash {
     uint64_t high = 0;

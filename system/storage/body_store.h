@@ -36,6 +36,12 @@ public:
     void on_bodies_failed(const Error& error) override { listener_.on_bodies_failed(error); }
     void on_rewrite_wanted(GroupId group) override;
 
+    uint64_t file_bytes() const {
+        uint64_t bytes = 0;
+        for (const auto& [group, bodies] : bodies_) bytes += bodies->file_bytes();
+        return bytes;
+    }
+
     void check_invariants() const {
         for (const auto& [group, bodies] : bodies_) bodies->check_invariants();
     }

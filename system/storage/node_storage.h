@@ -116,6 +116,7 @@ public:
     // Returns the groups whose logs need the oldest WAL segment, sorted. Snapshots of them free it.
     std::vector<GroupId> groups_pinning_oldest_segment() const;
     uint64_t wal_bytes() const { return writer_.segments().used_bytes(); }
+    uint64_t body_file_bytes() const { return bodies_.file_bytes(); }
     SpaceState space() const;
     // Returns how many bytes are left for new messages before space() is `hard`. This does not include the room that
     // the next segments of the log and the bodies will take. The answer may be a few seconds old.

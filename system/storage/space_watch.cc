@@ -11,7 +11,7 @@ SpaceWatch::SpaceWatch(Env& env, uint64_t soft_free_bytes, uint64_t hard_free_by
     : env_(env),
       soft_(soft_free_bytes),
       hard_(hard_free_bytes),
-      free_gauge_(env.metrics.gauge("disk_free_bytes")),
+      free_gauge_(env.metrics.gauge(labelled("disk_bytes", "kind", "free"))),
       timer_(env.timers) {}
 
 void SpaceWatch::look() {
