@@ -52,7 +52,7 @@ def pauses():
     quern("send mail first")
     expect(answer("queue pause mail"), {"paused": "mail"})
     refused("send mail second", "queue_paused")
-    expect(reasons("mail"), ["sends_paused", "receives_paused", "ready"])
+    expect(reasons("mail"), ["sends_paused", "receives_paused", "ready", "nobody_asks"])
     says(quern("queue resume mail --sends"), "takes sends, and hands out nothing")
     quern("send mail second")
     expect(bodies("receive mail"), [])
@@ -100,7 +100,7 @@ def beside_sqs():
     url = sqs.create_queue(QueueName="shared")["QueueUrl"]
     sent = sqs.send_message(QueueUrl=url, MessageBody="m", MessageAttributes={
         "b": {"DataType": "Binary", "BinaryValue": b"\0"}, "n": {"DataType": "Number", "StringValue": "1"}})
-    expect(reasons(f"shared {sent['MessageId']}"), ["ready"])
+    expect(reasons(f"shared {sent['MessageId']}"), ["ready", "nobody_asks"])
     refused("queue explain shared nonsense", "no message id")
     expect(answer("receive shared --delete")["attributes"],
            {"b": {"type": "Binary", "value": "AA=="}, "n": {"type": "Number", "value": "1"}})

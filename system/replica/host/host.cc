@@ -33,7 +33,8 @@ ReplicaHost::ReplicaHost(Env& env, HostOptions options, Callback<void(const Erro
       leadership_(*this, options_, groups_, links_),
       snapshots_(env, links_, options_.self, options_.heartbeat_interval * 4 + env.tuning.snapshot_resend_pause),
       membership_(*this, options_, groups_, links_, snapshots_, [this] { port_.nodes_changed(); }),
-      requests_(*this, options_, groups_, turn_, links_, snapshots_, membership_),
+      reporter_(*this, groups_, links_, membership_),
+      requests_(*this, options_, groups_, turn_, links_, snapshots_, membership_, reporter_),
       port_(env, options_, membership_.view(), requests_,
             {.on_began = [this](NodeId node) { links_.session_began(node); },
              .on_ended = [this](NodeId node) { links_.session_ended(node); }}),
@@ -82,6 +83,7 @@ void ReplicaHost::every_ping() {
     leadership_.adapt_elections();
     groups_.free_log_space();
     snapshots_.forget_overtaken();
+    reporter_.measure();
     ping_timer_.start(now + options_.ping_interval, [this] { every_ping(); });
     leadership_.expect_answers(now);
 }

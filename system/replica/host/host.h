@@ -12,6 +12,7 @@
 //   membership   which nodes there are, and which groups are here    host/membership.h
 //   port         peers and balancers that come to this node          host/peer_port.h
 //   requests     what they ask, and who answers it                   host/peer_service.h
+//   reporter     how the node is, for people                         host/reporter.h
 //   snapshots    between nodes                                       transfer/snapshot_exchange.h
 #pragma once
 
@@ -67,6 +68,11 @@ public:
     const metadata::Catalogue& catalogue() const { return groups_.catalogue(); }  // empty unless group 0 is here
     const ClusterView& view() const { return membership_.view(); }
     const Membership& membership() const { return membership_; }
+    Reporter& reporter() { return reporter_; }
+    const Reporter& reporter() const { return reporter_; }
+    CatalogueCalls& catalogue_calls() { return membership_.calls(); }
+    const queue::GroupState* led_state(GroupId group) const { return groups_.led_state(group); }
+    const ConsumerBook& consumers() { return groups_.traffic().consumers; }
     // True if the links to all peers are up.
     bool is_connected() const { return links_.all_up(); }
     bool is_ready(NodeId peer) const { return links_.is_ready(peer); }
@@ -129,6 +135,7 @@ private:
     Leadership leadership_;
     SnapshotExchange snapshots_;
     Membership membership_;
+    Reporter reporter_;
     PeerService requests_;
     PeerPort port_;
     OwnedTimer ping_timer_;

@@ -29,10 +29,9 @@ HostedGroups::HostedGroups(GroupHost& host, ClusterClock& clock, const HostOptio
     : host_(host),
       clock_(clock),
       options_(options),
-      message_room_(options.message_memory_bytes),
-      request_turns_(host.env(), recent_users_, 1),
-      answer_turns_(host.env(), recent_users_, 1),
-      metadata_(host, clock, options.self, request_turns_, options.tables.catalogue, std::move(catalogue_changed)) {}
+      common_(host.env(), options.message_memory_bytes),
+      metadata_(host, clock, common_.requests, options.tables.catalogue, common_.traffic.events,
+                std::move(catalogue_changed)) {}
 
 void HostedGroups::permissions_changed(CatalogueVersion policy_version) {
     if (policy_version <= policy_version_) return;
@@ -79,14 +78,21 @@ void HostedGroups::start_group(GroupReplica::Options options, storage::Recovered
     replica->start(std::move(recovered), std::move(ready));
 }
 
+const queue::GroupState* HostedGroups::led_state(GroupId group) const {
+    const GroupReplica* own = replica(group);
+    const bool leads = own != nullptr && own->started() && own->status().leader_ready && data(group) != nullptr;
+    return leads ? &data(group)->state() : nullptr;
+}
+
 QueueService& HostedGroups::add_data(GroupId group) {
     QueueService::Options options;
     options.self = options_.self;
     options.keys = options_.keys;
-    options.room = &message_room_;
-    options.requests = &request_turns_;
-    options.answers = &answer_turns_;
-    options.users = &recent_users_;
+    options.room = &common_.room;
+    options.requests = &common_.requests;
+    options.answers = &common_.answers;
+    options.users = &common_.users;
+    options.traffic = &common_.traffic;
     options.tables = options_.tables;
     return *data_.emplace(group, std::make_unique<QueueService>(host_, clock_, options)).first->second;
 }

@@ -47,8 +47,11 @@ public:
     QueueService* data(GroupId group) const;     // null: not here
     CatalogueService& metadata() { return metadata_; }
     const metadata::Catalogue& catalogue() const { return metadata_.catalogue(); }
-    const MessageRoom& message_room() const { return message_room_; }
-    RecentUsers& recent_users() { return recent_users_; }
+    const MessageRoom& message_room() const { return common_.room; }
+    Traffic& traffic() { return common_.traffic; }
+    // Returns the state of a data group that this node leads, and answers for; else null.
+    const queue::GroupState* led_state(GroupId group) const;
+    RecentUsers& recent_users() { return common_.users; }
     // True if each replica that votes knows a leader, and has no damage to repair.
     bool all_follow() const;
     wire::GroupStatusAnswer status() const;
@@ -62,6 +65,16 @@ public:
     }
 
 private:
+    // What the services of all groups share.
+    struct Common {
+        Common(Env& env, uint64_t message_memory_bytes)
+            : room(message_memory_bytes), requests(env, users, 1), answers(env, users, 1), traffic(env.metrics) {}
+        MessageRoom room;
+        RecentUsers users;
+        UserTurns requests;
+        UserTurns answers;
+        Traffic traffic;
+    };
     struct Leaving {
         std::unique_ptr<QueueService> service;  // null for group 0
         std::unique_ptr<GroupReplica> replica;  // null while its erasure is being written
@@ -75,10 +88,7 @@ private:
     GroupHost& host_;
     ClusterClock& clock_;
     const HostOptions& options_;
-    MessageRoom message_room_;
-    RecentUsers recent_users_;
-    UserTurns request_turns_;
-    UserTurns answer_turns_;
+    Common common_;
     CatalogueService metadata_;
     std::map<GroupId, std::unique_ptr<QueueService>> data_;
     Replicas replicas_;

@@ -97,6 +97,8 @@ std::optional<wire::QueryReply> PeerService::answer_here(const wire::Query& quer
         } else {
             status = groups_.status();
             membership_.describe(status);
+            if (asked->look != nullptr)
+                status.report = std::make_shared<metadata::HealthReport>(reporter_.report(*asked->look));
         }
         reply.answer = std::move(status);
         return reply;

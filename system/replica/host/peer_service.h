@@ -9,6 +9,7 @@
 #include "system/replica/host/courier_calls.h"
 #include "system/replica/host/membership.h"
 #include "system/replica/host/peer_requests.h"
+#include "system/replica/host/reporter.h"
 #include "system/replica/host/request_routes.h"
 #include "system/replica/host/turn.h"
 #include "system/replica/transfer/repair_server.h"
@@ -20,7 +21,7 @@ class PeerService final : public PeerRequests {
 public:
     // All arguments outlive this object. The first request may come once the node's storage is open.
     PeerService(GroupHost& host, const HostOptions& options, HostedGroups& groups, Turn& turn, PeerLinks& links,
-                SnapshotExchange& snapshots, Membership& membership)
+                SnapshotExchange& snapshots, Membership& membership, Reporter& reporter)
         : host_(host),
           options_(options),
           groups_(groups),
@@ -28,6 +29,7 @@ public:
           links_(links),
           snapshots_(snapshots),
           membership_(membership),
+          reporter_(reporter),
           repairs_(snapshots, host.env().tuning.loaded_bytes_max),
           routes_(host.env(), links),
           couriers_(host.env(), options.self, groups, membership.calls()) {}
@@ -59,6 +61,7 @@ private:
     PeerLinks& links_;
     SnapshotExchange& snapshots_;
     Membership& membership_;
+    Reporter& reporter_;
     RepairServer repairs_;
     RequestRoutes routes_;
     CourierCalls couriers_;

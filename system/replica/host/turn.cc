@@ -78,6 +78,7 @@ void Turn::write(Write write) {
     write_log_(std::move(write.changes),
                guard_.wrap([this, completions = std::move(write.completions)](Result<void> written) mutable {
                    QUERN_ASSERT(!writes_begun_.empty());
+                   sync_times_.record(env_.clock.now() - writes_begun_.front());
                    writes_begun_.pop_front();
                    if (!written) return failed_(written.error());
                    for (Completion& completion : completions) completion.group->persisted(completion);

@@ -15,7 +15,7 @@ class Turn {
 public:
     // `failed` runs when a write has failed.
     Turn(Env& env, Outbox& outbox, Callback<void(const Error&)> failed)
-        : env_(env), outbox_(outbox), failed_(std::move(failed)) {}
+        : env_(env), outbox_(outbox), failed_(std::move(failed)), sync_times_(env.metrics.histogram("sync_seconds")) {}
     // `write` makes changes of the groups' logs durable, as NodeStorage::write() does. Must be called before the first
     // group is dirty.
     using WriteLog = Callback<void(std::vector<storage::GroupChange>, Callback<void(Result<void>)>)>;
@@ -48,6 +48,7 @@ private:
     Env& env_;
     Outbox& outbox_;
     Callback<void(const Error&)> failed_;
+    TimeBuckets& sync_times_;
     WriteLog write_log_;
     std::vector<GroupReplica*> dirty_;
     std::vector<GroupReplica*> flushed_;  // always empty; keeps its memory for the next turn

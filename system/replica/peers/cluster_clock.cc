@@ -1,6 +1,7 @@
 #include "system/replica/peers/cluster_clock.h"
 
 #include <algorithm>
+#include <numeric>
 #include <vector>
 
 namespace quern::replica {
@@ -59,6 +60,28 @@ std::optional<int64_t> ClusterClock::agreed_offset(const std::vector<NodeId>& vo
     }
     if (best <= voters.size() / 2) return std::nullopt;
     return low + (high - low) / 2;
+}
+
+std::optional<ClusterTime> ClusterClock::shown_time(Instant now) const {
+    const std::optional<int64_t> agreed = agreed_offset(now);
+    if (!agreed && !offset_) return std::nullopt;
+    return ClusterTime{(now.ns + (agreed ? *agreed : *offset_)) / 1'000'000};
+}
+
+Duration ClusterClock::own_offset(Instant now) const {
+    const auto middle = [](const Sample& sample) { return std::midpoint(sample.low_ns, sample.high_ns); };
+    std::vector<int64_t> middles;
+    for (const auto& [peer, sample] : samples_) {
+        if (now - sample.taken <= options_.sample_age_max && std::ranges::count(voters_, peer) > 0)
+            middles.push_back(middle(sample));
+    }
+    if (middles.empty() || !samples_.contains(self_)) return {};
+    std::ranges::sort(middles);
+    const int64_t median = std::midpoint(middles[(middles.size() - 1) / 2], middles[middles.size() / 2]);
+    // A peer may say any time, so the difference is taken in microseconds.
+    constexpr int64_t year_us = 365LL * 24 * 3600 * 1'000'000;
+    return Duration::microseconds(
+        std::clamp(middle(samples_.at(self_)) / 1000 - median / 1000, -100 * year_us, 100 * year_us));
 }
 
 std::optional<ClusterTime> ClusterClock::time(Instant now) {

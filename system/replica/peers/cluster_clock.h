@@ -43,6 +43,12 @@ public:
     // Returns when cluster time will reach `time`, as far as is known. Returns `now` if it has, or if nothing is known.
     Instant instant_of(ClusterTime time, Instant now);
 
+    // These two are for people who watch, and change nothing. The first is time() without its holdover's limit.
+    std::optional<ClusterTime> shown_time(Instant now) const;
+    // Returns how far this node's clock is ahead of the median of the voters' clocks. A clock that is a little off
+    // still moves the middle of the shared interval, but not the median.
+    Duration own_offset(Instant now) const;
+
 private:
     struct Sample {
         int64_t low_ns = 0;  // bounds of the offset: time of day minus my monotonic clock

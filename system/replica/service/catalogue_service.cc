@@ -33,11 +33,11 @@ UserId lister(const wire::Query& query) {
 
 }  // namespace
 
-CatalogueService::CatalogueService(GroupHost& host, ClusterClock& clock, NodeId self, UserTurns& turns,
-                                   const CatalogueBounds& bounds, Callback<void()> changed)
+CatalogueService::CatalogueService(GroupHost& host, ClusterClock& clock, UserTurns& turns,
+                                   const CatalogueBounds& bounds, EventBook& events, Callback<void()> changed)
     : host_(host),
       clock_(clock),
-      self_(self),
+      events_(events),
       turns_(turns),
       bounds_(bounds),
       changed_(std::move(changed)),
@@ -114,7 +114,9 @@ void CatalogueService::apply(const raft::Entry& entry) {
         QUERN_ASSERT_MSG(batch.has_value(), "a committed entry does not decode");
         catalogue_.begin_entry(entry.index, batch->time);
         for (const metadata::Command& command : batch->commands) {
+            const CatalogueVersion version = catalogue_.version();
             replies.push_back(catalogue_.apply(command));
+            if (catalogue_.version() != version) events_.add(command, replies.back(), catalogue_);
         }
     } else {
         catalogue_.begin_entry(entry.index, ClusterTime{});
@@ -165,7 +167,7 @@ void CatalogueService::fail_pending() {
 
 wire::QueryReply CatalogueService::reply_at_now() const {
     wire::QueryReply reply;
-    reply.leader = status_.role == raft::Role::leader ? self_ : status_.leader;
+    reply.leader = status_.role == raft::Role::leader ? host_.self() : status_.leader;
     reply.version = catalogue_.version();
     reply.policy_version = catalogue_.policy_version();
     reply.cluster = catalogue_.cluster();
@@ -306,6 +308,7 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
             named.id = record->id;
             named.name = record->name;
             named.owner = record->owner;
+            if (list->with_places) std::tie(named.group, named.parts) = std::tie(record->group, record->parts);
         }
         answer.more = answer.records.size() > count;
         if (answer.more) answer.records.pop_back();

@@ -12,6 +12,7 @@
 #include "system/replica/group/group_replica.h"
 #include "system/replica/group/proposed_entries.h"
 #include "system/replica/peers/cluster_clock.h"
+#include "system/replica/service/event_book.h"
 #include "system/replica/service/refusals.h"
 #include "system/wire/command_codec.h"
 #include "system/wire/peer_messages.h"
@@ -24,8 +25,8 @@ class CatalogueService final : public StateMachine, public GroupService {
 public:
     // `changed` runs after entries that raised the catalogue's version. `turns` are the node's, in which users take
     // turns; they outlive this object.
-    CatalogueService(GroupHost& host, ClusterClock& clock, NodeId self, UserTurns& turns, const CatalogueBounds& bounds,
-                     Callback<void()> changed);
+    CatalogueService(GroupHost& host, ClusterClock& clock, UserTurns& turns, const CatalogueBounds& bounds,
+                     EventBook& events, Callback<void()> changed);
     void set_replica(GroupReplica& replica) { replica_ = &replica; }
     // Notes that the replica is erased, and empties the catalogue. All that is asked is refused with not_leader until
     // there is another one.
@@ -73,7 +74,7 @@ private:
 
     GroupHost& host_;
     ClusterClock& clock_;
-    NodeId self_;
+    EventBook& events_;
     UserTurns& turns_;
     CatalogueBounds bounds_;
     std::map<UserId, size_t> lists_waiting_;  // lists that wait for their user's turn

@@ -34,16 +34,18 @@ public:
     void left(Instant now, const Load& entry) {
         QUERN_ASSERT(entries_.size() < under_way_max());
         last_ = now;
-        entries_.push_back(entry);
+        entries_.push_back({entry, now});
         load_.bytes += entry.bytes;
         load_.messages += entry.messages;
     }
-    // Notes that the oldest entry under way was applied.
-    void ended() {
+    // Notes that the oldest entry under way was applied. Returns when it left.
+    Instant ended() {
         QUERN_ASSERT(!entries_.empty());
-        load_.bytes -= entries_.front().bytes;
-        load_.messages -= entries_.front().messages;
+        const auto [entry, left_at] = entries_.front();
+        load_.bytes -= entry.bytes;
+        load_.messages -= entry.messages;
         entries_.pop_front();
+        return left_at;
     }
     // Forgets all entries under way, since leadership was lost.
     void forget_all() {
@@ -74,7 +76,7 @@ private:
 
     const Tuning& tuning_;
     Instant last_;
-    std::deque<Load> entries_;
+    std::deque<std::pair<Load, Instant>> entries_;
     Load load_;
 };
 

@@ -146,6 +146,7 @@ void LongPolls::propose(PollPtr poll, bool reserved) {
     poll->spoken_for = attributes != nullptr && attributes->fifo ? 1 : poll->receive().messages_max;
     asked_.proposed(poll->command.queue, poll->spoken_for);
     poll->reserved = reserved;
+    poll->proposed = now();
     if (reserved) ++woken_;
     QUERN_ASSERT(woken_ <= env_.tuning.woken_polls_max);
     queue::Command command = poll->command;

@@ -73,6 +73,7 @@ public:
     // with stale_catalogue, so that their balancers judge them anew.
     void permissions_changed(CatalogueVersion policy_version);
     size_t parked() const { return polls_.size(); }
+    bool has_parked(QueueId queue) const { return polls_.first_of(queue) != 0; }
     // Checks the parked polls between two turns of the loop. Returns what is wrong with them, or nullptr.
     const char* violated() const;
 

@@ -30,6 +30,8 @@ struct Poll {
     uint64_t ready = 0;              // the answer to a question
     uint32_t spoken_for = 0;         // what its command counts for while it is under way
     bool passed = false;             // its command has passed over messages
+    uint32_t consumer = 0;           // its number in the node's ConsumerBook
+    Instant proposed{};              // when its command was
 
     const queue::Receive& receive() const { return std::get<queue::Receive>(command.operation); }
 };

@@ -138,7 +138,7 @@ bool Proposals::propose_batch() {
 
 void Proposals::resolve(LogIndex index, Term term, std::vector<queue::Reply>& replies) {
     if (!proposed_.has(index)) return;
-    pace_.ended();
+    commit_times_.record(env_.clock.now() - pace_.ended());
     proposed_.resolve(index, term, replies,
                       [this](Applied applied) { refuse(std::move(applied), Error(ErrorCode::not_leader)); });
     check_invariants();

@@ -27,7 +27,8 @@ public:
           pace_(env.tuning),
           large_(env.tuning),
           pace_timer_(env.timers),
-          refusals_(env) {}
+          refusals_(env),
+          commit_times_(env.metrics.histogram("commit_seconds")) {}
     // Must be called before the first command.
     void set_replica(GroupReplica& replica) { replica_ = &replica; }
 
@@ -86,6 +87,7 @@ private:
     LargeCommands large_;
     OwnedTimer pace_timer_;
     Refusals refusals_;
+    TimeBuckets& commit_times_;
 };
 
 }  // namespace quern::replica

@@ -16,6 +16,7 @@ void QueueService::deliver(PollPtr poll, std::vector<queue::Delivery> deliveries
     if (observer != nullptr && !deliveries.empty()) {
         observer->answers_applied(options_.self, response.group, response.index);
     }
+    if (!deliveries.empty()) options_.traffic->consumers.leased(poll->consumer, deliveries, state_);
     std::vector<BodyRef> bodies;
     for (const queue::Delivery& delivery : deliveries) bodies.push_back(delivery.content);
     storage::BodyReader by = reader(poll->request, poll->command.principal);
@@ -30,6 +31,7 @@ void QueueService::deliver(PollPtr poll, std::vector<queue::Delivery> deliveries
             if (body.messages.empty() && all_gone(state_, response.queue, deliveries)) {
                 return receive_anew(std::move(poll));
             }
+            if (!deliveries.empty()) options_.traffic->note_delivered(deliveries, now() - poll->proposed);
             body.ready = poll->ready;
             body.dead_letters = poll->passed && state_.courier_queues().contains(response.queue);
             response.body = std::move(body);

@@ -57,6 +57,7 @@ void QueueService::take(IncomingRequest call, const wire::Forward& request, Cata
     }
     call.base.token = decoded->token;
     call.body = request.request;
+    call.asker = request.header.asker;
     // Without a token each attempt counts for itself.
     call.first_attempt = !decoded->token.session || (request.header.first_attempt && decoded->first_attempt);
     handle(std::move(call), decoded->operation);
@@ -117,9 +118,14 @@ void QueueService::handle(IncomingRequest call, wire::Operation& operation) {
     }
     if (std::holds_alternative<wire::PurgeRequest>(operation)) {
         call.base.operation = queue::Purge{};
-        return submit_call(std::move(call), [](queue::Reply& reply, wire::Response& response) {
-            response.body = wire::PurgeResponse{std::get<queue::PurgeReply>(reply.result).purged};
-        });
+        std::string asker(call.asker.text());
+        return submit_call(std::move(call),
+                           [this, asker = std::move(asker)](queue::Reply& reply, wire::Response& response) {
+                               const uint64_t purged = std::get<queue::PurgeReply>(reply.result).purged;
+                               if (!reply.repeated)
+                                   options_.traffic->note_purge({response.time, response.queue, purged, asker});
+                               response.body = wire::PurgeResponse{purged};
+                           });
     }
     const auto* explain = std::get_if<wire::ExplainRequest>(&operation);
     if (explain != nullptr || std::holds_alternative<wire::QueueStatusRequest>(operation)) {
@@ -155,9 +161,12 @@ void QueueService::handle_receive(IncomingRequest call, const wire::ReceiveReque
     QUERN_ASSERT(!PLANTED(wait_asserted) || wait_ms <= poll_wait_ms_max);
     auto poll = std::make_unique<Poll>();
     poll->request = call.id;
+    poll->consumer = options_.traffic->consumers.asked(replica_->group(), call.base.queue, call.base.principal,
+                                                       call.asker.text(), now());
     poll->authorised_at = call.authorised_at;
     poll->deadline =
         now() + Duration::milliseconds(PLANTED(endless_wait_overflows) ? wait_ms : std::min(wait_ms, poll_wait_ms_max));
+    options_.traffic->consumers.waits(poll->consumer, poll->deadline);
     poll->command = std::move(call.base);
     poll->command.operation = receive;
     poll->question = request.question;
@@ -205,16 +214,18 @@ std::optional<queue::SendReply> refusal(const queue::GroupState& state, ClusterC
     return now ? state.refusal(command.queue, send, *now) : std::nullopt;
 }
 
-void fill_sent(queue::Reply& reply, wire::Response& response) {
-    response.body = wire::SendResponse{std::move(std::get<queue::SendReply>(reply.result).results)};
-}
-
 }  // namespace
 
 void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
     if (std::optional<Error> full = space_.refusal(call.base.queue)) {
+        options_.traffic->note_refused(replica_->group(), call.base.queue, send.entries.size());
         return respond_error(call.id, call.base.queue, std::move(*full));
     }
+    const auto fill_sent = [this](queue::Reply& reply, wire::Response& response) {
+        std::vector<queue::SendResult>& results = std::get<queue::SendReply>(reply.result).results;
+        options_.traffic->note_refused(response.group, response.queue, results);
+        response.body = wire::SendResponse{std::move(results)};
+    };
     if (const queue::Attributes& attributes = *state_.attributes(call.base.queue);
         attributes.fifo || wire::has_labels(send)) {
         for (queue::SendEntry& entry : send.entries) queue::hash_label(entry, attributes);
@@ -229,9 +240,10 @@ void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
     const uint64_t id = call.id;
     const QueueId queue = call.base.queue;
     const size_t bytes = call.body.size();
-    answers_.when_leading(id, queue, bytes, [this, call = std::move(call)]() mutable {
+    answers_.when_leading(id, queue, bytes, [this, fill_sent, call = std::move(call)]() mutable {
         std::optional<queue::SendReply> refused = refusal(state_, answers_.clock(), host_.env(), call.base);
         if (!refused) return submit_call(std::move(call), fill_sent);
+        options_.traffic->note_refused(replica_->group(), call.base.queue, refused->results);
         answers_.give(call.id,
                       answers_.without_entry(call.base.queue, wire::SendResponse{std::move(refused->results)}));
     });
@@ -288,6 +300,10 @@ void QueueService::handle_delete(IncomingRequest call, const wire::DeleteRequest
         return answers_.unproposed(call.id, call.base.queue, call.body.size(),
                                    wire::DeleteResponse{std::move(results)});
     }
+    ConsumerBook& book = options_.traffic->consumers;
+    const Instant came = now();
+    book.deleted(book.asked(replica_->group(), call.base.queue, call.base.principal, call.asker.text(), came),
+                 command.receipts.size(), came);
     call.base.operation = std::move(command);
     submit_call(std::move(call), [results = std::move(results)](queue::Reply& reply, wire::Response& response) mutable {
         answer_merged<wire::DeleteResponse>(response, std::move(results),
@@ -316,10 +332,17 @@ void QueueService::handle_visibility(IncomingRequest call, const wire::ChangeVis
 // Answers with the queue's status, or with an explanation if that is asked for.
 void QueueService::handle_status(IncomingRequest call, const wire::ExplainRequest* explain) {
     const std::optional<MessageSeq> about = explain == nullptr ? std::nullopt : std::optional(explain->seq);
-    answers_.read(call.id, call.base.queue, call.body.size(), [this, queue = call.base.queue, about] {
+    const bool knows_consumers = !call.asker.empty();
+    answers_.read(call.id, call.base.queue, call.body.size(), [this, queue = call.base.queue, about, knows_consumers] {
         wire::Response response = answers_.at_now(queue);
         if (about) {
-            response.body = wire::ExplainResponse{state_.explain(queue, *about, answers_.time())};
+            std::vector<queue::Finding> findings = state_.explain(queue, *about, answers_.time());
+            if (knows_consumers && std::ranges::count(findings, "ready", &queue::Finding::reason) > 0 &&
+                options_.traffic->consumers.count(queue, now()) == 0) {
+                findings.push_back(
+                    {"nobody_asks", "no consumer has asked this leader for messages in the last minute"});
+            }
+            response.body = wire::ExplainResponse{std::move(findings)};
             return response;
         }
         wire::QueueStatusResponse body;

@@ -51,6 +51,12 @@ std::vector<queue::Reply> QueueService::apply_commands(const raft::Entry& entry)
         if (std::holds_alternative<queue::Tick>(command.operation)) ticks_.applied();
         if (command.principal != last) options_.users->came(last = command.principal, now());
         replies.push_back(state_.apply(command, entry.payload.data()));
+        const auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation);
+        const auto* admitted = admit == nullptr ? nullptr : std::get_if<queue::AdmitReply>(&replies.back().result);
+        if (admitted != nullptr && !admit->source_name.empty() && status_.leader_ready) {
+            const auto count = std::ranges::upper_bound(admit->numbers, admitted->through) - admit->numbers.begin();
+            options_.traffic->note_dead_letters(replica_->group(), command.queue, count);
+        }
         if (ReplicaObserver* observer = host_.observer()) {
             observer->command_applied(options_.self, replica_->group(), entry.index, state_.time(), command,
                                       replies.back());
@@ -81,7 +87,9 @@ void QueueService::apply(const raft::Entry& entry) {
     for (QueueId queue : dropped) {
         if (!PLANTED(drop_leaves_polls_parked)) polls_.queue_dropped(queue);
     }
+    const queue::MessageEvents events = state_.take_events();
     if (!status_.leader_ready) return;
+    options_.traffic->count(events);
     for (QueueId queue : ready) polls_.wake(queue);
     ticks_.schedule();
 }

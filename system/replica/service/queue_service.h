@@ -19,6 +19,7 @@
 #include "system/replica/service/proposals.h"
 #include "system/replica/service/space_check.h"
 #include "system/replica/service/ticks.h"
+#include "system/replica/service/traffic.h"
 #include "system/replica/service/transfer_service.h"
 #include "system/wire/command_codec.h"
 #include "system/wire/peer_messages.h"
@@ -34,6 +35,7 @@ public:
         RecentUsers* users = nullptr;       // the node's; outlives the service
         UserTurns* requests = nullptr;      // the same: users take turns to have requests read
         UserTurns* answers = nullptr;       // the same: users take turns to get answers
+        Traffic* traffic = nullptr;         // the same
         TableSizes tables{};
     };
     QueueService(GroupHost& host, ClusterClock& clock, const Options& options);
@@ -87,6 +89,7 @@ private:
         queue::Command base;         // queue, versions, principal, token
         Buffer body;                 // of the client's request; spans refer to it
         bool first_attempt = false;  // nothing else of this request was done, or will be
+        Buffer asker;                // see wire::ForwardHeader
     };
     Instant now() const { return host_.env().clock.now(); }
     std::vector<queue::Reply> apply_commands(const raft::Entry& entry);

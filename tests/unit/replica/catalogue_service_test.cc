@@ -18,8 +18,8 @@ struct CatalogueServiceTest : OneVoter {
         OneVoter::SetUp();
         life = live(env);
         ASSERT_NE(life, nullptr);
-        service = std::make_unique<CatalogueService>(*life, clock, NodeId(1), turns,
-                                                     CatalogueBounds{.queues_max = 1000}, [this] { ++changes; });
+        service = std::make_unique<CatalogueService>(*life, clock, turns, CatalogueBounds{.queues_max = 1000}, events,
+                                                     [this] { ++changes; });
         life->start(*service, service.get());
         service->set_replica(*life->group);
     }
@@ -61,6 +61,7 @@ struct CatalogueServiceTest : OneVoter {
     UserTurns turns{env, users, 1};
     ClusterClock clock{ClusterClock::Options{}, NodeId(1), {NodeId(1)}};
     std::unique_ptr<Life> life;
+    EventBook events;
     std::unique_ptr<CatalogueService> service;
     uint64_t last = 0;
     std::map<uint64_t, ErrorCode> answers;

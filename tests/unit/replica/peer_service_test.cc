@@ -15,7 +15,9 @@ struct PeerServiceTest : NodeParts {
         ASSERT_TRUE(parts->ready.has_value());
         snapshots.emplace(env, parts->links, NodeId(1), Duration::seconds(1));
         membership.emplace(*parts, parts->options, parts->groups, parts->links, *snapshots, [] {});
-        service.emplace(*parts, parts->options, parts->groups, parts->turn, parts->links, *snapshots, *membership);
+        reporter.emplace(*parts, parts->groups, parts->links, *membership);
+        service.emplace(*parts, parts->options, parts->groups, parts->turn, parts->links, *snapshots, *membership,
+                        *reporter);
     }
     Room told(const Room& own) {
         parts->rooms[NodeId(1)] = own;
@@ -31,6 +33,7 @@ struct PeerServiceTest : NodeParts {
 
     std::optional<SnapshotExchange> snapshots;
     std::optional<Membership> membership;
+    std::optional<Reporter> reporter;
     std::optional<PeerService> service;
 };
 

@@ -17,6 +17,7 @@ struct Service : OneVoter {
         QueueService::Options of;
         of.self = NodeId(1);
         of.keys = &keys;
+        of.traffic = &traffic;
         of.room = &room;
         of.users = &users;
         of.requests = &requests;
@@ -91,6 +92,8 @@ struct Service : OneVoter {
     UserTurns answers{machine.env(), users, 1};
     ClusterClock clock{ClusterClock::Options{}, NodeId(1), {NodeId(1)}};
     std::unique_ptr<Life> life;
+    Metrics metrics;
+    Traffic traffic{metrics};
     std::unique_ptr<QueueService> service;
 };
 

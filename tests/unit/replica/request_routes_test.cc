@@ -17,6 +17,7 @@ struct RoutesTest : NodeParts {
         QueueService::Options of;
         of.self = NodeId(1);
         of.keys = &keys;
+        of.traffic = &traffic;
         of.room = &room;
         of.users = &users;
         of.requests = of.answers = &turns;
@@ -41,6 +42,8 @@ struct RoutesTest : NodeParts {
     MessageRoom room{1 << 20};
     RecentUsers users;
     UserTurns turns{env, users, 1};
+    Metrics metrics;
+    Traffic traffic{metrics};
     std::unique_ptr<QueueService> service;
     std::optional<RequestRoutes> routes;
     std::vector<ErrorCode> codes;

@@ -1,0 +1,130 @@
+#include "system/replica/service/event_book.h"
+
+#include <fmt/format.h>
+
+namespace quern::replica {
+
+namespace {
+
+using metadata::Event;
+
+std::string name_text(const metadata::QueueName& name) {
+    return name.account == metadata::default_account ? name.name : name.in_full();
+}
+
+std::string grant_text(const metadata::Grant& grant) {
+    std::vector<std::string_view> names;
+    for (uint8_t number = 0; number < static_cast<uint8_t>(metadata::Action::count); ++number) {
+        const auto action = static_cast<metadata::Action>(number);
+        if ((grant.actions & metadata::action_bit(action)) != 0) names.push_back(metadata::action_name(action));
+    }
+    const std::string& prefix = grant.queue_prefix;
+    return fmt::format("{}{}", fmt::join(names, " "),
+                       prefix.empty()          ? ""
+                       : prefix.ends_with('$') ? " on " + prefix.substr(0, prefix.size() - 1)
+                                               : " on " + prefix + "*");
+}
+
+// Says what a command has done. An event without a kind is none.
+struct Describe {
+    const metadata::Reply& reply;
+
+    template <typename... Values>
+    static Event said(const char* kind, fmt::format_string<Values...> text, Values&&... values) {
+        return {{}, kind, fmt::format(text, std::forward<Values>(values)...)};
+    }
+    template <typename Other>
+    Event operator()(const Other&) const {
+        return {};
+    }
+    Event operator()(const metadata::Bootstrap& c) const {
+        return said("cluster_founded", "The cluster was founded by {} nodes", c.nodes.size());
+    }
+    Event operator()(const metadata::CreateQueue& c) const {
+        return said("queue_created", "Queue {} was created", name_text(c.name));
+    }
+    Event operator()(const metadata::DeleteQueue& c) const {
+        return said("queue_deleted", "Queue {} was deleted", name_text(c.name));
+    }
+    Event operator()(const metadata::SetQueueAttributes& c) const {
+        return said("queue_changed", "The settings of queue {} were changed", name_text(c.name));
+    }
+    Event operator()(const metadata::SetQueueOwner& c) const {
+        return said("queue_changed", "Queue {} now belongs to {}", name_text(c.name), c.user);
+    }
+    Event operator()(const metadata::CreateUser& c) const {
+        return said("user_created", "User {} was created", c.name);
+    }
+    Event operator()(const metadata::DeleteUser& c) const {
+        return said("user_deleted", "User {} was deleted", c.name);
+    }
+    Event operator()(const metadata::AddAccessKey& c) const {
+        return said("key_added", "User {} got the key {}", c.user, c.key.id);
+    }
+    Event operator()(const metadata::RemoveAccessKey& c) const {
+        return said("key_removed", "User {} lost the key {}", c.user, c.key_id);
+    }
+    Event operator()(const metadata::AddGrant& c) const {
+        return said("granted", "User {} was {} {}", c.user,
+                    c.grant.effect == metadata::Effect::allow ? "allowed" : "denied", grant_text(c.grant));
+    }
+    Event operator()(const metadata::RemoveGrant& c) const {
+        return said("revoked", "User {} is no longer {} {}", c.user,
+                    c.grant.effect == metadata::Effect::allow ? "allowed" : "denied", grant_text(c.grant));
+    }
+    Event operator()(const metadata::Join& c) const {
+        const auto* node = std::get_if<metadata::NodeRecord>(&reply.result);
+        return node == nullptr ? Event{} : said("node_joined", "Node {} joined from {}", node->id.value, c.node.host);
+    }
+    Event operator()(const metadata::SetNodeState& c) const {
+        return said("node_changed", "Node {} is {}", c.node.value, state_name(c.state));
+    }
+    Event operator()(const metadata::SettleGroup& c) const {
+        std::vector<uint32_t> nodes;
+        for (const NodeId node : c.nodes) nodes.push_back(node.value);
+        return said("group_moved", "Group {} moved to the nodes {}", c.group.value, fmt::join(nodes, ", "));
+    }
+    Event operator()(const metadata::DecideMove& c) const {
+        const auto* queue = std::get_if<metadata::QueueRecord>(&reply.result);
+        if (queue == nullptr || !c.moved || queue->state != metadata::QueueStateKind::active) return {};
+        return said("queue_moved", "Queue {} moved to group {}", name_text(queue->name), queue->group.value);
+    }
+    Event operator()(const metadata::SetCluster& c) const {
+        return said("cluster_changed", "The setting {} is now {}",
+                    metadata::setting_names[static_cast<size_t>(c.setting)],
+                    c.setting == metadata::Setting::balance ? std::string(metadata::balance_names[c.value])
+                                                            : std::to_string(c.value));
+    }
+};
+
+}  // namespace
+
+void EventBook::add(Event event) {
+    std::deque<Event>& ring = rings_[event.kind.starts_with("queue_") ? 1 : 0];
+    const auto place = std::ranges::upper_bound(ring, event.time, {}, &Event::time);
+    ring.insert(place, std::move(event));
+    if (ring.size() > events_max) ring.pop_front();
+}
+
+void EventBook::add(const metadata::Command& command, const metadata::Reply& reply,
+                    const metadata::Catalogue& catalogue) {
+    if (reply.repeated || std::holds_alternative<Error>(reply.result)) return;
+    Event event = std::visit(Describe{reply}, command.operation);
+    if (event.kind.empty()) return;
+    event.time = catalogue.time();
+    if (const metadata::UserRecord* user = catalogue.find_user(command.principal)) event.by = user->name;
+    add(std::move(event));
+}
+
+std::vector<Event> EventBook::find(const metadata::Look& look) const {
+    std::vector<Event> found;
+    for (const std::deque<Event>& ring : rings_) {
+        auto first = std::ranges::upper_bound(ring, look.events_after, {}, &Event::time);
+        const auto count = std::min<ptrdiff_t>(ring.end() - first, look.events_max);
+        if (look.events_after == ClusterTime{}) first = ring.end() - count;
+        found.insert(found.end(), first, first + count);
+    }
+    return found;
+}
+
+}  // namespace quern::replica
