@@ -60,6 +60,7 @@ void Cluster::add_place(const std::string& name, node::Role role, NodeId id) {
     config.cluster = {0x7175726e, 0x73696d};
     config.client_at = {name, client_port};
     config.announce = shape_.announce;
+    config.names_askers = shape_.names_askers;
     config.peer_at = {name, peer_port};
     if (shape_.admin_port != 0) config.admin_at = Endpoint{name, shape_.admin_port};
     if (shape_.doors && role != node::Role::storage) config.sqs_at = Endpoint{name, sqs_port};

@@ -31,7 +31,7 @@ std::map<std::string, int64_t> work_done(TestBed& bed, const std::vector<sim::Ma
         };
         if (with_writes) done[from->name() + " writes batches"] = count("wal_batches_total");
         const std::string connects = from->name() + " connects to ";
-        if (redials) done[connects + "others"] = -count("balancer_links_made_on_demand");
+        if (redials) done[connects + "others"] = -count("balancer_links_made_on_demand_total");
         for (const sim::Machine* to : machines) {
             done[connects + (redials ? "others" : to->name())] +=
                 static_cast<int64_t>(bed.world().fabric().streams_made(from->index(), to->index()));

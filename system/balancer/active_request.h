@@ -15,6 +15,7 @@ struct Arrived {
     Buffer body;
     uint32_t head_bytes = 0;
     Instant deadline;  // without the wait of a long poll
+    Instant came{};
 };
 
 // Returns how much memory to count for a request, with all that is made to answer it.
@@ -52,6 +53,7 @@ public:
     bool overdue(Instant time) const {
         return arrived_.deadline < time && !std::holds_alternative<wire::ReceiveRequest>(arrived_.request.operation);
     }
+    Instant came() const { return arrived_.came; }
     const wire::Request& request() const { return arrived_.request; }
 
 protected:

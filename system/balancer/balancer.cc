@@ -11,6 +11,7 @@
 #include "system/balancer/leader_table.h"
 #include "system/balancer/local_access.h"
 #include "system/balancer/mover.h"
+#include "system/balancer/request_meter.h"
 #include "system/balancer/resealer.h"
 #include "system/balancer/session.h"
 #include "system/base/development_key.h"
@@ -39,9 +40,9 @@ public:
           leader_wait_(env),
           budget_({options_.memory_bytes, options_.connections_max, options_.polls_max}, env.tuning),
           turns_(env, options_.users ? *options_.users : own_users_, env.tuning.frames_after_wait),
-          context_{env,        options_, upstreams_, leaders_, leader_wait_,
-                   catalogue_, load_,    budget_,    turns_,   env.metrics.counter("balancer_requests_ok"),
-                   audit_,     mover_,   couriers_},
+          meter_(env.metrics),
+          context_{env,     options_, upstreams_, leaders_, leader_wait_, catalogue_, load_,
+                   budget_, turns_,   meter_,     audit_,   mover_,       couriers_},
           catalogue_(context_),
           audit_(env, options_, catalogue_),
           mover_(context_),
@@ -115,6 +116,7 @@ private:
     RateShares<std::string> lookups_{env_.tuning.key_lookups_per_second_max};  // by address
     RecentUsers own_users_;
     UserTurns turns_;
+    RequestMeter meter_;
     Context context_;  // refers to the next four members, which are made after it
     CatalogueClient catalogue_;
     Audit audit_;
@@ -337,6 +339,7 @@ Stats Balancer::Impl::stats() const {
     stats.parked = budget_.polls();
     stats.memory_bytes = budget_.memory_bytes();
     stats.retries = load_.retries;
+    stats.level = catalogue_.level();
     stats.busy = catalogue_.announcer().busy();
     stats.catalogue_fresh = catalogue_.fresh();
     for (const NodeId node : upstreams_.nodes()) stats.nodes_unconnected += upstreams_.connected(node) ? 0 : 1;

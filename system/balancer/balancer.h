@@ -28,6 +28,7 @@ struct Options {
     Endpoint client_at;
     // If set, the balancer announces itself with its watch, and names other balancers to its clients (announcer.h).
     bool announce = false;
+    bool names_askers = false;    // leaders learn who receives, deletes and purges (wire::ForwardHeader::asker)
     std::string advertised_host;  // is announced if the host of `client_at` is a wildcard
     NodeId self;                  // this node's id, also for a node without storage
     NodeUuid self_uuid;
@@ -56,7 +57,8 @@ struct Stats {
     uint64_t retries = 0;
     bool catalogue_fresh = false;
     uint64_t nodes_unconnected = 0;
-    uint32_t busy = 0;  // the share of time in which the loop has worked lately, in thousandths
+    uint32_t busy = 0;   // the share of time in which the loop has worked lately, in thousandths
+    uint32_t level = 0;  // the cluster's
 };
 
 class Balancer {

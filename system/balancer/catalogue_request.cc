@@ -44,6 +44,7 @@ void CatalogueRequest::authorise(Target target) {
     const wire::Request& request = arrived_.request;
     Permit::Ask ask;
     ask.action = wire::required_action(request.operation);
+    ask.about_asker = target == Target::asker;
     ask.listing = target == Target::listing;
     if (target == Target::name || target == Target::existing_queue) ask.name = request.queue_name;
     if (target == Target::existing_queue) {

@@ -15,7 +15,7 @@ public:
 protected:
     // Asks for the permission that the operation needs, on `queue_name` (empty: on no queue). If the queue must exist,
     // its record is looked up first. → permitted(), or the refusal is answered.
-    enum class Target : uint8_t { none, listing, name, existing_queue };
+    enum class Target : uint8_t { none, listing, name, existing_queue, asker };  // everybody may ask about himself
     void authorise(Target target);
     // Asks for the permission anew, since the catalogue knew something newer than the permit. → permitted() again, or
     // the refusal is answered.

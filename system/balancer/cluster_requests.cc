@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "system/balancer/observation.h"
 #include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
 
@@ -9,10 +10,11 @@ namespace quern::balancer {
 
 namespace {
 
-// Asks all nodes at once, and answers with what came back within a second.
-class ClusterStatus final : public CatalogueRequest {
+// Asks all nodes at once, and answers with what came back within a second. If the look has a prefix, the catalogue is
+// asked first which queues that means.
+class ClusterStatus final : public CatalogueQuery {
 public:
-    using CatalogueRequest::CatalogueRequest;
+    using CatalogueQuery::CatalogueQuery;
     ~ClusterStatus() override {
         for (const auto& [node, call] : calls_) context_.upstreams.cancel(call);
     }
@@ -21,11 +23,37 @@ public:
 
 private:
     void permitted() override {
+        const metadata::Look* asked = std::get<wire::ClusterStatusRequest>(arrived_.request.operation).look.get();
+        if (asked == nullptr) return ask_nodes();
+        if (asked->prefix.size() > limits::queue_name_bytes_max || asked->account.size() > limits::queue_name_bytes_max)
+            return finish(Error(ErrorCode::invalid_argument, "the prefix or the account is longer than any name"));
+        look_ = std::make_shared<metadata::Look>(*asked);
+        look_->queues.clear();
+        look_->until = end_of_charts(context_.catalogue.time(), look_->span);
+        if (look_->prefix.empty()) return ask_nodes();
+        const uint32_t count_max = look_->one_queue ? 1 : metadata::observed_queues_max;
+        const std::string& account = look_->account.empty() ? granted().account : look_->account;
+        ask_catalogue(wire::ListQueues{account, look_->prefix, "", count_max, granted().user, "", true});
+    }
+
+    void on_catalogue_reply(const wire::QueryReply& reply) override {
+        if (const auto* found = std::get_if<wire::QueueListAnswer>(&reply.answer)) {
+            for (const metadata::QueueRecord& queue : found->records) {
+                if (look_->one_queue && queue.name.name != look_->prefix) continue;
+                named_.push_back(queue);
+                if (queue.parts.all.empty()) look_->queues.push_back(queue.id);
+                for (const metadata::Parts::Part& part : queue.parts.all) look_->queues.push_back(part.id);
+            }
+        }
+        ask_nodes();
+    }
+
+    void ask_nodes() {
         const Instant deadline =
             std::min(arrived_.deadline, context_.env.clock.now() + context_.env.tuning.node_answer_patience);
         for (const NodeId node : context_.upstreams.nodes()) {
             calls_[node] =
-                context_.upstreams.ask({node}, wire::GroupStatus{}, deadline,
+                context_.upstreams.ask({node}, wire::GroupStatus{false, look_}, deadline,
                                        [this, node](Result<wire::QueryReply> reply) { said(node, std::move(reply)); });
         }
         if (calls_.empty()) answer();
@@ -50,12 +78,19 @@ private:
         status.version = cache.version();
         wire::Response response;
         response.time = context_.catalogue.time();
+        if (look_ != nullptr) {
+            metadata::Survey survey = survey_of(status, cache.groups(), reports_);
+            survey.time = response.time;
+            status.observation = std::make_shared<metadata::Observation>(observe(std::move(survey), *look_, named_));
+        }
         response.body = std::move(status);
         finish(response);
     }
 
     std::map<NodeId, Upstreams::RequestId> calls_;
     NodeReports reports_;
+    std::shared_ptr<metadata::Look> look_;      // null: the status alone is wanted
+    std::vector<metadata::QueueRecord> named_;  // the queues of the look's prefix
 };
 
 class TransferLeader final : public CatalogueQuery {

@@ -15,6 +15,7 @@ class Couriers;
 class CatalogueClient;
 class Audit;
 class Budget;
+class RequestMeter;
 
 // Counters of requests. The parts that start and end requests keep them.
 struct Load {
@@ -33,7 +34,7 @@ struct Context {
     Load& load;
     Budget& budget;
     UserTurns& turns;  // in which users have their frames handled
-    Counter& requests_ok;
+    RequestMeter& meter;
     Audit& audit;
     Mover& mover;
     Couriers& couriers;

@@ -235,7 +235,7 @@ void Courier::on_admitted(wire::TransferResponse& answer, ClusterTime) {
     looked_again_ = false;
     if (reply.obstacle != ErrorCode::ok) hold(work_.of_redrive);
     context_.env.metrics
-        .counter(reply.obstacle == ErrorCode::ok ? "balancer_batches_moved" : "balancer_batches_held_up")
+        .counter(reply.obstacle == ErrorCode::ok ? "balancer_batches_moved_total" : "balancer_batches_held_up_total")
         .add();
     tell_source(queue::EndTransfer{work_.batch, reply.through, reply.obstacle});
 }
@@ -243,7 +243,7 @@ void Courier::on_admitted(wire::TransferResponse& answer, ClusterTime) {
 // An obstacle that the queue knows already costs no log entry.
 void Courier::note_obstacle(ErrorCode obstacle) {
     hold(false);
-    context_.env.metrics.counter("balancer_batches_held_up").add();
+    context_.env.metrics.counter("balancer_batches_held_up_total").add();
     if (obstacle == work_.obstacle) return ask_for_work();
     context_.env.log.write(LogLevel::info, "balancer",
                            fmt::format("the dead letters of queue {} cannot move to {}: {}", source_.record.name.name,

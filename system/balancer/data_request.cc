@@ -174,6 +174,12 @@ wire::ForwardHeader DataRequest::header() const {
     } else if (std::holds_alternative<wire::ReceiveRequest>(operation)) {
         header.answer = wire::ForwardHeader::Answer::received_messages;
     }
+    if (std::holds_alternative<wire::ReceiveRequest>(operation) ||
+        std::holds_alternative<wire::DeleteRequest>(operation) ||
+        std::holds_alternative<wire::PurgeRequest>(operation) ||
+        std::holds_alternative<wire::ExplainRequest>(operation)) {
+        header.asker = identity_.asker;
+    }
     return header;
 }
 

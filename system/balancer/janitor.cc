@@ -88,7 +88,7 @@ void Janitor::dropped(Result<GroupReply> result) {
     call_.query(options, wire::Change{std::move(command)}, [this](Result<GroupReply> forgot) {
         if (forgot && forgot->reply->error.code == ErrorCode::ok) {
             finished_some_ = true;
-            context_.env.metrics.counter("balancer_deletions_finished").add();
+            context_.env.metrics.counter("balancer_deletions_finished_total").add();
         }
         drop_next();
     });

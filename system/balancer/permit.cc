@@ -46,10 +46,10 @@ Permit::Decision Permit::step() {
         user_version_ = identity_.version();
     }
     if (ask_.queue_must_exist) return judge_queue();
-    if (ask_.listing) {
+    if (ask_.listing || ask_.about_asker) {
         // A list refuses each name that it leaves out.
-        if (!confirmed_) return refresh_first();
-        if (!metadata::next_listable(*user_, "")) return denied();
+        if (ask_.listing && !confirmed_) return refresh_first();
+        if (ask_.listing && !metadata::next_listable(*user_, "")) return denied();
         Granted granted = grant_on({});
         granted.lister = user_;
         return granted;

@@ -23,7 +23,7 @@ struct Granted {
     CatalogueVersion authorised_at;
     QueueTarget queue;                                    // for actions on an existing queue
     std::shared_ptr<const metadata::QueueRecord> record;  // if it was asked for
-    std::shared_ptr<const metadata::UserRecord> lister;   // for Ask::listing
+    std::shared_ptr<const metadata::UserRecord> lister;   // for Ask::listing and Ask::about_asker
 };
 
 class Permit {
@@ -36,6 +36,7 @@ public:
         std::string name;  // canonical, or empty
         bool want_record = false;
         bool listing = false;              // of queues: the permission on some of them is enough
+        bool about_asker = false;          // it needs no permission
         bool queue_may_be_absent = false;  // if asked for by name: then it is granted without a record
         Instant deadline;
         // What else the user must be allowed, each on a queue of his account; no name: on this one.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "system/balancer/audit.h"
+#include "system/balancer/request_meter.h"
 #include "system/base/client_limits.h"
 #include "system/base/limits.h"
 #include "system/base/planted_bug.h"
@@ -53,6 +54,9 @@ Session::Session(const Context& context, SessionOwner& owner, uint64_t number,
     connection_->set_handler(*this);
     connection_->set_body_bytes_max(limits::frame_bytes_max_client);
     identity_.tenant.connection = this;
+    if (!context.options.names_askers) return;
+    identity_.asker =
+        Buffer::copy_of(identity_.user_name() + " " + identity_.key_id() + " " + connection_->peer().host);
 }
 
 Session::~Session() {
@@ -187,25 +191,27 @@ void Session::on_request(wire::Frame frame) {
     if ((id == 0 && !PLANTED(request_number_zero)) || active_.contains(id)) {
         return end(Error(ErrorCode::protocol_error, "the request's number is 0 or in use"));
     }
-    if (frame.skipped_bytes > 0) return refuse(id, no_room_);
+    if (frame.skipped_bytes > 0) return refuse(id, nullptr, no_room_);
     if (frame.head_bytes > limits::request_head_bytes_max) {
-        return refuse(id, Error(ErrorCode::frame_too_large, "the request is too long, not counting its messages",
-                                limits::request_head_bytes_max, frame.head_bytes));
+        return refuse(id, nullptr,
+                      Error(ErrorCode::frame_too_large, "the request is too long, not counting its messages",
+                            limits::request_head_bytes_max, frame.head_bytes));
     }
     Result<wire::Request> request = wire::decode_request(frame.body, frame.head_bytes);
     if (!request && request.error().code == ErrorCode::unsupported_operation) {
-        return refuse(id, std::move(request.error()));
+        return refuse(id, nullptr, std::move(request.error()));
     }
     if (!request) return end(request.error());
     ++context_.load.requests;
     Arrived arrived;
     arrived.id = id;
-    arrived.deadline = deadline_of(*request);
+    arrived.came = context_.env.clock.now();
+    arrived.deadline = deadline_of(*request, arrived.came);
     arrived.request = std::move(*request);
     arrived.body = std::move(frame.body);
     arrived.head_bytes = frame.head_bytes;
     Result<void> admitted = admit(arrived);
-    if (!admitted) return refuse(id, std::move(admitted.error()));
+    if (!admitted) return refuse(id, &arrived.request.operation, std::move(admitted.error()));
     ++context_.load.inflight;
     requests_bytes_ += request_bytes(arrived);
     std::unique_ptr<ActiveRequest>& slot = active_[id];
@@ -234,15 +240,14 @@ Result<void> Session::admit(const Arrived& arrived) {
     return hold(request_bytes(arrived), need_of(arrived.request.operation));
 }
 
-Instant Session::deadline_of(const wire::Request& request) const {
-    const Instant now = context_.env.clock.now();
+Instant Session::deadline_of(const wire::Request& request, Instant now) const {
     if (request.deadline_ms <= 0) return now + context_.env.tuning.request_timeout;
     return now + Duration::milliseconds(
                      std::min(request.deadline_ms, context_.env.tuning.request_deadline_max.to_milliseconds()));
 }
 
-void Session::refuse(uint64_t id, Error error) {
-    count(error.code);
+void Session::refuse(uint64_t id, const wire::Operation* operation, Error error) {
+    context_.meter.count(operation, error.code);
     wire::Response response;
     response.error = std::move(error);
     send(id, wire::encode(response));
@@ -256,10 +261,11 @@ void Session::send(uint64_t id, wire::Encoded response) {
 }
 
 void Session::answer(uint64_t id, ErrorCode code, wire::Encoded response) {
-    count(code);
+    const ActiveRequest& answered = *active_.at(id);
+    context_.meter.count(&answered.request().operation, code, context_.env.clock.now() - answered.came());
     if (PLANTED(places_not_given_back) && (code == ErrorCode::outcome_unknown || code == ErrorCode::unavailable))
         ++context_.load.inflight;
-    context_.audit.on_answer(identity_, connection_->peer(), active_.at(id)->request(), code, response.head);
+    context_.audit.on_answer(identity_, connection_->peer(), answered.request(), code, response.head);
     send(id, std::move(response));
     withdraw(id);
     if (state_ == State::open && code == ErrorCode::unauthenticated) return end(Identity::gone());
@@ -294,11 +300,6 @@ bool Session::withdraw_one() {
     if (active_.empty()) return false;
     abandon(active_.begin()->first);
     return true;
-}
-
-void Session::count(ErrorCode code) {
-    if (code == ErrorCode::ok) return context_.requests_ok.add();
-    context_.env.metrics.counter("balancer_requests_" + std::string(error_name(code))).add();
 }
 
 void Session::check_progress() {

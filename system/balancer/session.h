@@ -80,12 +80,11 @@ private:
     void on_request(wire::Frame frame);
     void answer_ping(const wire::Frame& frame);
     Result<void> admit(const Arrived& arrived);
-    Instant deadline_of(const wire::Request& request) const;
-    void refuse(uint64_t id, Error error);
+    Instant deadline_of(const wire::Request& request, Instant now) const;
+    void refuse(uint64_t id, const wire::Operation* operation, Error error);
     void send(uint64_t id, wire::Encoded response);
     void abandon(uint64_t id);
     void withdraw(uint64_t id);
-    void count(ErrorCode code);
     void check_user();
     void end_if_drained();
     void ended();

@@ -84,7 +84,7 @@ void Upstreams::need(NodeId id) {
     Node& node = found->second;
     node.needed = env_.clock.now();
     if (node.link != nullptr) return;
-    env_.metrics.counter("balancer_links_made_on_demand").add();
+    env_.metrics.counter("balancer_links_made_on_demand_total").add();
     dial_anew(node);
     node.dialling = std::make_unique<OwnedTimer>(env_.timers);
     node.dialling->start(node.needed + env_.tuning.node_answer_patience, [this, &node] { end_dialling(node); });
@@ -184,7 +184,7 @@ void Upstreams::pinged(NodeId id, Instant asked, const Result<wire::Frame>& fram
     Node& node = found->second;
     const Instant now = env_.clock.now();
     if (node.health.pinged(frame.has_value(), asked, node.link->heard(), now)) {
-        env_.metrics.counter("balancer_nodes_quiet").add();
+        env_.metrics.counter("balancer_nodes_quiet_total").add();
         env_.log.write(LogLevel::warning, "balancer",
                        fmt::format("node {} has stopped sending; requests try other nodes first", id.value));
     }
@@ -420,7 +420,7 @@ void Upstreams::judge(const Pending& pending, const Error* error) {
     const Instant heard = node.link == nullptr ? Instant::never() : node.link->heard();
     const NodeHealth::Finding finding = node.health.timed_out(pending.started, heard, now);
     if (finding == NodeHealth::Finding::nothing) return;
-    env_.metrics.counter("balancer_nodes_suspected").add();
+    env_.metrics.counter("balancer_nodes_suspected_total").add();
     env_.log.write(LogLevel::warning, "balancer",
                    fmt::format("node {} does not answer; it is tried last for a while", pending.node.value));
     if (node.link != nullptr && finding == NodeHealth::Finding::silent) dial_anew(node);

@@ -168,13 +168,17 @@ private:
     void changed(const metadata::Reply&) override { finish_refreshed(wire::OkResponse{}); }
 };
 
-// Refuses to grant `administer` for a prefix. It is for the whole cluster, so such a grant would do nothing, and look
+// Refuses to grant `administer` or `observe` for a prefix. Each is for the whole cluster, so such a grant would do nothing, and look
 // as if it did.
 Result<void> check_administer(const wire::GrantRequest& request) {
-    const bool administers = (request.grant.actions & action_bit(metadata::Action::administer)) != 0;
-    if (!administers || request.revoke || request.grant.queue_prefix.empty()) return {};
-    return fail(ErrorCode::invalid_argument,
-                "administer is for the whole cluster, and cannot be granted for queues of a prefix");
+    if (request.revoke || request.grant.queue_prefix.empty()) return {};
+    for (const metadata::Action action : {metadata::Action::administer, metadata::Action::observe}) {
+        if ((request.grant.actions & action_bit(action)) == 0) continue;
+        return fail(ErrorCode::invalid_argument,
+                    std::string(action_name(action)) +
+                        " is for the whole cluster, and cannot be granted for queues of a prefix");
+    }
+    return {};
 }
 
 class GrantOrRevoke final : public UserChange {
@@ -202,11 +206,14 @@ private:
 class ListUsers final : public CatalogueQuery {
 public:
     using CatalogueQuery::CatalogueQuery;
-    void start() override { authorise(Target::none); }
+    void start() override {
+        authorise(std::get<wire::ListUsersRequest>(arrived_.request.operation).own ? Target::asker : Target::none);
+    }
 
 private:
     void permitted() override {
         const auto& list = std::get<wire::ListUsersRequest>(arrived_.request.operation);
+        if (list.own) return finish_list({{*granted().lister}});
         if (list.count_max == 0 || list.count_max > limits::listed_users_max) {
             return finish(Error(ErrorCode::invalid_argument, "the number of users on a page is not allowed",
                                 limits::listed_users_max, list.count_max));
@@ -214,16 +221,17 @@ private:
         ask_catalogue(wire::ListUsers{list.after, list.count_max, granted().user});
     }
     void on_catalogue_reply(const wire::QueryReply& reply) override {
+        const auto* answer = std::get_if<wire::UserListAnswer>(&reply.answer);
+        finish_list(answer != nullptr ? *answer : wire::UserListAnswer{});
+    }
+    void finish_list(const wire::UserListAnswer& found) {
         wire::ListUsersResponse list;
-        if (const auto* answer = std::get_if<wire::UserListAnswer>(&reply.answer)) {
-            for (const metadata::UserRecord& record : answer->records) {
-                wire::ListUsersResponse::User user{record.name,   record.account, {},
-                                                   record.grants, record.share,   record.id};
-                for (const metadata::AccessKey& key : record.keys) user.key_ids.push_back(key.id);
-                list.users.push_back(std::move(user));
-            }
-            list.more = answer->more;
+        for (const metadata::UserRecord& record : found.records) {
+            wire::ListUsersResponse::User user{record.name, record.account, {}, record.grants, record.share, record.id};
+            for (const metadata::AccessKey& key : record.keys) user.key_ids.push_back(key.id);
+            list.users.push_back(std::move(user));
         }
+        list.more = found.more;
         wire::Response response = response_now();
         response.body = std::move(list);
         finish(response);

@@ -34,7 +34,7 @@ TEST(ImpatientClients, do_not_end_a_link_that_is_heard) {
         EXPECT_EQ(patient->answers.at(number)->error.code, ErrorCode::ok);
     }
     Metrics& metrics = cluster.balancer_machine->env().metrics;
-    EXPECT_EQ(metrics.counter("balancer_nodes_suspected").value, 0u);
+    EXPECT_EQ(metrics.counter("balancer_nodes_suspected_total").value, 0u);
 }
 
 // Otherwise the next request of every client would look for the leader among all nodes.

@@ -258,7 +258,7 @@ TEST_F(Routing, a_node_that_does_not_answer_is_tried_last) {
     script_leader([](const Forwarded&) -> std::optional<wire::Response> { return std::nullopt; });
     for (int i = 0; i < 3; ++i) admin->send(send(true, 4000));
     cluster.run(Duration::milliseconds(3900));
-    EXPECT_GE(cluster.balancer_machine->env().metrics.counter("balancer_nodes_suspected").value, 1u);
+    EXPECT_GE(cluster.balancer_machine->env().metrics.counter("balancer_nodes_suspected_total").value, 1u);
     cluster.leaders[record.group] = other_than(leader);
     EXPECT_EQ(admin->code(send(true)), ErrorCode::ok);
     for (const Forwarded& seen : cluster.client_forwards()) {
@@ -277,7 +277,7 @@ TEST_F(Routing, nobody_waits_for_a_node_from_which_nothing_comes) {
     cluster.leaders[metadata_group] = heir;  // a different group
     cluster.world.fabric().block(still.value - 1, lb);
     cluster.run(Duration::milliseconds(1'700));
-    const auto& quiet = cluster.balancer_machine->env().metrics.counter("balancer_nodes_quiet");
+    const auto& quiet = cluster.balancer_machine->env().metrics.counter("balancer_nodes_quiet_total");
     EXPECT_EQ(quiet.value, 1u);
     cluster.leaders[record.group] = NodeId{};
     later(Duration::milliseconds(30), [this, heir] { cluster.leaders[record.group] = heir; });
@@ -297,7 +297,7 @@ TEST_F(Routing, a_silent_node_is_noticed_by_impatient_clients_too) {
     ASSERT_EQ(admin->code(send(true)), ErrorCode::ok);
     const sim::HostIndex lb = cluster.balancer_machine->index();
     cluster.world.fabric().block(leader.value - 1, lb);
-    const auto& suspected = cluster.balancer_machine->env().metrics.counter("balancer_nodes_suspected");
+    const auto& suspected = cluster.balancer_machine->env().metrics.counter("balancer_nodes_suspected_total");
     for (int i = 0; i < 4; ++i) {
         admin->send(send(true, 300));
         cluster.run(Duration::milliseconds(350));
@@ -335,7 +335,7 @@ TEST_F(Routing, a_slow_node_that_speaks_is_not_suspected_for_short_attempts) {
         admin->send(send(true, 300));
         cluster.run(Duration::milliseconds(350));
     }
-    EXPECT_EQ(cluster.balancer_machine->env().metrics.counter("balancer_nodes_suspected").value, 0u);
+    EXPECT_EQ(cluster.balancer_machine->env().metrics.counter("balancer_nodes_suspected_total").value, 0u);
 }
 
 TEST_F(Routing, the_node_is_told_how_long_it_has) {
