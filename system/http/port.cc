@@ -1,0 +1,147 @@
+#include "system/http/port.h"
+
+#include <charconv>
+
+#include "system/io/neighbourhood.h"
+
+namespace quern::http {
+
+namespace {
+
+constexpr Duration request_interval = Duration::milliseconds(4);
+constexpr Duration burst_time = request_interval * 100;
+
+}  // namespace
+
+class Port::Visit final : private ServerHandler {
+public:
+    Visit(Port& port, uint64_t number, std::unique_ptr<Connection> connection)
+        : active(port.env_.clock.now()),
+          server(port.env_, std::move(connection), port.options_.limits, *this),
+          host(neighbourhood(server.peer().host)),
+          port_(port),
+          number_(number) {}
+
+    Instant active;
+    ServerConnection server;
+    const std::string host;
+    std::optional<Request> waiting;  // for its turn
+
+    void hand_over() {
+        port_.pages_.answer(*std::exchange(waiting, std::nullopt), {server.peer(), server.encrypted()},
+                            guard_.wrap([this](Response response) {
+                                server.respond(std::move(response), {});
+                                port_.limit_bytes();
+                            }));
+    }
+
+private:
+    void on_request(Request request) override {
+        active = port_.env_.clock.now();
+        waiting = std::move(request);
+        port_.serve();
+    }
+    bool may_wait_long() const override { return false; }
+    bool on_request_grows() override { return true; }
+    void on_input_closed() override {
+        if (waiting) server.end();
+    }
+    void on_answered() override {}
+    void on_ended() override {
+        waiting.reset();
+        port_.env_.loop.post(port_.guard_.wrap([&port = port_, number = number_] { port.visits_.erase(number); }));
+    }
+
+    Port& port_;
+    const uint64_t number_;
+    LifeGuard guard_;
+};
+
+Port::Port(Env& env, Options options, Pages& pages)
+    : env_(env), options_(std::move(options)), pages_(pages), timer_(env.timers) {}
+
+Port::~Port() { listener_.reset(); }
+
+Result<void> Port::start() {
+    auto listening = env_.network.listen(
+        options_.at, [this](std::unique_ptr<Connection> connection) { accepted(std::move(connection)); });
+    if (!listening) return fail(std::move(listening.error()));
+    listener_ = std::move(*listening);
+    return {};
+}
+
+void Port::make_room() {
+    std::map<std::string_view, size_t> of_host;
+    for (const auto& [number, visit] : visits_) ++of_host[visit->host];
+    visits_.erase(std::ranges::max_element(visits_, {}, [&](const auto& one) {
+        return std::tuple(one.second->server.ended(), of_host.at(one.second->host), -one.second->active.ns);
+    }));
+}
+
+void Port::serve() {
+    std::map<std::string_view, size_t> of_host;
+    for (const auto& [number, visit] : visits_) {
+        if (visit->waiting) ++of_host[visit->host];
+    }
+    if (of_host.empty()) return;
+    const Instant now = env_.clock.now();
+    const bool is_time = spent_until_ < now + burst_time;
+    if (is_time) spent_until_ = std::max(spent_until_, now) + request_interval;
+    timer_.start_by(now + request_interval, [this] { serve(); });
+    if (!is_time) return;
+    std::ranges::min_element(visits_, {}, [&](const auto& one) {
+        return std::pair(one.second->waiting ? of_host.at(one.second->host) : SIZE_MAX, one.second->active);
+    })->second->hand_over();
+}
+
+void Port::limit_bytes() {
+    const auto bytes_of = [](const auto& one) {
+        return one.second->server.ended() ? 0 : one.second->server.held_bytes();
+    };
+    std::map<std::string_view, size_t> of_host;
+    size_t sum = 0;
+    for (const auto& one : visits_) {
+        of_host[one.second->host] += bytes_of(one);
+        sum += bytes_of(one);
+    }
+    while (sum > options_.bytes_max) {
+        const auto& largest = *std::ranges::max_element(
+            visits_, {}, [&](const auto& one) { return std::pair(of_host.at(one.second->host), bytes_of(one)); });
+        of_host[largest.second->host] -= bytes_of(largest);
+        sum -= bytes_of(largest);
+        largest.second->server.end();
+    }
+}
+
+void Port::accepted(std::unique_ptr<Connection> connection) {
+    if (visits_.size() >= options_.connections_max) make_room();
+    ++last_visit_;
+    (visits_[last_visit_] = std::make_unique<Visit>(*this, last_visit_, std::move(connection)))->server.start();
+}
+
+bool may_be_rebound(const Request& request, const Visitor& visitor) {
+    const std::string host(request.header("host").value_or("localhost"));
+    return !visitor.encrypted && is_loopback(visitor.from.host) && !is_loopback(host) &&
+           !is_loopback(host.substr(0, host.rfind(':')));
+}
+
+std::optional<std::string> parse_parameter(std::string_view query, std::string_view name) {
+    while (!query.empty()) {
+        std::string_view pair = query.substr(0, query.find('&'));
+        query.remove_prefix(std::min(query.size(), pair.size() + 1));
+        if (!pair.starts_with(name) || pair.substr(name.size(), 1) != "=") continue;
+        std::string value;
+        for (size_t i = name.size() + 1; i < pair.size(); ++i) {
+            uint8_t byte = 0;
+            const char* digits = pair.data() + i + 1;
+            const bool escaped = pair[i] == '%' && i + 2 < pair.size() &&
+                                 std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
+            value += escaped ? static_cast<char>(byte) : pair[i] == '+' ? ' ' : pair[i];
+            i += escaped ? 2 : 0;
+        }
+        return value;
+    }
+    return std::nullopt;
+}
+
+}  // namespace quern::http
