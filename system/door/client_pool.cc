@@ -1,6 +1,6 @@
 #include "system/door/client_pool.h"
 
-#include "system/door/pipe.h"
+#include "system/door/local_client.h"
 
 namespace quern::door {
 
@@ -13,7 +13,6 @@ constexpr Duration clients_kept_for = Duration::seconds(10);
 
 client::Options client_options(const std::string& key_id, const balancer::KeyOwner& owner) {
     client::Options options;
-    options.endpoints = {{"balancer", 0}};
     options.key_id = key_id;
     options.secret = as_text(owner.secret);
     options.software = "quern-door";
@@ -25,39 +24,15 @@ client::Options client_options(const std::string& key_id, const balancer::KeyOwn
 
 }  // namespace
 
-// A client, and the network in which every connection leads to the balancer.
-class ClientPool::Pooled final : private Network {
+class ClientPool::Pooled final : public LocalClient {
 public:
     Pooled(ClientPool& pool, Index::iterator place, Endpoint from, client::Options options)
-        : pool_(pool),
-          place_(place),
-          from_(std::move(from)),
-          env_{pool.env_.clock,   pool.env_.timers, *this,         pool.env_.disk,
-               pool.env_.entropy, pool.env_.loop,   pool.env_.log, pool.env_.metrics,
-               pool.env_.faults,  pool.env_.tuning},
-          client_(env_, std::move(options)) {}
+        : LocalClient(pool.env_, pool.balancer_, std::move(from), std::move(options)), pool_(pool), place_(place) {}
     ~Pooled() override { pool_.clients_.erase(place_); }
 
-    client::Client& client() { return client_; }
-
 private:
-    Result<std::unique_ptr<Listener>> listen(const Endpoint&, Callback<void(std::unique_ptr<Connection>)>) override {
-        return fail(ErrorCode::not_supported);
-    }
-    void connect(const Endpoint&, Callback<void(Result<std::unique_ptr<Connection>>)> done) override {
-        env_.loop.post(guard_.wrap([this, done = std::move(done)]() mutable {
-            auto [ours, theirs] = make_pipe(env_.loop, from_);
-            pool_.balancer_.accept(std::move(theirs));
-            done(std::move(ours));
-        }));
-    }
-
     ClientPool& pool_;
     const Index::iterator place_;
-    const Endpoint from_;
-    Env env_;
-    LifeGuard guard_;
-    client::Client client_;
 };
 
 std::shared_ptr<client::Client> ClientPool::take(const std::string& key_id, const balancer::KeyOwner& owner,

@@ -20,7 +20,7 @@ Door::Door(Env& env, Options options, balancer::LocalAccess& balancer)
                env.entropy.next(),
                options_.cluster,
                options_.region},
-      connections_(env.metrics.gauge("sqs_connections")),
+      connections_(env.metrics.gauge(labelled("connections", "role", "sqs"))),
       drain_timer_(env.timers) {}
 
 Door::~Door() = default;

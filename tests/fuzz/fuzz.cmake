@@ -26,10 +26,10 @@ endfunction()
 # Which target tries which decoder: decoders.txt, which tests/tidy compares with the tree.
 quern_fuzz(catalogue_snapshot ROOMS metadata)
 quern_fuzz(command_batch ROOMS wire)
+quern_fuzz(console ROOMS console)
 quern_fuzz(frame ROOMS wire)
 quern_fuzz(group_snapshot ROOMS queue)
 quern_fuzz(handshake ROOMS link)
-quern_fuzz(http_head ROOMS base SOURCES system/node/http_head.cc)
 quern_fuzz(http_request ROOMS http)
 quern_fuzz(queue_image ROOMS queue)
 quern_fuzz(raft_configuration ROOMS raft)
@@ -55,7 +55,8 @@ quern_fuzz(plan ROOMS plan)
 quern_fuzz(history ROOMS checkers)
 quern_fuzz(campaign_part ROOMS campaign)
 quern_fuzz(config ROOMS node MUTATIONS 1000
-           SOURCES system/daemon/config_file.cc system/daemon/encryption.cc system/sdk/client_file.cc
+           SOURCES system/daemon/config_file.cc system/daemon/config_reader.cc system/daemon/settings.cc
+                   system/daemon/encryption.cc system/sdk/client_file.cc
                    system/cli/dev_record.cc system/cli/dev_files.cc system/cli/private_file.cc
                    system/os/toml_text.cc system/os/toml.cc system/os/secret_file.cc)
 

@@ -187,8 +187,6 @@ void add_texts(Corpus& corpus) {
                "[[nodes]]\nid = 1\nhost = \"localhost\"\npeer_port = 7000\n");
     corpus.add("config", "format = 1\ncluster = \"000102030405060708090a0b0c0d0e0f\"\nnodes = 3\nport = 7400\n");
     for (const char* text : {"localhost:7400", "[::1]:80", "250ms", "12h", "64KiB"}) corpus.add("typed_text", text);
-    corpus.add("http_head", "GET /metrics?a=1 HTTP/1.1\r\nHost: localhost\r\nAccept: */*\r\n\r\n");
-    corpus.add("http_head", "POST / HTTP/1.0\r\nContent-Length: 3\r\n\r\nabc");
     corpus.add("config", "endpoints = [\"localhost:7001\"]\nkey = \"admin\"\nsecret_file = \"s\"\n");
     corpus.add("config",
                "node = 1\n"
