@@ -19,18 +19,7 @@ std::string reason_not_drained(const replica::ReplicaHost& host) {
 
 std::string reason_not_safe_to_stop(const replica::ReplicaHost& host) {
     if (!host.healthy()) return "a group on this node has no leader";
-    for (const auto& [id, group] : host.groups()) {
-        if (!group->started()) continue;
-        const raft::Configuration& members = group->configuration();
-        for (const std::vector<NodeId>* voters : {&members.voters, &members.voters_old}) {
-            if (!raft::contains(*voters, host.self())) continue;
-            const auto others = std::ranges::count_if(
-                *voters, [&](NodeId voter) { return voter != host.self() && host.is_ready(voter); });
-            if (static_cast<size_t>(others) > voters->size() / 2) continue;
-            return fmt::format("group {} would have only {} of its {} voters", id.value, others, voters->size());
-        }
-    }
-    return {};
+    return host.reporter().reason_needed();
 }
 
 }  // namespace quern::node

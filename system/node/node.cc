@@ -4,7 +4,9 @@
 
 #include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
+#include "system/console/door.h"
 #include "system/door/door.h"
+#include "system/door/local_client.h"
 #include "system/link/node_name.h"
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
@@ -215,6 +217,7 @@ Node::Node(Env& env, Config config, Callback<void(const Error&)> fatal)
 
 Node::~Node() {
     admin_.reset();
+    console_.reset();
     door_.reset();
     balancer_.reset();  // first, since its calls into the host must end
     host_.reset();
@@ -297,9 +300,7 @@ Result<void> Node::replace_secrets(std::vector<std::vector<uint8_t>> secrets) {
 Result<void> Node::start_admin() {
     if (!config_.admin_at) return {};
     pages_ = std::make_unique<NodePages>(env_, *this);
-    AdminEndpoint::Options options;
-    options.at = *config_.admin_at;
-    admin_ = std::make_unique<AdminEndpoint>(env_, std::move(options), *pages_);
+    admin_ = std::make_unique<http::Port>(env_, console::port_options(*config_.admin_at), *pages_);
     return admin_->start();
 }
 
@@ -307,6 +308,7 @@ void Node::start_balancer(const replica::HostOptions& own, Callback<void(Result<
     balancer::Options options;
     options.client_at = config_.client_at;
     options.announce = config_.announce;
+    options.names_askers = config_.names_askers;
     options.region = config_.sqs_region;
     options.advertised_host = own.own.host;
     options.self = own.self;
@@ -333,9 +335,27 @@ void Node::start_balancer(const replica::HostOptions& own, Callback<void(Result<
     balancer_ = std::make_unique<balancer::Balancer>(env_, std::move(options), local_.get());
     env_.loop.post(guard_.wrap([this, ready = std::move(ready)]() mutable {
         const Result<void> started = balancer_->start();
+        if (started && admin_ != nullptr) start_console();
         ready(started ? start_door() : started);
     }));
 }
+
+void Node::start_console() {
+    console::Door::Options options;
+    options.open_client = [this](client::Options login, const Endpoint& from) {
+        return door::make_local_client(env_, balancer_->access(), from, std::move(login));
+    };
+    options.place = host_ != nullptr ? fmt::format("node {}", id().value) : "a balancer";
+    options.files = config_.console_files;
+    options.own_sentence = [this] {
+        if (!storing()) return std::string();
+        const std::vector<metadata::Problem> problems = metadata::find_problems(host_->reporter().survey());
+        return problems.empty() ? std::string() : fmt::format("{} So says node {}.", problems.front().text, id().value);
+    };
+    console_ = std::make_unique<console::Door>(env_, std::move(options));
+}
+
+http::Pages* Node::console() { return console_.get(); }
 
 Result<void> Node::start_door() {
     if (!config_.sqs_at) return {};

@@ -2,6 +2,7 @@
 // the simulator runs the same code in its own world.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +18,9 @@
 namespace quern::door {
 class Door;
 }
+namespace quern::console {
+class Door;
+}
 
 namespace quern::node {
 
@@ -28,9 +32,11 @@ struct Config {
     ClusterId cluster;
     Endpoint client_at;                // balancer, all
     Endpoint peer_at;                  // storage, all
-    std::optional<Endpoint> admin_at;  // health and metrics over HTTP (node_pages.h); nothing: off
+    std::optional<Endpoint> admin_at;  // health, metrics and console over HTTP (node_pages.h); nothing: off
     std::optional<Endpoint> sqs_at;    // balancer, all: the API of Amazon SQS over HTTP; nothing: off
-    std::string sqs_region;            // its queues have plain names; empty: all regions have the same queues
+    // Returns a file of the console's page, for those who work on it. Null: the files in the program count.
+    std::function<std::optional<std::string>(std::string_view name)> console_files;
+    std::string sqs_region;  // its queues have plain names; empty: all regions have the same queues
     // The cluster's secrets, 32 bytes each. The first is used; the others are accepted as well, while secrets are
     // replaced (base/cluster_keys.h).
     std::vector<std::vector<uint8_t>> cluster_secrets;
@@ -38,6 +44,7 @@ struct Config {
     std::vector<Endpoint> join;               // peer ports of nodes to ask for the others; needed without `nodes`
     std::string advertised_host;              // where others reach a node that joins; empty: the host of `peer_at`
     bool announce = true;                     // see balancer::Options
+    bool names_askers = true;                 // likewise
     std::string zone;
     NodeId certificate;                           // the number in the name of the node's certificate, if `self` is 0
     uint32_t level_max = metadata::newest_level;  // see replica::HostOptions
@@ -100,9 +107,10 @@ public:
     // True once the storage role has recovered and works.
     bool storing() const { return host_ != nullptr && started_; }
     // Returns null if the node was not started, or has no such port.
-    const AdminEndpoint* admin() const { return admin_.get(); }
+    const http::Port* admin() const { return admin_.get(); }
     replica::ReplicaHost* host() { return host_.get(); }  // null without storage
     balancer::Balancer* balancer() { return balancer_.get(); }
+    http::Pages* console();  // null without an admin port, or without a balancer
     door::Door* door() { return door_.get(); }
     const Config& config() const { return config_; }
 
@@ -111,6 +119,7 @@ private:
     Result<void> start_admin();
     void start_roles(replica::HostOptions options, Callback<void(Result<void>)> ready);
     void start_balancer(const replica::HostOptions& own, Callback<void(Result<void>)> ready);
+    void start_console();
     Result<void> start_door();
     void drain_roles(Duration limit, Callback<void()> done);
 
@@ -121,12 +130,13 @@ private:
     bool started_ = false;
     bool draining_ = false;
     std::unique_ptr<NodePages> pages_;
-    std::unique_ptr<AdminEndpoint> admin_;
+    std::unique_ptr<http::Port> admin_;
     std::unique_ptr<replica::Joiner> joiner_;  // until the node knows who it is
     std::unique_ptr<replica::ReplicaHost> host_;
     std::unique_ptr<Local> local_;
     std::unique_ptr<balancer::Balancer> balancer_;
     std::unique_ptr<door::Door> door_;
+    std::unique_ptr<console::Door> console_;
     OwnedTimer drain_timer_;
     LifeGuard guard_;
 };

@@ -1,32 +1,33 @@
-// The pages of a node's admin endpoint: /metrics (Prometheus text), /health (200 while the process works), /ready
-// (200 while requests may be sent to the node, else 503 and the reason), /drained and /safe-to-stop (likewise;
-// departure.h). The node owns them.
+// The pages of a node's admin port that need no login, and change nothing:
+//   /health                  200 while the process works
+//   /ready                   200 while requests may be sent to the node, else 503 and the reason
+//   /drained, /safe-to-stop  likewise (departure.h), and both below /host
+//   /metrics                 for Prometheus; its size does not depend on what users do
+//   /metrics/queues          the queues that this node leads (queue_metrics.h)
+// All other paths are the console's. The node owns this object.
 #pragma once
 
-#include "system/node/admin_endpoint.h"
-
-namespace quern::replica {
-class ReplicaHost;
-}
+#include "system/http/port.h"
+#include "system/node/queue_metrics.h"
 
 namespace quern::node {
 
 class Node;
 
-class NodePages final : public AdminPages {
+class NodePages final : public http::Pages {
 public:
-    NodePages(Env& env, Node& node) : env_(env), node_(node) {}
-    std::optional<HttpPage> page(const std::string& path) override;
+    NodePages(Env& env, Node& node) : env_(env), node_(node), queues_(env) {}
+    void answer(http::Request request, const http::Visitor& visitor, http::Reply reply) override;
+    // Returns nothing for a path that is none of the above, or is /metrics/queues.
+    std::optional<http::Response> page(std::string_view path);
 
 private:
     // Returns what `reason` says of the storage role. A node without one has no reason.
     std::string of_storage(std::string (*reason)(const replica::ReplicaHost&));
-    // These compute gauges when somebody asks for them.
-    void take_gauges();
-    void take_storage_gauges();
 
     Env& env_;
     Node& node_;
+    QueueMetrics queues_;
 };
 
 }  // namespace quern::node

@@ -20,6 +20,16 @@ testing::AssertionResult has(const std::string& text, const std::string& part) {
     return testing::AssertionFailure() << part << " is not in: " << text;
 }
 
+// Adds up the child's replicas of all roles.
+int groups_on(const CoresHost& host, int child) {
+    const std::string page = host.page(child, "/metrics");
+    const std::string series = "\nquern_groups{";
+    int sum = 0;
+    for (size_t at = page.find(series); at != std::string::npos; at = page.find(series, at + 1))
+        sum += std::stoi(page.substr(page.find(' ', at)));
+    return sum;
+}
+
 class Cores : public testing::Test {
 protected:
     void send_message() const {
@@ -158,10 +168,8 @@ TEST_F(Cores, a_single_founder_that_lost_its_data_joins_its_children) {
     host.ok({"cluster", "set", "replication=3"});
     send_message();
     ASSERT_TRUE(page_comes(host, "/safe-to-stop", "safe to stop\n"));
-    ASSERT_TRUE(eventually(60, [&] {
-        return has(host.page(2, "/metrics"), "quern_groups 5\n") &&
-               has(host.page(2, "/metrics"), "quern_moves_under_way 0\n");
-    }));
+    ASSERT_TRUE(eventually(
+        60, [&] { return groups_on(host, 2) == 5 && has(host.page(2, "/metrics"), "quern_moves_under_way 0\n"); }));
     EXPECT_TRUE(has(host.page(2, "/host/safe-to-stop"), "group 0 would have only 0 of its 3 voters"));
     host.stop();
     for (const auto& entry : std::filesystem::directory_iterator(host.data)) {
@@ -218,9 +226,8 @@ TEST_F(Cores, a_host_that_is_gone_is_given_up_by_its_name) {
     ASSERT_TRUE(eventually(60, [&] { return host.run({"cluster", "status"}).status == 0; }));
     CoresHost other(folder, 2, &host);
     ASSERT_NO_FATAL_FAILURE(other.start_and_wait(2));
-    ASSERT_TRUE(eventually(60, [&] {
-        return has(other.page(1, "/metrics"), "quern_groups 1\n") && has(other.page(2, "/metrics"), "quern_groups 1\n");
-    })) << host.run({"cluster", "status"}).out;
+    ASSERT_TRUE(eventually(60, [&] { return groups_on(other, 1) == 1 && groups_on(other, 2) == 1; }))
+        << host.run({"cluster", "status"}).out;
     ASSERT_TRUE(page_comes(other, "/host/safe-to-stop", " 200 ")) << other.page(2, "/host/safe-to-stop");
     other.quernd().signal(SIGKILL);
     EXPECT_TRUE(eventually(30, [&] { return host.run({"cluster", "remove", other.address, "--lost"}).status == 0; }));

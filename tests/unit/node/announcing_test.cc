@@ -83,7 +83,7 @@ TEST_F(Announcing, the_planner_says_how_many_balancers_it_wants) {
     EXPECT_EQ(status.moves.capacity.value().balancers_wanted, 3u);
     Machine& leader = leading_machine(metadata_group);
     node::NodePages pages(leader.env(), *cluster.node_on(leader));
-    const auto [code, type, text] = pages.page("/metrics").value();
+    const std::string text = pages.page("/metrics").value().body;
     EXPECT_NE(text.find("\nquern_balancers_wanted 3\n"), std::string::npos);
 }
 

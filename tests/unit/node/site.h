@@ -60,7 +60,7 @@ struct Site {
     // Returns the status and the text of a page of the admin port.
     std::string page(uint32_t number, const std::string& path) {
         node::NodePages pages(machine(number).env(), *cluster.node_on(machine(number)));
-        const auto [status, type, text] = pages.page(path).value();
+        const auto [status, type, headers, text] = pages.page(path).value();
         return fmt::format("{} {}", status, text);
     }
     bool drained(uint32_t number) {

@@ -1,0 +1,119 @@
+#include "system/node/queue_metrics.h"
+
+#include <fmt/format.h>
+
+#include "system/io/neighbourhood.h"
+
+namespace quern::node {
+
+namespace {
+
+constexpr std::array<std::string_view, 5> families = {"queue_messages", "queue_messages_total", "queue_oldest_seconds",
+                                                      "queue_bytes", "queue_consumers"};
+constexpr size_t copies_max = 4;  // of a page in one turn; further visitors wait for the next reading
+
+}  // namespace
+
+http::Response metrics_page(const Metrics& metrics) {
+    return {200, "text/plain; version=0.0.4; charset=utf-8", {}, metrics.to_prometheus()};
+}
+
+void QueueMetrics::answer(replica::ReplicaHost& host, std::string_view query, const Endpoint& from, http::Reply reply) {
+    std::string address = neighbourhood(from.host);
+    if (waiting_.size() >= 16 * waiting_max ||
+        std::cmp_greater_equal(std::ranges::count(waiting_, address, &Waiting::address), waiting_max))
+        return reply(http::plain(503, "Too many wait for this page; ask again."));
+    wire::ListQueues list;
+    list.with_places = true;
+    list.account = http::parse_parameter(query, "account").value_or(metadata::default_account);
+    list.prefix = http::parse_parameter(query, "prefix").value_or("");
+    if (list.account == metadata::all_accounts ||
+        std::max(list.account.size(), list.prefix.size()) > limits::queue_name_bytes_max)
+        return reply(http::plain(400, "No queue has such an account or prefix."));
+    waiting_.push_back({std::move(address), list, std::move(reply)});
+    if (reading_ != nullptr) return;
+    reading_ = std::make_unique<Reading>(Reading{host, std::move(list)});
+    read_page();
+}
+
+void QueueMetrics::finish(const http::Response& response) {
+    replica::ReplicaHost& host = reading_->host;
+    const wire::ListQueues read = std::exchange(reading_, {})->next;
+    size_t copies = 0;
+    for (Waiting& one : std::exchange(waiting_, {})) {
+        const bool is_same = one.list.account == read.account && one.list.prefix == read.prefix;
+        is_same&& copies++ < copies_max ? one.reply(response) : waiting_.push_back(std::move(one));
+    }
+    if (waiting_.empty()) return;
+    reading_ = std::make_unique<Reading>(Reading{host, waiting_.front().list});
+    read_page();
+}
+
+void QueueMetrics::read_page() {
+    ++reading_->pages;
+    reading_->host.catalogue_calls().ask(
+        reading_->next, guard_.wrap([this](Result<wire::QueryReply> reply) { on_page(std::move(reply)); }));
+}
+
+void QueueMetrics::on_page(Result<wire::QueryReply> reply) {
+    const auto* page = reply ? std::get_if<wire::QueueListAnswer>(&reply->answer) : nullptr;
+    if (page == nullptr) return finish(http::plain(503, "The catalogue cannot be read at the moment."));
+    if (!page->records.empty() && page->records.front().group == metadata_group)
+        return finish(http::plain(
+            503, "The leader of the catalogue runs an earlier version, which does not say where queues are."));
+    bool left_out = page->more;
+    for (const metadata::QueueRecord& record : page->records) {
+        reading_->queues < queues_max ? add(record) : (void)(left_out = true);
+        reading_->next.after = record.name.name;
+    }
+    if (page->more && reading_->queues < queues_max && reading_->pages < pages_max) return read_page();
+    Metrics whole;
+    whole.gauge("queues_left_out").set(left_out ? 1 : 0);
+    http::Response response = metrics_page(whole);
+    for (size_t i = 0; i < families.size(); ++i) {
+        response.body += fmt::format("# HELP quern_{0} {1}\n# TYPE quern_{0} {2}\n", families[i],
+                                     metric_help(families[i]), families[i].ends_with("_total") ? "counter" : "gauge");
+        response.body += reading_->lines[i];
+    }
+    finish(response);
+}
+
+// Each part of a queue has series of its own, so that its counters do not jump when a part's leader changes.
+void QueueMetrics::add(const metadata::QueueRecord& record) {
+    replica::ReplicaHost& host = reading_->host;
+    const auto add_part = [&](QueueId id, const queue::GroupState* state) {
+        const auto summary = state == nullptr ? std::nullopt : state->summary(id);
+        if (!summary) return;
+        ++reading_->queues;
+        const std::string labels = fmt::format("queue=\"{}\"{}", record.name.name,
+                                               id == record.id ? "" : fmt::format(",part=\"{}\"", id.value));
+        const auto line = [&](size_t family, std::string_view more, uint64_t value) {
+            fmt::format_to(std::back_inserter(reading_->lines[family]), "quern_{}{{{}{}}} {}\n", families[family],
+                           labels, more, value);
+        };
+        const queue::Counters& c = summary->counters;
+        for (const auto& [state_name, count] :
+             {std::pair{"ready", c.ready}, {"leased", c.leased}, {"delayed", c.delayed}})
+            line(0, fmt::format(",state=\"{}\"", state_name), count);
+        const uint64_t moved = state->transfers(id).moved;
+        for (const auto& [event, count] : {std::pair{"sent", c.sent},
+                                           {"received", c.received},
+                                           {"deleted", c.deleted - moved},
+                                           {"moved", moved},
+                                           {"expired", c.expired},
+                                           {"purged", c.purged},
+                                           {"dropped", c.dropped}}) {
+            line(1, fmt::format(",event=\"{}\"", event), count);
+        }
+        const ClusterTime now = host.reporter().time();
+        line(2, "", static_cast<uint64_t>(now.ms - std::min(summary->oldest_sent, now).ms) / 1000);
+        line(3, "", c.live_bytes);
+        line(4, "", host.consumers().count(id, env_.clock.now()));
+    };
+    add_part(record.id, host.led_state(record.group));
+    for (size_t part = 1; part < record.parts.all.size(); ++part) {
+        for (const auto& [group, replica] : host.groups()) add_part(record.parts.all[part].id, host.led_state(group));
+    }
+}
+
+}  // namespace quern::node

@@ -1,0 +1,46 @@
+// The page /metrics/queues?prefix=P&account=A: metrics of those queues that this node leads. Only leaders tell, so sums over
+// all nodes are right. The catalogue is read in pages for the names, one page in a turn, and for one query at a time. Visitors with the same query share a reading.
+#pragma once
+
+#include "system/http/port.h"
+#include "system/replica/host/host.h"
+
+namespace quern::node {
+
+http::Response metrics_page(const Metrics& metrics);
+
+class QueueMetrics {
+public:
+    static constexpr size_t queues_max = 10'000;
+    static constexpr size_t pages_max = 100;
+    static constexpr size_t waiting_max = 8;  // of one address, and sixteen times as many in all
+
+    explicit QueueMetrics(Env& env) : env_(env) {}
+    void answer(replica::ReplicaHost& host, std::string_view query, const Endpoint& from, http::Reply reply);
+
+private:
+    struct Waiting {
+        std::string address;
+        wire::ListQueues list;
+        http::Reply reply;
+    };
+    struct Reading {
+        replica::ReplicaHost& host;
+        wire::ListQueues next;
+        // The lines of one metric must stand together.
+        std::array<std::string, 5> lines{};
+        size_t queues = 0;
+        size_t pages = 0;
+    };
+    void read_page();
+    void finish(const http::Response& response);
+    void on_page(Result<wire::QueryReply> reply);
+    void add(const metadata::QueueRecord& record);
+
+    Env& env_;
+    std::vector<Waiting> waiting_;
+    std::unique_ptr<Reading> reading_;  // for the first of them
+    LifeGuard guard_;
+};
+
+}  // namespace quern::node
