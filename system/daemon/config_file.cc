@@ -16,7 +16,7 @@ namespace quern::daemon {
 namespace {
 
 std::vector<std::string> read_lines(ConfigReader& reader, std::string_view field) {
-    Result<std::vector<std::string>> lines = os::read_secret_file(reader.text(field));
+    Result<std::vector<std::string>> lines = os::read_secret_file(reader.path(field));
     if (lines) return std::move(*lines);
     reader.complain(field, "names a file that cannot be used: " + lines.error().detail);
     return {};
@@ -40,8 +40,7 @@ std::vector<std::vector<uint8_t>> read_cluster_secrets(ConfigReader& reader) {
     for (const std::string& line : read_lines(reader, "secret_file")) {
         std::optional<std::vector<uint8_t>> secret = from_hexadecimal(line);
         if (!secret) {
-            reader.complain("secret_file", fmt::format("names {}, whose lines must have 64 hexadecimal digits each",
-                                                       reader.text("secret_file")));
+            reader.complain("secret_file", "names a file whose lines must have 64 hexadecimal digits each");
             return {};
         }
         secrets.push_back(std::move(*secret));
@@ -71,6 +70,12 @@ LogLevel parse_level(ConfigReader& reader) {
     if (level == "error") return LogLevel::error;
     reader.complain("log_level", "must be \"debug\", \"info\", \"warning\" or \"error\"");
     return LogLevel::info;
+}
+
+os::LogFormat parse_log_format(ConfigReader& reader) {
+    const std::string format = reader.text("log_format", "text");
+    if (format != "text" && format != "json") reader.complain("log_format", "must be \"text\" or \"json\"");
+    return format == "json" ? os::LogFormat::json : os::LogFormat::text;
 }
 
 AuditLevel parse_audit_level(ConfigReader& reader) {
@@ -113,10 +118,56 @@ void read_place(ConfigReader& reader, bool joins, node::Config& config) {
     config.zone = reader.text("zone", "");
 }
 
-Result<std::vector<metadata::NodeRecord>> parse_nodes(const std::string& path, const toml::table& table) {
+// Reads the address of a port that only some roles have.
+Endpoint port_of_role(ConfigReader& reader, std::string_view field, bool needed) {
+    if (needed) return reader.endpoint(field);
+    if (reader.has(field)) reader.complain(field, "is of no use for this role; remove it");
+    return {};
+}
+
+void read_node(ConfigReader& reader, node::Config& config) {
+    config.role = parse_role(reader);
+    const bool joins = !reader.has("nodes") && reader.has("join");
+    read_place(reader, joins, config);
+    config.cluster = parse_cluster(reader);
+    config.client_at = port_of_role(reader, "client", config.role != node::Role::storage);
+    config.peer_at = port_of_role(reader, "peer", config.role != node::Role::balancer);
+    if (reader.has("admin")) config.admin_at = reader.endpoint("admin");
+    if (reader.has("sqs")) config.sqs_at = reader.endpoint("sqs");
+    config.sqs_region = reader.text("sqs_region", "");
+    config.data_groups = static_cast<uint32_t>(reader.number("data_groups", 1, node::data_groups_max, 4));
+    config.replication = static_cast<uint32_t>(reader.number("replication", 1, 7, 3));
+    config.admin_key_id = reader.text("admin_key_id", "admin");
+    config.cluster_secrets = read_cluster_secrets(reader);
+    if (!joins || reader.has("admin_secret_file")) config.admin_secret = read_admin_secret(reader);
+    config.election_timeout = Duration::milliseconds(reader.number("election_timeout_ms", 100, 60'000, 1000));
+    config.heartbeat_interval = Duration::milliseconds(reader.number("heartbeat_interval_ms", 10, 10'000, 100));
+    constexpr int64_t mib = 1024 * 1024;
+    config.client_memory_bytes =
+        static_cast<uint64_t>(mib * reader.number("client_memory_mib", limits::client_memory_min / mib, 1 << 20,
+                                                  limits::client_memory_default / mib));
+    config.message_memory_bytes = static_cast<uint64_t>(
+        mib * reader.number("message_memory_mib", 64, 1 << 24, replica::message_memory_default / mib));
+    config.audit_level = parse_audit_level(reader);
+    read_test_fields(reader, config);
+}
+
+void read_process(ConfigReader& reader, DaemonConfig& config) {
+    config.cores = static_cast<uint32_t>(reader.number("cores", 0, cores_max, 1));
+    config.data_directory = reader.path("data");
+    config.log_level = parse_level(reader);
+    config.log_format = parse_log_format(reader);
+    config.log_file = reader.path("log_file", "");
+    config.audit_file = reader.path("audit_file", "");
+    config.core_files = reader.flag("core_files", false);
+    config.wall_uncertainty = Duration::milliseconds(reader.number("clock_uncertainty_ms", 1, 10'000, 50));
+}
+
+Result<std::vector<metadata::NodeRecord>> parse_nodes(const std::string& path, ConfigReader& top,
+                                                      const toml::table& table) {
     std::vector<metadata::NodeRecord> nodes;
     const toml::array* list = table["nodes"].as_array();
-    if (list == nullptr && table.contains("join") && !table.contains("nodes")) return nodes;
+    if (!top.has("nodes") && top.has("join")) return nodes;
     if (list == nullptr) {
         return fail(ErrorCode::invalid_argument,
                     path + ": [[nodes]] is missing; a node that is added to a running cluster has `join` instead");
@@ -124,14 +175,13 @@ Result<std::vector<metadata::NodeRecord>> parse_nodes(const std::string& path, c
     for (const toml::node& item : *list) {
         const toml::table* entry = item.as_table();
         if (entry == nullptr) return fail(ErrorCode::invalid_argument, path + ": nodes must be tables");
-        ConfigReader reader(path + ": [[nodes]]", *entry);
+        ConfigReader reader = top.within("nodes", *entry);
         metadata::NodeRecord node;
         node.id = NodeId(static_cast<uint32_t>(reader.number("id", 1, 1'000'000)));
         node.host = reader.text("host");
         node.peer_port = static_cast<uint16_t>(reader.number("peer_port", 1, 65535));
         node.client_port = static_cast<uint16_t>(reader.number("client_port", 0, 65535, 0));
-        reader.complain_of_others();
-        if (!reader.problem.empty()) return fail(ErrorCode::invalid_argument, reader.problem);
+        if (Result<void> right = reader.finish(); !right) return fail(std::move(right.error()));
         nodes.push_back(std::move(node));
     }
     return nodes;
@@ -139,59 +189,31 @@ Result<std::vector<metadata::NodeRecord>> parse_nodes(const std::string& path, c
 
 }  // namespace
 
-Result<DaemonConfig> load_config(const std::string& path) {
-    if (!std::filesystem::exists(path)) {
-        return fail(ErrorCode::not_found, "the configuration file " + path + " does not exist");
+Result<DaemonConfig> load_config(const std::string& path, const Overrides& overrides) {
+    std::error_code unreadable;
+    if (!std::filesystem::exists(path, unreadable)) {
+        return fail(ErrorCode::not_found,
+                    unreadable ? "the configuration file " + path + " cannot be read: " + unreadable.message()
+                               : "the configuration file " + path + " does not exist; `quern init` writes one");
     }
-    const Result<toml::table> read = os::read_toml(path);
-    if (!read) return fail(read.error());
-    const toml::table& table = *read;
-    ConfigReader reader(path, table);
+    const Result<toml::table> table = os::read_toml(path);
+    if (!table) return fail(table.error());
     DaemonConfig config;
     config.file = path;
-    config.node.role = parse_role(reader);
-    const bool joins = table.contains("join") && !table.contains("nodes");
-    read_place(reader, joins, config.node);
-    config.node.cluster = parse_cluster(reader);
-    if (config.node.role != node::Role::storage) config.node.client_at = reader.endpoint("client");
-    if (config.node.role != node::Role::balancer) config.node.peer_at = reader.endpoint("peer");
-    if (table.contains("admin")) config.node.admin_at = reader.endpoint("admin");
-    if (table.contains("sqs")) config.node.sqs_at = reader.endpoint("sqs");
-    config.node.sqs_region = reader.text("sqs_region", "");
-    config.node.data_groups = static_cast<uint32_t>(reader.number("data_groups", 1, node::data_groups_max, 4));
-    config.node.replication = static_cast<uint32_t>(reader.number("replication", 1, 7, 3));
-    config.node.admin_key_id = reader.text("admin_key_id", "admin");
-    config.node.cluster_secrets = read_cluster_secrets(reader);
-    if (!joins || table.contains("admin_secret_file")) config.node.admin_secret = read_admin_secret(reader);
-    config.node.election_timeout = Duration::milliseconds(reader.number("election_timeout_ms", 100, 60'000, 1000));
-    config.node.heartbeat_interval = Duration::milliseconds(reader.number("heartbeat_interval_ms", 10, 10'000, 100));
-    constexpr int64_t mib = 1024 * 1024;
-    config.node.client_memory_bytes =
-        static_cast<uint64_t>(mib * reader.number("client_memory_mib", limits::client_memory_min / mib, 1 << 20,
-                                                  limits::client_memory_default / mib));
-    config.node.message_memory_bytes = static_cast<uint64_t>(
-        mib * reader.number("message_memory_mib", 64, 1 << 24, replica::message_memory_default / mib));
-    read_test_fields(reader, config.node);
-    config.cores = static_cast<uint32_t>(reader.number("cores", 0, cores_max, 1));
-    config.data_directory = reader.text("data");
-    config.log_level = parse_level(reader);
-    config.log_file = reader.text("log_file", "");
-    config.audit_file = reader.text("audit_file", "");
-    config.node.audit_level = parse_audit_level(reader);
-    config.core_files = reader.flag("core_files", false);
-    config.wall_uncertainty = Duration::milliseconds(reader.number("clock_uncertainty_ms", 1, 10'000, 50));
-    Result<std::vector<metadata::NodeRecord>> nodes = parse_nodes(path, table);
-    if (!nodes) return fail(std::move(nodes.error()));
-    config.node.nodes = std::move(*nodes);
-    reader.know("nodes");
-    Result<std::optional<os::TlsFiles>> tls = parse_tls(path, table);
-    if (!tls) return fail(std::move(tls.error()));
-    config.tls = std::move(*tls);
-    reader.know("tls");
+    config.overrides = overrides;
+    ConfigReader reader(path, "", *table, overrides, config.settings);
+    read_node(reader, config.node);
+    read_process(reader, config);
     const bool unencrypted = reader.flag("unencrypted", false);
-    reader.complain_of_others();
-    if (!reader.problem.empty()) return fail(ErrorCode::invalid_argument, reader.problem);
-    Result<void> valid = node::validate(config.node);
+    Result<std::optional<os::TlsFiles>> tls = parse_tls(reader, *table);
+    Result<std::vector<metadata::NodeRecord>> nodes = parse_nodes(path, reader, *table);
+    Result<void> valid = reader.finish();
+    if (!valid) return fail(std::move(valid.error()));
+    if (!nodes) return fail(std::move(nodes.error()));
+    if (!tls) return fail(std::move(tls.error()));
+    config.node.nodes = std::move(*nodes);
+    config.tls = std::move(*tls);
+    valid = node::validate(config.node);
     if (valid) valid = check_encryption(config, unencrypted);
     if (!valid) return fail(ErrorCode::invalid_argument, path + ": " + valid.error().detail);
     return config;

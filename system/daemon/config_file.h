@@ -5,7 +5,9 @@
 #include <optional>
 #include <string>
 
+#include "system/daemon/settings.h"
 #include "system/node/node.h"
+#include "system/os/log.h"
 #include "system/os/tls_files.h"
 
 namespace quern::daemon {
@@ -15,10 +17,13 @@ constexpr uint32_t cores_max = limits::founders_max;
 
 struct DaemonConfig {
     std::string file;  // the path it was read from
+    Overrides overrides;
+    Settings settings;  // all values as text
     node::Config node;
     uint32_t cores = 1;  // how many nodes run on this host; 0: as the machine allows (cores.h)
     std::string data_directory;
     LogLevel log_level = LogLevel::info;
+    os::LogFormat log_format = os::LogFormat::text;
     std::string log_file;    // empty: stderr
     std::string audit_file;  // empty: as log_file
     bool core_files = false;
@@ -27,8 +32,8 @@ struct DaemonConfig {
     Duration drain_limit = Duration::seconds(5);
 };
 
-// Reads the file. The error invalid_argument names file, field and what is wrong; not_found means that there is no
-// such file.
-Result<DaemonConfig> load_config(const std::string& path);
+// Reads the file. The error invalid_argument names file, line, field and what is wrong; not_found means that there
+// is no such file.
+Result<DaemonConfig> load_config(const std::string& path, const Overrides& overrides = {});
 
 }  // namespace quern::daemon

@@ -1,8 +1,8 @@
 #include "system/daemon/encryption.h"
 
-#include <algorithm>
+#include <fmt/format.h>
 
-#include "system/daemon/config_reader.h"
+#include <algorithm>
 
 namespace quern::daemon {
 
@@ -23,19 +23,19 @@ std::string open_address(const node::Config& config) {
 
 }  // namespace
 
-Result<std::optional<os::TlsFiles>> parse_tls(const std::string& path, const toml::table& table) {
-    if (!table.contains("tls")) return std::optional<os::TlsFiles>();
+Result<std::optional<os::TlsFiles>> parse_tls(ConfigReader& top, const toml::table& table) {
+    if (!top.has("tls")) return std::optional<os::TlsFiles>();
+    const toml::table none;
     const toml::table* entry = table["tls"].as_table();
-    if (entry == nullptr) return fail(ErrorCode::invalid_argument, path + ": tls must be a table");
-    ConfigReader reader(path + ": [tls]", *entry);
+    if (entry == nullptr && table.contains("tls")) top.complain("tls", "must be a table");
+    ConfigReader reader = top.within("tls", entry != nullptr ? *entry : none);
     os::TlsFiles files;
-    files.certificate = reader.text("certificate");
-    files.key = reader.text("key");
-    files.authority = reader.text("authority");
+    files.certificate = reader.path("certificate");
+    files.key = reader.path("key");
+    files.authority = reader.path("authority");
     files.certificate_required = reader.flag("clients_need_certificates", false);
     files.host_checked = false;  // nodes are identified by number (wire/node_name.h), wherever they are
-    reader.complain_of_others();
-    if (!reader.problem.empty()) return fail(ErrorCode::invalid_argument, reader.problem);
+    if (Result<void> right = reader.finish(); !right) return fail(std::move(right.error()));
     return std::optional<os::TlsFiles>(std::move(files));
 }
 

@@ -1,18 +1,22 @@
 // quernd, one node of a Quern cluster, or the parent of several. Its exit status is 0 after an orderly stop, 2 for a
 // wrong command line or configuration, 3 if its node was removed from the cluster, and 1 for everything else.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <csignal>
+#include <fstream>
 
 #include "system/base/client_limits.h"
-#include "system/base/secret_fingerprints.h"
+#include "system/base/version.h"
 #include "system/daemon/certificate_watch.h"
 #include "system/daemon/child_data.h"
 #include "system/daemon/config_file.h"
 #include "system/daemon/cores.h"
 #include "system/daemon/exit_status.h"
+#include "system/daemon/loop_watch.h"
 #include "system/daemon/parent.h"
+#include "system/daemon/reload.h"
 #include "system/daemon/room_to_join.h"
 #include "system/daemon/supervision.h"
 #include "system/os/append_file.h"
@@ -46,27 +50,6 @@ uint64_t raise_limits(Log& log) {
     return *descriptors;
 }
 
-// Returns the secrets' fingerprints in the form in which `quern cluster status` shows them.
-std::string secrets_text(const node::Config& config) {
-    return fingerprints_text(secret_fingerprints(ClusterKeys(config.cluster_secrets)));
-}
-
-// Reads the cluster's secrets again. They are replaced in steps, without a stop (docs/OPERATIONS.md).
-void reload_secrets(const DaemonConfig& config, node::Node& node, Log& log) {
-    Result<DaemonConfig> fresh = load_config(config.file);
-    if (fresh && fresh->node.cluster_secrets == node.config().cluster_secrets) return;
-    Result<void> taken =
-        fresh ? node.replace_secrets(std::move(fresh->node.cluster_secrets)) : fail(std::move(fresh.error()));
-    if (!taken) {
-        return log.write(LogLevel::error, "quernd",
-                         "SIGHUP: the new cluster secrets cannot be used, so the old ones stay in use: " +
-                             taken.error().to_string());
-    }
-    log.write(LogLevel::info, "quernd",
-              fmt::format("SIGHUP: {} cluster secrets are accepted now, and the first one is used: {}",
-                          node.config().cluster_secrets.size(), secrets_text(node.config())));
-}
-
 // Checks that the present user may write all paths. The node may later run as another user.
 Result<void> check_paths(const DaemonConfig& config) {
     Result<void> writable = os::may_write(config.data_directory, os::PathKind::directory);
@@ -76,8 +59,7 @@ Result<void> check_paths(const DaemonConfig& config) {
     return writable;
 }
 
-// Runs the node until a signal or a fatal error, and returns the exit status.
-int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, const Supervision& supervision) {
+os::OsOptions os_options(const DaemonConfig& config, const Supervision& supervision) {
     os::OsOptions options;
     options.data_directory = config.data_directory;
     options.log_level = config.log_level;
@@ -89,12 +71,19 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
     options.log_speaker = supervision.speaker();
     if (supervision.is_child()) options.shared_ports = {config.node.client_at.port};
     if (supervision.is_child() && config.node.sqs_at) options.shared_ports.insert(config.node.sqs_at->port);
-    Result<std::unique_ptr<os::OsEnv>> opened = os::OsEnv::open(options);
+    return options;
+}
+
+// Runs the node until a signal or a fatal error, and returns the exit status.
+int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, const Supervision& supervision) {
+    Result<std::unique_ptr<os::OsEnv>> opened = os::OsEnv::open(os_options(config, supervision));
     if (!opened) return supervision.failed(opened.error(), Phase::starting, config);
     if (Result<void> room = check_room_to_join(config); !room)
         return supervision.failed(room.error(), Phase::starting, config);
     os::OsEnv& os_env = **opened;
+    os_env.log().set_style(config.log_level, config.log_format);
     Env env = os_env.env();
+    const LoopWatch loop_watch(env, supervision.is_child());
     node::Config node_config = config.node;
     node_config.descriptors_max = raise_limits(env.log);
     const CertificateWatch watch(os_env, config, certificate);
@@ -116,7 +105,7 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
         supervision.stopping();
         node.drain(config.drain_limit, [&] { os_env.stop(); });
     });
-    os::ReloadSignal reload(os_env, [&] { reload_secrets(config, node, env.log); });
+    os::ReloadSignal hang_up(os_env, [&] { reload(config, node, os_env.log()); });
     // Whoever starts the first nodes one after another must not wait for each of them.
     const auto waits = [&] { supervision.ready(); };
     const auto ready = [&](Result<void> started) {
@@ -133,7 +122,7 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
         }
         if (node.admin() != nullptr) {
             env.log.write(LogLevel::info, "quernd",
-                          fmt::format("health and metrics at {}://{}/", config.tls ? "https" : "http",
+                          fmt::format("console, health and metrics at {}://{}/", config.tls ? "https" : "http",
                                       node.admin()->local().to_string()));
         }
     };
@@ -159,9 +148,37 @@ int print_check(const DaemonConfig& config, const os::CertificateFacts& certific
     return 0;
 }
 
-int start(const std::string& path, bool check, const Supervision& supervision) {
-    Result<DaemonConfig> config = load_config(path);
+struct CommandLine {
+    std::string path;
+    std::vector<std::string> set;
+    std::string console_files;
+    bool check = false;
+    bool print = false;
+};
+
+Result<DaemonConfig> configuration(const CommandLine& line) {
+    std::vector<std::string> environment;
+    for (char** variable = environ; *variable != nullptr; ++variable) environment.emplace_back(*variable);
+    const Result<Overrides> overrides = find_overrides(line.set, environment);
+    return overrides ? load_config(line.path, *overrides) : fail(overrides.error());
+}
+
+auto files_of(const std::string& folder) {
+    return [folder](std::string_view name) -> std::optional<std::string> {
+        std::ifstream file(folder + "/" + std::string(name));
+        return file ? std::optional(std::string(std::istreambuf_iterator<char>(file), {})) : std::nullopt;
+    };
+}
+
+int start(const CommandLine& line, const Supervision& supervision) {
+    const bool check = line.check;
+    Result<DaemonConfig> config = configuration(line);
     if (!config) return supervision.complain(config.error(), status_usage);
+    if (line.print) {
+        fmt::print("{}", settings_text(config->settings));
+        return 0;
+    }
+    if (!line.console_files.empty()) config->node.console_files = files_of(line.console_files);
     const Result<os::CertificateFacts> certificate = check_certificate(*config);
     if (!certificate) return supervision.complain(certificate.error(), status_usage);
     config->node.certificate = node::certified_node(config->node, certificate->names);
@@ -189,10 +206,16 @@ int start(const std::string& path, bool check, const Supervision& supervision) {
 
 int run(int argc, char** argv) {
     CLI::App app{"quernd: one node of a Quern cluster, or one for each core"};
-    std::string path;
-    app.add_option("--config", path, "TOML configuration file (docs/CONFIGURATION.md)")->required();
-    bool check = false;
-    app.add_flag("--check", check, "read the configuration, say whether it is right, and stop");
+    app.set_version_flag("--version", std::string("quernd ") + program_version);
+    CommandLine line;
+    app.add_option("--config", line.path, "TOML configuration file (docs/CONFIGURATION.md)")->required();
+    app.add_option("--set", line.set, "counts instead of the field in the file, and of the variable QUERND_FIELD")
+        ->type_name("FIELD=VALUE");
+    app.add_flag("--check", line.check, "read the configuration, say whether it is right, and stop");
+    app.add_flag("--print", line.print, "show each value that counts and where it comes from, and stop")
+        ->excludes("--check");
+    app.add_option("--console-files", line.console_files, "serve the console's page from here, while you work on it")
+        ->type_name("DIR");
     // Only a parent gives these options, so the help leaves them out.
     Supervision supervision;
     const CLI::Range cores(1u, cores_max);
@@ -206,7 +229,7 @@ int run(int argc, char** argv) {
     } catch (const CLI::ParseError& error) {
         return app.exit(error) == 0 ? 0 : status_usage;
     }
-    return start(path, check, supervision);
+    return start(line, supervision);
 }
 
 }  // namespace quern::daemon

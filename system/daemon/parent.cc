@@ -10,6 +10,7 @@
 #include "system/base/backoff.h"
 #include "system/daemon/cores.h"
 #include "system/daemon/exit_status.h"
+#include "system/daemon/loop_watch.h"
 #include "system/os/ready_pipe.h"
 #include "system/os/sd_notify.h"
 #include "system/os/signals.h"
@@ -55,6 +56,7 @@ public:
     int run(uint32_t count) {
         for (uint32_t number = 1; number <= count; ++number) children_.emplace_back(env_.timers, number);
         for (Child& child : children_) start(child);
+        const LoopWatch watch(env_, false);
         os_.run();
         const auto ended_with = [this](int status) {
             return static_cast<uint32_t>(std::ranges::count(children_, status, &Child::last_status));
@@ -77,6 +79,9 @@ private:
         options.arguments = {"--config", config_.file, fmt::format("--child={}", child.number),
                              fmt::format("--children={}", children_.size()),
                              fmt::format("--ready-descriptor={}", options.inherited)};
+        for (const auto& [field, given] : config_.overrides) {
+            if (given.source == "--set") options.arguments.push_back("--set=" + field + "=" + given.value);
+        }
         auto process =
             os::ChildProcess::start(os_, options, [this, &child](os::ChildExit how) { on_exit(child, how); });
         if (!process) return fail(std::move(process.error()));
@@ -157,6 +162,8 @@ private:
 
     // SIGHUP would end a child that has no handler yet, so it waits until the child is ready.
     void reload() {
+        if (const Result<DaemonConfig> fresh = load_config(config_.file, config_.overrides))
+            os_.log().set_style(fresh->log_level, fresh->log_format);
         for (Child& child : children_) {
             if (child.ready) child.process->signal(SIGHUP);
             child.reload_due = !child.ready;
@@ -208,6 +215,7 @@ Result<int> run_parent(const DaemonConfig& config, uint32_t count) {
     options.log_speaker = "parent";
     Result<std::unique_ptr<os::OsEnv>> opened = os::OsEnv::open(options);
     if (!opened) return fail(std::move(opened.error()));
+    (*opened)->log().set_style(config.log_level, config.log_format);
     if (Result<void> unused = check_ports_are_free((*opened)->env().network, config, count); !unused) {
         return fail(std::move(unused.error()));
     }

@@ -1,7 +1,6 @@
 #include "system/os/log.h"
 
 #include <spdlog/logger.h>
-#include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <unistd.h>
@@ -50,29 +49,51 @@ private:
     int file_;
 };
 
-class SpdLog final : public Log {
+// Returns the text as the inside of a JSON string. Whatever a line holds, the result is valid.
+std::string escaped_for_json(std::string_view text) {
+    std::string escaped;
+    for (const char c : text) {
+        const auto byte = static_cast<unsigned char>(c);
+        if (c == '"' || c == '\\') escaped += '\\';
+        escaped += byte < 0x20 || byte > 0x7e ? fmt::format("\\u{:04x}", byte) : std::string(1, c);
+    }
+    return escaped;
+}
+
+class SpdLog final : public ProcessLog {
 public:
-    SpdLog(LogLevel level, spdlog::sink_ptr sink, const std::string& speaker)
-        : logger_("quern", std::move(sink)), prefix_(speaker.empty() ? "" : "[" + speaker + "] ") {
-        logger_.set_level(level_of(level));
+    SpdLog(LogLevel level, spdlog::sink_ptr sink, std::string speaker)
+        : logger_("quern", std::move(sink)), speaker_(std::move(speaker)) {
         logger_.flush_on(spdlog::level::info);
-        logger_.set_formatter(std::make_unique<spdlog::pattern_formatter>("%Y-%m-%dT%H:%M:%S.%fZ %-7l %v",
-                                                                          spdlog::pattern_time_type::utc));
+        set_style(level, LogFormat::text);
     }
 
+    void set_style(LogLevel level, LogFormat format) override {
+        format_ = format;
+        logger_.set_level(level_of(level));
+        logger_.set_pattern(format == LogFormat::json ? R"({"time":"%Y-%m-%dT%H:%M:%S.%fZ","level":"%l",%v})"
+                                                      : "%Y-%m-%dT%H:%M:%S.%fZ %-7l %v",
+                            spdlog::pattern_time_type::utc);
+    }
     bool enabled(LogLevel level) const override { return logger_.should_log(level_of(level)); }
     void write(LogLevel level, std::string_view room, std::string_view text) override {
-        logger_.log(level_of(level), "{}{}: {}", prefix_, room, text);
+        if (!enabled(level)) return;
+        if (format_ == LogFormat::text) {
+            return logger_.log(level_of(level), "{}{}: {}", speaker_.empty() ? "" : "[" + speaker_ + "] ", room, text);
+        }
+        logger_.log(level_of(level), R"({}"room":"{}","text":"{}")",
+                    speaker_.empty() ? "" : R"("process":")" + speaker_ + R"(",)", room, escaped_for_json(text));
     }
 
 private:
     spdlog::logger logger_;
-    const std::string prefix_;
+    const std::string speaker_;
+    LogFormat format_ = LogFormat::text;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Log>> make_log(LogLevel level, const std::string& file, const std::string& speaker) {
+Result<std::unique_ptr<ProcessLog>> make_log(LogLevel level, const std::string& file, const std::string& speaker) {
     if (file.empty()) {
         return std::make_unique<SpdLog>(level, std::make_shared<spdlog::sinks::stderr_sink_mt>(), speaker);
     }

@@ -9,8 +9,18 @@
 
 namespace quern::os {
 
-// Opens the log. `file` empty: stderr. Lines: time in UTC, level, `speaker` in brackets unless it is empty,
-// room, text. The file may be moved away while it is used; then a new one is begun.
-Result<std::unique_ptr<Log>> make_log(LogLevel level, const std::string& file, const std::string& speaker = {});
+enum class LogFormat : uint8_t {
+    text,  // time in UTC, level, the speaker in brackets, room, text
+    json,  // an object with "time", "level", "process" (the speaker), "room" and "text"
+};
+
+class ProcessLog : public Log {
+public:
+    virtual void set_style(LogLevel level, LogFormat format) = 0;
+};
+
+// Opens the log, in the format `text`. `file` empty: stderr. `speaker` empty: lines name none. The file may be moved
+// away while it is used; then a new one is begun.
+Result<std::unique_ptr<ProcessLog>> make_log(LogLevel level, const std::string& file, const std::string& speaker = {});
 
 }  // namespace quern::os

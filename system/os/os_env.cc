@@ -12,7 +12,7 @@ Result<std::unique_ptr<OsEnv>> OsEnv::open(const OsOptions& options) {
         options.connect_limit > Duration::seconds(10)) {
         return fail(ErrorCode::invalid_argument, "a time limit of the environment is out of range");
     }
-    Result<std::unique_ptr<Log>> log = make_log(options.log_level, options.log_file, options.log_speaker);
+    Result<std::unique_ptr<ProcessLog>> log = make_log(options.log_level, options.log_file, options.log_speaker);
     if (!log) return fail(std::move(log.error()));
     DataDirectory directory;
     if (!options.data_directory.empty()) {
@@ -33,6 +33,7 @@ Result<std::unique_ptr<OsEnv>> OsEnv::open(const OsOptions& options) {
     auto parts = std::make_unique<Parts>(options, std::move(directory), std::move(*log));
     parts->network.share_ports(options.shared_ports);
     parts->network.set_tls(std::move(tls));
+    parts->network.keep_listeners_plain(options.plain_listeners);
     parts->network.follow_tls(std::move(follower));
     return std::unique_ptr<OsEnv>(new OsEnv(std::move(parts)));
 }
@@ -40,6 +41,8 @@ Result<std::unique_ptr<OsEnv>> OsEnv::open(const OsOptions& options) {
 OsEnv::OsEnv(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 
 OsEnv::~OsEnv() { parts_->loop.discard(); }
+
+ProcessLog& OsEnv::log() { return *parts_->log; }
 
 Env OsEnv::env() {
     Parts& p = *parts_;

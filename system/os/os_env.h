@@ -11,6 +11,7 @@
 #include <string>
 
 #include "system/io/env.h"
+#include "system/os/log.h"
 #include "system/os/tls_files.h"
 
 namespace quern::os {
@@ -29,6 +30,8 @@ struct OsOptions {
     Duration connect_limit = Duration::seconds(10);
     // If set, all connections use TLS, whichever side opened them. Otherwise none does.
     std::optional<TlsFiles> tls{};
+    // If set, connections that others open are plain all the same.
+    bool plain_listeners = false;
     // Before each connect, checks whether these files have changed, and reads them again if so. If false, only
     // renew_tls() does.
     bool tls_followed = true;
@@ -50,6 +53,7 @@ public:
     OsEnv& operator=(const OsEnv&) = delete;
 
     Env env();
+    ProcessLog& log();
 
     // Reads these files again, for all connections made from now on. Older connections go on, but those end whose
     // peer's certificate is from an authority that is no longer trusted. After an error (see check_tls()) all stays as

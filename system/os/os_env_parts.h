@@ -14,7 +14,7 @@
 namespace quern::os {
 
 struct OsEnv::Parts {
-    Parts(const OsOptions& options, DataDirectory data, std::unique_ptr<Log> writer)
+    Parts(const OsOptions& options, DataDirectory data, std::unique_ptr<ProcessLog> writer)
         : directory(std::move(data)),
           log(std::move(writer)),
           clock(options.wall_uncertainty),
@@ -23,7 +23,7 @@ struct OsEnv::Parts {
           disk(loop, directory.descriptor()) {}
 
     DataDirectory directory;
-    std::unique_ptr<Log> log;
+    std::unique_ptr<ProcessLog> log;
     Metrics metrics;
     NoFaults faults;
     SystemClock clock;

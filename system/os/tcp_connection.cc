@@ -54,7 +54,7 @@ std::unique_ptr<Connection> make_connection(TcpContext& context, asio::ip::tcp::
     asio::error_code error;
     const asio::ip::tcp::endpoint remote = socket.remote_endpoint(error);
     Endpoint peer = error ? Endpoint{"unknown", 0} : endpoint_of(remote);
-    if (context.tls == nullptr) {
+    if (context.tls == nullptr || (dialled == nullptr && context.plain_listeners)) {
         return std::make_unique<TcpConnection>(std::make_shared<TcpStream>(context, std::move(socket)),
                                                std::move(peer));
     }

@@ -24,6 +24,7 @@ public:
         certified_.judge_anew(std::move(tls));
     }
 
+    void keep_listeners_plain(bool plain) { context_.plain_listeners = plain; }
     // Sets the follower that is asked before each connect whether the TLS files have changed.
     void follow_tls(std::optional<TlsFollower> follower) { follower_ = std::move(follower); }
 

@@ -38,6 +38,7 @@ struct TcpContext {
     CertifiedStreams& certified;
     uint16_t nodes_port;                    // whoever connects to it goes first (handshake_turns.h); 0: there is none
     std::shared_ptr<const TlsContext> tls;  // of streams from now on; nullptr: they are plain
+    bool plain_listeners = false;           // streams that others open are plain all the same
     std::list<TcpStream*> lingering{};      // oldest first
     std::set<uint16_t> shared_ports{};      // other processes may listen at them, too
 };

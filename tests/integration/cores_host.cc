@@ -50,7 +50,7 @@ void CoresHost::start_and_wait(int cores) {
     start(cores);
     for (int child = 1; child <= cores; ++child) {
         const std::string speaker = cores == 1 ? "" : fmt::format("[child {}] ", child);
-        ASSERT_TRUE(quernd_->wait_for(speaker + "quernd: health and metrics at", 60)) << quernd_->output();
+        ASSERT_TRUE(quernd_->wait_for(speaker + "quernd: console, health and metrics at", 60)) << quernd_->output();
     }
     ASSERT_TRUE(eventually(60, [this] {
         return run({"cluster", "status", "--timeout", "5"}).status == 0;

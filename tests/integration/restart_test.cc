@@ -15,13 +15,13 @@ TEST(Restart, finds_all_messages_and_refuses_what_does_not_fit) {
     DevCluster cluster(folder / "data", 3);
     ASSERT_NO_FATAL_FAILURE(cluster.start());
     // The groups are healthy now, but the balancer of this node may still be about to read the catalogue.
-    std::string ready = talk_to(cluster.port() + 6, "GET /ready HTTP/1.1\r\n\r\n", 5);
+    std::string ready = talk_to(cluster.port() + 6, "GET /ready HTTP/1.0\r\n\r\n", 5);
     for (int tries = 0; tries < 20 && ready.find("\nbalancer: ") != std::string::npos; ++tries) {
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
-        ready = talk_to(cluster.port() + 6, "GET /ready HTTP/1.1\r\n\r\n", 5);
+        ready = talk_to(cluster.port() + 6, "GET /ready HTTP/1.0\r\n\r\n", 5);
     }
     EXPECT_TRUE(ready.starts_with("HTTP/1.1 200 OK\r\n")) << ready;
-    const std::string metrics = talk_to(cluster.port() + 6, "GET /metrics HTTP/1.1\r\n\r\n", 5);
+    const std::string metrics = talk_to(cluster.port() + 6, "GET /metrics HTTP/1.0\r\n\r\n", 5);
     EXPECT_NE(metrics.find("\nquern_groups_without_leader 0\n"), std::string::npos) << metrics;
     cluster.ok({"queue", "create", "jobs"});
     // Commands that waited until the cluster was founded are not logged as refused. A line may reach the file a

@@ -56,7 +56,7 @@ Answer ask_admin(const TlsCluster& cluster, int node, const std::string& path) {
             over = !made;
             if (over) return;
             connection = std::move(*made);
-            connection->write(Buffer::copy_of("GET " + path + " HTTP/1.1\r\n\r\n"), [](Result<void>) {});
+            connection->write(Buffer::copy_of("GET " + path + " HTTP/1.0\r\n\r\n"), [](Result<void>) {});
             read();
         });
     env->run_until([&] { return over; }, env->env().clock.now() + Duration::seconds(10));

@@ -1,0 +1,97 @@
+#include "system/daemon/settings.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <numeric>
+
+#include "system/base/log.h"
+
+namespace quern::daemon {
+
+namespace {
+
+// Returns the Levenshtein distance.
+size_t edits_between(std::string_view a, std::string_view b) {
+    std::vector<size_t> row(b.size() + 1);
+    std::iota(row.begin(), row.end(), size_t{0});
+    for (const char c : a) {
+        size_t diagonal = row[0]++;
+        for (size_t i = 1; i < row.size(); ++i) {
+            const size_t least = std::min({row[i] + 1, row[i - 1] + 1, diagonal + (c == b[i - 1] ? 0 : 1)});
+            diagonal = std::exchange(row[i], least);
+        }
+    }
+    return row.back();
+}
+
+std::map<std::string, std::string> values_of(const Settings& settings) {
+    std::map<std::string, std::string> values;
+    for (const Setting& setting : settings) values[setting.field] += setting.value + "\n";  // [[nodes]] repeats fields
+    return values;
+}
+
+}  // namespace
+
+Result<Overrides> find_overrides(const std::vector<std::string>& options, const std::vector<std::string>& environment) {
+    constexpr std::string_view prefix = "QUERND_";
+    Overrides overrides;
+    for (const std::string& variable : environment) {
+        const size_t equals = variable.find('=');
+        if (!variable.starts_with(prefix) || equals == std::string::npos) continue;
+        // Kubernetes sets these for a service that is called quernd.
+        if (variable.starts_with("QUERND_SERVICE_") || variable.starts_with("QUERND_PORT")) continue;
+        std::string field = variable.substr(prefix.size(), equals - prefix.size());
+        for (char& c : field) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+        if (field.starts_with("tls_")) field[3] = '.';
+        overrides[field] = {variable.substr(equals + 1), printable(variable.substr(0, equals))};
+    }
+    for (const std::string& option : options) {
+        const size_t equals = option.find('=');
+        if (equals == std::string::npos)
+            return fail(ErrorCode::invalid_argument, "--set needs FIELD=VALUE, but has " + printable(option));
+        overrides[option.substr(0, equals)] = {option.substr(equals + 1), "--set"};
+    }
+    for (const auto& [field, given] : overrides) {
+        if (field != "tls" && field != "nodes" && !field.starts_with("nodes.")) continue;
+        return fail(ErrorCode::invalid_argument,
+                    fmt::format("{}: {} is no plain field; write it into the file", given.source, printable(field)));
+    }
+    return overrides;
+}
+
+std::string settings_text(const Settings& settings) {
+    std::string text;
+    for (const Setting& setting : settings) {
+        text += fmt::format("{:<56} # {}\n", setting.field + " = " + setting.value, setting.source);
+    }
+    return text;
+}
+
+std::set<std::string> changed_fields(const Settings& before, const Settings& after) {
+    std::map<std::string, std::string> old = values_of(before);
+    std::map<std::string, std::string> fresh = values_of(after);
+    std::set<std::string> changed;
+    for (const Settings* settings : {&before, &after}) {
+        for (const Setting& setting : *settings) {
+            if (old[setting.field] != fresh[setting.field]) changed.insert(setting.field);
+        }
+    }
+    return changed;
+}
+
+std::string_view nearest_name(std::string_view typed, const std::set<std::string, std::less<>>& names) {
+    constexpr size_t compared_bytes_max = 64;
+    typed = typed.substr(0, compared_bytes_max);
+    std::string_view nearest;
+    size_t fewest = std::max<size_t>(2, typed.size() / 3) + 1;
+    for (const std::string& name : names) {
+        const size_t edits = edits_between(typed, name);
+        if (edits >= fewest) continue;
+        fewest = edits;
+        nearest = name;
+    }
+    return nearest;
+}
+
+}  // namespace quern::daemon
