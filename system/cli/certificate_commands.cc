@@ -3,15 +3,12 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <nlohmann/json.hpp>
-#include <sstream>
 
+#include "system/cli/certificate_files.h"
 #include "system/cli/command.h"
 #include "system/cli/dev_record.h"
 #include "system/cli/private_file.h"
-#include "system/link/node_name.h"
-#include "system/os/certificate_maker.h"
 #include "system/os/tls_files.h"
 
 namespace quern::cli {
@@ -20,37 +17,15 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr int64_t day_seconds = 24 * 3600;
-// New certificates begin this much earlier, so that clocks which are behind accept them, too.
-constexpr int64_t grace_seconds = 3600;
-
 struct Options {
     std::string directory = ".";
-    int64_t days = 365;
+    int64_t days = certificate_days;
     uint32_t node = 0;
     std::string cluster;
     std::vector<std::string> hosts;
     std::string client;
     bool renew = false;
 };
-
-Result<std::string> read_file(const std::string& path) {
-    const std::ifstream file(path, std::ios::binary);
-    if (!file) {
-        return fail(ErrorCode::not_found, "cannot read " + path + ", which `quern certificate authority` makes");
-    }
-    std::ostringstream text;
-    text << file.rdbuf();
-    return std::move(text).str();
-}
-
-Result<os::CertifiedKey> read_authority(const std::string& directory) {
-    Result<std::string> certificate = read_file(directory + "/authority.crt");
-    if (!certificate) return fail(std::move(certificate.error()));
-    Result<std::string> key = read_file(directory + "/authority.key");
-    if (!key) return fail(std::move(key.error()));
-    return os::CertifiedKey{std::move(*certificate), std::move(*key)};
-}
 
 // Writes key and certificate. With `renew` both new files are complete before either replaces an old one, so that a
 // full disk leaves the old pair.
@@ -98,8 +73,6 @@ Result<void> check_names(const std::string& certificate_file, const std::string&
 // Makes DIRECTORY/name.crt and .key, and prints that.
 Result<int> make(const Options& options, const std::string& name, os::CertificateRequest request,
                  const os::CertifiedKey* authority, const std::string& advice, bool json) {
-    request.begins = -grace_seconds;
-    request.ends = options.days * day_seconds;
     const std::string certificate_file = options.directory + "/" + name + ".crt";
     const std::string key_file = options.directory + "/" + name + ".key";
     for (const std::string& path : {certificate_file, key_file}) {
@@ -109,7 +82,7 @@ Result<int> make(const Options& options, const std::string& name, os::Certificat
         if (Result<void> all = check_names(certificate_file, key_file, request.names); !all)
             return fail(std::move(all.error()));
     }
-    Result<os::CertifiedKey> made = os::make_certificate(request, authority);
+    Result<os::CertifiedKey> made = certify(request, options.days, authority);
     if (!made) return fail(std::move(made.error()));
     Result<void> written = write_pair(key_file, certificate_file, *made, options.renew);
     if (!written) return fail(std::move(written.error()));
@@ -127,10 +100,7 @@ Result<int> make(const Options& options, const std::string& name, os::Certificat
 }
 
 Result<int> make_authority(const Options& options, bool json) {
-    os::CertificateRequest request;
-    request.purpose = os::CertificateRequest::Purpose::authority;
-    request.title = "Quern authority";
-    return make(options, "authority", request, nullptr,
+    return make(options, "authority", authority_request(), nullptr,
                 "Copy the certificate to every node and client. Whoever has the key can make "
                 "nodes: keep it off\n"
                 "the nodes.\n",
@@ -144,10 +114,7 @@ Result<int> make_node(const Options& options, bool json) {
     }
     Result<os::CertifiedKey> authority = read_authority(options.directory);
     if (!authority) return fail(std::move(authority.error()));
-    os::CertificateRequest request;
-    request.title = fmt::format("Quern node {}", options.node);
-    request.names = {link::certificate_name(cluster, NodeId(options.node)), "localhost", "127.0.0.1", "::1"};
-    request.names.insert(request.names.end(), options.hosts.begin(), options.hosts.end());
+    const os::CertificateRequest request = node_request(cluster, NodeId(options.node), options.hosts);
     return make(options, fmt::format("node-{}", options.node), request, &*authority,
                 "Name both under [tls] in the node's configuration, with the authority's certificate.\n", json);
 }
@@ -192,7 +159,7 @@ void add_certificate_commands(CLI::App& app, Commands& commands) {
     group->require_subcommand(1);
 
     auto authority = std::make_shared<Options>();
-    authority->days = 3650;
+    authority->days = authority_days;
     add(*group, commands, "authority", "Make the authority that signs the others",
         "  quern certificate authority --directory ~/quern-authority\n", authority, make_authority);
 

@@ -10,13 +10,14 @@ namespace quern::cli {
 namespace {
 
 void add_status(CLI::App& group, Commands& commands) {
-    CLI::App* command = commands.add(group, "status", "Show nodes, groups and leaders; fails unless all is healthy",
-                                     "  quern cluster status\n"
-                                     "  until quern cluster status > /dev/null; do sleep 1; done\n");
+    CLI::App* command =
+        commands.add(group, "status", "Show problems, nodes, groups and leaders; fails unless all replicas work",
+                     "  quern cluster status\n"
+                     "  until quern cluster status > /dev/null; do sleep 1; done\n");
     commands.run(command, [](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
-        Result<wire::ClusterStatusResponse> status = ask_cluster_status(**session);
+        Result<wire::ClusterStatusResponse> status = observe_cluster(**session, {}, false);
         if (!status) {
             if (!global.json) fmt::print(stderr, "{}", (*session)->listeners());
             return fail(std::move(status.error()));

@@ -42,6 +42,13 @@ Result<Status> ask_cluster_status(Session& session) {
     return session.ask_for<Status>(std::move(request));
 }
 
+Result<Status> observe_cluster(Session& session, const metadata::Look& look, bool needed) {
+    Result<Status> status =
+        session.ask_for<Status>(on_queue("", wire::ClusterStatusRequest{std::make_shared<metadata::Look>(look)}));
+    if (!status || status->observation != nullptr || !needed) return status;
+    return fail(ErrorCode::unsupported_operation, "the balancer that answers is of an earlier version");
+}
+
 Result<Status> ask_who_is_gone(Session& session, const std::function<bool(const metadata::NodeRecord&)>& is_suspect) {
     Instant end = session.env().clock.now() + change_known_within;
     bool seen = false;

@@ -3,77 +3,23 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "system/base/log.h"
 #include "system/base/secret_fingerprints.h"
 #include "system/cli/output.h"
 #include "system/cli/units.h"
-#include "system/io/network.h"
+#include "system/json/answers.h"
 #include "system/metadata/replica_count.h"
 
 namespace quern::cli {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
+using json::address;
+using json::busy_percent;
+using json::Json;
+using json::uuid_text;
 using Status = wire::ClusterStatusResponse;
-
-std::string uuid_text(const Uuid& id) { return fmt::format("{:016x}{:016x}", id.high, id.low); }
-
-std::string address(const metadata::NodeRecord& node, uint16_t port) {
-    return port == 0 ? "-" : Endpoint{node.host, port}.to_string();
-}
-
-// Returns in how many per cent of the time the node works; nothing if the planner does not know.
-std::optional<uint32_t> busy_percent(const Status& status, NodeId node) {
-    const std::optional<metadata::Capacity>& capacity = status.moves.capacity;
-    if (!capacity || !capacity->busy.contains(node)) return std::nullopt;
-    return capacity->busy.at(node) / 10;
-}
-
-Json to_json(const Status& status) {
-    Json nodes = Json::array();
-    for (const Status::Node& node : status.nodes) {
-        Json secrets = Json::array();
-        for (const uint32_t secret : node.secrets) secrets.push_back(fingerprint_text(secret));
-        const std::optional<uint32_t> busy = busy_percent(status, node.record.id);
-        nodes.push_back({{"node", node.record.id.value},
-                         {"client", address(node.record, node.record.client_port)},
-                         {"peer", address(node.record, node.record.peer_port)},
-                         {"state", state_name(node.record.state)},
-                         {"zone", node.record.zone},
-                         {"replicas", status.groups_on(node.record.id)},
-                         {"busy_percent", busy ? Json(*busy) : Json()},
-                         {"reachable", node.reachable},
-                         {"secrets", std::move(secrets)}});
-    }
-    Json groups = Json::array();
-    for (const Status::Group& group : status.groups) {
-        Json replicas = Json::array();
-        for (const Status::Replica& replica : group.replicas) {
-            replicas.push_back({{"node", replica.node.value},
-                                {"leader", replica.leader},
-                                {"reachable", replica.reachable},
-                                {"applied", replica.applied.value}});
-        }
-        Json target = Json::array();
-        for (const NodeId node : group.target) target.push_back(node.value);
-        groups.push_back({{"group", group.id.value},
-                          {"leader", group.leader.value},
-                          {"term", group.term.value},
-                          {"commit", group.commit.value},
-                          {"replicas", std::move(replicas)},
-                          {"target", std::move(target)}});
-    }
-    return {{"cluster", uuid_text(status.cluster)},
-            {"healthy", status.healthy},
-            {"version", status.version.value},
-            {"queues", status.queues},
-            {"users", status.users},
-            {"nodes", std::move(nodes)},
-            {"groups", std::move(groups)}};
-}
 
 // True if nodes use different secrets, among those that reported theirs.
 bool secrets_differ(const Status& status) {
@@ -182,10 +128,19 @@ void print_hidden_trouble(const Status& status) {
 
 }  // namespace
 
+void print_problems(const metadata::Observation& seen) {
+    fmt::print("{}\n", printable(seen.sentence, 400));
+    for (const metadata::Problem& problem : seen.problems)
+        fmt::print("  {}: {}\n", printable(problem.code), printable(problem.text, 400));
+    if (seen.problems_left_out > 0) fmt::print("  and {} more\n", seen.problems_left_out);
+    fmt::print("{}\n", seen.problems.empty() ? "" : "What to do about each: /usr/share/doc/quern/docs/runbooks.md\n");
+}
+
 void print_cluster_status(const Status& status, bool json) {
-    if (json) return (void)fmt::print("{}\n", to_json(status).dump());
+    if (json) return (void)fmt::print("{}\n", json::text_of(json::of_status(status)));
     fmt::print("cluster {} is {}: {} queues, {} users\n\n", uuid_text(status.cluster),
                status.healthy ? "healthy" : "NOT HEALTHY", grouped(status.queues), grouped(status.users));
+    if (status.observation != nullptr) print_problems(*status.observation);
     print_nodes(status);
     fmt::print("\n");
     print_groups(status);

@@ -5,6 +5,8 @@
 
 namespace quern::cli {
 
+// Prints the sentence, the problems and an empty line.
+void print_problems(const metadata::Observation& seen);
 void print_cluster_status(const wire::ClusterStatusResponse& status, bool json);
 void print_cluster_plan(const wire::ClusterStatusResponse& status, bool json);
 

@@ -46,6 +46,11 @@ void add_move_command(CLI::App& group, Commands& commands);
 void add_certificate_commands(CLI::App& app, Commands& commands);
 void add_bench_command(CLI::App& app, Commands& commands);
 void add_dev_command(CLI::App& app, Commands& commands);
+void add_watch_commands(CLI::App& app, Commands& commands);
+void add_explain_command(CLI::App& parent, Commands& commands);
+void add_console_command(CLI::App& app, Commands& commands);
+void add_init_command(CLI::App& app, Commands& commands);
+void add_manual_commands(CLI::App& app, Commands& commands);
 
 // Splits options of the form KEY=VALUE. Without an equals sign the value is empty.
 std::map<std::string, std::string> pairs_of(const std::vector<std::string>& options);

@@ -9,6 +9,7 @@
 #include "system/cli/dev_changes.h"
 #include "system/cli/dev_lock.h"
 #include "system/cli/dev_session.h"
+#include "system/cli/local_console.h"
 #include "system/cli/main_job.h"
 #include "system/cli/output.h"
 
@@ -45,7 +46,7 @@ void print_sqs_lines(const DevCluster& cluster, bool has_key) {
                has_key ? development_key::id : "admin", cluster.region.empty() ? "us-east-1" : cluster.region);
 }
 
-void print_welcome(DevSession& session, bool default_directory) {
+void print_welcome(DevSession& session, bool default_directory, const std::string& console) {
     const DevCluster& cluster = session.cluster();
     const bool has_key = session.has_development_key();
     const std::string endpoints = endpoints_text(cluster);
@@ -55,7 +56,8 @@ void print_welcome(DevSession& session, bool default_directory) {
     }
     fmt::print("Quern runs: {} nodes, healthy after {}\n", cluster.members().size(),
                duration_text(session.startup_time().to_milliseconds()));
-    fmt::print("  endpoints  {}\n  data       {}\n  metrics    {}\n\n", endpoints, cluster.directory, pages);
+    fmt::print("  endpoints  {}\n  data       {}\n  metrics    {}\n  console    {}\n\n", endpoints, cluster.directory,
+               pages, console);
     fmt::print("Try in another terminal{}:\n", default_directory ? ", in the same directory" : "");
     if (!default_directory) {
         fmt::print("  export QUERN_ENDPOINTS={} QUERN_SECRET_FILE='{}'\n", endpoints, cluster.secret_file());
@@ -82,7 +84,9 @@ Result<int> dev(const GlobalOptions& global, const DevOptions& options) {
     }
     const DevLock lock((*session)->cluster());
     lock.mark_running();
-    print_welcome(**session, options.request.directory == "quern-data");
+    LocalConsole console((*session)->env(), {"127.0.0.1", 0}, (*session)->client_options());
+    const Result<std::string> link = console.start();
+    print_welcome(**session, options.request.directory == "quern-data", link ? *link : link.error().to_string());
     Result<void> watched = (*session)->watch();
     fmt::print("\nstopping\n");
     std::fflush(stdout);

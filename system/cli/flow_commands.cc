@@ -110,19 +110,22 @@ Result<int> list_sources(const GlobalOptions& global, const std::string& queue) 
 
 }  // namespace
 
-void add_flow_commands(CLI::App& group, Commands& commands) {
-    for (const bool pauses : {true, false}) add_pause(group, commands, pauses);
-
+void add_explain_command(CLI::App& parent, Commands& commands) {
     auto options = std::make_shared<ExplainOptions>();
-    CLI::App* command = commands.add(group, "explain", "Say why a queue, or one of its messages, does not move",
-                                     "  quern queue explain jobs\n  quern queue explain jobs MESSAGE-ID\n");
+    CLI::App* command = commands.add(parent, "explain", "Say why a queue, or one of its messages, does not move",
+                                     "  quern explain jobs\n  quern explain jobs MESSAGE-ID\n");
     command->add_option("name", options->queue, "the queue")->required();
     command->add_option("message", options->message, "an id, as `quern send` prints it, or a MessageId of SQS");
     commands.run(command, [options](const GlobalOptions& global) { return explain(global, *options); });
+}
 
+void add_flow_commands(CLI::App& group, Commands& commands) {
+    for (const bool pauses : {true, false}) add_pause(group, commands, pauses);
+
+    add_explain_command(group, commands);
     auto name = std::make_shared<std::string>();
-    command = commands.add(group, "sources", "List the queues that have this dead-letter queue",
-                           "  quern queue sources failed\n");
+    CLI::App* command = commands.add(group, "sources", "List the queues that have this dead-letter queue",
+                                     "  quern queue sources failed\n");
     command->add_option("name", *name, "the dead-letter queue")->required();
     commands.run(command, [name](const GlobalOptions& global) { return list_sources(global, *name); });
 }

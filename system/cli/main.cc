@@ -6,9 +6,9 @@
 #include <cstring>
 
 #include "system/base/log.h"
+#include "system/base/version.h"
 #include "system/cli/command.h"
 #include "system/cli/output.h"
-#include "system/cli/version.h"
 
 namespace quern::cli {
 
@@ -22,8 +22,9 @@ constexpr const char* footer =
     "  quern receive jobs --delete\n"
     "\n"
     "Without --endpoint, --key and --secret-file a command uses QUERN_ENDPOINTS (separated by\n"
-    "commas), QUERN_KEY and QUERN_SECRET_FILE, or what `quern dev` wrote to ./quern-data. --authority,\n"
-    "--certificate and --certificate-key have QUERN_AUTHORITY, QUERN_CERTIFICATE, QUERN_CERTIFICATE_KEY.\n"
+    "commas), QUERN_KEY and QUERN_SECRET_FILE, or what `quern dev` wrote to ./quern-data, or\n"
+    "/etc/quern/client.toml. --authority, --certificate and --certificate-key have\n"
+    "QUERN_AUTHORITY, QUERN_CERTIFICATE, QUERN_CERTIFICATE_KEY.\n"
     "Exit status: 0 done, 1 failed, 2 wrong command line.";
 
 void add_global_options(CLI::App& app, GlobalOptions& options) {
@@ -127,7 +128,7 @@ int run(int argc, char** argv) {
     CLI::App app{"quern: a distributed message queue", "quern"};
     app.footer(footer);
     app.require_subcommand(1);
-    app.set_version_flag("--version", std::string("quern ") + version);
+    app.set_version_flag("--version", std::string("quern ") + program_version);
     GlobalOptions options;
     Commands commands;
     add_global_options(app, options);
@@ -135,15 +136,20 @@ int run(int argc, char** argv) {
     add_send_command(app, commands);
     add_receive_commands(app, commands);
     add_redrive_commands(app, commands);
+    add_explain_command(app, commands);
+    add_watch_commands(app, commands);
+    add_console_command(app, commands);
     add_user_commands(app, commands);
     add_cluster_commands(app, commands);
     add_certificate_commands(app, commands);
     add_bench_command(app, commands);
     add_dev_command(app, commands);
+    add_init_command(app, commands);
     add_errors_command(app, commands);
+    add_manual_commands(app, commands);
     CLI::App* show_version = commands.add(app, "version", "Show the version", "  quern version\n");
     commands.run(show_version, [](const GlobalOptions& global) -> Result<int> {
-        fmt::print(fmt::runtime(global.json ? "{{\"version\":\"{}\"}}\n" : "quern {}\n"), version);
+        fmt::print(fmt::runtime(global.json ? "{{\"version\":\"{}\"}}\n" : "quern {}\n"), program_version);
         return 0;
     });
     try {

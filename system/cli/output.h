@@ -5,7 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include "system/base/number_text.h"
 #include "system/base/result.h"
+#include "system/json/texts.h"
 
 namespace quern::cli {
 
@@ -20,11 +22,8 @@ void print_table(const std::vector<std::vector<std::string>>& rows);
 
 // Returns "1.5 s", "250 ms" or "4 d": uses the largest unit that is exact enough.
 std::string duration_text(int64_t milliseconds);
-// Returns a number such as "1,234,567".
-std::string grouped(uint64_t number);
 
-std::string_view outcome_name(Outcome outcome);
-std::string base64(std::string_view bytes);
-bool is_text(std::string_view bytes);  // True for UTF-8 without control characters other than tab and line breaks
+using json::outcome_name;
+using json::time_text;
 
 }  // namespace quern::cli

@@ -6,6 +6,8 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <fstream>
+#include <sstream>
 
 namespace quern::cli {
 
@@ -55,6 +57,14 @@ Result<void> write_whole_file(const std::string& path, std::string_view text, un
 
 Result<void> write_new_file(const std::string& path, std::string_view text, unsigned mode) {
     return write_beside(path, text, mode, ::link);
+}
+
+Result<std::string> read_whole_file(const std::string& path) {
+    const std::ifstream file(path, std::ios::binary);
+    if (!file) return fail(ErrorCode::not_found, "cannot read " + path);
+    std::ostringstream text;
+    text << file.rdbuf();
+    return std::move(text).str();
 }
 
 }  // namespace quern::cli

@@ -8,11 +8,14 @@
 #include "system/cli/queue_listing.h"
 #include "system/cli/queue_output.h"
 #include "system/cli/users.h"
+#include "system/metadata/problems.h"
 #include "system/metadata/validate.h"
 
 namespace quern::cli {
 
 namespace {
+
+constexpr const char* wrong_alert_time = "the tag alert-after must be a time such as 90s, 30m, 2h or 1d, or never";
 
 Result<wire::Response> ask_cluster(const GlobalOptions& global, wire::Request request) {
     Result<std::unique_ptr<Session>> session = Session::open(global);
@@ -48,6 +51,8 @@ void add_queue_create(CLI::App& group, Commands& commands) {
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         const wire::SetAttributesRequest given = options->attributes.given();
+        if (!metadata::tagged_alert_after_ms(pairs_of(options->tags)))
+            return fail(ErrorCode::invalid_argument, wrong_alert_time);
         const wire::CreateQueueRequest create{given.attributes, pairs_of(options->tags), given.policies};
         Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, create));
         if (!response) return fail(std::move(response.error()));
@@ -173,6 +178,8 @@ void add_queue_tag(CLI::App& group, Commands& commands) {
         }
     });
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
+        if (!metadata::tagged_alert_after_ms(pairs_of(options->set)))
+            return fail(ErrorCode::invalid_argument, wrong_alert_time);
         const wire::TagQueueRequest change{pairs_of(options->set), options->remove};
         Result<wire::Response> response = ask_cluster(global, on_queue(options->name, change));
         if (!response) return fail(std::move(response.error()));

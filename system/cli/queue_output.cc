@@ -1,34 +1,23 @@
 #include "system/cli/queue_output.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
-
-#include <nlohmann/json.hpp>
 
 #include "system/base/log.h"
 #include "system/cli/output.h"
 #include "system/cli/units.h"
+#include "system/json/answers.h"
 #include "system/metadata/validate.h"
 #include "system/queue/receipt.h"
-#include "system/wire/message_attributes.h"
 
 namespace quern::cli {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
+using json::Json;
+using json::named;
+using json::NamedCount;
 
-void print_json(const Json& object) { fmt::print("{}\n", object.dump(-1, ' ', false, Json::error_handler_t::replace)); }
-
-struct NamedCount {
-    const char* name;
-    uint64_t value;
-};
-std::vector<NamedCount> named(const queue::Counters& c) {
-    return {{"ready", c.ready},   {"leased", c.leased},     {"delayed", c.delayed}, {"live_bytes", c.live_bytes},
-            {"sent", c.sent},     {"received", c.received}, {"deleted", c.deleted}, {"expired", c.expired},
-            {"purged", c.purged}, {"dropped", c.dropped}};
-}
+void print_json(const Json& object) { fmt::print("{}\n", json::text_of(object)); }
 
 std::string attribute_text(const QueueAttributes& attributes, const metadata::AttributeInfo& info) {
     const int64_t value = metadata::attribute_value(attributes, info);
@@ -47,32 +36,6 @@ bool is_shown(const QueueAttributes& attributes, const metadata::AttributeInfo& 
            metadata::attribute_value(attributes, info) != metadata::attribute_value({}, info);
 }
 
-std::vector<std::pair<std::string, std::string>> named(const metadata::QueuePolicies& policies) {
-    std::vector<std::pair<std::string, std::string>> rows;
-    if (!policies.dead_letter_queue.empty()) rows.emplace_back("dead_letter_queue", policies.dead_letter_queue);
-    if (policies.sources == metadata::Sources::listed) {
-        rows.emplace_back("allowed_sources", fmt::format("{}", fmt::join(policies.listed_sources, ",")));
-    } else if (policies.sources != metadata::Sources::unsaid) {
-        rows.emplace_back("allowed_sources", policies.sources == metadata::Sources::all ? "all" : "none");
-    }
-    if (!policies.document.empty()) rows.emplace_back("policy", policies.document);
-    return rows;
-}
-
-std::vector<NamedCount> named(const wire::QueueStatusResponse& status) {
-    std::vector<NamedCount> counts = named(status.counters);
-    const queue::Transfers& transfers = status.transfers;
-    if (transfers == queue::Transfers{}) return counts;
-    queue::Counters rest = status.counters;
-    rest.delayed -= transfers.leaving;
-    rest.deleted -= transfers.moved;
-    counts = named(rest);
-    counts.insert(counts.end(), {{"leaving", transfers.leaving},
-                                 {"moved", transfers.moved},
-                                 {"dead_letters_taken", transfers.dead_letters_taken}});
-    return counts;
-}
-
 std::string obstacle_of(const queue::Redrive& redrive) {
     if (redrive.obstacle == ErrorCode::not_found)
         return "the oldest message is no dead letter; delete it, or name a queue with --to";
@@ -85,11 +48,6 @@ std::string plain_name(std::string_view name) {
 }
 
 }  // namespace
-
-std::string time_text(ClusterTime time) {
-    const auto seconds = static_cast<std::time_t>(time.ms / 1000);
-    return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z", fmt::gmtime(seconds), time.ms % 1000);
-}
 
 void print_queue(const wire::QueueStatusResponse& status) {
     std::vector<std::vector<std::string>> rows = {
@@ -120,39 +78,7 @@ void print_queue(const wire::QueueStatusResponse& status) {
 }
 
 void print_queue_json(const metadata::QueueRecord& record, const wire::QueueStatusResponse* status) {
-    Json object{{"queue", record.name.name},
-                {"account", record.name.account},
-                {"id", record.id.value},
-                {"group", record.group.value},
-                {"created", time_text(record.created)}};
-    Json& attributes = object["attributes"] = Json::object();
-    for (const metadata::AttributeInfo& info : metadata::attribute_table()) {
-        const int64_t value = metadata::attribute_value(record.attributes, info);
-        if (info.name == "overflow") {
-            attributes["overflow"] = value == 0 ? "reject" : "drop_oldest";
-        } else {
-            attributes[std::string(info.name)] = value;
-        }
-    }
-    for (const auto& [name, text] : named(*record.policies)) attributes[name] = text;
-    object["tags"] = record.tags;
-    if (status != nullptr) {
-        object["leader"] = status->leader.value;
-        if (status->oldest_sent != ClusterTime::never()) object["oldest_sent"] = time_text(status->oldest_sent);
-        Json& counters = object["counters"] = Json::object();
-        for (const NamedCount& count : named(*status)) counters[count.name] = count.value;
-        if (status->transfers.obstacle != ErrorCode::ok)
-            object["dead_letters_stuck"] = error_name(status->transfers.obstacle);
-        for (const wire::QueueStatusResponse::Part& part : status->parts) {
-            Json one{{"id", part.id.value},
-                     {"group", part.group.value},
-                     {"index", part.index.value},
-                     {"closing", part.closing}};
-            for (const NamedCount& count : named(part.counters)) one["counters"][count.name] = count.value;
-            object["parts"].push_back(std::move(one));
-        }
-    }
-    print_json(object);
+    print_json(json::of_queue(record, status));
 }
 
 void print_owner(const std::string& queue, const std::string& owner, bool json) {
@@ -171,69 +97,25 @@ void print_done(const std::string& verb, const std::string& name, const std::str
 }
 
 void print_message(const wire::ReceivedMessage& message, QueueId queue, bool receipt, bool json) {
-    const std::string_view body = message.body();
-    const std::string id = queue::message_id_to_text({queue, message.seq});
-    const std::string receipt_text = receipt ? queue::receipt_to_text(message.receipt) : "";
-    if (!json) {
-        if (receipt) fmt::print("receipt {}\n", receipt_text);
-        return (void)fmt::print("{}\n", body);
-    }
-    Json object{{"id", id}};
-    if (is_text(body)) {
-        object["body"] = body;
-    } else {
-        object["body_base64"] = base64(body);
-    }
-    if (receipt) object["receipt"] = receipt_text;
-    object["receive_count"] = message.receive_count;
-    object["sent"] = time_text(message.sent);
-    if (receipt) object["leased_until"] = time_text(message.leased_until);
-    const auto attributes = wire::decode_message_attributes(message.attributes()).value_or(wire::MessageAttributes{});
-    for (const wire::MessageAttribute& one : attributes.user) {
-        object["attributes"][one.name] = {{"type", one.type},
-                                          {"value", one.is_binary() ? base64(one.value) : one.value}};
-    }
-    const queue::Label label = message.label();
-    if (!label.group.empty()) object["group"] = label.group;
-    if (!label.deduplication.empty()) object["deduplication_id"] = label.deduplication;
-    if (label.priority != 0) object["priority"] = label.priority;
-    if (!label.sender.empty()) object["sender"] = label.sender;
-    if (const std::optional<queue::Origin>& origin = label.origin) {
-        object["dead_letter_of"] = {{"queue", origin->queue},
-                                    {"id", queue::message_id_to_text(origin->id)},
-                                    {"sent", time_text(origin->sent)},
-                                    {"receive_count", origin->receive_count}};
-    }
-    print_json(object);
+    if (json) return print_json(json::of_message(message, queue, receipt));
+    if (receipt) fmt::print("receipt {}\n", queue::receipt_to_text(message.receipt));
+    fmt::print("{}\n", message.body());
 }
 
 void print_findings(const std::vector<queue::Finding>& findings, bool json) {
-    Json list = Json::array();
-    for (const queue::Finding& finding : findings) {
-        list.push_back({{"reason", finding.reason}, {"text", finding.text}});
-        if (!json) fmt::print("{}\n", printable(finding.text, 1000));
-    }
-    if (json) print_json(Json{{"findings", list}});
+    if (json) return print_json(json::of_findings(findings));
+    for (const queue::Finding& finding : findings) fmt::print("{}\n", printable(finding.text, 1000));
 }
 
 void print_redrives(const std::vector<queue::Redrive>& redrives, bool json) {
     std::vector<std::vector<std::string>> rows{{"id", "state", "moved", "of", "to", "started", "obstacle"}};
-    Json list = Json::array();
     for (const queue::Redrive& one : redrives) {
         const std::string state(queue::redrive_state_name(one.state));
         rows.push_back({std::to_string(one.id), state, grouped(one.moved), grouped(one.to_move),
                         one.destination.empty() ? "its source" : one.destination, time_text(one.started),
                         obstacle_of(one)});
-        list.push_back({{"id", one.id},
-                        {"state", state},
-                        {"moved", one.moved},
-                        {"to_move", one.to_move},
-                        {"destination", one.destination},
-                        {"per_second", one.per_second},
-                        {"started", time_text(one.started)},
-                        {"obstacle", error_name(one.obstacle)}});
     }
-    json ? print_json(Json{{"redrives", list}}) : print_table(rows);
+    json ? print_json(json::of_redrives(redrives)) : print_table(rows);
 }
 
 }  // namespace quern::cli

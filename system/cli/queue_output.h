@@ -21,9 +21,6 @@ void print_done(const std::string& verb, const std::string& name, const std::str
 // Prints a whole message, as lines for people or as one line of JSON. `receipt` adds its receipt.
 void print_message(const wire::ReceivedMessage& message, QueueId queue, bool receipt, bool json);
 
-// Returns a cluster time as UTC: "2023-05-17T08:30:00.123Z".
-std::string time_text(ClusterTime time);
-
 void print_findings(const std::vector<queue::Finding>& findings, bool json);
 void print_redrives(const std::vector<queue::Redrive>& redrives, bool json);
 

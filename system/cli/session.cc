@@ -37,6 +37,7 @@ Result<std::unique_ptr<Session>> Session::open(const GlobalOptions& options) {
     os::OsOptions os_options;
     os_options.log_level = LogLevel::warning;
     os_options.tls = target->tls;
+    os_options.plain_listeners = true;  // for the console
     Result<std::unique_ptr<os::OsEnv>> os = os::OsEnv::open(os_options);
     if (!os) return fail(std::move(os.error()));
     std::unique_ptr<Session> session(new Session(std::move(*os)));

@@ -59,14 +59,4 @@ std::string typed_bytes(int64_t bytes) {
     return write_in(bytes, units);
 }
 
-std::string age_text(int64_t milliseconds) {
-    constexpr std::pair<int64_t, const char*> steps[] = {{1000, "ms"}, {60, "s"}, {60, "min"}, {24, "h"}};
-    int64_t count = milliseconds;
-    for (const auto& [per_next, name] : steps) {
-        if (count < 2 * per_next) return std::to_string(count) + " " + name;
-        count /= per_next;
-    }
-    return std::to_string(count) + " d";
-}
-
 }  // namespace quern::cli

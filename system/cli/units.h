@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "system/base/number_text.h"
+
 namespace quern::cli {
 
 // Reads "250ms", "30s", "5m", "12h" or "4d"; a number alone means seconds. Returns milliseconds, or nothing if the
@@ -15,8 +17,5 @@ std::optional<int64_t> parse_bytes(const std::string& text);
 // Return the shortest exact text that the functions above read: "12h", "1500ms", "64KiB". A day is "24h".
 std::string typed_duration(int64_t milliseconds);
 std::string typed_bytes(int64_t bytes);
-
-// Returns a time in the largest unit of which it has two, rounded down: "90 s", "5 min", "26 h".
-std::string age_text(int64_t milliseconds);
 
 }  // namespace quern::cli

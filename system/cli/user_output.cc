@@ -2,27 +2,17 @@
 
 #include <fmt/format.h>
 
-#include <nlohmann/json.hpp>
-
 #include "system/cli/output.h"
+#include "system/json/answers.h"
 #include "system/metadata/authorise.h"
 
 namespace quern::cli {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
-
-std::vector<std::string> action_names(metadata::ActionSet actions) {
-    std::vector<std::string> names;
-    for (unsigned i = 0; i < static_cast<unsigned>(metadata::Action::count); ++i) {
-        const auto action = static_cast<metadata::Action>(i);
-        if ((actions & metadata::action_bit(action)) != 0) names.emplace_back(metadata::action_name(action));
-    }
-    return names;
-}
-
-const char* effect_name(metadata::Effect effect) { return effect == metadata::Effect::allow ? "allow" : "deny"; }
+using json::action_names;
+using json::effect_name;
+using json::Json;
 
 // Returns "receive delete_message on jobs*".
 std::string actions_text(const metadata::Grant& grant) {
@@ -42,23 +32,11 @@ std::string grant_text(const metadata::Grant& grant) {
     return std::string(effect_name(grant.effect)) + " " + actions_text(grant);
 }
 
-Json grant_json(const metadata::Grant& grant) {
-    return Json{{"effect", effect_name(grant.effect)},
-                {"actions", action_names(grant.actions)},
-                {"queue_prefix", grant.queue_prefix}};
-}
-
-Json grants_json(const std::vector<metadata::Grant>& grants) {
-    Json array = Json::array();
-    for (const metadata::Grant& grant : grants) array.push_back(grant_json(grant));
-    return array;
-}
-
 }  // namespace
 
 std::string all_action_names() {
     std::string text;
-    for (const std::string& name : action_names(metadata::all_actions)) text += (text.empty() ? "" : " ") + name;
+    for (const std::string& name : action_names(metadata::known_actions)) text += (text.empty() ? "" : " ") + name;
     return text;
 }
 
@@ -81,14 +59,16 @@ std::string granted_text(const std::string& name, const metadata::Grant& grant) 
     if (on_queues.actions != 0) may += actions_text(on_queues);
     if (on_queues.actions != grant.actions) {
         may += may.empty() ? "" : ", and ";
-        may += "administer the whole cluster: all users, keys and queues";
+        may += (grant.actions & metadata::action_bit(metadata::Action::administer)) != 0
+                   ? "administer the whole cluster: all users, keys and queues"
+                   : "observe the cluster, and the names and counts of all queues";
     }
     return name + " may now " + may;
 }
 
 void print_revoked(const std::string& name, const std::vector<metadata::Grant>& left, bool json) {
     if (json) {
-        fmt::print("{}\n", Json{{"revoked", name}, {"grants", grants_json(left)}}.dump());
+        fmt::print("{}\n", Json{{"revoked", name}, {"grants", json::of_grants(left)}}.dump());
         return;
     }
     fmt::print("revoked; {} still has: {}\n", name, grants_text(left));
@@ -112,7 +92,7 @@ void print_deleted(const std::string& name, const Result<std::vector<std::string
 
 void print_new_key(const std::string& name, const wire::CreateUserResponse& created, bool json) {
     if (json) {
-        fmt::print("{}\n", Json{{"user", name}, {"key", created.key_id}, {"secret", created.secret}}.dump());
+        fmt::print("{}\n", json::text_of(json::of_new_key(name, created)));
         return;
     }
     fmt::print("key     {}\nsecret  {}\n", created.key_id, created.secret);
@@ -126,18 +106,7 @@ void print_new_user(const std::string& name, const wire::CreateUserResponse& cre
 }
 
 void print_users(const wire::ListUsersResponse& list, bool json) {
-    if (json) {
-        Json users = Json::array();
-        for (const auto& user : list.users) {
-            users.push_back({{"user", user.name},
-                             {"account", user.account},
-                             {"keys", user.key_ids},
-                             {"share", user.share},
-                             {"grants", grants_json(user.grants)}});
-        }
-        fmt::print("{}\n", Json{{"users", std::move(users)}}.dump());
-        return;
-    }
+    if (json) return (void)fmt::print("{}\n", json::text_of(json::of_users(list)));
     std::vector<std::vector<std::string>> rows = {{"user", "account", "share", "keys", "permissions"}};
     for (const auto& user : list.users) {
         std::string keys;

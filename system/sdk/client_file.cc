@@ -1,5 +1,6 @@
 #include "system/sdk/client_file.h"
 
+#include <filesystem>
 #include <sstream>
 
 #include <fmt/format.h>
@@ -16,6 +17,10 @@ Result<ClientFile> read_client_file(const std::string& path) {
     file.key_id = table["key"].value_or(std::string());
     file.secret_file = table["secret_file"].value_or(std::string());
     file.authority = table["authority"].value_or(std::string());
+    for (std::string* named : {&file.secret_file, &file.authority}) {
+        if (!named->empty() && *named != "system")
+            *named = (std::filesystem::path(path).parent_path() / *named).string();
+    }
     if (const toml::array* endpoints = table["endpoints"].as_array()) {
         for (const toml::node& endpoint : *endpoints) file.endpoints.push_back(endpoint.value_or(std::string()));
     }

@@ -16,7 +16,7 @@ struct ClientFile {
     std::string authority;  // as --authority
 };
 
-// Reads the file. The error invalid_argument names file and line.
+// Reads the file. Its relative paths begin at its folder. The error invalid_argument names file and line.
 Result<ClientFile> read_client_file(const std::string& path);
 std::string to_toml(const ClientFile& file);
 

@@ -38,23 +38,29 @@ std::optional<os::TlsFiles> tls_files(const std::string& authority, const std::s
     return files;
 }
 
+constexpr const char* machine_client_file = "/etc/quern/client.toml";
+
 // Returns the error for a key without a secret. Most often a command was started in another directory than `quern dev`.
 Error no_secret(const std::string& client_file) {
     std::string why = "there is no " + client_file;
     if (std::filesystem::path(client_file).is_relative()) why += " in this directory";
     if (std::filesystem::exists(client_file)) why = client_file + " names no secret file";
-    return Error(ErrorCode::invalid_argument,
-                 fmt::format("no key to log in with: {}. Run this where `quern dev` runs, or name a secret file "
-                             "(--secret-file, QUERN_SECRET_FILE, or Options::secret_file)",
-                             why));
+    return Error(ErrorCode::invalid_argument, fmt::format("no key to log in with: {}. Run this where `quern dev` runs, "
+                                                          "or as root on one of the first nodes, or name a secret file "
+                                                          "(--secret-file, QUERN_SECRET_FILE, or Options::secret_file)",
+                                                          why));
 }
 
 }  // namespace
 
 Result<Target> resolve_target(const TargetOptions& options, const std::string& client_file) {
     ClientFile written;
-    if (std::filesystem::exists(client_file)) {
-        Result<ClientFile> read = read_client_file(client_file);
+    std::error_code unreadable;
+    const bool names_cluster = !options.endpoints.empty() || !from_environment("QUERN_ENDPOINTS").empty();
+    const bool is_local = names_cluster || std::filesystem::exists(client_file, unreadable);
+    if (const std::string file = is_local ? client_file : machine_client_file;
+        std::filesystem::exists(file, unreadable)) {
+        Result<ClientFile> read = read_client_file(file);
         if (!read) return fail(std::move(read.error()));
         written = std::move(*read);
     }

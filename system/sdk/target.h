@@ -33,7 +33,7 @@ struct Target {
 
 // Returns the cluster and key to use. Options that were not given come from QUERN_ENDPOINTS (separated by commas),
 // QUERN_KEY, QUERN_SECRET_FILE, QUERN_AUTHORITY, QUERN_CERTIFICATE and QUERN_CERTIFICATE_KEY, then from `client_file`
-// (written by `quern dev`), then from defaults (127.0.0.1:7400, admin, no TLS). Errors: invalid_argument, and
+// (written by `quern dev`) or, if no cluster is named yet, /etc/quern/client.toml (by `quern init`), then from defaults (127.0.0.1:7400, admin, no TLS). Errors: invalid_argument, and
 // not_found for the secret's file. Both say where the value came from.
 Result<Target> resolve_target(const TargetOptions& options, const std::string& client_file = "quern-data/client.toml");
 
