@@ -17,7 +17,8 @@ target_compile_features(quern_client_archive INTERFACE cxx_std_17)
 target_link_libraries(quern_client_archive PRIVATE spdlog::spdlog fmt::fmt OpenSSL::SSL OpenSSL::Crypto Threads::Threads
                                                    xxhash)
 
-install(TARGETS quern quernd quern-sim RUNTIME COMPONENT programs)
+install(TARGETS quern quernd RUNTIME COMPONENT programs)
+install(TARGETS quern-sim RUNTIME COMPONENT simulator)
 install(TARGETS quern_client_archive EXPORT quern ARCHIVE COMPONENT development)
 install(FILES system/sdk/client.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/quern COMPONENT development)
 
@@ -33,7 +34,7 @@ configure_file(cmake/quern.pc.in ${CMAKE_BINARY_DIR}/quern.pc @ONLY)
 install(FILES ${CMAKE_BINARY_DIR}/quern.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
 
 install(FILES LICENSE README.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs)
-install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs)
+install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs PATTERN deploy EXCLUDE)
 install(FILES tests/install/CMakeLists.txt tests/install/producer.cc tests/install/consumer.cc
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT development)
 

@@ -1,0 +1,51 @@
+#!/bin/bash
+# Makes the packages of a build (cmake/package.cmake).
+#
+#     cmake/package.sh BUILD FOLDER [OPTIONS OF CPACK...]
+set -euo pipefail
+
+build=$1 out=$2
+shift 2
+source=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$source" log -1 --format=%ct 2>/dev/null || stat -c %Y "$source/CMakeLists.txt")}
+export SOURCE_DATE_EPOCH
+umask 022
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+mkdir -p "$out"
+
+cpack --config "$build/CPackConfig.cmake" -B "$work/debian" "$@" >"$work/log" 2>&1 || { cat "$work/log" >&2 && exit 1; }
+cp "$work"/debian/*.deb "$out"
+package=$(ls "$work"/debian/quern_*.deb)
+name=quern-$("$build/bin/quernd" --version | cut -d' ' -f2)-linux-$(uname -m)
+
+# The archive has the package's files, and every library but those of the C library, each with its notice.
+dpkg-deb --extract "$package" "$work/files"
+mv "$work/files/usr" "$work/$name"
+cp "$source/LICENSE" "$work/$name/share/doc/quern"
+mkdir -p "$work/$name/lib/quern" "$work/$name/share/doc/quern/notices"
+libraries=$(ldd "$build/bin/quern" "$build/bin/quernd" | grep -o '/[^ :]*\.so[^ :]*' | sort -u)
+of_c_library() { [[ $1 =~ /(ld-linux[^/]*|libc|libm)\.so ]]; }
+for library in $libraries; do
+    of_c_library "$library" && continue
+    cp -L "$library" "$work/$name/lib/quern"
+    owner=$(dpkg-query --search "*/$(basename "$(realpath "$library")")" | head -n 1 | cut -d: -f1)
+    [ ! -e "/usr/share/doc/$owner/copyright" ] || cp -L "/usr/share/doc/$owner/copyright" "$work/$name/share/doc/quern/notices/$owner"
+done
+tar -C "$work" --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner -c "$name" | gzip -n >"$out/$name.tar.gz"
+
+# An image has nothing below it, so it needs the C library, too.
+image=$out/image
+rm -rf "$image"
+mkdir -p "$image"/{usr/share/doc/quern,etc/quern}
+cp -r "$work/$name"/{bin,lib} "$image/usr"
+cp -r "$work/$name"/share/doc/quern/{LICENSE,notices} "$image/usr/share/doc/quern"
+for library in $libraries; do
+    ! of_c_library "$library" || install -D "$library" "$image$library"
+done
+[ ! -e /usr/share/doc/libc6/copyright ] || cp /usr/share/doc/libc6/copyright "$image/usr/share/doc/quern/notices/libc6"
+echo 'quern:x:10001:10001::/var/lib/quern:/nonexistent' >"$image/etc/passwd"
+echo 'quern:x:10001:' >"$image/etc/group"
+
+cd "$out"
+sha256sum ./*.deb ./*.tar.gz | tee SHA256SUMS | sed "s|.* \./|$out/|"
