@@ -22,7 +22,8 @@ struct Room {
     "system/queue/types.h", "system/queue/command.h", "system/queue/receipt.h", "system/queue/label.h"
 #define QUERN_METADATA_TYPES                                                                                         \
     "system/metadata/load.h", "system/metadata/types.h", "system/metadata/command.h", "system/metadata/authorise.h", \
-        "system/metadata/listable.h", "system/metadata/replica_count.h", "system/metadata/validate.h"
+        "system/metadata/listable.h", "system/metadata/observation.h", "system/metadata/problems.h",                 \
+        "system/metadata/replica_count.h", "system/metadata/validate.h"
 
 // Headers of the kernel, which no other room may include.
 constexpr std::string_view posix[] = {"unistd.h", "fcntl.h",  "signal.h", "pthread.h", "dirent.h", "poll.h",
@@ -36,7 +37,7 @@ const std::vector<Room>& system_rooms() {
         {"system/os",
          {"system/base", "system/io"},
          {},
-         {"toml++/", "asio/", "asio.hpp", "spdlog/", "openssl/", "posix", "malloc.h"}},
+         {"toml++/", "asio/", "asio.hpp", "spdlog/", "openssl/", "posix", "malloc.h", "termios.h"}},
         {"system/storage", {"system/base", "system/io"}, {}, {"zstd.h"}},
         {"system/raft", {"system/base"}, {}, {}},
         {"system/queue", {"system/base"}, {}, {}},
@@ -55,7 +56,7 @@ const std::vector<Room>& system_rooms() {
          {}},
         {"system/node",
          {"system/base", "system/io", "system/wire", "system/link", "system/storage", "system/raft", "system/queue",
-          "system/metadata", "system/replica", "system/door", "system/balancer"},
+          "system/metadata", "system/replica", "system/door", "system/balancer", "system/http", "system/console"},
          {},
          {}},
         {"system/client",
@@ -71,7 +72,8 @@ const std::vector<Room>& system_rooms() {
          {QUERN_METADATA_TYPES, "system/metadata/secret_box.h", "system/storage/superblock_file.h"},
          {"CLI/", "posix"}},
         {"system/cli",
-         {"system/base", "system/io", "system/os", "system/wire", "system/link", "system/client"},
+         {"system/base", "system/io", "system/os", "system/wire", "system/link", "system/client", "system/json",
+          "system/console"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/metadata/secret_box.h", "system/sdk/target.h",
           "system/sdk/client_file.h", "system/sqs/fault.h", "system/sqs/policy.h", "system/sqs/message_id.h"},
          {"CLI/", "nlohmann/", "posix"}},
@@ -79,7 +81,7 @@ const std::vector<Room>& system_rooms() {
     return table;
 }
 
-// The port that speaks the API of Amazon SQS.
+// The ports that speak HTTP.
 const std::vector<Room>& door_rooms() {
     static const std::vector<Room> table = {
         {"system/http", {"system/base", "system/io"}, {}, {"llhttp.h"}},
@@ -91,6 +93,15 @@ const std::vector<Room>& door_rooms() {
         {"system/door",
          {"system/base", "system/io", "system/http", "system/sqs"},
          {"system/balancer/local_access.h", "system/client/client.h"},
+         {}},
+        {"system/json",
+         {"system/base"},
+         {QUERN_METADATA_TYPES, "system/io/network.h", "system/wire/client_messages.h",
+          "system/wire/message_attributes.h"},
+         {"nlohmann/"}},
+        {"system/console",
+         {"system/base", "system/io", "system/http", "system/json"},
+         {QUERN_METADATA_TYPES, "system/wire/client_messages.h", "system/client/client.h"},
          {}},
     };
     return table;

@@ -1,0 +1,236 @@
+"""Causes problems beside a real Prometheus, sees each alert fire, runs the runbook, and sees the alert end.
+
+The rules are those that ship, but fire at once. That they wait as long as they should is tested with promtool.
+"""
+import json
+import os
+import re
+import shutil
+import signal
+import unittest
+import urllib.parse
+
+import yaml
+
+from site_of_nodes import PROGRAMS, SOURCE, Site, address, fetch, until
+
+DEPLOY = SOURCE / "docs/deploy"
+RULES = yaml.safe_load((DEPLOY / "alerts.yml").read_text())["groups"][0]["rules"]
+RUNBOOKS = dict(re.findall(r"^## (\w+)\n(.*?)(?=^## |\Z)", (SOURCE / "docs/runbooks.md").read_text(), re.M | re.S))
+
+
+class Watched(unittest.TestCase):
+    tls = False
+
+    @classmethod
+    def setUpClass(cls):
+        cls.site = site = Site(cls.tls)
+        cls.addClassCleanup(site.close)
+        site.start()
+        settings = yaml.safe_load((DEPLOY / "compose/prometheus.yml").read_text())
+        settings["global"] = {"scrape_interval": "1s", "evaluation_interval": "1s"}
+        for job in settings["scrape_configs"]:
+            job.update(static_configs=[{"targets": [f"{node.host}:7600" for node in site.nodes]}], scrape_interval="1s")
+            if cls.tls:
+                job.update(scheme="https", tls_config={"ca_file": site.environment["QUERN_AUTHORITY"]})
+        (site.folder / "prometheus.yml").write_text(yaml.safe_dump(settings))
+        (site.folder / "alerts.yml").write_text(re.sub(r"for: \w+", "for: 0s", (DEPLOY / "alerts.yml").read_text()))
+        site.begin("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=series", f"--web.listen-address={address(0)}:9090")
+        until(lambda: len(cls.query("quern_build_info")) == 3, "Prometheus knows the nodes")
+
+    @staticmethod
+    def query(expression):
+        status, body, _ = fetch(f"http://{address(0)}:9090/api/v1/query?" + urllib.parse.urlencode({"query": expression}))
+        assert status != 400, body
+        return json.loads(body)["data"]["result"] if status == 200 else []
+
+    def fires(self, code):
+        return self.query(f'ALERTS{{problem="{code}",alertstate="firing"}}')
+
+    def rehearse(self, code, sentence=None, by_hand=None, node=3, **variables):
+        """`by_hand` does what the runbook says in words, since no command fits every machine."""
+        until(lambda: self.fires(code), f"{code} fires", 90)
+        if sentence:
+            until(lambda: re.search(f"  {code}: {sentence}", self.site.quern("cluster", "status", check=False).stdout), f"the status says {sentence}")
+        variables = {"NODE": str(node), "HOST": self.site.nodes[node - 1].host, **variables}
+        for script in re.findall(r"```sh\n(.*?)```", RUNBOOKS[code], re.S):
+            self.site.run("sh", "-ec", script, **variables)
+        if by_hand:
+            by_hand()
+        until(lambda: self.query(f'absent(ALERTS{{problem="{code}"}}) and on () count(quern_build_info) == 3'), f"{code} has ended", 90)
+        self.site.await_health()
+
+
+class Often(Watched):
+    def test_node_silent(self):
+        self.site.nodes[2].stop()
+        self.rehearse("node_silent", "Node 3 is down. Nothing is lost; another failure would stop the queues.")
+
+    def test_dead_letters(self):
+        self.site.make_dead_letters("invoices", 30)
+        self.rehearse("dead_letters", "invoices-dead has 30 dead letters, 30 from the last hour.", QUEUE="invoices-dead")
+        until(lambda: self.site.counters("invoices")["ready"] == 30, "all are back")
+        self.site.quern("send", "invoices-dead", "an ordinary message")
+        def reported():
+            return self.site.json("top", "invoices-dead", "--once")["queue_list"][0]
+        until(lambda: reported()["ready"] == 1, "the leader has measured")
+        self.assertNotIn("dead_letters", reported())
+
+    def test_queue_waits(self):
+        self.site.quern("queue", "create", "thumbnails", "--tag", "alert-after=1s")
+        self.assertIn("must be a time", self.site.quern("queue", "tag", "thumbnails", "alert-after=2hours", check=False).stderr)
+        self.site.quern("send", "thumbnails", "cat.jpg")
+        until(lambda: "no consumer has asked" in self.site.quern("explain", "thumbnails").stdout, "explain knows why")
+        self.rehearse("queue_waits", "thumbnails has 1 message and no consumer.", QUEUE="thumbnails")
+
+    def test_every_query_of_the_dashboard_and_of_keda_has_data(self):
+        self.site.quern("bench", "--seconds", 2)
+        self.site.quern("queue", "create", "orders")
+        self.site.quern("send", "orders", "one")
+        self.site.quern("send", "nowhere", "one", check=False)
+        self.site.quern("send", "nowhere", "two", check=False)
+        panels = json.loads((DEPLOY / "grafana.json").read_text())["panels"]
+        queries = [target["expr"] for panel in panels for target in panel.get("targets", [])]
+        queries.append(yaml.safe_load((DEPLOY / "keda.yml").read_text())["spec"]["triggers"][0]["metadata"]["query"])
+        self.assertGreater(len(queries), 15)
+        for query in queries:
+            until(lambda: self.query(query.replace("$__rate_interval", "1m")), f"{query} has data", 20)
+
+    def test_metrics_are_well_formed_and_documented(self):
+        self.site.quern("queue", "create", "listed")
+        self.site.quern("send", "listed", "one")
+        documented = (SOURCE / "docs/monitoring.md").read_text()
+        for node in self.site.nodes:
+            for path in "/metrics", "/metrics/queues":
+                text = fetch(node.url() + path)[1]
+                self.site.run("promtool", "check", "metrics", stdin=text)
+                self.assertEqual([name for name in re.findall(r"# TYPE quern_(\w+)", text) if not re.search(f"`{name}[`{{]", documented)], [])
+
+
+class Seldom(Watched):
+    """Needs root, for a small file system."""
+    tls = True
+
+    def restart(self, number, program=None):
+        self.site.nodes[number - 1].stop(signal.SIGTERM)
+        self.site.nodes[number - 1].start(program)
+        self.site.await_health()
+
+    def test_group_stopped(self):
+        for node in self.site.nodes[1:]:
+            node.stop()
+        self.rehearse("group_stopped", HOSTS=" ".join(node.host for node in self.site.nodes[1:]))
+
+    def test_replicas_missing(self):
+        self.site.quern("cluster", "set", "replace_after=1s")
+        self.addCleanup(self.site.quern, "cluster", "set", "replace_after=10m")
+        self.site.nodes[2].stop()
+        until(lambda: self.fires("replicas_missing"), "replicas_missing fires")
+        self.assertTrue(self.query('quern_problem{code="node_silent"} > 0'), "a lost node is silent, too")
+        self.rehearse("replicas_missing", "Groups 0, 1, 2, 3, 4 have too few replicas")
+
+    def test_sends_refused(self):
+        self.site.quern("queue", "create", "small", "--max-messages", 1)
+        for body in "fits", "does not", "nor this":
+            self.site.quern("send", "small", body, check=False)
+        self.rehearse("sends_refused", "small is full: 2 sends refused in 5 min.", QUEUE="small", MOST="1000")
+        self.site.quern("send", "small", "fits now")
+
+    def test_clock_off(self):
+        self.restart(3, PROGRAMS / "quernd-chaos")
+        self.site.nodes[2].set_clock(80)
+        until(lambda: self.fires("clock_off"), "clock_off fires")
+        self.assertEqual([alert["metric"]["instance"] for alert in self.fires("clock_off")], [f"{self.site.nodes[2].host}:7600"])
+        self.rehearse("clock_off", "Node 3's clock is [78]. ms ahead.")
+
+    def test_certificate_ends(self):
+        self.site.certify(3, 10)
+        os.kill(self.site.nodes[2].pid(), signal.SIGHUP)
+        self.rehearse("certificate_ends", "Node 3's certificate ends in 9 d.", NODE="not the number of a certificate")
+
+    def test_versions_mixed(self):
+        version = self.site.run("quernd", "--version").stdout.split()[1].encode()
+        older = self.site.folder / "older"
+        older.write_bytes((PROGRAMS / "quernd").read_bytes().replace(version + b"\0", b"0.0." + b"0" * (len(version) - 4) + b"\0"))
+        older.chmod(0o755)
+        self.restart(3, older)
+        self.rehearse("versions_mixed", "Node 3 runs an earlier version")
+
+    def test_disk_slow(self):
+        calls = "fdatasync,fsync,pwrite64,pwritev,pwritev2"
+        slow = self.site.begin("strace", "-f", "-p", self.site.nodes[2].pid(), "-e", f"trace={calls}", "-e", f"inject={calls}:delay_enter=200000")
+        self.site.quern("queue", "create", "slow")
+        self.site.quern("send", "slow", "one")
+        sender = self.site.begin("sh", "-c", "while quern send slow more; do sleep 0.5; done")
+        self.rehearse("disk_slow", "Node 3 needs about", by_hand=lambda: [slow.terminate(), sender.kill()], OTHER="1")
+
+    def test_disk_filling_and_disk_full(self):
+        node = self.site.nodes[2]
+        node.stop(signal.SIGTERM)
+        data, kept = node.folder / "data", node.folder / "kept"
+        data.rename(kept)
+        data.mkdir()
+        self.site.run("mount", "-t", "tmpfs", "-o", "size=2g", "none", data)
+        self.addClassCleanup(self.site.run, "umount", "--lazy", data)
+        self.site.run("cp", "-a", f"{kept}/.", data)
+        node.start()
+        self.site.await_health()
+        for code, left, sentence in ("disk_filling", 700 << 20, "Node 3 has only"), ("disk_full", 100 << 20, "Node 3 is full"):
+            self.site.run("fallocate", "-l", shutil.disk_usage(data).free - left, data / "other")
+            self.rehearse(code, sentence, by_hand=(data / "other").unlink)
+
+
+class Files(unittest.TestCase):
+    def setUp(self):
+        self.site = Site()
+        self.addCleanup(self.site.close)
+
+    def test_rules_and_runbooks_follow_the_list_of_problems(self):
+        self.assertEqual(self.site.quern("alerts").stdout, (DEPLOY / "alerts.yml").read_text(), "run `quern alerts > docs/deploy/alerts.yml`")
+        codes = [rule["labels"]["problem"] for rule in RULES]
+        self.assertEqual(list(RUNBOOKS), codes)
+        rehearsed = " ".join(dir(Often) + dir(Seldom))
+        self.assertEqual([code for code in codes if code not in rehearsed], [])
+
+    def test_each_alert_waits_for_its_time(self):
+        minutes = {"group_stopped": 0.5, "node_silent": 2, "replicas_missing": 15, "disk_slow": 5, "disk_filling": 5, "clock_off": 5,
+                   "versions_mixed": 1440, "sends_refused": 1, "dead_letters": 5}
+        tests = []
+        for rule in RULES:
+            code = rule["labels"]["problem"]
+            begins, firing = 120 + int(minutes.get(code, 0) * 60), f'count(ALERTS{{problem="{code}",alertstate="firing"}})'
+            cause = f'quern_problem{{job="quern",instance="a",code="{code}"}}'
+            series = {'quern_build_info{job="quern",instance="a",version="1"}': "1x3000", cause: "0x3 1x3000",
+                      # The node that counts a dead letter leads the queue that it came from.
+                      'quern_messages_total{job="quern",instance="b",event="dead"}': "0x3 5x3000"}
+            if code == "group_stopped":
+                series['quern_catalogue_reachable{job="quern",instance="a"}'] = "1x3000"
+            if code == "versions_mixed":
+                series['quern_build_info{job="quern",instance="b",version="2"}'] = "_x4 1x3000"
+            tests.append({"name": code, "interval": "30s", "input_series": [{"series": name, "values": values} for name, values in series.items()],
+                          "promql_expr_test": [{"expr": firing, "eval_time": f"{begins - 1}s", "exp_samples": []},
+                                               {"expr": firing, "eval_time": f"{begins}s", "exp_samples": [{"labels": "{}", "value": 1}]}]})
+        balancer = {"series": 'quern_build_info{job="quern",instance="balancer"}', "values": "1x9"}
+        tests.append({"name": "no storage node answers", "interval": "30s", "input_series": [balancer], "promql_expr_test": [
+            {"expr": 'count(ALERTS{problem="group_stopped",alertstate="firing"})', "eval_time": "1m", "exp_samples": [{"labels": "{}", "value": 1}]}]})
+        for name, others, samples in ("one node is cut off", 1, []), ("no node has a majority", 0, [{"labels": "{}", "value": 1}]):
+            series = {'quern_build_info{job="quern",instance="a"}': 1, 'quern_problem{job="quern",instance="a",code="group_stopped"}': 1,
+                      'quern_catalogue_reachable{job="quern",instance="a"}': 0, 'quern_catalogue_reachable{job="quern",instance="b"}': others}
+            tests.append({"name": name, "interval": "30s", "input_series": [{"series": key, "values": f"{value}x9"} for key, value in series.items()],
+                          "promql_expr_test": [{"expr": 'count(ALERTS{problem="group_stopped"})', "eval_time": "1m", "exp_samples": samples}]})
+        (self.site.folder / "tests.yml").write_text(yaml.safe_dump({"rule_files": [str(DEPLOY / "alerts.yml")], "evaluation_interval": "30s", "tests": tests}))
+        self.site.run("promtool", "test", "rules", "tests.yml")
+
+    def test_the_commands_of_compose_make_valid_nodes(self):
+        services = yaml.safe_load((DEPLOY / "compose/compose.yml").read_text())["services"]
+        self.site.run(*[word.replace("/var/lib/quern/", "") for word in services["init"]["entrypoint"]])
+        targets = yaml.safe_load((DEPLOY / "compose/prometheus.yml").read_text())["scrape_configs"][0]["static_configs"][0]["targets"]
+        for target in targets:
+            words = [word.replace("/etc/quern/", "") for word in services[target.split(":")[0]]["command"]]
+            self.assertIn('admin = "0.0.0.0:7600"', self.site.run("quernd", *words, "--print").stdout)
+        mounted = [volume.split(":")[0] for service in services.values() for volume in service["volumes"] if volume.startswith(".")]
+        self.assertEqual([path for path in mounted if not (DEPLOY / "compose" / path).exists()], [])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,129 @@
+"""The packages: their contents in every run; in the slow one, their life in a bare Debian, which needs root."""
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import time
+import unittest
+
+from site_of_nodes import PROGRAMS, SOURCE, address
+
+THREE_NODES = f"""
+    cd "$(mktemp -d)"
+    quern init --nodes {address(1)},{address(2)},{address(3)} >printed
+    trap 'kill $(jobs -p); wait' EXIT
+    source <(grep -E '^  (quernd|export)' printed) 2>log
+    for i in $(seq 300); do quern --timeout 1 cluster status >/dev/null 2>&1 && break; sleep 0.05; done
+    quern queue create jobs
+    quern send jobs hello
+    quern receive jobs --delete --wait 5s
+"""
+
+
+def run(*words, **options):
+    done = subprocess.run(list(map(str, words)), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=900, **options)
+    assert done.returncode == 0, f"{words}: {done.stdout[-3000:]}"
+    return done.stdout
+
+
+class Packed(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = pathlib.Path(tempfile.mkdtemp())
+        cls.addClassCleanup(shutil.rmtree, cls.folder)
+        cls.packages = cls.pack("first")
+        cls.deb, cls.archive = next(cls.packages.glob("quern_*.deb")), next(cls.packages.glob("*.tar.gz"))
+
+    @classmethod
+    def pack(cls, name, *options):
+        run(SOURCE / "cmake/package.sh", PROGRAMS.parent, cls.folder / name, *options)
+        return cls.folder / name
+
+
+class Contents(Packed):
+    def test_the_archive_runs_with_its_own_libraries(self):
+        run("tar", "-C", self.folder, "-xf", self.archive)
+        tree = self.folder / self.archive.name.removesuffix(".tar.gz")
+        outside = [line for line in run("ldd", tree / "bin/quern", tree / "bin/quernd").splitlines() if "=>" in line and str(tree) not in line]
+        self.assertEqual([line for line in outside if not re.search(r"lib[cm]\.so", line)], [])
+        self.assertIn("hello", run("bash", "-ec", THREE_NODES, env={"PATH": f"{tree}/bin:/usr/bin:/bin", "TMPDIR": str(self.folder)}))
+
+    @unittest.skipUnless(shutil.which("systemd-analyze"), "systemd is not installed")
+    def test_the_unit_is_valid_and_confined(self):
+        run("dpkg-deb", "--extract", self.deb, self.folder / "files")
+        unit = self.folder / "files/lib/systemd/system/quern.service"
+        run("systemd-analyze", "security", "--offline=true", "--threshold=20", unit)
+        unit.write_text(unit.read_text().replace("/usr/bin/quernd", f"{self.folder}/files/usr/bin/quernd"))
+        self.assertNotIn("quern.service", run("systemd-analyze", "verify", "--man=no", unit))
+
+
+class BareDebian(Packed):
+    def within(self, script):
+        mounted = 'mount -t proc proc "$0/proc" && exec chroot "$0" bash -ec "$1"'
+        return run("unshare", "--mount", "--pid", "--fork", "sh", "-c", mounted, self.folder / "debian", script,
+                   env={**os.environ, "PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive", "TMPDIR": "/tmp"})
+
+    def test_install_run_upgrade_and_purge(self):
+        root = self.folder / "debian"
+        run("debootstrap", "--variant=minbase", "bookworm", root)
+        shutil.copy("/etc/hosts", root / "etc")
+        later = next(self.pack("later", "-D", "CPACK_DEBIAN_PACKAGE_RELEASE=2").glob("quern_*.deb"))
+        for file in self.deb, later, self.archive:
+            shutil.copy(file, root)
+        self.assertIn("hello", self.within(f"tar -C /opt -xf /{self.archive.name}; PATH=$(echo /opt/quern-*/bin):$PATH" + THREE_NODES))
+
+        begun = time.monotonic()
+        self.assertIn("hello", self.within(f"apt-get update; apt-get install -y /{self.deb.name}" + THREE_NODES))
+        print(f"from a bare Debian to the first message and a stop: {time.monotonic() - begun:.1f} s")
+        self.assertLess(time.monotonic() - begun, 15)
+
+        # One node as `quern init` tells it for a machine, under the package's user.
+        self.within(f"""
+            cd /root
+            quern init --nodes {address(4)} --data /var/lib/quern
+            install -g quern -m 640 quern-cluster/{address(4)}/* /etc/quern
+            start() {{
+                setpriv --reuid quern --regid quern --clear-groups $(sed -n 's/^ExecStart=//p' /lib/systemd/system/quern.service) &
+                for i in $(seq 300); do quern --timeout 1 cluster status && return; sleep 0.05; done
+                false
+            }}
+            start
+            quern queue create kept
+            quern send kept survivor
+            apt-get install -y /{later.name}
+            kill -0 $!
+            quern queue show kept
+            kill $!
+            wait $!
+            apt-get purge -y quern
+            if [ -e /usr/bin/quernd ] || [ -e /lib/systemd/system/quern.service ] || [ -e /usr/share/quern ]; then false; fi
+            apt-get install -y /{later.name}
+            start
+            quern receive kept --wait 5s | grep survivor
+            kill $!
+            wait $!
+            rm -r /etc/quern/* /var/lib/quern/*
+            apt-get purge -y quern
+            if [ -e /etc/quern ] || [ -e /var/lib/quern ]; then false; fi""")
+
+    def test_lintian_finds_nothing(self):
+        # The packages are for a team's own machines: they close no bug of Debian's, and are not for cross-compiling.
+        run("lintian", "--allow-root", "--fail-on", "error,warning", "--suppress-tags",
+            "initial-upload-closes-no-bugs,bogus-mail-host,pkg-config-unavailable-for-cross-compilation", *self.packages.glob("*.deb"))
+
+    def test_packing_again_gives_the_same_bytes(self):
+        self.assertEqual((self.pack("again") / "SHA256SUMS").read_text(), (self.packages / "SHA256SUMS").read_text())
+
+    def test_the_image_runs_as_its_own_user(self):
+        buildah = ["buildah", "--root", self.folder / "images", "--runroot", self.folder / "run", "--storage-driver", "vfs"]
+        run(*buildah, "build", "--isolation", "chroot", "-t", "quern", "-f", SOURCE / "docs/deploy/Containerfile", self.packages / "image")
+        within = [*buildah, "run", "--isolation", "chroot", run(*buildah, "from", "quern").split()[-1], "--"]
+        run(*within, "quern", "init", "--nodes", "h1", "--directory", "/var/lib/quern/cluster")
+        self.assertIn("is valid", run(*within, "quernd", "--config", "/var/lib/quern/cluster/h1/node.toml", "--check"))
+        self.assertEqual({path.stat().st_uid for path in (self.folder / "images").rglob("node.toml")}, {10001})
+
+
+if __name__ == "__main__":
+    unittest.main()

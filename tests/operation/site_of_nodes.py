@@ -1,0 +1,190 @@
+"""A cluster of real nodes, set up by `quern init` at loopback addresses of its own.
+
+As a program this file stands in for `ssh HOST COMMAND`, so that tests can run the runbooks as they are written.
+"""
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import ssl
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.error
+import urllib.request
+
+SOURCE = pathlib.Path(__file__).absolute().parents[2]
+PROGRAMS = pathlib.Path(os.environ["QUERN_BUILD"]) / "bin"
+
+
+def address(number):
+    """Returns an address that no other running test has."""
+    pid = os.getpid()
+    return f"127.{128 + (pid >> 16 & 15) * 8 + number}.{pid >> 8 & 255}.{pid & 255}"
+
+
+def until(reached, what, seconds=60):
+    deadline = time.monotonic() + seconds
+    while not (result := reached()):
+        assert time.monotonic() < deadline, f"after {seconds} s this is not so: {what}"
+        time.sleep(0.1)
+    return result
+
+
+def fetch(url, data=None, headers={}):
+    """Returns status, body and headers."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=ssl._create_unverified_context()))
+    try:
+        with opener.open(urllib.request.Request(url, data, headers), timeout=30) as response:
+            return response.status, response.read().decode(errors="replace"), response.headers
+    except urllib.error.HTTPError as error:
+        with error:
+            return error.code, error.read().decode(), error.headers
+    except OSError:
+        return 0, "", {}
+
+
+class Node:
+    """Its folder holds all that is known of it, so that another process can start and stop it, too."""
+
+    def __init__(self, folder):
+        self.folder, self.host = folder, folder.name
+
+    def pid(self):
+        try:
+            pid = int((self.folder / "pid").read_text())
+            return pid if str(self.folder) in pathlib.Path(f"/proc/{pid}/cmdline").read_text() else None
+        except OSError:
+            return None
+
+    def start(self, program=None, **variables):
+        if self.pid():
+            return
+        (self.folder / "clock").exists() or self.set_clock(0)
+        with open(self.folder / "log", "a") as log:
+            # The shell ends at once, so nobody has to wait for the node.
+            subprocess.run(["sh", "-c", '"$@" & echo $! >"$0"', self.folder / "pid", program or PROGRAMS / "quernd", "--config", self.folder / "node.toml"],
+                           stdout=log, stderr=log, check=True, env={"QUERN_CLOCK_OFFSET_FILE": str(self.folder / "clock"), **variables})
+        until(self.pid, "the node runs", 10)
+
+    def stop(self, number=signal.SIGKILL):
+        if pid := self.pid():
+            os.kill(pid, number)
+            until(lambda: not self.pid(), "the node has ended")
+
+    def set_clock(self, ms):
+        with open(os.open(self.folder / "clock", os.O_WRONLY | os.O_CREAT), "wb") as file:
+            file.write((ms * 1_000_000).to_bytes(8, sys.byteorder, signed=True))
+
+    def log(self):
+        return (self.folder / "log").read_text()
+
+    def url(self):
+        return f"{'https' if '[tls]' in (self.folder / 'node.toml').read_text() else 'http'}://{self.host}:7600"
+
+
+class Site:
+    def __init__(self, tls=False):
+        self.folder = pathlib.Path(tempfile.mkdtemp())
+        self.cluster, self.background = self.folder / "quern-cluster", []
+        hosts = [address(number) for number in (1, 2, 3)]
+        self.environment = {"PATH": f"{self.folder}/tools:{PROGRAMS}:/usr/bin:/bin", "QUERN_BUILD": str(PROGRAMS.parent), "SITE": str(self.cluster)}
+        self.printed = self.quern("init", "--nodes", ",".join(hosts), "--zones", "a,b,c").stdout
+        self.environment.update(pair.split("=") for pair in re.search("export (.*)", self.printed)[1].split())
+        self.nodes = [Node(self.cluster / host) for host in hosts]
+        (self.folder / "tools").mkdir()
+        (self.folder / "tools/ssh").write_text(f'#!/bin/sh\nexec {sys.executable} -B {__file__} "$@"\n')
+        (self.folder / "tools/ssh").chmod(0o755)
+        if tls:
+            self.add_tls()
+
+    def add_tls(self):
+        """`quern init` leaves TLS out on loopback addresses."""
+        self.quern("certificate", "authority", "--directory", self.cluster)
+        self.environment["QUERN_AUTHORITY"] = str(self.cluster / "authority.crt")
+        for number, node in enumerate(self.nodes, 1):
+            self.certify(number, 365)
+            with open(node.folder / "node.toml", "a") as file:
+                file.write('\n[tls]\ncertificate = "node.crt"\nkey = "node.key"\nauthority = "../authority.crt"\n')
+
+    def certify(self, number, days):
+        node = self.nodes[number - 1]
+        self.quern("certificate", "node", number, "--cluster", (self.cluster / "cluster.id").read_text().strip(), "--host", node.host,
+                   "--directory", self.cluster, "--days", days, "--renew")
+        for kind in "crt", "key":
+            shutil.copy(self.cluster / f"node-{number}.{kind}", node.folder / f"node.{kind}")
+
+    def start(self):
+        for node in self.nodes:
+            node.start()
+        self.await_health()
+        return self
+
+    def await_health(self):
+        until(lambda: self.quern("--timeout", 2, "cluster", "status", check=False).returncode == 0, "the cluster is healthy")
+
+    def close(self):
+        for process in self.background:
+            process.kill()
+            process.communicate()
+        for node in self.nodes:
+            node.stop()
+        shutil.rmtree(self.folder, ignore_errors=True)
+
+    def run(self, *words, check=True, stdin="", **variables):
+        done = subprocess.run(list(map(str, words)), cwd=self.folder, env={**self.environment, **variables}, input=stdin,
+                              capture_output=True, text=True, errors="surrogateescape", timeout=300)
+        assert not check or done.returncode == 0, f"{words}: {done.stdout}{done.stderr}"
+        return done
+
+    def quern(self, *words, **options):
+        return self.run("quern", *words, **options)
+
+    def json(self, *words, **options):
+        return json.loads(self.quern("--json", *words, **options).stdout)
+
+    def begin(self, *words, **options):
+        """Starts a process that ends with the site at the latest."""
+        options = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL, **options}
+        self.background.append(subprocess.Popen(list(map(str, words)), cwd=self.folder, env=self.environment, text=True, **options))
+        return self.background[-1]
+
+    def make_user(self, name, *grant):
+        made = self.json("user", "create", name)
+        self.quern("user", "grant", name, *grant)
+        return made["key"], made["secret"]
+
+    def make_dead_letters(self, queue, count):
+        self.quern("queue", "create", queue + "-dead")
+        self.quern("queue", "create", queue, "--dead-letter-queue", queue + "-dead", "--max-receives", 1, "--visibility", "0s")
+        self.quern("send", queue, "--lines", "-", stdin="".join(f'{{"invoice":"2026-{88100 + i}","total":"129.00"}}\n' for i in range(count)))
+        until(lambda: self.quern("receive", queue, "--max", 1000) and self.counters(queue + "-dead")["ready"] == count, "the letters are dead")
+
+    def counters(self, queue):
+        return self.json("queue", "show", queue)["counters"]
+
+
+def stand_in_for_ssh(host, *words):
+    node = Node(pathlib.Path(os.environ["SITE"], host))
+    command = " ".join(words).removeprefix("sudo ")
+    if command == "systemctl restart quern":
+        node.stop(signal.SIGTERM)
+    if command in ("systemctl start quern", "systemctl restart quern"):
+        node.start()
+    elif command == "systemctl reload quern":
+        os.kill(node.pid(), signal.SIGHUP)
+    elif command.startswith("journalctl -u quern"):
+        print(node.log()[-2000:])
+    elif command == "chronyc makestep":
+        node.set_clock(0)
+    else:
+        for usual, own in ("/var/lib/quern", node.folder / "data"), ("/etc/quern", node.folder), ("-g quern ", ""), ("127.0.0.1:7600", f"{host}:7600"):
+            command = command.replace(usual, str(own))
+        sys.exit(subprocess.run(command, shell=True).returncode)
+
+
+if __name__ == "__main__":
+    stand_in_for_ssh(*sys.argv[1:])
