@@ -112,18 +112,20 @@ struct Console : testing::Test, sim::site::Site {
     Console() : Site({.balancers = 0, .admin_port = 9200}) {}
     void SetUp() override { ASSERT_TRUE(settle()); }
 
-    http::Response post(std::string_view path, std::string body, const std::string& cookie = "",
-                        const std::string& from = "127.0.0.1") {
+    void begin(std::string_view path, std::string body, const std::string& cookie, const std::string& from,
+               http::Reply reply) {
         http::Request request;
         request.method = "POST";
         request.path = path;
         request.headers = {
             {"host", "localhost:1"}, {"origin", "http://localhost:1"}, {"x-quern", "1"}, {"cookie", cookie}};
         request.body = std::move(body);
+        cluster.node_on(machine(1))->console()->answer(std::move(request), {{from, 1}}, std::move(reply));
+    }
+    http::Response post(std::string_view path, std::string body, const std::string& cookie = "",
+                        const std::string& from = "127.0.0.1") {
         std::optional<http::Response> answer;
-        cluster.node_on(machine(1))->console()->answer(std::move(request), {{from, 1}}, [&](http::Response given) {
-            answer = std::move(given);
-        });
+        begin(path, std::move(body), cookie, from, [&](http::Response given) { answer = std::move(given); });
         EXPECT_TRUE(world.run_until([&] { return answer.has_value(); }, Duration::seconds(20)));
         return answer.value();
     }
@@ -152,10 +154,15 @@ TEST_F(Console, failures_count_for_their_address_and_for_a_minute) {
 }
 
 TEST_F(Console, failures_from_very_many_addresses_keep_nobody_out) {
-    for (int i = 0; i < 10'001; ++i)
-        ASSERT_EQ(
-            post("/api/sign-in", login("admin", "wrong"), "", fmt::format("127.1.{}.{}", i / 256, i % 256)).status,
-            401);
+    const Instant begun = browser_env.clock.now();
+    int answered = 0;
+    for (int round = 1; round <= 100; ++round) {
+        for (int i = 0; i < 100; ++i)
+            begin("/api/sign-in", login("admin", "wrong"), "", fmt::format("127.1.{}.{}", round, i),
+                  [&](http::Response) { ++answered; });
+        ASSERT_TRUE(world.run_until([&] { return answered == round * 100; }, Duration::seconds(20)));
+    }
+    ASSERT_LT(browser_env.clock.now() - begun, Duration::seconds(60)) << "the first addresses are forgotten already";
     EXPECT_EQ(post("/api/sign-in", login()).status, 200);
 }
 
