@@ -100,7 +100,7 @@ class Door(Fixture):
             self.addCleanup(self.site.quern, "queue", "delete", name)
             self.site.quern("send", name, "one")
         until(lambda: json.loads(self.live(cookie)[1]).get("problems_left_out"), "there are more problems than are shown")
-        self.assertEqual(len(json.loads(self.live(cookie)[1])["queue_list"]), 50)
+        until(lambda: len(json.loads(self.live(cookie)[1])["queue_list"]) == 50, "the leaders have measured enough queues", 10)
         self.assertLess(len(self.live(cookie)[1]), 64 << 10)
 
     def test_each_button_does_what_it_says(self):
