@@ -5,6 +5,7 @@
 #include "system/base/checksum.h"
 #include "system/console/page_files.h"
 #include "system/console/search.h"
+#include "system/http/fields.h"
 #include "system/json/answers.h"
 
 namespace quern::console {
@@ -138,12 +139,15 @@ void Door::answer_session(const http::Request& request, Session& session, Answer
 }
 
 void Door::answer_live(std::string_view query, Session& session, Answer answer) {
+    const std::optional<http::Fields> fields = http::parse_fields(query);
+    if (!fields)
+        return answer.refuse(ErrorCode::invalid_argument, "the query has a wrong percent sign, or too many fields");
     metadata::Look look;
-    look.span = http::parse_parameter(query, "span") == "hour" ? metadata::Span::hour : metadata::Span::five_minutes;
-    look.prefix = http::parse_parameter(query, "queue").value_or("");
+    look.span = http::find_field(*fields, "span") == "hour" ? metadata::Span::hour : metadata::Span::five_minutes;
+    look.prefix = http::find_field(*fields, "queue").value_or("");
     look.one_queue = !look.prefix.empty();
-    if (!look.one_queue) look.prefix = http::parse_parameter(query, "prefix").value_or("");
-    if (!look.prefix.empty()) look.account = http::parse_parameter(query, "account").value_or(session.user().account);
+    if (!look.one_queue) look.prefix = http::find_field(*fields, "prefix").value_or("");
+    if (!look.prefix.empty()) look.account = http::find_field(*fields, "account").value_or(session.user().account);
     look.events_max = live_events;
     session.check_user(
         [this, &session, look = std::move(look), answer = std::move(answer)](Result<void> known) mutable {

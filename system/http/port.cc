@@ -1,7 +1,5 @@
 #include "system/http/port.h"
 
-#include <charconv>
-
 #include "system/io/neighbourhood.h"
 
 namespace quern::http {
@@ -123,25 +121,6 @@ bool may_be_rebound(const Request& request, const Visitor& visitor) {
     const std::string host(request.header("host").value_or("localhost"));
     return !visitor.encrypted && is_loopback(visitor.from.host) && !is_loopback(host) &&
            !is_loopback(host.substr(0, host.rfind(':')));
-}
-
-std::optional<std::string> parse_parameter(std::string_view query, std::string_view name) {
-    while (!query.empty()) {
-        std::string_view pair = query.substr(0, query.find('&'));
-        query.remove_prefix(std::min(query.size(), pair.size() + 1));
-        if (!pair.starts_with(name) || pair.substr(name.size(), 1) != "=") continue;
-        std::string value;
-        for (size_t i = name.size() + 1; i < pair.size(); ++i) {
-            uint8_t byte = 0;
-            const char* digits = pair.data() + i + 1;
-            const bool escaped = pair[i] == '%' && i + 2 < pair.size() &&
-                                 std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
-            value += escaped ? static_cast<char>(byte) : pair[i] == '+' ? ' ' : pair[i];
-            i += escaped ? 2 : 0;
-        }
-        return value;
-    }
-    return std::nullopt;
 }
 
 }  // namespace quern::http

@@ -68,7 +68,4 @@ private:
 // rebinding). With TLS the certificate prevents that.
 bool may_be_rebound(const Request& request, const Visitor& visitor);
 
-// Returns the value of a parameter in a query, without its escapes; nothing if it is not there.
-std::optional<std::string> parse_parameter(std::string_view query, std::string_view name);
-
 }  // namespace quern::http

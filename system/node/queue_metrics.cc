@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "system/http/fields.h"
 #include "system/io/neighbourhood.h"
 
 namespace quern::node {
@@ -23,10 +24,12 @@ void QueueMetrics::answer(replica::ReplicaHost& host, std::string_view query, co
     if (waiting_.size() >= 16 * waiting_max ||
         std::cmp_greater_equal(std::ranges::count(waiting_, address, &Waiting::address), waiting_max))
         return reply(http::plain(503, "Too many wait for this page; ask again."));
+    const std::optional<http::Fields> fields = http::parse_fields(query);
+    if (!fields) return reply(http::plain(400, "The query has a wrong percent sign, or too many fields."));
     wire::ListQueues list;
     list.with_places = true;
-    list.account = http::parse_parameter(query, "account").value_or(metadata::default_account);
-    list.prefix = http::parse_parameter(query, "prefix").value_or("");
+    list.account = http::find_field(*fields, "account").value_or(metadata::default_account);
+    list.prefix = http::find_field(*fields, "prefix").value_or("");
     if (list.account == metadata::all_accounts ||
         std::max(list.account.size(), list.prefix.size()) > limits::queue_name_bytes_max)
         return reply(http::plain(400, "No queue has such an account or prefix."));
@@ -42,7 +45,12 @@ void QueueMetrics::finish(const http::Response& response) {
     size_t copies = 0;
     for (Waiting& one : std::exchange(waiting_, {})) {
         const bool is_same = one.list.account == read.account && one.list.prefix == read.prefix;
-        is_same&& copies++ < copies_max ? one.reply(response) : waiting_.push_back(std::move(one));
+        if (is_same && copies < copies_max) {
+            ++copies;
+            one.reply(response);
+        } else {
+            waiting_.push_back(std::move(one));
+        }
     }
     if (waiting_.empty()) return;
     reading_ = std::make_unique<Reading>(Reading{host, waiting_.front().list});

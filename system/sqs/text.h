@@ -8,10 +8,14 @@
 #include <vector>
 
 #include "system/base/buffer.h"
+#include "system/http/fields.h"
 #include "system/wire/characters.h"
 
 namespace quern::sqs {
 
+using http::Fields;
+using http::fields_max;
+using http::parse_fields;
 using wire::is_name;
 using wire::is_text;
 
@@ -28,11 +32,5 @@ std::optional<std::string> from_base64(std::string_view text);
 
 // Writes all but the unreserved characters of RFC 3986, and those of `kept`, as %XX.
 std::string percent_encoded(std::string_view bytes, std::string_view kept = {});
-
-// The fields of a form or of a query string, in their order.
-using Fields = std::vector<std::pair<std::string, std::string>>;
-constexpr size_t fields_max = 2048;
-// Returns nothing if a '%' is not followed by two hexadecimal digits, or there are too many fields. '+' is a space.
-std::optional<Fields> parse_fields(std::string_view text);
 
 }  // namespace quern::sqs

@@ -1,9 +1,6 @@
 // Fuzzes what a browser sends to the console. The first line is the command's name, and the rest its arguments. Whatever is
 // accepted is a request that can be encoded.
-#include <cstdlib>
-
 #include "system/console/commands.h"
-#include "system/http/port.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     using namespace quern;
@@ -11,7 +8,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const std::string_view name = text.substr(0, text.find('\n'));
     const std::string_view arguments = text.substr(name.size());
     (void)console::parse_sign_in(arguments);
-    if (http::parse_parameter(name, "queue").value_or("").size() > name.size()) std::abort();
     const Result<console::Command> command = console::parse_command(name, arguments);
     if (!command) return 0;
     const wire::Encoded encoded = wire::encode(command->request);

@@ -157,6 +157,7 @@ class Door(Fixture):
         admin, watcher = self.sign_in(self.admin), self.sign_in(self.site.make_user("watcher", "observe"))
         worker = self.sign_in(self.site.make_user("worker", "all"))
         self.assertEqual([self.live(cookie)[0] for cookie in (admin, watcher, worker, "")], [200, 200, 403, 401])
+        self.assertEqual(fetch(self.url + "/live?prefix=a%2", headers={"Cookie": admin})[0], 400)
         self.site.quern("user", "revoke", "watcher", "observe")
         until(lambda: [self.live(admin)[0], self.live(watcher)[0]] == [200, 403], "the revocation holds", 8)
         self.site.quern("user", "delete", "watcher")

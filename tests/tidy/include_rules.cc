@@ -88,7 +88,7 @@ const std::vector<Room>& door_rooms() {
         {"system/sqs",
          {"system/base"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/wire/client_messages.h", "system/wire/characters.h",
-          "system/wire/message_attributes.h", "system/http/message.h", "system/http/date.h"},
+          "system/wire/message_attributes.h", "system/http/message.h", "system/http/date.h", "system/http/fields.h"},
          {"rapidjson/", "nlohmann/", "openssl/"}},
         {"system/door",
          {"system/base", "system/io", "system/http", "system/sqs"},

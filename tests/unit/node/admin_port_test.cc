@@ -102,12 +102,6 @@ TEST_F(AdminPort, whoever_hangs_up_while_he_waits_for_his_turn_is_not_served) {
     EXPECT_NEAR(static_cast<double>(pages.asked), 105, 6);
 }
 
-TEST(Parameters, are_found_by_their_whole_name_and_lose_their_escapes) {
-    EXPECT_EQ(http::parse_parameter("prefixes=1&prefix=a%2Db+c%2&x", "prefix"), "a-b c%2");
-    EXPECT_EQ(http::parse_parameter("a=%41", "a"), "A");
-    EXPECT_EQ(http::parse_parameter("prefix", "prefix"), std::nullopt);
-}
-
 struct Console : testing::Test, sim::site::Site {
     Console() : Site({.balancers = 0, .admin_port = 9200}) {}
     void SetUp() override { ASSERT_TRUE(settle()); }
@@ -226,6 +220,8 @@ TEST(NodePages, a_node_is_ready_when_it_can_serve_and_shows_its_metrics) {
     EXPECT_TRUE(ask("/ready").starts_with("HTTP/1.1 503 "));
     ASSERT_TRUE(cluster.wait_healthy(Duration::seconds(20)));
     EXPECT_TRUE(ask("/ready").starts_with("HTTP/1.1 200 "));
+    EXPECT_TRUE(ask("/metrics/queues?prefix=a%2D").starts_with("HTTP/1.1 200 "));
+    EXPECT_TRUE(ask("/metrics/queues?prefix=a%2").starts_with("HTTP/1.1 400 "));
     const std::string metrics = ask("/metrics");
     EXPECT_NE(metrics.find("\nquern_node_ready 1\n"), std::string::npos) << metrics;
     EXPECT_NE(metrics.find("\nquern_groups_without_leader 0\n"), std::string::npos) << metrics;
