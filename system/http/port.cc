@@ -24,6 +24,7 @@ public:
     ServerConnection server;
     const std::string host;
     std::optional<Request> waiting;  // for its turn
+    uint64_t round = 0;              // in which that is
 
     void hand_over() {
         port_.pages_.answer(*std::exchange(waiting, std::nullopt), {server.peer(), server.encrypted()},
@@ -36,6 +37,7 @@ public:
 private:
     void on_request(Request request) override {
         active = port_.env_.clock.now();
+        round = port_.next_round(host);
         waiting = std::move(request);
         port_.serve();
     }
@@ -76,20 +78,25 @@ void Port::make_room() {
     }));
 }
 
-void Port::serve() {
-    std::map<std::string_view, size_t> of_host;
+// An address has one request in each round.
+uint64_t Port::next_round(const std::string& host) const {
+    uint64_t last = round_;
     for (const auto& [number, visit] : visits_) {
-        if (visit->waiting) ++of_host[visit->host];
+        if (visit->waiting && visit->host == host) last = std::max(last, visit->round);
     }
-    if (of_host.empty()) return;
+    return last + 1;
+}
+
+void Port::serve() {
+    const auto first = std::ranges::min_element(
+        visits_, {}, [](const auto& one) { return std::pair(!one.second->waiting, one.second->round); });
+    if (first == visits_.end() || !first->second->waiting) return;
     const Instant now = env_.clock.now();
-    const bool is_time = spent_until_ < now + burst_time;
-    if (is_time) spent_until_ = std::max(spent_until_, now) + request_interval;
     timer_.start_by(now + request_interval, [this] { serve(); });
-    if (!is_time) return;
-    std::ranges::min_element(visits_, {}, [&](const auto& one) {
-        return std::pair(one.second->waiting ? of_host.at(one.second->host) : SIZE_MAX, one.second->active);
-    })->second->hand_over();
+    if (spent_until_ >= now + burst_time) return;
+    spent_until_ = std::max(spent_until_, now) + request_interval;
+    round_ = first->second->round;
+    first->second->hand_over();
 }
 
 void Port::limit_bytes() {

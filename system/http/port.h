@@ -3,7 +3,7 @@
 //
 // It keeps `connections_max` connections. One more ends the one that has been silent for longest, of the address that has
 // most. So nobody keeps others out. After a burst of 100 it takes 250 requests a second, so that looking cannot slow the
-// node down. The address with the fewest waiting goes first, and whoever hangs up while he waits is not served.
+// node down. Addresses take turns, and whoever hangs up while he waits is not served.
 #pragma once
 
 #include <map>
@@ -50,6 +50,7 @@ private:
     class Visit;
     void accepted(std::unique_ptr<Connection> connection);
     void make_room();
+    uint64_t next_round(const std::string& host) const;
     void serve();
     void limit_bytes();
 
@@ -58,6 +59,7 @@ private:
     Pages& pages_;
     std::map<uint64_t, std::unique_ptr<Visit>> visits_;
     uint64_t last_visit_ = 0;
+    uint64_t round_ = 0;   // of the request that was served last
     Instant spent_until_;  // the requests so far have used up the time until then
     OwnedTimer timer_;
     std::unique_ptr<Listener> listener_;

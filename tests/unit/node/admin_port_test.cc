@@ -90,6 +90,21 @@ TEST_F(AdminPort, a_flood_is_paced_and_another_address_goes_first) {
     EXPECT_TRUE(probe.wait_end(Duration::milliseconds(30)));
 }
 
+TEST_F(AdminPort, a_flood_from_many_addresses_does_not_starve_one_with_two_requests) {
+    http::Port wide(server_env, {.at = {"server", 9001}}, pages);
+    ASSERT_TRUE(wide.start().has_value());
+    std::string requests;
+    for (int i = 0; i < 200; ++i) requests += "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
+    std::deque<Visitor> flood;
+    for (int i = 0; i < 8; ++i)
+        flood.emplace_back(world, world.add_machine({.name = fmt::format("flood{}", i)}), wide.local()).say(requests);
+    world.run_for(Duration::milliseconds(500));
+    Visitor first(world, other, wide.local());
+    Visitor second(world, other, wide.local());
+    for (Visitor* one : {&first, &second}) one->say("GET / HTTP/1.0\r\n\r\n");
+    EXPECT_TRUE(world.run_until([&] { return first.ended && second.ended; }, Duration::milliseconds(150)));
+}
+
 TEST_F(AdminPort, whoever_hangs_up_while_he_waits_for_his_turn_is_not_served) {
     http::Port wide(server_env, {.at = {"server", 9001}, .connections_max = 300}, pages);
     ASSERT_TRUE(wide.start().has_value());
