@@ -20,6 +20,12 @@ int64_t wait_of(const Summary& queue, ClusterTime time) {
     return waits ? std::max<int64_t>(time.ms - queue.oldest_sent.ms, 1) : 0;
 }
 
+// A new leader does not know when the queue was served last, unless it never was.
+Instant first_guess_of_served(const Summary& queue, Instant now, ClusterTime time) {
+    const bool never = queue.counters.received == 0 && !queue.receives_paused;
+    return never ? now - Duration::milliseconds(wait_of(queue, time)) : now;
+}
+
 }  // namespace
 
 void RecentCount::add(Instant now, uint64_t count) {
@@ -147,11 +153,12 @@ void QueueWatch::measure(Instant now, ClusterTime time) {
     for (auto& [id, queue] : watched_) {
         const Summary before = std::exchange(queue.last, *groups_.led_state(queue.group)->summary(id));
         const queue::Counters& counters = queue.last.counters;
-        if (before.counters.ready == 0 || counters.received != before.counters.received || queue.last.receives_paused)
+        if (!before.queue) {
+            queue.served = first_guess_of_served(queue.last, now, time);
+        } else if (before.counters.ready == 0 || counters.received != before.counters.received ||
+                   queue.last.receives_paused) {
             queue.served = now;
-        // A new leader does not know when the queue was served last, unless it never was.
-        if (!before.queue && counters.received == 0 && !queue.last.receives_paused)
-            queue.served = now - Duration::milliseconds(wait_of(queue.last, time));
+        }
         queue.pulse.add(time, {static_cast<uint32_t>(counters.sent), static_cast<uint32_t>(counters.deleted),
                                static_cast<uint32_t>(std::min<uint64_t>(counters.live(), UINT32_MAX))});
     }
@@ -183,7 +190,10 @@ std::vector<metadata::QueueReport> QueueWatch::report(const metadata::Look& look
             const std::optional<Summary> summary = state->summary(look.queues[i]);
             if (!summary) continue;
             const auto [place, is_new] = watched_.try_emplace(summary->queue, now);
-            if (is_new) place->second.last = *summary;
+            if (is_new) {
+                place->second.last = *summary;
+                place->second.served = first_guess_of_served(*summary, now, time);
+            }
             place->second.group = group;
             place->second.asked_at = now;
         }

@@ -33,8 +33,9 @@ void Traffic::note_dead_letters(GroupId group, QueueId queue, uint64_t count) {
 }
 
 void Traffic::note_purge(Purge purge) {
-    // Nobody gets more places than he leaves free for others.
-    const auto held = static_cast<size_t>(std::ranges::count(purges_, purge.asker, &Purge::asker));
+    // No user gets more places than he leaves free for others.
+    const auto user_of = [](const Purge& one) { return std::string_view(one.asker).substr(0, one.asker.find(' ')); };
+    const auto held = static_cast<size_t>(std::ranges::count(purges_, user_of(purge), user_of));
     if (purge.messages > 0 && held < news_max - purges_.size()) purges_.push_back(std::move(purge));
 }
 

@@ -167,6 +167,13 @@ TEST(Observing, a_queue_that_was_never_served_still_waits_under_a_new_leader) {
     site.call("", wire::TransferLeaderRequest{group, NodeId(site.cluster.leader_of(group)->self().value % 3 + 1)});
     site.wait(4);
     EXPECT_EQ(site.problems(), "jobs has 1 message and no consumer.\n");
+    // Now somebody looks at the queue before its new leader has measured it.
+    site.call("", wire::TransferLeaderRequest{group, NodeId(site.cluster.leader_of(group)->self().value % 3 + 1)});
+    for (int i = 0; i < 200; ++i) {
+        site.observe({.prefix = "jobs"});
+        site.world.run_for(Duration::milliseconds(20));
+    }
+    EXPECT_EQ(site.problems(), "jobs has 1 message and no consumer.\n");
 }
 
 TEST(Observing, a_consumer_is_there_while_its_poll_waits) {

@@ -59,7 +59,8 @@ TEST(ConsumerBook, one_user_fills_half_and_all_are_forgotten_when_they_have_left
 TEST(Traffic, the_purges_of_one_leave_room_for_those_of_another) {
     Metrics metrics;
     Traffic traffic(metrics);
-    for (size_t i = 0; i < Traffic::news_max; ++i) traffic.note_purge({{}, QueueId(1), 1, "ann"});
+    for (size_t i = 0; i < Traffic::news_max; ++i)
+        traffic.note_purge({{}, QueueId(1), 1, "ann key " + std::to_string(i)});
     traffic.note_purge({{}, QueueId(2), 1, "bob"});
     const std::vector<Traffic::Purge> purges = traffic.take_purges();
     EXPECT_EQ(purges.size(), Traffic::news_max / 2 + 1);
