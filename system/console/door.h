@@ -37,7 +37,7 @@ private:
     const Options options_;
     std::map<Digest, Login> links_;
     LivePages live_;
-    Sessions sessions_;  // goes first, since its calls refer to the pages
+    Sessions sessions_;  // is destroyed first, since its calls refer to the pages
 };
 
 }  // namespace quern::console
