@@ -81,6 +81,7 @@ void Cluster::add_place(const std::string& name, node::Role role, NodeId id) {
     config.client_memory_bytes = shape_.client_memory_bytes;
     config.descriptors_max = shape_.descriptors_max;
     config.tables = shape_.tables;
+    config.scrub = shape_.scrub;
     config.storage.segment_bytes = shape_.segment_bytes;
     config.storage.body_segment_bytes = shape_.segment_bytes;
     config.storage.payload_cache_bytes =

@@ -46,6 +46,7 @@ struct ClusterShape {
     Tuning tuning{};
     ClockOptions clock{};
     DiskOptions disk{};
+    replica::ScrubOptions scrub{};
     uint16_t admin_port = 0;  // on every node; 0: none
     bool doors = false;       // balancers speak SQS at `sqs_port`
     replica::ReplicaObserver* observer = nullptr;

@@ -46,12 +46,12 @@ class SimLog final : public Log {
 public:
     SimLog(Trace& trace, const std::string& machine) : trace_(trace), machine_(machine) {}
     bool enabled(LogLevel level) const override { return trace_.enabled(level); }
-    void write(LogLevel level, std::string_view room, std::string_view text) override {
+    void write(LogLevel level, const LogEvent& event, std::string_view text) override {
         if (level >= LogLevel::warning) {
             ++warnings_;
             last_warning_ = text;
         }
-        if (trace_.enabled(level)) trace_.line(machine_, room, text);
+        if (trace_.enabled(level)) trace_.line(machine_, event.room, text);
     }
     // Errors count as warnings, too.
     uint64_t warnings() const { return warnings_; }

@@ -51,7 +51,9 @@ constexpr size_t receive_bytes_max = 4 * 1024 * 1024;
 
 // Labels of messages (queue/label.h); more is invalid_argument.
 constexpr size_t label_id_bytes_max = 128;
-constexpr size_t label_bytes_max = 512;
+constexpr size_t label_bytes_max = 768;
+// What a consumer says about a message that it could not handle; more is invalid_argument.
+constexpr size_t last_error_bytes_max = 256;
 constexpr uint8_t priority_levels_max = 32;
 // A queue's policy; more is invalid_attribute.
 constexpr size_t policy_bytes_max = 8 * 1024;

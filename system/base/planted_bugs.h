@@ -2,6 +2,7 @@
 // and 4.
 #pragma once
 
+#include "system/base/planted_backup_bugs.h"
 #include "system/base/planted_flow_bugs.h"
 
 // clang-format off
@@ -487,5 +488,6 @@
       "a send of unknown outcome is sent again to another part") \
     X(parts_outlive_their_queue, "metadata", \
       "the deletion of a queue leaves its other parts") \
-    QUERN_PLANTED_FLOW_BUG_LIST(X)
+    QUERN_PLANTED_FLOW_BUG_LIST(X) \
+    QUERN_PLANTED_BACKUP_BUG_LIST(X)
 // clang-format on

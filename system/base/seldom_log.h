@@ -16,7 +16,7 @@ public:
 
     explicit SeldomLog(Log& log) : log_(log) {}
     // Returns true if the line was written.
-    bool write(Instant now, LogLevel level, std::string_view component, std::string message) {
+    bool write(Instant now, LogLevel level, const LogEvent& event, std::string message) {
         if (written_ && now < last_ + interval) {
             ++passed_over_;
             return false;
@@ -24,7 +24,7 @@ public:
         if (passed_over_ > 0) {
             message += " (and " + std::to_string(passed_over_) + " more since the last such line)";
         }
-        log_.write(level, component, message);
+        log_.write(level, event, message);
         written_ = true;
         last_ = now;
         passed_over_ = 0;

@@ -62,7 +62,7 @@ private:
 
     void log_refusal(const Error& reason) {
         SeldomLog& log = acceptor_.refusals_.try_emplace(reason.code, acceptor_.env_.log).first->second;
-        log.write(acceptor_.env_.clock.now(), LogLevel::info, "acceptor",
+        log.write(acceptor_.env_.clock.now(), LogLevel::info, {"acceptor", "connection_refused"},
                   "refused " + connection_->peer().to_string() + ": " + reason.detail);
     }
 

@@ -1,4 +1,4 @@
-// Writes the audit log to a file. A thread of its own does the writing, so that a slow or full disk never holds up the
+// Writes the audit log to a file, or other lines of JSON. A thread of its own does the writing, so that a slow or full disk never holds up the
 // loop.
 //
 // The file is opened by its name for each write, and created if it is missing: it may be moved away at any time, and no
@@ -22,8 +22,9 @@ class AuditFile final : public AuditLog {
 public:
     static constexpr size_t bytes_max = 4u << 20;
 
-    // `path` empty: stderr. `env` must outlive it.
-    AuditFile(OsEnv& env, std::string path);
+    // `path` empty: stderr. `env` must outlive it. `what` names the file in messages. A file that has reached
+    // `rotated_bytes` gets ".1" behind its name, in place of the one before; 0: never.
+    AuditFile(OsEnv& env, std::string path, std::string what = "audit log", uint64_t rotated_bytes = 0);
     // Tries once more to write what waits.
     ~AuditFile() override;
 
@@ -35,10 +36,13 @@ public:
 
 private:
     void run();
+    Result<void> append_to_file(std::string& text) const;
     void tell(const Result<void>& written);
 
     OsEnv& env_;
     const std::string path_;
+    const std::string what_;
+    const uint64_t rotated_bytes_;
     std::mutex mutex_;
     std::condition_variable wake_;
     std::string waiting_;    // guarded by mutex_

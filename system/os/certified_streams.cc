@@ -30,7 +30,7 @@ void CertifiedStreams::judge_some() {
     tls_.reset();
     const size_t ended = std::exchange(ended_, 0);
     if (ended == 0) return;
-    log_.write(LogLevel::warning, "tls",
+    log_.write(LogLevel::warning, {"tls", "authority_distrusted"},
                std::to_string(ended) +
                    " connections were closed: the authority that signed their certificates is no longer trusted");
 }

@@ -17,6 +17,8 @@ struct ChildOptions {
     std::vector<std::string> arguments;
     // stdout and stderr are appended to this file; empty: as those of this process.
     std::string output_file;
+    // A descriptor that becomes its stderr instead; -1: none.
+    int errors = -1;
     // What the child reads from stdin. Need not live longer than the call of start().
     std::string_view input{};
     // Kills the child when the thread that started it ends, however it ends.

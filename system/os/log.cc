@@ -60,6 +60,14 @@ std::string escaped_for_json(std::string_view text) {
     return escaped;
 }
 
+std::string members_of(const LogEvent::Fields& fields) {
+    std::string members;
+    for (const auto& [name, id] : {std::pair{"node", fields.node}, {"group", fields.group}, {"queue", fields.queue}}) {
+        if (id) members += fmt::format(R"({}"{}":{})", members.empty() ? "" : ",", name, *id);
+    }
+    return members;
+}
+
 class SpdLog final : public ProcessLog {
 public:
     SpdLog(LogLevel level, spdlog::sink_ptr sink, std::string speaker)
@@ -76,13 +84,15 @@ public:
                             spdlog::pattern_time_type::utc);
     }
     bool enabled(LogLevel level) const override { return logger_.should_log(level_of(level)); }
-    void write(LogLevel level, std::string_view room, std::string_view text) override {
+    void write(LogLevel level, const LogEvent& event, std::string_view text) override {
         if (!enabled(level)) return;
         if (format_ == LogFormat::text) {
-            return logger_.log(level_of(level), "{}{}: {}", speaker_.empty() ? "" : "[" + speaker_ + "] ", room, text);
+            return logger_.log(level_of(level), "{}{}: {}", speaker_.empty() ? "" : "[" + speaker_ + "] ", event.room,
+                               text);
         }
-        logger_.log(level_of(level), R"({}"room":"{}","text":"{}")",
-                    speaker_.empty() ? "" : R"("process":")" + speaker_ + R"(",)", room, escaped_for_json(text));
+        logger_.log(level_of(level), R"({}"room":"{}","event":"{}","text":"{}","fields":{{{}}})",
+                    speaker_.empty() ? "" : R"("process":")" + speaker_ + R"(",)", event.room, event.name,
+                    escaped_for_json(text), members_of(event.fields));
     }
 
 private:

@@ -13,4 +13,7 @@ namespace quern::os {
 // the text.
 Result<std::vector<std::string>> read_secret_file(const std::string& path);
 
+// Does the same for the secrets of a cluster; invalid_argument unless each line has 64 hexadecimal digits.
+Result<std::vector<std::vector<uint8_t>>> read_cluster_secrets(const std::string& path);
+
 }  // namespace quern::os

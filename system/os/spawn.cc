@@ -27,6 +27,7 @@ struct ChildSide {
     bool dies_with_parent;
     bool own_group;
     int inherited;  // -1: none
+    int errors;     // likewise
 
     [[noreturn]] void run() const {
         prepare();
@@ -49,6 +50,7 @@ struct ChildSide {
             ::dup2(output, STDOUT_FILENO);
             ::dup2(output, STDERR_FILENO);
         }
+        if (errors >= 0) ::dup2(errors, STDERR_FILENO);
         for (const int number : {SIGPIPE, SIGINT, SIGTERM}) ::signal(number, SIG_DFL);
         sigset_t none;
         sigemptyset(&none);
@@ -121,9 +123,9 @@ Result<pid_t> spawn(const ChildOptions& options) {
     const Descriptor report(ends[0]);
     Descriptor report_write(ends[1]);
 
-    const ChildSide side{::getpid(),          input.number,     output.number,
-                         report_write.number, arguments.data(), options.dies_with_parent,
-                         options.own_group,   options.inherited};
+    const ChildSide side{::getpid(),          input.number,      output.number,
+                         report_write.number, arguments.data(),  options.dies_with_parent,
+                         options.own_group,   options.inherited, options.errors};
     const pid_t child = ::fork();
     if (child < 0) return posix_failure(errno, "start a process");
     if (child == 0) side.run();

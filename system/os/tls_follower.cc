@@ -22,7 +22,7 @@ std::shared_ptr<const TlsContext> TlsFollower::changed(Log& log) {
     seen_ = now;
     Result<std::shared_ptr<const TlsContext>> loaded = TlsContext::load(files_);
     if (loaded) return std::move(*loaded);
-    log.write(LogLevel::warning, "tls",
+    log.write(LogLevel::warning, {"tls", "certificate_refused"},
               "the changed certificate files cannot be used, so the old certificates stay in use: " +
                   loaded.error().to_string());
     return nullptr;

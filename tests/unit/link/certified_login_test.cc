@@ -48,7 +48,7 @@ struct Asker final : LinkHandler {
 
 struct Lines final : Log {
     bool enabled(LogLevel) const override { return true; }
-    void write(LogLevel, std::string_view, std::string_view text) override { all.append(text).append("\n"); }
+    void write(LogLevel, const LogEvent&, std::string_view text) override { all.append(text).append("\n"); }
     std::string all;
 };
 

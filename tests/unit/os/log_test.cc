@@ -23,16 +23,16 @@ TEST(LogFile, may_be_moved_away_at_any_time) {
     const std::string path = folder.path() + "/quern.log";
     auto log = make_log(LogLevel::info, path);
     ASSERT_TRUE(log.has_value());
-    (*log)->write(LogLevel::info, "test", "first");
+    (*log)->write(LogLevel::info, {"test", "line"}, "first");
     std::filesystem::rename(path, path + ".1");
-    (*log)->write(LogLevel::info, "test", "second");
+    (*log)->write(LogLevel::info, {"test", "line"}, "second");
     EXPECT_NE(read(path + ".1").find("test: first"), std::string::npos);
     EXPECT_EQ(read(path + ".1").find("second"), std::string::npos);
     EXPECT_NE(read(path).find("test: second"), std::string::npos);
     // No new file can be created, so the old one gets the lines.
     std::filesystem::rename(path, path + ".2");
     std::filesystem::create_directory(path);
-    (*log)->write(LogLevel::info, "test", "third");
+    (*log)->write(LogLevel::info, {"test", "line"}, "third");
     EXPECT_NE(read(path + ".2").find("test: third"), std::string::npos);
 }
 

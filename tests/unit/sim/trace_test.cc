@@ -13,10 +13,10 @@ TEST(Trace, lines_have_time_machine_and_room) {
     Machine& m = world.add_machine({.name = "n1"});
     world.trace().keep(2);
     world.run_until(SimTime{12'345'678'900});
-    m.env().log.write(LogLevel::info, "raft", "became leader");
+    m.env().log.write(LogLevel::info, {"raft", "line"}, "became leader");
     EXPECT_EQ(world.trace().text(), "t=12.345678 n1 raft became leader\n");
-    m.env().log.write(LogLevel::info, "raft", "two");
-    m.env().log.write(LogLevel::info, "raft", "three");
+    m.env().log.write(LogLevel::info, {"raft", "line"}, "two");
+    m.env().log.write(LogLevel::info, {"raft", "line"}, "three");
     EXPECT_EQ(world.trace().text(), "t=12.345678 n1 raft two\nt=12.345678 n1 raft three\n");
 }
 
@@ -24,7 +24,7 @@ TEST(Trace, off_means_no_log_is_enabled) {
     World world;
     Machine& m = world.add_machine({.name = "n1"});
     EXPECT_FALSE(m.env().log.enabled(LogLevel::error));
-    m.env().log.write(LogLevel::error, "raft", "nobody listens");
+    m.env().log.write(LogLevel::error, {"raft", "line"}, "nobody listens");
     EXPECT_EQ(world.trace().text(), "");
     world.trace().keep(10);
     world.trace().set_level(LogLevel::warning);
