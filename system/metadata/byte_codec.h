@@ -13,6 +13,8 @@ namespace quern::metadata {
 
 // The format that the catalogue's snapshots are written in. Earlier versions can still be read.
 constexpr uint16_t catalogue_format_version = 7;
+// This one is written instead once the cluster has an Upkeep. Records are the same in both.
+constexpr uint16_t upkeep_catalogue_format_version = 8;
 // A cluster at a lower level writes the one that all of its nodes can read.
 constexpr uint16_t mobile_catalogue_format_version = 6;
 constexpr uint16_t elastic_catalogue_format_version = 5;

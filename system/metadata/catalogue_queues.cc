@@ -20,15 +20,6 @@ Error another_incarnation(const QueueName& name) {
                  "queue \"" + name.name + "\" was deleted and created again since it was looked up");
 }
 
-quern::Result<void> validate_creation(const CreateQueue& command) {
-    if (auto valid = validate_account_in_region(command.name.account); !valid) return valid;
-    if (auto valid = validate_queue_name(command.name.name); !valid) return valid;
-    if (auto valid = validate_attributes(command.attributes); !valid) return valid;
-    if (auto valid = validate_policies(*command.policies); !valid) return valid;
-    if (auto valid = validate_kind(command.name.name, command.attributes, *command.policies); !valid) return valid;
-    return validate_tags(command.tags);
-}
-
 // A pause does not count: a program that creates its queue at each start must still start.
 std::string difference_to(const QueueRecord& existing, const CreateQueue& asked) {
     QueueAttributes attributes = asked.attributes;

@@ -10,7 +10,9 @@ constexpr uint32_t magic = 0x54414351;  // "QCAT" as bytes
 constexpr int64_t time_ms_max = INT64_MAX / 2;
 constexpr size_t checksum_bytes = 4;
 
-uint16_t format_version_at(uint32_t level) {
+uint16_t format_version_of(const ClusterRecord& settings) {
+    const uint32_t level = settings.level;
+    if (level >= upkeep_level && settings.upkeep != Upkeep{}) return upkeep_catalogue_format_version;
     if (level >= ordered_level) return catalogue_format_version;
     if (level == mobile_level) return mobile_catalogue_format_version;
     return level == elastic_level ? elastic_catalogue_format_version : fixed_catalogue_format_version;
@@ -62,6 +64,35 @@ bool read_groups(RecordReader& reader, CatalogueState& state) {
     return reader.ok();
 }
 
+void write_upkeep(ByteWriter& writer, const Upkeep& upkeep) {
+    for (const int64_t number : {upkeep.cut.ms, upkeep.cut_until.ms, upkeep.cutter, upkeep.backup.ms,
+                                 upkeep.backup_interval_ms, upkeep.restoring.ms, upkeep.stop_reserved.ms}) {
+        writer.i64(number);
+    }
+    writer.u64(upkeep.stopping.size());
+    for (const NodeId node : upkeep.stopping) writer.u32(node.value);
+    writer.u64(upkeep.stop_wishes.size());
+    for (const auto& [node, time] : upkeep.stop_wishes) {
+        writer.u32(node.value);
+        writer.i64(time.ms);
+    }
+}
+
+void read_upkeep(RecordReader& reader, Upkeep& upkeep) {
+    for (int64_t* number : {&upkeep.cut.ms, &upkeep.cut_until.ms, &upkeep.cutter, &upkeep.backup.ms,
+                            &upkeep.backup_interval_ms, &upkeep.restoring.ms, &upkeep.stop_reserved.ms}) {
+        *number = reader.i64();
+    }
+    if (upkeep.stop_reserved.ms > time_ms_max) reader.reject();
+    upkeep.stopping.resize(reader.count(limits::node_records_max));
+    for (NodeId& node : upkeep.stopping) node = NodeId(reader.u32());
+    for (uint64_t left = reader.count(limits::node_records_max); left > 0; --left) {
+        const NodeId node(reader.u32());
+        if (!follows(upkeep.stop_wishes, node)) reader.reject();
+        upkeep.stop_wishes[node] = {reader.i64()};
+    }
+}
+
 bool read_elastic_fields(RecordReader& reader, CatalogueState& state) {
     state.placement_version = state.version;
     if (reader.version() <= fixed_catalogue_format_version) {
@@ -74,7 +105,8 @@ bool read_elastic_fields(RecordReader& reader, CatalogueState& state) {
     read_elastic(reader, state.settings);
     for (auto& [id, node] : state.nodes) read_elastic(reader, node);
     for (auto& [id, group] : state.groups) read_elastic(reader, group);
-    if (reader.version() != format_version_at(state.settings.level)) return false;
+    if (reader.version() == upkeep_catalogue_format_version) read_upkeep(reader, state.settings.upkeep);
+    if (reader.version() != format_version_of(state.settings)) return false;
     if (state.settings.level < mobile_level) return reader.ok();
     for (auto& [id, group] : state.groups) {
         group.state = static_cast<GroupStateKind>(reader.below(3));
@@ -116,7 +148,7 @@ bool read_queues(RecordReader& reader, CatalogueState& state) {
 bool read_header(RecordReader& reader, CatalogueState& state) {
     if (reader.u32() != magic) return false;
     reader.set_version(reader.u16());
-    if (reader.version() < 1 || reader.version() > catalogue_format_version || reader.u16() != 0) return false;
+    if (reader.version() < 1 || reader.version() > upkeep_catalogue_format_version || reader.u16() != 0) return false;
     state.index = LogIndex(reader.u64());
     state.time = ClusterTime{reader.i64()};
     state.cluster.high = reader.u64();
@@ -135,7 +167,7 @@ bool read_header(RecordReader& reader, CatalogueState& state) {
 FrozenCatalogue CatalogueState::freeze(size_t chunk_bytes) const {
     ByteWriter writer(chunk_bytes);
     writer.u32(magic);
-    writer.u16(format_version_at(settings.level));
+    writer.u16(format_version_of(settings));
     writer.u16(0);
     writer.u64(index.value);
     writer.i64(time.ms);
@@ -151,6 +183,7 @@ FrozenCatalogue CatalogueState::freeze(size_t chunk_bytes) const {
         write_elastic(writer, settings);
         for (const auto& [id, node] : nodes) write_elastic(writer, node);
         for (const auto& [id, group] : groups) write_elastic(writer, group);
+        if (format_version_of(settings) == upkeep_catalogue_format_version) write_upkeep(writer, settings.upkeep);
         for (const auto& [id, group] : groups) {
             if (settings.level >= mobile_level) writer.u8(static_cast<uint8_t>(group.state));
         }

@@ -35,6 +35,7 @@ uint32_t level_needed(const Command& command) {
     if (const auto* set = std::get_if<SetCluster>(&operation)) {
         return set->setting == Setting::level ? fixed_level : elastic_level;
     }
+    if (is_one_of<ChangeUpkeep, RestoreUser, RestoreQueue>(command)) return upkeep_level;
     if (const auto* create = std::get_if<CreateQueue>(&operation)) {
         if (create->name.has_region()) return ordered_level;
         if (is_fifo_name(create->name.name) || create->attributes.has_rules() || create->policies) return ordered_level;
@@ -81,6 +82,20 @@ std::optional<Reply> CatalogueState::recall(const Command& command, uint64_t ask
     return reply;
 }
 
+std::optional<Error> CatalogueState::held_up(const Command& command) const {
+    if (settings.upkeep.has_cut(time) && is_one_of<MoveQueue, EndPart, CreateGroup, EndGroup>(command) &&
+        !PLANTED(queue_moves_across_cut)) {
+        return Error(ErrorCode::invalid_argument, "queues stay in their groups while a backup is being taken");
+    }
+    if (settings.upkeep.restoring.ms != 0 && is_one_of<CreateQueue, DeleteQueue, SetQueueAttributes>(command)) {
+        return Error(
+            ErrorCode::invalid_argument,
+            "a backup is being restored; if that was broken off, run `quern backup restore` again, with --cut " +
+                std::to_string(settings.upkeep.restoring.ms));
+    }
+    return std::nullopt;
+}
+
 Reply CatalogueState::apply(const Command& command) {
     const uint64_t asked = command.token.session ? fingerprint(command) : 0;
     if (std::optional<Reply> known = recall(command, asked)) {
@@ -96,6 +111,8 @@ Reply CatalogueState::apply(const Command& command) {
         reply.result = level_too_low(level_needed(command));
     } else if (command.authorised_at && command.authorised_at < policy_version) {
         reply.result = Error(ErrorCode::stale_catalogue, "permissions changed since the request was authorised");
+    } else if (std::optional<Error> wait = held_up(command)) {
+        reply.result = std::move(*wait);
     } else {
         const auto run_it = [this, &command](const auto& operation) {
             if constexpr (requires { run(operation, command.principal); }) {

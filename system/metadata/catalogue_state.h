@@ -1,8 +1,8 @@
 // What the catalogue consists of, and its operations by topic: catalogue_queues.cc,
 // catalogue_users.cc, catalogue_bootstrap.cc, catalogue_nodes.cc, catalogue_groups.cc, catalogue_moves.cc,
-// catalogue_parts.cc, catalogue_dead_letters.cc.
-// Each operation checks everything before it changes anything: an Error means that nothing was changed. A change raises the version by exactly one;
-// what changes nothing does not.
+// catalogue_parts.cc, catalogue_dead_letters.cc, catalogue_upkeep.cc, catalogue_restore.cc.
+// Each operation checks everything before it changes anything: an Error means that nothing was changed. A change raises the version by one,
+// and the beginning of a restore by more; what changes nothing does not.
 #pragma once
 
 #include <map>
@@ -130,6 +130,16 @@ private:
     Result run(const AddPart& command);
     Result run(const ClosePart& command);
     Result run(const EndPart& command);
+    Result run(const ChangeUpkeep& command);
+    Result run(const RestoreUser& command);
+    Result run(const RestoreQueue& command, UserId principal);
+
+    // Returns why the command has to wait for the end of a backup or a restore.
+    std::optional<Error> held_up(const Command& command) const;
+    std::optional<Error> begin_cut(const ChangeUpkeep& command);
+    std::optional<Error> begin_restore(const ChangeUpkeep& command);
+    std::optional<Error> ask_to_stop(const ChangeUpkeep& command);
+    std::optional<Error> check_restore(ClusterTime cut) const;
 
     // Returns the reply if the command's token decides it: the command is a repetition, or its token is refused.
     std::optional<Reply> recall(const Command& command, uint64_t asked);

@@ -207,6 +207,45 @@ struct SetCluster {
     Setting setting = Setting::level;
     int64_t value = 0;
 };
+// The next three need upkeep_level.
+
+// Changes the cluster's Upkeep. A step that names a cut or a restore that is over gets not_found.
+struct ChangeUpkeep {
+    enum class Step : uint8_t {
+        // `time` is the cut, and `number` the cutter. queue_changed: a queue is moving, so ask again soon.
+        // already_exists: somebody else is taking a backup.
+        begin_cut = 0,
+        keep_cut,
+        end_cut,
+        note_backup,  // `time` is its cut, and `number` the interval
+        // `time` is the backup's cut, and `number` its catalogue's version. The cluster must have no queue, unless it
+        // is restoring this backup already. Its version leaps beyond that one, so no id of the old cluster comes again.
+        begin_restore,
+        end_restore,
+        wish_to_stop,  // `nodes`
+        // `nodes` take the reservation over from whoever got it at `time`. queue_changed: another one was faster.
+        reserve_stop,
+    };
+    Step step = Step::begin_cut;
+    ClusterTime time{};
+    int64_t number = 0;
+    Nodes nodes{};
+};
+constexpr std::array<std::string_view, 8> upkeep_step_names = {
+    "begin_cut", "keep_cut", "end_cut", "note_backup", "begin_restore", "end_restore", "wish_to_stop", "reserve_stop"};
+// Makes a user of a backup, with a new id. A user who has that name already stays as he is.
+struct RestoreUser {
+    ClusterTime cut;
+    UserRecord user;
+};
+// Makes a queue of a backup, with a new id; the reply is its record. Name, attributes, tags and policies count.
+struct RestoreQueue {
+    ClusterTime cut;
+    QueueRecord queue;
+    std::string owner{};  // if there is no such user, the queue is the asker's
+    // False: the queue is paused and has one part, so that its messages can be put in. If it exists, it stays as it is.
+    bool opens = false;
+};
 // Lets time pass (session expiry).
 struct Tick {};
 
@@ -216,7 +255,8 @@ struct Command {
     std::variant<Bootstrap, CreateQueue, DeleteQueue, ForgetQueue, SetQueueAttributes, TagQueue, CreateUser, DeleteUser,
                  AddAccessKey, RemoveAccessKey, AddGrant, RemoveGrant, UpdateNode, Tick, SetUserShare, ResealAccessKey,
                  SetQueueOwner, Join, SetNodeState, SetTarget, SettleGroup, ForgetReplica, SetCluster, MoveQueue,
-                 DecideMove, ForgetCopy, CreateGroup, EndGroup, AddPart, ClosePart, EndPart>
+                 DecideMove, ForgetCopy, CreateGroup, EndGroup, AddPart, ClosePart, EndPart, ChangeUpkeep, RestoreUser,
+                 RestoreQueue>
         operation;
     // The version at which the principal's permission was judged. Below policy_version() the command is
     // refused with stale_catalogue, so that a revoked key changes nothing once its revocation is applied.

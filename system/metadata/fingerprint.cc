@@ -77,6 +77,17 @@ struct AddAsked {
     void operator()(const AddPart& c) const { add(c.group, c.version); }
     void operator()(const ClosePart& c) const { hash.add(c.part.value << 1 | uint64_t{c.closing}); }
     void operator()(const EndPart& c) const { hash.add(c.part.value); }
+    void operator()(const ChangeUpkeep& c) const {
+        hash.add(static_cast<uint64_t>(c.step));
+        hash.add(static_cast<uint64_t>(c.time.ms));
+        hash.add(static_cast<uint64_t>(c.number));
+        for (const NodeId node : c.nodes) hash.add(uint64_t{node.value});
+    }
+    void operator()(const RestoreUser& c) const { add(c.user.name); }
+    void operator()(const RestoreQueue& c) const {
+        add(c.queue.name);
+        hash.add(uint64_t{c.opens});
+    }
     void operator()(const SetCluster& c) const {
         hash.add(static_cast<uint64_t>(c.setting));
         hash.add(static_cast<uint64_t>(c.value));

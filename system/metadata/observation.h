@@ -92,6 +92,8 @@ struct ReplicaReport {
     int64_t entries_per_second = 0;
 };
 
+enum class LogKeptFor : uint8_t { nothing = 0, next_snapshot, unapplied_entries, backup };
+
 struct HealthReport {
     NodeId node{};
     std::string version{};
@@ -111,6 +113,17 @@ struct HealthReport {
     int64_t clock_allowed_us = 0;
     int64_t certificate_ends_ms = 0;  // since 1970; 0: it has none
     int64_t needed = 0;               // 1: its /safe-to-stop names a group that needs it
+    int64_t spare_bytes = 0;          // of segments that are ready for the log
+    int64_t snapshot_bytes = 0;
+    int64_t log_keeper = 0;    // a group that needs the oldest segment of the log
+    int64_t log_kept_for = 0;  // a LogKeptFor
+    int64_t level_max = 0;     // 0: an earlier version, which reports nothing from `spare_bytes` on
+    int64_t descriptors_max = 0;
+    int64_t files_exposed = 0;      // to other users of its machine
+    int64_t peers_unreached = 0;    // that answer others, but not this node
+    int64_t scrub_interval_ms = 0;  // 0: it does not scrub
+    int64_t scrub_finished_ms = 0;  // since 1970; 0: never
+    int64_t damage_left = 0;        // that the last scrub could not have repaired
     Series series{};
     std::vector<ReplicaReport> replicas{};
     std::vector<QueueReport> queues{};
@@ -123,11 +136,14 @@ enum class ProblemCode : uint8_t {
     disk_full,
     node_silent,
     replicas_missing,
+    data_damaged,
+    restore_unfinished,
     disk_slow,
     disk_filling,
     clock_off,
     certificate_ends,
     versions_mixed,
+    backup_old,
     sends_refused,
     dead_letters,
     queue_waits,

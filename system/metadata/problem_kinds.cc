@@ -18,6 +18,9 @@ constexpr ProblemKind kinds[] = {
      R"(max by (job) (quern_problem{code="node_silent"}) > 0)"},
     {replicas_missing, "replicas_missing", "A group lacks replicas, and nobody is making them", "15m", false,
      R"(max by (job) (quern_problem{code="replicas_missing"}) > 0)"},
+    {data_damaged, "data_damaged", "A node has damage that no peer could repair", "0s"},
+    {restore_unfinished, "restore_unfinished", "A restore has begun, and its queues are closed", "1h", false,
+     R"(max by (job) (quern_problem{code="restore_unfinished"}) > 0)"},
     {disk_slow, "disk_slow", "A disk needs more than 100 ms for a sync", "5m"},
     {disk_filling, "disk_filling", "A disk is full within six hours, or has little room left", "5m"},
     {clock_off, "clock_off", "A clock is off by more than half of what is allowed", "5m"},
@@ -25,6 +28,8 @@ constexpr ProblemKind kinds[] = {
     // A node does not know the versions of the others.
     {versions_mixed, "versions_mixed", "The nodes run different versions", "1d", false,
      "count by (job) (count by (job, version) (quern_build_info)) > 1"},
+    {backup_old, "backup_old", "No backup was completed for twice as long as is planned", "0s", false,
+     R"(max by (job) (quern_problem{code="backup_old"}) > 0)"},
     {sends_refused, "sends_refused", "A queue is full, and refuses sends", "1m"},
     {dead_letters, "dead_letters", "A queue holds dead letters, and some came in the last hour", "5m", false,
      R"(quern_problem{code="dead_letters"} > 0 and on (job) sum by (job) (increase(quern_messages_total{event="dead"}[1h])) > 0)"},

@@ -119,6 +119,9 @@ void find_of_node(const HealthReport& report, ClusterTime now, Findings& finding
     } else if (report.disk_state == 1) {
         add(ProblemCode::disk_filling, " has only " + free + " free");
     }
+    if (report.damage_left > 0)
+        add(ProblemCode::data_damaged,
+            " has damage in " + counted_text(amount(report.damage_left), "place") + " that could not be repaired");
     if (report.sync_p99_us > slow_sync_us)
         add(ProblemCode::disk_slow, " needs about " + age_text(report.sync_p99_us / 1000) + " for a sync");
     if (std::abs(report.clock_offset_us) * 2 > report.clock_allowed_us && report.clock_allowed_us > 0) {
@@ -153,6 +156,14 @@ void find_other_versions(const Survey& survey, Findings& findings) {
                  *behind.begin());
 }
 
+void find_old_backup(const Survey& survey, Findings& findings) {
+    const int64_t interval_ms = survey.upkeep.backup_interval_ms;
+    const int64_t age_ms = survey.time.ms - survey.upkeep.backup.ms;
+    if (interval_ms == 0 || age_ms / 2 <= interval_ms) return;
+    findings.add(ProblemCode::backup_old, fmt::format("The last backup is {} old; one is due every {}.",
+                                                      age_text(age_ms), age_text(interval_ms)));
+}
+
 void find_of_queue(const QueueReport& queue, Findings& findings) {
     const std::string name = queue.name.account == default_account ? queue.name.name : queue.name.in_full();
     const auto add = [&](ProblemCode code, const std::string& rest) {
@@ -181,6 +192,10 @@ std::vector<Problem> find_problems(const Survey& survey) {
     find_missing(survey, findings);
     for (const HealthReport& report : survey.reports) find_of_node(report, survey.time, findings);
     find_other_versions(survey, findings);
+    find_old_backup(survey, findings);
+    if (const int64_t cut = survey.upkeep.restoring.ms; cut != 0)
+        findings.add(ProblemCode::restore_unfinished,
+                     fmt::format("The restore of cut {} is not complete; queues are closed.", cut));
     for (const QueueReport& queue : merged_queues(survey.reports)) find_of_queue(queue, findings);
     return findings.worst_first();
 }

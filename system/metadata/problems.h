@@ -35,8 +35,9 @@ struct GroupHealth {
 struct Survey {
     ClusterTime time{};
     std::vector<GroupHealth> groups{};
-    Nodes silent{};  // active or draining nodes that do not answer
+    Nodes silent{};  // nodes that do not answer, and are neither removed nor replaced
     std::vector<HealthReport> reports{};
+    Upkeep upkeep{};  // empty if the catalogue is not known
 };
 
 // Returns the queues of all reports, with the parts of each added up, those that wait longest first.

@@ -14,6 +14,7 @@
 #include "system/base/queue_attributes.h"
 #include "system/base/seldom.h"
 #include "system/base/time.h"
+#include "system/metadata/upkeep.h"
 
 namespace quern::metadata {
 
@@ -186,7 +187,8 @@ constexpr uint32_t elastic_level = 2;   // nodes come and go, and groups move
 constexpr uint32_t mobile_level = 3;    // queues move and get parts, and groups are made and ended
 constexpr uint32_t ordered_level = 4;   // labels, FIFO queues, pauses, dead letters and policies
 constexpr uint32_t operated_level = 5;  // the action `observe`
-constexpr uint32_t newest_level = operated_level;
+constexpr uint32_t upkeep_level = 6;    // backups, restores, reservations to stop a node, and last errors
+constexpr uint32_t newest_level = upkeep_level;
 
 // What the planner does of itself. It always moves replicas off nodes that are draining or lost.
 enum class Balance : uint8_t {
@@ -195,13 +197,14 @@ enum class Balance : uint8_t {
     on = 2,      // it also spreads replicas over hosts, zones and nodes
 };
 
-// The settings of the whole cluster.
+// What holds for the whole cluster.
 struct ClusterRecord {
     uint32_t level = fixed_level;
     uint32_t replication = 3;            // voters of each data group
     uint32_t metadata_replicas = 5;      // voters of group 0, where there are so many nodes
     int64_t replace_after_ms = 600'000;  // a node that is silent for so long is lost
     Balance balance = Balance::on;
+    Upkeep upkeep{};
     bool operator==(const ClusterRecord&) const = default;
 };
 

@@ -166,10 +166,11 @@ Result<void> validate_zone(std::string_view zone) {
 }
 
 Error level_too_low(uint32_t needed) {
-    const std::string lack = needed >= operated_level  ? "it does not know the action observe"
-                             : needed >= ordered_level ? "its queues are plain standard queues"
-                             : needed >= mobile_level  ? "its queues neither move nor get parts"
-                                                       : "its nodes are fixed";
+    const std::string lack = needed >= upkeep_level     ? "it knows no backups, reservations or last errors"
+                             : needed >= operated_level ? "it does not know the action observe"
+                             : needed >= ordered_level  ? "its queues are plain standard queues"
+                             : needed >= mobile_level   ? "its queues neither move nor get parts"
+                                                        : "its nodes are fixed";
     return Error(ErrorCode::unsupported_operation,
                  "this cluster was made by an earlier version, and " + lack +
                      ": upgrade all nodes, then `quern cluster set level=" + std::to_string(needed) + "`");

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "system/base/result.h"
-#include "system/metadata/types.h"
+#include "system/metadata/command.h"
 
 namespace quern::metadata {
 
@@ -17,6 +17,7 @@ Result<void> validate_account(std::string_view account);
 Result<void> validate_region(std::string_view region);
 // Takes "ACCOUNT" and "REGION:ACCOUNT".
 Result<void> validate_account_in_region(std::string_view account);
+constexpr int64_t retention_ms_max = 14LL * 24 * 3600 * 1000;
 // Ranges of contract.md; the error names the attribute, the limit and the actual value.
 Result<void> validate_attributes(const QueueAttributes& attributes);
 Result<void> validate_tags(const std::map<std::string, std::string>& tags);
@@ -69,5 +70,8 @@ Result<void> validate_kind(std::string_view name, const QueueAttributes& attribu
 // A request names a queue of another account as "ACCOUNT:NAME", and one of another region as "REGION:ACCOUNT:NAME".
 // Returns the parts of such a name, or else the name within the asker's account.
 QueueName resolve_queue_name(std::string_view name, std::string_view own_account);
+
+// Checks all that can be said of a new queue without the catalogue.
+Result<void> validate_creation(const CreateQueue& command);
 
 }  // namespace quern::metadata

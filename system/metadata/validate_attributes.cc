@@ -54,7 +54,7 @@ const std::vector<AttributeInfo>& attribute_table() {
         {"overflow", overflow_bit, 0, 1},
         {"visibility_ms", visibility_ms_bit, 0, day_ms / 2},
         {"delay_ms", delay_ms_bit, 0, delay_ms_max},
-        {"retention_ms", retention_ms_bit, 60'000, 14 * day_ms},
+        {"retention_ms", retention_ms_bit, 60'000, retention_ms_max},
         {"receive_wait_ms", receive_wait_ms_bit, 0, limits::receive_wait_attribute_ms_max},
         {"leased_messages_max", leased_messages_max_bit, 1, 1'000'000'000},
         {"partitions", partitions_bit, 1, static_cast<int64_t>(limits::parts_max)},

@@ -92,4 +92,13 @@ QueueName resolve_queue_name(std::string_view name, std::string_view own_account
     return {std::string(name.substr(0, colon)), std::string(name.substr(colon + 1))};
 }
 
+Result<void> validate_creation(const CreateQueue& command) {
+    if (auto valid = validate_account_in_region(command.name.account); !valid) return valid;
+    if (auto valid = validate_queue_name(command.name.name); !valid) return valid;
+    if (auto valid = validate_attributes(command.attributes); !valid) return valid;
+    if (auto valid = validate_policies(*command.policies); !valid) return valid;
+    if (auto valid = validate_kind(command.name.name, command.attributes, *command.policies); !valid) return valid;
+    return validate_tags(command.tags);
+}
+
 }  // namespace quern::metadata

@@ -7,7 +7,7 @@
 
 namespace quern::metadata {
 
-constexpr int64_t long_ms = ClusterRecord{}.replace_after_ms;
+inline const int64_t long_ms = ClusterRecord{}.replace_after_ms;
 
 class Planner : public PlacementTest {
 protected:
