@@ -40,9 +40,11 @@ struct Receive {
 struct Delete {
     std::vector<Receipt> receipts;
 };
+constexpr int64_t lease_as_it_is = -1;  // a visibility that only goes with an error
 struct VisibilityChange {
     Receipt receipt;
     int64_t visibility_ms = 0;  // from now; 0 makes the message ready at once
+    std::string error{};        // becomes the message's last error, unless it is empty
 };
 struct ChangeVisibility {
     std::vector<VisibilityChange> changes;
@@ -111,14 +113,36 @@ struct EndTransfer {
     bool fails = false;    // the redrive ends because of it
 };
 
+// Narrows a redrive to some dead letters.
+struct Choice {
+    std::string source{};                // the queue of which they are dead letters; empty: any
+    std::optional<std::string> error{};  // their last error; empty: they have none
+    bool operator==(const Choice&) const = default;
+    explicit operator bool() const { return !source.empty() || error; }
+};
 // Begins to move the messages that are in the queue now. already_exists while another redrive is active.
 struct StartRedrive {
     std::string destination;
     uint32_t per_second = 0;
+    Choice choice{};
 };
 // not_found if the redrive is not remembered, invalid_argument unless it runs. A batch under way still moves.
 struct CancelRedrive {
     uint64_t id = 0;
+};
+
+// The next two are for backups (docs/adr/0018).
+
+// Tells all replicas of a cut. The state does not change; replica/service/cut_service.h acts on it.
+struct HoldCut {
+    enum class Step : uint8_t { begin = 0, keep, end };
+    ClusterTime at;
+    Step step = Step::begin;
+};
+// Appends the messages of a page (backup_page.h) to a paused queue. They bear their new ids, and those that the queue
+// has had already are left out. So a repetition changes nothing.
+struct RestoreMessages {
+    ByteSpan page;
 };
 
 struct Command {
@@ -127,7 +151,8 @@ struct Command {
     UserId principal;  // who asked, for audit (Q19)
     Token token;
     std::variant<Send, Receive, Delete, ChangeVisibility, Purge, EnsureQueue, DropQueue, Tick, SealQueue, AdoptQueue,
-                 DropCopy, BeginTransfer, AdmitTransfer, EndTransfer, StartRedrive, CancelRedrive>
+                 DropCopy, BeginTransfer, AdmitTransfer, EndTransfer, StartRedrive, CancelRedrive, HoldCut,
+                 RestoreMessages>
         operation;
 };
 

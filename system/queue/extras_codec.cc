@@ -2,6 +2,7 @@
 
 #include "system/base/planted_bug.h"
 #include "system/queue/group_image.h"
+#include "system/queue/label.h"
 
 namespace quern::queue {
 
@@ -16,7 +17,9 @@ enum Part : uint8_t {
     id_part,
     attempt_part,
     arrival_part,
-    redrive_part
+    redrive_part,
+    error_part,
+    sieve_part
 };
 
 void write_rules(ByteWriter& out, const Attributes& a) {
@@ -101,7 +104,8 @@ Redrive read_redrive(ByteReader& in) {
 bool read_part(ByteReader& in, uint8_t part, QueueExtras& extras) {
     if (part == mark_part) {
         const MessageSeq seq{in.varint()};
-        const Mark mark{in.u64(), QueueId{in.varint()}, static_cast<uint32_t>(read_at_most(in, UINT32_MAX))};
+        Mark mark{in.u64(), QueueId{in.varint()}, static_cast<uint32_t>(read_at_most(in, UINT32_MAX))};
+        if (in.left() > 0) mark.error = in.u32();
         extras.lanes.restore_mark(seq, mark);
     } else if (part == turn_part) {
         const uint64_t lane = in.u64();
@@ -122,6 +126,14 @@ bool read_part(ByteReader& in, uint8_t part, QueueExtras& extras) {
         const ClusterTime until = read_time(in);
         if (until.ms == 0) return false;
         extras.arrivals.put(source, {in.varint(), {MessageSeq{in.varint()}, read_code(in)}, read_name(in)}, until);
+    } else if (part == error_part) {
+        const MessageSeq seq{in.varint()};
+        const std::string_view error = in.text(in.varint());
+        if (error.empty() || !is_last_error(error)) return false;
+        extras.errors.edit(seq) = error;
+    } else if (part == sieve_part) {
+        extras.sieve = Sieve{.source = read_name(in), .from = MessageSeq{in.varint()}};
+        if (in.left() > 0) extras.sieve->error = in.u32();
     } else {
         if (part != redrive_part || extras.redrives.size() == limits::redrives_max) return false;
         extras.redrives.push_back(read_redrive(in));
@@ -152,6 +164,7 @@ bool ExtrasWriter::write_part(const QueueExtras& extras, ByteWriter& out) {
                 write_numbers(out, {part_, seq.value});
                 out.u64(mark.lane);
                 write_numbers(out, {mark.source.value, mark.label_bytes});
+                if (mark.error != 0) out.u32(mark.error);
             });
         case turn_part:
             return write_item_of(extras.lanes.line(), [&](const Lanes::Place& place, uint64_t lane) {
@@ -177,6 +190,11 @@ bool ExtrasWriter::write_part(const QueueExtras& extras, ByteWriter& out) {
                                     arrival.reply.through.value, number_of(arrival.reply.obstacle)});
                 out.text(arrival.source_name);
             });
+        case error_part:
+            return write_item_of(extras.errors, [&](MessageSeq seq, const std::string& error) {
+                write_numbers(out, {part_, seq.value});
+                out.text(error);
+            });
         default:
             if (redrives_ == extras.redrives.size()) return false;
             out.u8(part_);
@@ -200,10 +218,16 @@ bool ExtrasWriter::write_next(const QueueData& data, ByteWriter out) {
         write_head(out, *data.extras);
         return true;
     }
-    for (; part_ <= redrive_part; ++part_) {
+    for (; part_ < sieve_part; ++part_) {
         if (write_part(*data.extras, out)) return true;
     }
-    return false;
+    const std::optional<Sieve>& sieve = data.extras->sieve;
+    if (part_ != sieve_part || !sieve) return false;
+    out.u8(part_++);
+    out.text(sieve->source);
+    out.varint(sieve->from.value);
+    if (sieve->error) out.u32(*sieve->error);
+    return true;
 }
 
 bool read_extra(ByteReader& in, QueueData& data) {

@@ -2,6 +2,7 @@
 
 #include "system/base/checksum.h"
 #include "system/base/planted_bug.h"
+#include "system/queue/label.h"
 
 namespace quern::queue {
 
@@ -26,6 +27,7 @@ struct AddAsked {
     void operator()(const Delete& remove) const {
         for (const Receipt& receipt : remove.receipts) add(receipt);
     }
+    // Errors are left out, since a leader without room drops them from one attempt, and perhaps not from the next.
     void operator()(const ChangeVisibility& change) const {
         for (const VisibilityChange& item : change.changes) {
             add(item.receipt);
@@ -35,6 +37,9 @@ struct AddAsked {
     void operator()(const StartRedrive& start) const {
         hash.add(as_bytes(start.destination));
         hash.add(uint64_t{start.per_second});
+        if (!start.choice) return;
+        hash.add(as_bytes(start.choice.source));
+        hash.add(start.choice.error ? uint64_t{hash_error(*start.choice.error)} : UINT64_MAX);
     }
     void operator()(const CancelRedrive& cancel) const { hash.add(cancel.id); }
     // A purge has no arguments, and the other commands have no token.

@@ -46,6 +46,7 @@ bool found_nothing(const Reply& reply) {
 
 Reply GroupState::Impl::apply(const Command& command, const uint8_t* payload) {
     if (std::holds_alternative<Tick>(command.operation)) return {Done{}};
+    if (std::holds_alternative<HoldCut>(command.operation)) return {Done{}};
     if (const auto* operation = std::get_if<EnsureQueue>(&command.operation)) {
         return ensure(command, *operation);
     }
@@ -126,6 +127,7 @@ Reply GroupState::Impl::execute(QueueState& queue, const Command& command, Apply
     if (const auto* start = std::get_if<StartRedrive>(&command.operation))
         return queue.start_redrive(ctx, *start, command.principal);
     if (const auto* cancel = std::get_if<CancelRedrive>(&command.operation)) return queue.cancel_redrive(*cancel);
+    if (const auto* restore = std::get_if<RestoreMessages>(&command.operation)) return queue.restore(ctx, *restore);
     QUERN_ASSERT(std::holds_alternative<Purge>(command.operation));
     return queue.purge(ctx);
 }

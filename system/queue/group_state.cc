@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "system/base/planted_bug.h"
+#include "system/queue/group_cut.h"
 #include "system/queue/group_impl.h"
 
 namespace quern::queue {
@@ -103,6 +104,20 @@ std::vector<Delivery> GroupState::batch(QueueId queue) const {
     return messages;
 }
 
+std::vector<std::string> GroupState::errors_of_batch(QueueId queue) const {
+    std::vector<std::string> errors;
+    const QueueState* state = impl_->find_open(queue);
+    if (state == nullptr || !state->data().extras) return errors;
+    const QueueExtras& extras = *state->data().extras;
+    for (size_t i = 0; extras.batch && i < extras.batch->messages.size(); ++i) {
+        const std::string* error = extras.errors.find(extras.batch->messages[i]);
+        if (error == nullptr) continue;
+        errors.resize(extras.batch->messages.size());
+        errors[i] = *error;
+    }
+    return errors;
+}
+
 const Attributes* GroupState::attributes(QueueId queue) const {
     const QueueState* state = impl_->find(queue);
     return state == nullptr ? nullptr : &state->data().attributes;
@@ -198,6 +213,10 @@ uint64_t GroupState::memory_bytes() const {
 uint64_t GroupState::session_memory_bytes() const { return impl_->sessions.memory_bytes(); }
 
 std::unique_ptr<FrozenGroup> GroupState::freeze() const { return make_frozen(impl_->image()); }
+
+std::unique_ptr<GroupCut> GroupState::cut(ClusterTime at) const {
+    return std::make_unique<GroupCut>(impl_->image(), at);
+}
 
 Result<GroupState> GroupState::restore(const std::vector<Buffer>& chunks, const GroupBounds& bounds) {
     Result<GroupImage> image = decode_image(chunks);

@@ -21,6 +21,7 @@
 
 namespace quern::queue {
 
+class GroupCut;
 class GroupState;
 
 // A state fixed at one index, while the group goes on. Cheap to make.
@@ -99,6 +100,8 @@ public:
     std::vector<Finding> explain(QueueId queue, MessageSeq seq, ClusterTime now) const;
     // Returns the messages of the batch under way.
     std::vector<Delivery> batch(QueueId queue) const;
+    // Returns the last errors of those messages, or nothing if none has one.
+    std::vector<std::string> errors_of_batch(QueueId queue) const;
     // Returns the open queues that have dead letters or an active redrive.
     const std::set<QueueId>& courier_queues() const;
     // True if the result of a command with this token is still remembered.
@@ -155,6 +158,8 @@ public:
 
     // --- snapshots and checking -----------------------------------------------------------------
     std::unique_ptr<FrozenGroup> freeze() const;
+    // Fixes the messages for a backup. `at` is not before time(). O(queues).
+    std::unique_ptr<GroupCut> cut(ClusterTime at) const;
     // Rebuilds from all chunks of a snapshot in order. corrupt if they do not decode.
     static Result<GroupState> restore(const std::vector<Buffer>& chunks, const GroupBounds& bounds = {});
     // A hash that every apply changes with the command's effect; equal on all replicas at one index (R5). Carried in

@@ -19,6 +19,10 @@ std::optional<Origin> read_origin(ByteReader& in) {
     origin.sent = ClusterTime{in.i64()};
     origin.first_received = ClusterTime{in.i64()};
     origin.receive_count = in.u32();
+    if (in.left() > 0) {
+        origin.error = in.text(in.varint());
+        if (origin.error.empty() || !is_last_error(origin.error)) in.reject();
+    }
     if (!is_label_id(origin.queue) || origin.queue.size() > limits::queue_name_bytes_max) in.reject();
     return origin;
 }
@@ -36,6 +40,13 @@ bool is_label_id(std::string_view id) {
     return std::ranges::all_of(id, [](char c) { return c > ' ' && c <= '~'; });
 }
 
+bool is_last_error(std::string_view text) {
+    const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
+    return text.size() <= limits::last_error_bytes_max && std::ranges::none_of(text, is_control);
+}
+
+uint32_t hash_error(std::string_view text) { return static_cast<uint32_t>(hash_id(text).high >> 32); }
+
 uint32_t append_label(const Label& label, std::string& content) {
     if (label == Label{}) return 0;
     const size_t before = content.size();
@@ -49,6 +60,7 @@ uint32_t append_label(const Label& label, std::string& content) {
         out.i64(origin->sent.ms);
         out.i64(origin->first_received.ms);
         out.u32(origin->receive_count);
+        if (!origin->error.empty()) out.text(origin->error);
     }
     return static_cast<uint32_t>(content.size() - before);
 }

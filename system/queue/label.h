@@ -18,6 +18,7 @@ struct Origin {
     ClusterTime sent{};
     ClusterTime first_received{};
     uint32_t receive_count = 0;
+    std::string_view error{};  // the last one that a consumer has named
     bool operator==(const Origin&) const = default;
 };
 
@@ -32,6 +33,10 @@ struct Label {
 
 // True for 1 to 128 letters, digits and punctuation marks of ASCII.
 bool is_label_id(std::string_view id);
+// True for up to 256 bytes, of which none is a control character of ASCII.
+bool is_last_error(std::string_view text);
+// Returns what memory holds of a dead letter's last error: 0 only if it has none.
+uint32_t hash_error(std::string_view text);
 // Returns how many bytes it has appended: none for an empty label.
 uint32_t append_label(const Label& label, std::string& content);
 // Reads the last `label_bytes` of a content, to which the result refers. Returns nothing if they are no label.

@@ -27,6 +27,7 @@ struct Mark {
     uint64_t lane = 0;
     QueueId source{};  // of which the message is a dead letter
     uint32_t label_bytes = 0;
+    uint32_t error = 0;  // see hash_error()
 };
 // The priority takes the place of the lowest bits of the group's hash.
 constexpr uint64_t lane_of(uint64_t group, uint8_t priority) {

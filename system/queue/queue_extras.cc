@@ -35,6 +35,7 @@ void QueueExtras::prefetch(const Delete& deletion) const {
 void QueueExtras::follow(const MessageTable& table, MessageSeq seq, Stage before, Stage after) {
     lanes.follow(table, seq, before, after);
     if (before == Stage::leased) attempts.lease_changed(seq);
+    if (after == Stage::absent && !errors.empty()) errors.erase(seq);
     if (after == Stage::dead) dead.edit(seq);
     if (before == Stage::dead) dead.erase(seq);
     if (before == Stage::dead && dead.empty()) obstacle = ErrorCode::ok;
@@ -57,6 +58,7 @@ void QueueExtras::clear(bool fifo) {
     if (!PLANTED(purge_keeps_ids)) seen = {};
     if (PLANTED(purge_forgets_arrivals)) arrivals = {};
     attempts = {};
+    errors = {};
     dead = {};
     obstacle = ErrorCode::ok;
     close_batch();
@@ -68,7 +70,7 @@ Transfers QueueExtras::transfers() const {
 }
 
 uint64_t QueueExtras::weight() const {
-    return lanes.weight() + seen.size() + attempts.places().size() + 2 * arrivals.size();
+    return lanes.weight() + seen.size() + attempts.places().size() + 2 * arrivals.size() + 5 * errors.size();
 }
 
 ClusterTime QueueExtras::next_freeing() const {
@@ -112,6 +114,9 @@ const char* QueueExtras::violated(const MessageTable& table) const {
     const auto& places = attempts.places();
     for (const auto* one = places.first(); one != nullptr; one = places.after(one->key)) {
         if (stage_of(table, one->key) != Stage::leased) return "an attempt has outlived its lease";
+    }
+    for (const auto* one = errors.first(); one != nullptr; one = errors.after(one->key)) {
+        if (table.find(one->key) == nullptr) return "an error has outlived its message";
     }
     return violated_by_redrives(*this);
 }

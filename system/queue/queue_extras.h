@@ -1,5 +1,5 @@
-// What only some queues need: those with labels, dead letters or redrives. The others pay one null pointer for it. It is
-// shared with snapshots until it is changed, and a copy shares the large tables.
+// What only some queues need: those with labels, last errors, dead letters or redrives. The others pay one null
+// pointer for it. It is shared with snapshots until it is changed, and a copy shares the large tables.
 #pragma once
 
 #include <optional>
@@ -31,6 +31,13 @@ struct Arrival {
     std::string source_name{};  // empty if it has never sent dead letters
 };
 
+// The choice of the last redrive, and how far it has looked.
+struct Sieve {
+    std::string source{};
+    std::optional<uint32_t> error{};  // see hash_error()
+    MessageSeq from{};                // messages before this one are left alone
+};
+
 struct QueueExtras {
     explicit QueueExtras(bool fifo) : lanes(fifo) {}
     QueueExtras* duplicate() const {
@@ -44,6 +51,7 @@ struct QueueExtras {
     Lanes lanes;
     SeenIds seen;
     ReceiveAttempts attempts;
+    SharedMap<MessageSeq, std::string> errors;  // the last one of each live message that has one
 
     SharedSet<MessageSeq> dead;  // follows from the table
     uint64_t batches = 0;        // the number of the last one
@@ -54,6 +62,7 @@ struct QueueExtras {
     MessageSeq redrive_end{};   // the active redrive takes the messages before this one
     ClusterTime redrive_due{};  // and begins no batch before this time
     UserId redrive_starter{};
+    std::optional<Sieve> sieve;
 
     Expiring<QueueId, Arrival> arrivals;
     uint64_t dead_letters_taken = 0;

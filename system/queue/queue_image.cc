@@ -92,8 +92,9 @@ Shared<QueueData> outline_of(const QueueData& queue, MessageSeq end) {
 Result<void> GroupState::Impl::check_movable(const QueueState& queue) const {
     const Usage held = queue.usage();
     if (held.messages > bounds_.moved_messages_max) {
-        return fail(too_long_to_move(queue.data().extras ? "messages, labels and deduplication ids" : "messages",
-                                     bounds_.moved_messages_max, held.messages));
+        return fail(
+            too_long_to_move(queue.data().extras ? "messages, labels, last errors and deduplication ids" : "messages",
+                             bounds_.moved_messages_max, held.messages));
     }
     if (held.bytes > bounds_.moved_bytes_max)
         return fail(too_long_to_move("bytes", bounds_.moved_bytes_max, held.bytes));

@@ -3,6 +3,7 @@
 
 #include "system/base/planted_bug.h"
 #include "system/queue/group_state.h"
+#include "system/queue/label.h"
 #include "system/queue/queue_state.h"
 
 namespace quern::queue {
@@ -147,7 +148,9 @@ Reply QueueState::change_visibility(ApplyContext& ctx, const ChangeVisibility& c
 // Changes when a lease ends: at most 12 h after its receive. Only a lease that still stands can be changed.
 ErrorCode QueueState::change_one(ApplyContext& ctx, const VisibilityChange& change) {
     if (foreign(change.receipt)) return ErrorCode::receipt_invalid;
-    if (change.visibility_ms < 0 || change.visibility_ms > visibility_ms_max) {
+    const bool keeps_lease = change.visibility_ms == lease_as_it_is && !change.error.empty();
+    if ((change.visibility_ms < 0 && !keeps_lease) || change.visibility_ms > visibility_ms_max ||
+        !is_last_error(change.error)) {
         return ErrorCode::invalid_argument;
     }
     const MessageSeq seq = change.receipt.seq;
@@ -158,7 +161,12 @@ ErrorCode QueueState::change_one(ApplyContext& ctx, const VisibilityChange& chan
         return ErrorCode::receipt_stale;
     }
     const int64_t until_ms = ctx.time.ms + change.visibility_ms;
-    if (until_ms > seen->received_ms + visibility_ms_max) return ErrorCode::invalid_argument;
+    if (!keeps_lease && until_ms > seen->received_ms + visibility_ms_max) return ErrorCode::invalid_argument;
+    if (!change.error.empty()) {
+        extras().errors.edit(seq) = change.error;
+        ctx.hash.add(as_bytes(change.error));
+    }
+    if (keeps_lease) return ErrorCode::ok;
     if (data_->extras && !PLANTED(changed_attempt_repeated)) extras().attempts.lease_changed(seq);
     end_lease_at(seq, until_ms, ctx.time);
     ctx.hash.add(seq.value);

@@ -119,7 +119,9 @@ MessageSeq QueueState::append(ApplyContext& ctx, const SendEntry& entry, int64_t
     if (entry.label_bytes != 0 || source || d.attributes.fifo || d.has_lanes()) {
         const uint8_t asked = priority_in(entry.content, entry.label_bytes);
         const uint8_t priority = std::min(asked, static_cast<uint8_t>(d.attributes.priority_levels - 1));
-        d.edit_extras().lanes.mark(seq, {lane_of(entry.group, priority), source, entry.label_bytes}, d.counters);
+        const std::optional<Label> label = source ? decode_label(entry.content, entry.label_bytes) : std::nullopt;
+        const uint32_t error = label && label->origin ? hash_error(label->origin->error) : 0;
+        d.edit_extras().lanes.mark(seq, {lane_of(entry.group, priority), source, entry.label_bytes, error}, d.counters);
         ctx.hash.add(lane_of(entry.group, priority));
     }
     MessageRecord& r = d.table.append(seq, delayed ? MessageState::delayed : MessageState::ready);

@@ -28,6 +28,9 @@ constexpr int64_t span_ms_max = int64_t{1} << 50;
 // ranges that users see are the catalogue's to check.
 Result<void> check_attributes(const Attributes& attributes);
 
+struct Label;
+struct SavedMessage;
+
 struct ApplyContext {
     LogIndex index;
     ClusterTime time;
@@ -117,6 +120,7 @@ public:
     Reply end_transfer(ApplyContext& ctx, const EndTransfer& command);
     Reply start_redrive(ApplyContext& ctx, const StartRedrive& command, UserId starter);
     Reply cancel_redrive(const CancelRedrive& command);
+    Reply restore(ApplyContext& ctx, const RestoreMessages& command);
     void set_attributes(CatalogueVersion version, const Attributes& attributes);
     // Retires all messages; the queue is about to go.
     void retire(ApplyContext& ctx);
@@ -199,6 +203,9 @@ private:
     BeginReply take_dead_letters(ApplyContext& ctx, QueueId target);
     BeginReply take_for_redrive(ApplyContext& ctx, const BeginTransfer& command);
     void end_redrive_if_done(ClusterTime now);
+    bool sift(ClusterTime now);
+    // queue_restore.cc
+    void restore_one(ApplyContext& ctx, const SavedMessage& message, const Label& label);
     // Removes a live message and counts it in `gone`.
     void take_out(ApplyContext& ctx, MessageSeq seq, uint64_t& gone);
     void drop_oldest(ApplyContext& ctx);

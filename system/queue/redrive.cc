@@ -1,6 +1,7 @@
 // A redrive takes the messages that a queue had when it began, oldest first. It is over when none of these is ready; so
 // it leaves alone what consumers hold then. In a FIFO queue no message overtakes another of its group.
 #include "system/base/planted_bug.h"
+#include "system/queue/label.h"
 #include "system/queue/queue_state.h"
 
 namespace quern::queue {
@@ -14,8 +15,18 @@ constexpr int64_t blocked_pause_ms = 1000;
 
 MessageSeq first_left(const QueueData& data, ClusterTime now) {
     const MessageSeq current = data.first_current(now);
-    const MessageSeq first = current == no_message ? no_message : data.table.next_ready(current);
+    const std::optional<Sieve>& sieve = data.extras->sieve;
+    const MessageSeq from = sieve ? std::max(current, sieve->from) : current;
+    const MessageSeq first = current == no_message ? no_message : data.table.next_ready(from);
     return first < data.extras->redrive_end ? first : no_message;
+}
+
+bool is_chosen(const QueueData& data, const Mark& mark, ClusterTime now) {
+    const std::optional<Sieve>& sieve = data.extras->sieve;
+    if (!sieve || PLANTED(redrive_ignores_choice)) return true;
+    if (!mark.source || (sieve->error && *sieve->error != mark.error)) return false;
+    const Arrival* arrival = data.extras->arrivals.find(mark.source, now);
+    return sieve->source.empty() || (arrival != nullptr && arrival->source_name == sieve->source);
 }
 
 // Returns messages from the front of a group that is free. So a long group that is held up stops no other.
@@ -45,6 +56,7 @@ std::vector<MessageSeq> next_to_redrive(const QueueData& data, std::optional<Que
          ++seen, seq = data.table.next_ready(seq.next())) {
         const Mark mark = data.mark_of(seq);
         if (source && mark.source != *source && !PLANTED(redrive_mixes_sources)) continue;
+        if (!is_chosen(data, mark, now)) continue;
         const MessageSeq ahead = data.attributes.fifo ? data.extras->lanes.member_before(mark.lane, seq) : no_message;
         if (ahead == no_message || std::ranges::binary_search(found, ahead) || PLANTED(redrive_overtakes)) {
             found.push_back(seq);
@@ -55,6 +67,12 @@ std::vector<MessageSeq> next_to_redrive(const QueueData& data, std::optional<Que
 
 Reply QueueState::start_redrive(ApplyContext& ctx, const StartRedrive& command, UserId starter) {
     if (command.destination.size() > limits::queue_name_bytes_max) return {Error(ErrorCode::invalid_name)};
+    const Choice& choice = command.choice;
+    if (choice.source.size() > limits::queue_name_bytes_max) return {Error(ErrorCode::invalid_name)};
+    if (choice && data_->attributes.fifo) {
+        return {Error(ErrorCode::invalid_argument,
+                      "in a FIFO queue no message may overtake another, so none can be chosen")};
+    }
     if (data_->extras && data_->extras->active_redrive() != nullptr) {
         return {Error(ErrorCode::already_exists, "a redrive of this queue is under way; wait for it, or cancel it")};
     }
@@ -69,6 +87,8 @@ Reply QueueState::start_redrive(ApplyContext& ctx, const StartRedrive& command, 
     own.redrive_end = PLANTED(redrive_without_end) ? no_message : data_->next_seq();
     own.redrive_due = ctx.time;
     own.redrive_starter = starter;
+    own.sieve = choice ? std::optional(Sieve{choice.source}) : std::nullopt;
+    if (choice.error) own.sieve->error = hash_error(*choice.error);
     ctx.hash.add(id);
     return {RedriveReply{id, 0}};
 }
@@ -95,7 +115,22 @@ void QueueState::end_redrive_if_done(ClusterTime now) {
     done.obstacle = ErrorCode::ok;
 }
 
+// Passes some of the messages at the front that were not chosen. Returns false if there are none.
+bool QueueState::sift(ClusterTime now) {
+    if (!data_->extras->sieve || data_->extras->active_redrive() == nullptr) return false;
+    size_t passed = 0;
+    for (; passed < limits::batch_entries_max; ++passed) {
+        const MessageSeq seq = first_left(*data_, now);
+        if (seq == no_message || is_chosen(*data_, data_->mark_of(seq), now)) break;
+        extras().sieve->from = seq.next();
+        Redrive& redrive = extras().redrives.back();
+        if (redrive.to_move > redrive.moved) --redrive.to_move;
+    }
+    return passed > 0;
+}
+
 BeginReply QueueState::take_for_redrive(ApplyContext& ctx, const BeginTransfer& command) {
+    const bool has_sifted = sift(ctx.time);
     end_redrive_if_done(ctx.time);
     const Redrive* redrive = data_->extras->active_redrive();
     if (redrive == nullptr || redrive->id != command.redrive) return {};
@@ -115,7 +150,7 @@ BeginReply QueueState::take_for_redrive(ApplyContext& ctx, const BeginTransfer& 
         reply.taken.push_back(seq);
     }
     if (reply.taken.empty()) {
-        extras().redrive_due = ctx.time.plus_ms(blocked_pause_ms);
+        if (!has_sifted) extras().redrive_due = ctx.time.plus_ms(blocked_pause_ms);
         return reply;
     }
     for (const MessageSeq seq : reply.taken) set_aside(seq, redriven_due_ms);

@@ -1,0 +1,33 @@
+// A page of a backup: messages one after another, each with all that a new cluster needs of it. The same bytes come from
+// a group's cut, lie in a backup's files, and stand in the log of the cluster that restores them
+// (docs/formats/backup.md).
+#pragma once
+
+#include <optional>
+
+#include "system/queue/types.h"
+
+namespace quern::queue {
+
+constexpr size_t page_messages_max = limits::batch_entries_max;
+
+struct SavedMessage {
+    MessageId id;
+    ClusterTime sent{};
+    ClusterTime due{};  // the end of its delay; 0: it has none
+    uint32_t receive_count = 0;
+    ClusterTime first_received{};
+    QueueId source{};  // of which it is a dead letter
+    // These two are set if the message is in a batch that is on its way to another queue.
+    QueueId target{};
+    uint64_t batch = 0;
+    uint32_t body_bytes = 0;
+    uint32_t label_bytes = 0;
+    ByteSpan content{};
+};
+
+void append_saved(const SavedMessage& message, std::string& page);
+// The result refers to `page`. Returns nothing unless the ids rise, and each message is one that a queue may hold.
+std::optional<std::vector<SavedMessage>> decode_page(ByteSpan page);
+
+}  // namespace quern::queue

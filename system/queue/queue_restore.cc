@@ -1,0 +1,57 @@
+// The messages of a backup come into a queue that is closed to everybody else.
+#include "system/base/planted_bug.h"
+#include "system/queue/backup_page.h"
+#include "system/queue/label.h"
+#include "system/queue/queue_state.h"
+
+namespace quern::queue {
+
+// The limits of the queue do not count, since the old cluster had these messages. Each keeps its past as far as that
+// fits: none was sent in the future, or before the one in front of it.
+void QueueState::restore_one(ApplyContext& ctx, const SavedMessage& message, const Label& label) {
+    const MessageRecord* previous = data_->table.find(data_->next_seq().prev());
+    const bool is_first = data_->table.size() == 0;
+    const int64_t earliest_ms = previous != nullptr ? previous->sent_ms : is_first ? 0 : ctx.time.ms;
+    SendEntry entry{message.content, message.body_bytes, 0, message.label_bytes};
+    hash_label(entry, {});
+    const QueueId source = label.origin ? message.source : QueueId{};
+    const MessageSeq seq =
+        append(ctx, entry, std::clamp<int64_t>(message.due.ms - ctx.time.ms, 0, span_ms_max), source);
+    MessageRecord& record = data_.edit().table.edit(seq, data_->table.state(seq));
+    record.sent_ms = std::clamp(message.sent.ms, earliest_ms, ctx.time.ms);
+    record.epoch = std::min<uint32_t>(message.receive_count, INT32_MAX);
+    if (record.epoch != 0)
+        record.received_ms = record.first_received_ms = std::min(message.first_received, ctx.time).ms;
+    ctx.hash.add(static_cast<uint64_t>(record.sent_ms) ^ record.epoch);
+    if (!source) return;
+    // A redrive finds by this name where the dead letter belongs.
+    ++extras().dead_letters_taken;
+    if (extras().arrivals.find(source, ctx.time) != nullptr) return;
+    extras().arrivals.put(source, {0, {}, std::string(label.origin->queue)}, ctx.time.plus_ms(arrival_life_ms));
+}
+
+Reply QueueState::restore(ApplyContext& ctx, const RestoreMessages& command) {
+    std::optional<std::vector<SavedMessage>> messages = decode_page(command.page);
+    if (!messages) return {Error(ErrorCode::invalid_argument, "that is no page of a backup")};
+    const MessageSeq next = data_->next_seq();
+    if (PLANTED(page_restored_twice)) {
+        for (size_t i = 0; i < messages->size(); ++i) (*messages)[i].id.seq = next.plus(i);
+    }
+    std::erase_if(*messages, [next](const SavedMessage& message) { return message.id.seq < next; });
+    if (messages->empty()) return {Done{}};
+    if (data_->attributes.paused != (sends_paused | receives_paused))
+        return {Error(ErrorCode::invalid_argument, "messages are restored only into a queue that is paused")};
+    std::vector<Label> labels;
+    for (const SavedMessage& message : *messages) {
+        const Label& label = labels.emplace_back(*decode_label(message.content, message.label_bytes));
+        if (message.id != MessageId{id_, next.plus(labels.size() - 1)} ||
+            (data_->attributes.fifo && label.group.empty()) ||
+            (label.origin && label.origin->queue.size() > limits::queue_name_bytes_max)) {
+            return {Error(ErrorCode::invalid_argument, "these are not the next messages of this queue")};
+        }
+    }
+    for (size_t i = 0; i < labels.size(); ++i) restore_one(ctx, (*messages)[i], labels[i]);
+    return {Done{}};
+}
+
+}  // namespace quern::queue
