@@ -38,8 +38,11 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const ExplainRequest& ex
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const StartRedriveRequest& start) {
     const auto destination = make_text(builder, start.redrive.destination);
-    return {fb::Operation::StartRedriveRequest,
-            fb::CreateStartRedriveRequest(builder, destination, start.redrive.per_second).Union()};
+    const queue::Choice& choice = start.redrive.choice;
+    const auto source = make_text_if_any(builder, choice.source);
+    const auto error = choice.error ? builder.CreateString(*choice.error) : 0;
+    return {choice ? fb::Operation::RedriveChosen : fb::Operation::StartRedriveRequest,
+            fb::CreateStartRedriveRequest(builder, destination, start.redrive.per_second, source, error).Union()};
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const CancelRedriveRequest& cancel) {
@@ -127,6 +130,29 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const TagQueueRequest& t
     return {fb::Operation::TagQueueRequest, fb::CreateTagQueueRequest(builder, set, remove).Union()};
 }
 
+EncodedOperation make_admin(FlatBufferBuilder& builder, const UpkeepRequest& request) {
+    return {fb::Operation::ChangeUpkeep, make_upkeep_command(builder, request.change)};
+}
+
+EncodedOperation make_admin(FlatBufferBuilder& builder, const RestoreUserRequest& request) {
+    return {fb::Operation::RestoreUser, make_upkeep_command(builder, *request.restore)};
+}
+
+EncodedOperation make_admin(FlatBufferBuilder& builder, const RestoreQueueRequest& request) {
+    return {fb::Operation::RestoreQueue, make_upkeep_command(builder, *request.restore)};
+}
+
+EncodedOperation make_admin(FlatBufferBuilder& builder, const RestoreMessagesRequest& request) {
+    const auto bytes = static_cast<uint32_t>(request.page.size());
+    return {fb::Operation::RestoreMessagesRequest, fb::CreateRestoreMessagesRequest(builder, bytes).Union()};
+}
+
+EncodedOperation make_admin(FlatBufferBuilder& builder, const CutRequest& cut) {
+    return {fb::Operation::CutRequest, fb::CreateCutRequest(builder, static_cast<uint8_t>(cut.step), cut.group.value,
+                                                            cut.cut.ms, cut.queue.value, cut.number, cut.source.value)
+                                           .Union()};
+}
+
 // --- decoding ---------------------------------------------------------------------------------------
 
 namespace {
@@ -146,6 +172,12 @@ ListQueuesRequest read(Reader& reader, const fb::ListQueuesRequest& from) {
 StartRedriveRequest read(Reader& reader, const fb::StartRedriveRequest& from) {
     return {{reader.text(from.destination()), from.per_second()}};
 }
+StartRedriveRequest read_chosen(Reader& reader, const fb::StartRedriveRequest& from) {
+    StartRedriveRequest start = read(reader, from);
+    start.redrive.choice.source = reader.text(from.source());
+    if (from.error() != nullptr) start.redrive.choice.error = reader.text(from.error());
+    return start;
+}
 ListUsersRequest read(Reader& reader, const fb::ListUsersRequest& from) {
     return {reader.text(from.after()), from.count_max(), from.own()};
 }
@@ -155,6 +187,14 @@ CreateUserRequest read(Reader& reader, const fb::CreateUserRequest& from) {
 }
 TagQueueRequest read(Reader& reader, const fb::TagQueueRequest& from) {
     return {reader.pairs(from.set()), reader.texts(from.remove())};
+}
+CutRequest read(Reader& reader, const fb::CutRequest& from) {
+    return {reader.in_range(from.step(), CutRequest::Step::arrival, "a step of a cut is unknown"),
+            GroupId(from.group()),
+            {from.cut_ms()},
+            QueueId(from.queue()),
+            from.number(),
+            QueueId(from.source())};
 }
 GrantRequest read(Reader& reader, const fb::GrantRequest& from) {
     return {reader.text(from.user()), read_grant(reader, from.grant()), from.revoke()};
@@ -168,6 +208,7 @@ Result<Operation> read_admin(Reader& reader, const fb::Request& from) {
         case fb::Operation::ExplainRequest:
             return ExplainRequest{MessageSeq(from.operation_as_ExplainRequest()->seq())};
         case fb::Operation::StartRedriveRequest: return read(reader, *from.operation_as_StartRedriveRequest());
+        case fb::Operation::RedriveChosen: return read_chosen(reader, *from.operation_as_RedriveChosen());
         case fb::Operation::CancelRedriveRequest:
             return CancelRedriveRequest{from.operation_as_CancelRedriveRequest()->id()};
         case fb::Operation::DeleteQueueRequest: return DeleteQueueRequest{};
@@ -204,6 +245,15 @@ Result<Operation> read_admin(Reader& reader, const fb::Request& from) {
             return MoveQueueRequest{GroupId(move.to()), reader.text(move.account())};
         }
         case fb::Operation::TagQueueRequest: return read(reader, *from.operation_as_TagQueueRequest());
+        case fb::Operation::ChangeUpkeep:
+            return UpkeepRequest{read_upkeep_command(reader, *from.operation_as_ChangeUpkeep())};
+        case fb::Operation::RestoreUser:
+            return RestoreUserRequest{
+                std::make_shared<metadata::RestoreUser>(read_upkeep_command(reader, *from.operation_as_RestoreUser()))};
+        case fb::Operation::RestoreQueue:
+            return RestoreQueueRequest{std::make_shared<metadata::RestoreQueue>(
+                read_upkeep_command(reader, *from.operation_as_RestoreQueue()))};
+        case fb::Operation::CutRequest: return read(reader, *from.operation_as_CutRequest());
         default: return fail(ErrorCode::unsupported_operation, "the operation is unknown to this version");
     }
 }

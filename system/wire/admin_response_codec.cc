@@ -32,8 +32,11 @@ Offset<fb::UserSummary> make_user_summary(FlatBufferBuilder& builder, const List
     const auto account = make_text(builder, user.account);
     const auto ids = make_texts(builder, user.key_ids);
     const GrantColumns grants = make_grants(builder, user.grants);
+    std::vector<uint64_t> used_ms;
+    for (const ClusterTime at : user.keys_used) used_ms.push_back(static_cast<uint64_t>(at.ms));
+    const auto used = used_ms.empty() ? 0 : builder.CreateVector(used_ms);
     return fb::CreateUserSummary(builder, name, account, ids, grants.effects, grants.actions, grants.prefixes,
-                                 user.share, user.id.value);
+                                 user.share, user.id.value, used);
 }
 
 ListUsersResponse::User read_user_summary(Reader& reader, const fb::UserSummary* from) {
@@ -44,6 +47,9 @@ ListUsersResponse::User read_user_summary(Reader& reader, const fb::UserSummary*
     user.grants = read_grants(reader, from->grant_effects(), from->grant_actions(), from->grant_prefixes());
     user.share = from->share();
     user.id = UserId(from->id());
+    for (const uint64_t ms : reader.ids<uint64_t>(from->keys_used_ms()))
+        user.keys_used.push_back({static_cast<int64_t>(ms)});
+    reader.require(user.keys_used.empty() || user.keys_used.size() == user.key_ids.size(), "a key lacks its last use");
     return user;
 }
 

@@ -1,3 +1,4 @@
+#include "system/wire/key_use_codec.h"
 #include "system/wire/query_codec_internal.h"
 
 namespace quern::wire {
@@ -63,7 +64,8 @@ struct AnswerMaker {
     }
     EncodedAnswer operator()(const UserListAnswer& a) const {
         const auto records = make_tables<fb::UserRecord>(builder, a.records, make_user);
-        return {fb::Answer::UserListAnswer, fb::CreateUserListAnswer(builder, records, a.more).Union()};
+        const auto uses = make_key_uses(builder, a.uses);
+        return {fb::Answer::UserListAnswer, fb::CreateUserListAnswer(builder, records, a.more, uses).Union()};
     }
     EncodedAnswer operator()(const GroupStatusAnswer& a) const {
         const auto groups =
@@ -115,7 +117,8 @@ QueueListAnswer read(Reader& reader, const fb::QueueListAnswer& from) {
     return {reader.tables<metadata::QueueRecord>(from.records(), read_queue), from.more()};
 }
 UserListAnswer read(Reader& reader, const fb::UserListAnswer& from) {
-    return {reader.tables<metadata::UserRecord>(from.records(), read_user), from.more()};
+    return {reader.tables<metadata::UserRecord>(from.records(), read_user), from.more(),
+            read_key_uses(reader, from.uses())};
 }
 GroupStatusAnswer read(Reader& reader, const fb::GroupStatusAnswer& from) {
     GroupStatusAnswer answer;

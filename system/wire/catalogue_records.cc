@@ -208,14 +208,19 @@ GroupRecord read_group(Reader& reader, const fb::GroupRecord* table) {
 Offset<fb::ClusterRecord> make_settings(FlatBufferBuilder& builder,
                                         const std::optional<metadata::ClusterRecord>& record) {
     if (!record) return {};
+    const auto upkeep = make_upkeep(builder, record->upkeep);
     return fb::CreateClusterRecord(builder, record->level, record->replication, record->metadata_replicas,
-                                   record->replace_after_ms, static_cast<uint8_t>(record->balance));
+                                   record->replace_after_ms, static_cast<uint8_t>(record->balance), upkeep);
 }
 
 std::optional<metadata::ClusterRecord> read_settings(Reader& reader, const fb::ClusterRecord* table) {
     if (table == nullptr) return std::nullopt;
-    return metadata::ClusterRecord{table->level(), table->replication(), table->metadata_replicas(),
-                                   table->replace_after_ms(), read_balance(reader, table->balance())};
+    return metadata::ClusterRecord{table->level(),
+                                   table->replication(),
+                                   table->metadata_replicas(),
+                                   table->replace_after_ms(),
+                                   read_balance(reader, table->balance()),
+                                   read_upkeep(reader, table->upkeep())};
 }
 
 namespace {

@@ -44,6 +44,11 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const TransferLeaderRequ
 EncodedOperation make_admin(FlatBufferBuilder& builder, const ExplainRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const StartRedriveRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const CancelRedriveRequest& operation);
+EncodedOperation make_admin(FlatBufferBuilder& builder, const UpkeepRequest& operation);
+EncodedOperation make_admin(FlatBufferBuilder& builder, const RestoreUserRequest& operation);
+EncodedOperation make_admin(FlatBufferBuilder& builder, const RestoreQueueRequest& operation);
+EncodedOperation make_admin(FlatBufferBuilder& builder, const RestoreMessagesRequest& operation);
+EncodedOperation make_admin(FlatBufferBuilder& builder, const CutRequest& operation);
 // unsupported_operation for a kind unknown to this version.
 Result<Operation> read_admin(Reader& reader, const fb::Request& request);
 

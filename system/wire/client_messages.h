@@ -42,9 +42,17 @@ struct DeleteRequest {
 struct ChangeVisibilityRequest {
     struct Entry {
         ReceiptBytes receipt;
-        int64_t visibility_ms = 0;
+        int64_t visibility_ms = 0;  // with an error also queue::lease_as_it_is
+        std::string error{};        // why the consumer could not handle the message
     };
     std::vector<Entry> entries;
+
+    bool has_errors() const {
+        for (const Entry& entry : entries) {
+            if (!entry.error.empty()) return true;
+        }
+        return false;
+    }
 };
 struct PurgeRequest {};
 struct PeekRequest {
@@ -145,13 +153,47 @@ struct CancelRedriveRequest {
     uint64_t id = 0;
 };
 
+// The rest is for administrators who take and restore backups (docs/adr/0018), or stop nodes.
+
+struct UpkeepRequest {
+    metadata::ChangeUpkeep change;
+};
+// The keys come with their secrets in clear. The balancer seals them.
+struct RestoreUserRequest {
+    std::shared_ptr<const metadata::RestoreUser> restore;  // never null
+};
+struct RestoreQueueRequest {
+    std::shared_ptr<const metadata::RestoreQueue> restore;  // never null
+};
+// The queue is named by its id, and may be of any account.
+struct RestoreMessagesRequest {
+    Buffer page;  // queue/backup_page.h
+};
+// Goes to the leader of one group. not_found: the leader does not have this cut, so the backup must begin anew.
+struct CutRequest {
+    enum class Step : uint8_t {
+        begin = 0,  // these three are those of queue::HoldCut, for data groups
+        keep,
+        end,
+        read,     // the page from message `number` of `queue` on; of group 0, that piece of its snapshot
+        arrival,  // how far `queue` had taken in the batch `number` of `source`
+    };
+    Step step = Step::begin;
+    GroupId group{};
+    ClusterTime cut{};
+    QueueId queue{};
+    uint64_t number = 0;
+    QueueId source{};
+};
+
 using Operation =
     std::variant<SendRequest, ReceiveRequest, DeleteRequest, ChangeVisibilityRequest, PurgeRequest, PeekRequest,
                  QueueStatusRequest, CreateQueueRequest, DeleteQueueRequest, SetAttributesRequest, ListQueuesRequest,
                  CreateUserRequest, DeleteUserRequest, ListUsersRequest, GrantRequest, ClusterStatusRequest,
                  TransferLeaderRequest, AddKeyRequest, RemoveKeyRequest, SetShareRequest, SetOwnerRequest,
                  SetNodeStateRequest, SetClusterRequest, MoveQueueRequest, TagQueueRequest, ExplainRequest,
-                 StartRedriveRequest, CancelRedriveRequest>;
+                 StartRedriveRequest, CancelRedriveRequest, UpkeepRequest, RestoreUserRequest, RestoreQueueRequest,
+                 RestoreMessagesRequest, CutRequest>;
 
 struct Request {
     // The queue by id (as an earlier response gave it; saves the look-up by name) or by name. With both,
@@ -253,6 +295,7 @@ struct ListUsersResponse {
         std::vector<metadata::Grant> grants;
         uint8_t share = 100;
         UserId id{};
+        std::vector<ClusterTime> keys_used{};  // beside key_ids, or empty; 0: no use is known
     };
     std::vector<User> users;
     bool more = false;
@@ -331,12 +374,21 @@ struct TransferResponse {
     queue::TransferWork work{};            // from the source
     std::vector<ReceivedMessage> batch{};  // likewise: the messages of its batch, as far as they can be read
     queue::AdmitReply admitted{};          // from the target
+    std::vector<std::string> errors{};     // the last ones of the batch's messages; may be shorter or longer
+};
+
+struct CutResponse {
+    bool reached = false;  // the group's time has passed the cut, so it can be read
+    Buffer page{};         // of group 0: empty after the last piece
+    // Where the next page begins; queue 0: there is none. For an arrival, `number` is the last message that was taken in.
+    QueueId queue{};
+    uint64_t number = 0;
 };
 
 using ResponseBody = std::variant<OkResponse, SendResponse, ReceiveResponse, DeleteResponse, ChangeVisibilityResponse,
                                   PurgeResponse, PeekResponse, QueueStatusResponse, QueueResponse, ListQueuesResponse,
                                   CreateUserResponse, ListUsersResponse, ClusterStatusResponse, QueueImageResponse,
-                                  PartsResponse, ExplainResponse, RedriveResponse, TransferResponse>;
+                                  PartsResponse, ExplainResponse, RedriveResponse, TransferResponse, CutResponse>;
 
 struct Response {
     Error error;  // code ok: the request was applied (or read) and `body` is the answer

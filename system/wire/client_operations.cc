@@ -45,6 +45,11 @@ constexpr std::array<OperationInfo, std::variant_size_v<Operation>> table{{
     {"explain", Action::get_attributes, false},
     {"start_redrive", Action::receive, true},
     {"cancel_redrive", Action::receive, true},
+    {"upkeep", Action::administer, true},
+    {"restore_user", Action::administer, true},
+    {"restore_queue", Action::administer, true},
+    {"restore_messages", Action::administer, true},
+    {"cut", Action::administer, false},
 }};
 static_assert(std::is_same_v<std::variant_alternative_t<0, Operation>, SendRequest>);
 static_assert(std::is_same_v<std::variant_alternative_t<9, Operation>, SetAttributesRequest>);
@@ -58,7 +63,7 @@ metadata::Action required_action(const Operation& operation) {
     return table[operation.index()].action;
 }
 bool goes_to_parts(const Operation& operation) {
-    static_assert(std::variant_size_v<Operation> == 28, "does the new operation go to the parts of a queue?");
+    static_assert(std::variant_size_v<Operation> == 33, "does the new operation go to the parts of a queue?");
     return operation.index() <= Operation(QueueStatusRequest{}).index();
 }
 bool has_labels(const SendRequest& send) {

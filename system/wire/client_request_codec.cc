@@ -37,7 +37,11 @@ EncodedOperation make_operation(FlatBufferBuilder& builder, const ChangeVisibili
         change.entries.size(), [&](size_t i, fb::VisibilityEntry* to) {
             *to = fb::VisibilityEntry(make_receipt_bytes(change.entries[i].receipt), change.entries[i].visibility_ms);
         });
-    return {fb::Operation::ChangeVisibilityRequest, fb::CreateChangeVisibilityRequest(builder, entries).Union()};
+    if (!change.has_errors())
+        return {fb::Operation::ChangeVisibilityRequest, fb::CreateChangeVisibilityRequest(builder, entries).Union()};
+    const auto errors =
+        make_texts(builder, change.entries, [](const auto& entry) { return std::string_view(entry.error); });
+    return {fb::Operation::ReportErrors, fb::CreateChangeVisibilityRequest(builder, entries, errors).Union()};
 }
 
 EncodedOperation make_operation(FlatBufferBuilder& builder, const PurgeRequest&) {
@@ -132,14 +136,18 @@ DeleteRequest read(Reader& reader, const fb::DeleteRequest& from) {
     return deletion;
 }
 
-ChangeVisibilityRequest read(Reader& reader, const fb::ChangeVisibilityRequest& from) {
+ChangeVisibilityRequest read(Reader& reader, const fb::ChangeVisibilityRequest& from, bool with_errors) {
     ChangeVisibilityRequest change;
     const size_t size = reader.count(from.entries());
+    std::vector<std::string> errors = reader.texts(with_errors ? from.errors() : nullptr);
+    reader.require(!with_errors || errors.size() == size, "a change lacks its error");
     change.entries.resize(size);
     for (size_t i = 0; i < size; ++i) {
         const fb::VisibilityEntry& entry = *from.entries()->Get(Reader::index(i));
-        reader.require(entry.visibility_ms() >= 0, "a visibility is negative");
         change.entries[i] = {read_receipt_bytes(entry.receipt()), entry.visibility_ms()};
+        if (i < errors.size()) change.entries[i].error = std::move(errors[i]);
+        const int64_t least_ms = change.entries[i].error.empty() ? 0 : queue::lease_as_it_is;
+        reader.require(entry.visibility_ms() >= least_ms, "a visibility is negative");
     }
     return change;
 }
@@ -149,13 +157,20 @@ Result<Operation> read_operation(Reader& reader, const fb::Request& from, Pieces
         case fb::Operation::SendRequest: return read(reader, *from.operation_as_SendRequest(), contents);
         case fb::Operation::ReceiveRequest: return read(reader, *from.operation_as_ReceiveRequest());
         case fb::Operation::DeleteRequest: return read(reader, *from.operation_as_DeleteRequest());
-        case fb::Operation::ChangeVisibilityRequest: return read(reader, *from.operation_as_ChangeVisibilityRequest());
+        case fb::Operation::ChangeVisibilityRequest:
+            return read(reader, *from.operation_as_ChangeVisibilityRequest(), false);
+        case fb::Operation::ReportErrors: return read(reader, *from.operation_as_ReportErrors(), true);
         case fb::Operation::PurgeRequest: return PurgeRequest{};
         case fb::Operation::PeekRequest: {
             const auto& peek = *from.operation_as_PeekRequest();
             return PeekRequest{MessageSeq(peek.from()), peek.messages_max()};
         }
         case fb::Operation::QueueStatusRequest: return QueueStatusRequest{};
+        case fb::Operation::RestoreMessagesRequest: {
+            const size_t bytes = from.operation_as_RestoreMessagesRequest()->page_bytes();
+            reader.require(contents.can_take(bytes), "the page is too short");
+            return RestoreMessagesRequest{reader.ok() ? contents.take(bytes) : Buffer()};
+        }
         default: return read_admin(reader, from);
     }
 }
@@ -163,14 +178,12 @@ Result<Operation> read_operation(Reader& reader, const fb::Request& from, Pieces
 }  // namespace
 
 Encoded encode(const Request& request) {
-    Encoded encoded{encode_request_head(request), {}};
-    if (const auto* send = std::get_if<SendRequest>(&request.operation)) {
-        encoded.attachments.append(gather(*send));
-    }
-    return encoded;
+    const auto* send = std::get_if<SendRequest>(&request.operation);
+    return encode(request, send == nullptr ? BufferChain() : BufferChain(gather(*send)));
 }
 
 Encoded encode(const Request& request, BufferChain contents) {
+    if (const auto* restore = std::get_if<RestoreMessagesRequest>(&request.operation)) contents.append(restore->page);
     return {encode_request_head(request), std::move(contents)};
 }
 

@@ -50,9 +50,10 @@ EncodedBody make_body(FlatBufferBuilder& builder, const TransferResponse& transf
     const auto work = make_transfer_work(builder, transfer.work);
     const auto messages = make_messages(builder, transfer.batch);
     const auto labels = make_label_bytes(builder, transfer.batch, &ReceivedMessage::label_bytes);
+    const auto errors = transfer.errors.empty() ? 0 : make_texts(builder, transfer.errors);
     return {fb::ResponseBody::TransferResponse,
             fb::CreateTransferResponse(builder, work, messages, labels, transfer.admitted.through.value,
-                                       static_cast<uint16_t>(transfer.admitted.obstacle))
+                                       static_cast<uint16_t>(transfer.admitted.obstacle), errors)
                 .Union()};
 }
 
@@ -97,6 +98,12 @@ EncodedBody make_body(FlatBufferBuilder& builder, const PartsResponse& told) {
     const auto parts = make_parts(builder, told.parts);
     return {fb::ResponseBody::PartsResponse,
             fb::CreatePartsResponse(builder, parts, told.record_version.value, told.receive_wait_ms).Union()};
+}
+
+EncodedBody make_body(FlatBufferBuilder& builder, const CutResponse& cut) {
+    const auto bytes = static_cast<uint32_t>(cut.page.size());
+    return {fb::ResponseBody::CutResponse,
+            fb::CreateCutResponse(builder, cut.reached, bytes, cut.queue.value, cut.number).Union()};
 }
 
 template <typename Admin>
@@ -163,7 +170,8 @@ ReceiveResponse read(Reader& reader, const fb::ReceiveResponse& from, Pieces& co
 TransferResponse read(Reader& reader, const fb::TransferResponse& from, Pieces& contents) {
     return {read_transfer_work(reader, from.work()),
             read_messages(reader, from, contents),
-            {MessageSeq(from.through()), error_code_from(from.obstacle())}};
+            {MessageSeq(from.through()), error_code_from(from.obstacle())},
+            reader.texts(from.errors())};
 }
 
 PeekResponse read(Reader& reader, const fb::PeekResponse& from, Pieces& contents) {
@@ -187,6 +195,12 @@ QueueImageResponse read(Reader& reader, const fb::QueueImageResponse& from, Piec
     return {reader.ok() ? contents.take(from.image_bytes()) : Buffer(), from.unused(), MessageSeq(from.precopy_end())};
 }
 
+CutResponse read(Reader& reader, const fb::CutResponse& from, Pieces& contents) {
+    reader.require(contents.can_take(from.page_bytes()), "the page is too short");
+    return {from.reached(), reader.ok() ? contents.take(from.page_bytes()) : Buffer(), QueueId(from.queue()),
+            from.number()};
+}
+
 PartsResponse read(Reader& reader, const fb::PartsResponse& from) {
     reader.require(from.parts() != nullptr, "the parts are missing");
     return {read_parts(reader, from.parts()), CatalogueVersion(from.record_version()), from.receive_wait_ms()};
@@ -206,6 +220,7 @@ Result<ResponseBody> read_body(Reader& reader, const fb::Response& from, Pieces&
         case fb::ResponseBody::QueueImageResponse: return read(reader, *from.body_as_QueueImageResponse(), contents);
         case fb::ResponseBody::PartsResponse: return read(reader, *from.body_as_PartsResponse());
         case fb::ResponseBody::TransferResponse: return read(reader, *from.body_as_TransferResponse(), contents);
+        case fb::ResponseBody::CutResponse: return read(reader, *from.body_as_CutResponse(), contents);
         default: return read_admin(reader, from);
     }
 }
@@ -230,6 +245,8 @@ Encoded encode(const Response& response) {
         }
     } else if (const auto* closed = std::get_if<QueueImageResponse>(&response.body)) {
         encoded.attachments.append(closed->image);
+    } else if (const auto* cut = std::get_if<CutResponse>(&response.body)) {
+        encoded.attachments.append(cut->page);
     } else if (const auto* transfer = std::get_if<TransferResponse>(&response.body)) {
         for (const ReceivedMessage& message : transfer->batch) encoded.attachments.append(message.content);
     }

@@ -30,7 +30,10 @@ public:
           changes_left_(reader.count(batch.visibility_changes())),
           attributes_left_(reader.count(batch.attributes())),
           adoptions_left_(reader.count(batch.adoptions())),
-          transfers_left_(reader.count(batch.transfers())) {
+          transfers_left_(reader.count(batch.transfers())),
+          errors_(reader.texts(batch.errors())),
+          error_places_(reader.numbers(batch.error_places())) {
+        reader.require(errors_.size() == error_places_.size(), "an error lacks its place");
         reader.require(batch.labels() == nullptr || reader.count(batch.labels()) == sends_left_,
                        "a send lacks its label");
         reader.require(batch.attempts() == nullptr || reader.count(batch.attempts()) == receives_left_,
@@ -44,7 +47,7 @@ public:
     void read(const fb::Command& from, Command& to);
     bool all_used() const {
         return sends_left_ == 0 && receives_left_ == 0 && deletes_left_ == 0 && changes_left_ == 0 &&
-               attributes_left_ == 0 && adoptions_left_ == 0 && transfers_left_ == 0;
+               attributes_left_ == 0 && adoptions_left_ == 0 && transfers_left_ == 0 && errors_used_ == errors_.size();
     }
     ByteSpan rest() const { return contents_; }
 
@@ -84,6 +87,9 @@ private:
     size_t attributes_left_;
     size_t adoptions_left_;
     size_t transfers_left_;
+    std::vector<std::string> errors_;
+    std::vector<uint32_t> error_places_;
+    size_t errors_used_ = 0;
 };
 
 void ColumnReader::read_entries(size_t count, std::vector<queue::SendEntry>& entries) {
@@ -143,6 +149,9 @@ void ColumnReader::read_changes(size_t count, queue::ChangeVisibility& change) {
     for (size_t i = 0; i < count; ++i) {
         const fb::CommandVisibility* one = at(batch_.visibility_changes(), before, i);
         change.changes.push_back({read_receipt(one->receipt()), one->visibility_ms()});
+        if (errors_used_ < errors_.size() &&
+            error_places_[errors_used_] == batch_.visibility_changes()->size() - before + i)
+            change.changes.back().error = std::move(errors_[errors_used_++]);
     }
 }
 
@@ -193,10 +202,18 @@ void ColumnReader::read(const fb::Command& from, Command& to) {
         case CommandKind::adopt_queue:
             reader_.require(count == 1, "an adopt_queue is counted wrong");
             return read_adoption(reuse<queue::AdoptQueue>(to));
+        case CommandKind::restore_messages: {
+            reader_.require(count == 1, "a restore_messages is counted wrong");
+            queue::AdoptQueue row;
+            read_adoption(row);
+            to.operation = queue::RestoreMessages{row.image};
+            return;
+        }
         case CommandKind::admit_transfer: return read_transfer(from, to);
         case CommandKind::begin_transfer:
         case CommandKind::end_transfer:
         case CommandKind::start_redrive:
+        case CommandKind::hold_cut:
         case CommandKind::cancel_redrive: read_transfer(from, to); break;
         case CommandKind::seal_queue: to.operation = queue::SealQueue{}; break;
         case CommandKind::drop_copy: to.operation = queue::DropCopy{}; break;

@@ -21,6 +21,7 @@ struct Columns {
     size_t adoptions = 0;
     size_t content_bytes = 0;
     size_t transfers = 0;
+    size_t text_bytes = 0;  // of last errors and choices
     bool labels = false;
     bool attempts = false;
 };
@@ -30,6 +31,13 @@ const std::vector<queue::SendEntry>* entries_of(const Command& command) {
     if (const auto* send = std::get_if<queue::Send>(&command.operation)) return &send->entries;
     const auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation);
     return admit == nullptr ? nullptr : &admit->entries;
+}
+
+// Returns the command's row in the column of adoptions, which a restored page shares.
+std::optional<queue::AdoptQueue> adoption_of(const Command& command) {
+    if (const auto* adoption = std::get_if<queue::AdoptQueue>(&command.operation)) return *adoption;
+    const auto* restore = std::get_if<queue::RestoreMessages>(&command.operation);
+    return restore == nullptr ? std::nullopt : std::optional(queue::AdoptQueue{restore->page, {}});
 }
 
 template <typename F>
@@ -49,6 +57,8 @@ Columns measure(std::span<const Command> commands) {
     for (const Command& command : commands) {
         if (is_transfer(command)) {
             ++columns.transfers;
+            const auto* start = std::get_if<queue::StartRedrive>(&command.operation);
+            if (start != nullptr && start->choice) columns.text_bytes += limits::label_bytes_max;
         } else if (const auto* receive = std::get_if<queue::Receive>(&command.operation)) {
             ++columns.receives;
             columns.attempts = columns.attempts || receive->attempt;
@@ -56,7 +66,8 @@ Columns measure(std::span<const Command> commands) {
             columns.deletes += deletion->receipts.size();
         } else if (const auto* change = std::get_if<queue::ChangeVisibility>(&command.operation)) {
             columns.visibility_changes += change->changes.size();
-        } else if (const auto* adoption = std::get_if<queue::AdoptQueue>(&command.operation)) {
+            for (const queue::VisibilityChange& one : change->changes) columns.text_bytes += one.error.size();
+        } else if (const auto adoption = adoption_of(command)) {
             ++columns.adoptions;
             columns.content_bytes += adoption->image.size();
         }
@@ -91,6 +102,8 @@ KindAndCount kind_of(const Command& command) {
         KindAndCount operator()(const queue::EndTransfer&) { return {CommandKind::end_transfer, 0}; }
         KindAndCount operator()(const queue::StartRedrive&) { return {CommandKind::start_redrive, 0}; }
         KindAndCount operator()(const queue::CancelRedrive&) { return {CommandKind::cancel_redrive, 0}; }
+        KindAndCount operator()(const queue::HoldCut&) { return {CommandKind::hold_cut, 0}; }
+        KindAndCount operator()(const queue::RestoreMessages&) { return {CommandKind::restore_messages, 1}; }
     };
     return std::visit(Visitor{}, command.operation);
 }
@@ -187,12 +200,33 @@ Column<fb::CommandVisibility> make_changes(FlatBufferBuilder& builder, const std
     });
 }
 
+// Only changes with an error have a row, so that they cost the other commands of their entry nothing.
+std::pair<Offset<Texts>, Offset<flatbuffers::Vector<uint32_t>>> make_errors(FlatBufferBuilder& builder,
+                                                                            const std::vector<Command>& commands) {
+    std::vector<std::string_view> errors;
+    std::vector<uint32_t> places;
+    uint32_t place = 0;
+    for_each<queue::ChangeVisibility>(commands, [&](const queue::ChangeVisibility& change) {
+        for (const queue::VisibilityChange& one : change.changes) {
+            ++place;
+            if (one.error.empty()) continue;
+            errors.push_back(one.error);
+            places.push_back(place - 1);
+        }
+    });
+    if (errors.empty()) return {};
+    const auto texts = make_texts(builder, errors, std::identity());
+    return {texts, builder.CreateVector(places)};
+}
+
 Column<fb::CommandAdoption> make_adoptions(FlatBufferBuilder& builder, const std::vector<Command>& commands,
                                            size_t size) {
     return make_column<fb::CommandAdoption>(builder, size, [&](fb::CommandAdoption*& next) {
-        for_each<queue::AdoptQueue>(commands, [&](const queue::AdoptQueue& adoption) {
-            *next++ = fb::CommandAdoption(adoption.as_of.value, static_cast<uint32_t>(adoption.image.size()));
-        });
+        for (const Command& command : commands) {
+            const auto adoption = adoption_of(command);
+            if (adoption)
+                *next++ = fb::CommandAdoption(adoption->as_of.value, static_cast<uint32_t>(adoption->image.size()));
+        }
     });
 }
 
@@ -233,9 +267,10 @@ Buffer encode_batch_head(ClusterTime time, const std::vector<Command>& commands,
     const auto labels = make_labels(builder, commands, size.labels ? size.sends : 0);
     const auto attempts = make_attempts(builder, commands, size.attempts ? size.receives : 0);
     const auto transfers = size.transfers == 0 ? TransferColumn() : make_transfer_column(builder, commands);
-    const auto root =
-        fb::CreateCommandBatch(builder, time.ms, heads, sends, receives, deletes, changes, attributes_column,
-                               as_of_column, owners_column, homes_column, adoptions, labels, attempts, transfers);
+    const auto [errors, error_places] = make_errors(builder, commands);
+    const auto root = fb::CreateCommandBatch(builder, time.ms, heads, sends, receives, deletes, changes,
+                                             attributes_column, as_of_column, owners_column, homes_column, adoptions,
+                                             labels, attempts, transfers, errors, error_places);
     return finish(builder, root, command_batch_identifier);
 }
 
@@ -256,7 +291,7 @@ Buffer encode_commands(ClusterTime time, const std::vector<Command>& commands) {
     next += head.size();
     const auto append = [&next](ByteSpan content) { next = std::copy(content.begin(), content.end(), next); };
     for (const Command& command : commands) {
-        if (const auto* adoption = std::get_if<queue::AdoptQueue>(&command.operation)) append(adoption->image);
+        if (const auto adoption = adoption_of(command)) append(adoption->image);
         for_each_entry({&command, 1}, [&append](const queue::SendEntry& entry) { append(entry.content); });
     }
     std::memset(next, 0, payload.size() - used);
@@ -266,9 +301,11 @@ Buffer encode_commands(ClusterTime time, const std::vector<Command>& commands) {
 size_t encoded_bytes_estimate(const Command& command) {
     constexpr size_t attributes_bytes = 160;  // a table with its share of the column
     constexpr size_t transfer_bytes = 256;    // likewise, with a queue's name
+    constexpr size_t error_bytes = 32;        // what an error takes besides its text
     const Columns size = measure({&command, 1});
     const size_t seldom = (size.labels ? size.sends * sizeof(fb::CommandLabel) : 0) +
                           (size.attempts ? sizeof(fb::CommandHash) : 0) +
+                          (size.text_bytes == 0 ? 0 : size.text_bytes + size.visibility_changes * error_bytes) +
                           size.transfers * (transfer_bytes + size.sends * sizeof(uint64_t));
     const bool ensure = std::holds_alternative<queue::EnsureQueue>(command.operation);
     return sizeof(fb::Command) + size.content_bytes + size.sends * sizeof(fb::CommandSendEntry) +

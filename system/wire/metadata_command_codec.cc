@@ -169,6 +169,15 @@ struct CommandMaker {
     EncodedCommand operator()(const metadata::EndPart& o) const {
         return {Kind::EndPartCommand, fb::CreateEndPartCommand(builder, o.part.value, o.version.value).Union()};
     }
+    EncodedCommand operator()(const metadata::ChangeUpkeep& o) const {
+        return {Kind::ChangeUpkeep, make_upkeep_command(builder, o)};
+    }
+    EncodedCommand operator()(const metadata::RestoreUser& o) const {
+        return {Kind::RestoreUser, make_upkeep_command(builder, o)};
+    }
+    EncodedCommand operator()(const metadata::RestoreQueue& o) const {
+        return {Kind::RestoreQueue, make_upkeep_command(builder, o)};
+    }
     EncodedCommand operator()(const metadata::Tick&) const {
         return {Kind::TickCommand, fb::CreateTickCommand(builder).Union()};
     }
@@ -311,6 +320,9 @@ void read_metadata_operation(Reader& reader, const fb::MetadataCommand& from, me
         case Kind::AddPartCommand: operation = read(reader, *from.operation_as_AddPartCommand()); break;
         case Kind::ClosePartCommand: operation = read(reader, *from.operation_as_ClosePartCommand()); break;
         case Kind::EndPartCommand: operation = read(reader, *from.operation_as_EndPartCommand()); break;
+        case Kind::ChangeUpkeep: operation = read_upkeep_command(reader, *from.operation_as_ChangeUpkeep()); break;
+        case Kind::RestoreUser: operation = read_upkeep_command(reader, *from.operation_as_RestoreUser()); break;
+        case Kind::RestoreQueue: operation = read_upkeep_command(reader, *from.operation_as_RestoreQueue()); break;
         case Kind::TickCommand: operation = metadata::Tick{}; break;
         default: reader.require(false, "a command is unknown to this version"); break;
     }

@@ -45,7 +45,18 @@ constexpr std::array node_numbers = {&HealthReport::up_ms,
                                      &HealthReport::clock_offset_us,
                                      &HealthReport::clock_allowed_us,
                                      &HealthReport::certificate_ends_ms,
-                                     &HealthReport::needed};
+                                     &HealthReport::needed,
+                                     &HealthReport::spare_bytes,
+                                     &HealthReport::snapshot_bytes,
+                                     &HealthReport::log_keeper,
+                                     &HealthReport::log_kept_for,
+                                     &HealthReport::level_max,
+                                     &HealthReport::descriptors_max,
+                                     &HealthReport::files_exposed,
+                                     &HealthReport::peers_unreached,
+                                     &HealthReport::scrub_interval_ms,
+                                     &HealthReport::scrub_finished_ms,
+                                     &HealthReport::damage_left};
 
 int64_t cut_down(int64_t number) {
     return std::clamp(number, -metadata::observed_number_max, metadata::observed_number_max);

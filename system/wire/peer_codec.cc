@@ -110,8 +110,7 @@ Result<Forward> decode_forward(const Frame& frame) {
     header.deadline_ms = from.deadline_ms();
     reader.require(header.deadline_ms >= 0, "the deadline is negative");
     header.request_head_bytes = from.request_head_bytes();
-    header.kind =
-        reader.in_range(from.kind(), ForwardHeader::Kind::transfer, "what is forwarded is of an unknown kind");
+    header.kind = reader.in_range(from.kind(), ForwardHeader::Kind::cut, "what is forwarded is of an unknown kind");
     header.first_attempt = from.first_attempt();
     header.home = CatalogueVersion(from.home());
     header.contents_from = MessageSeq(from.contents_from());
@@ -129,7 +128,7 @@ Result<Forward> decode_forward(const Frame& frame) {
     reader.require(header.request_head_bytes <= forward.request.size(), "the head is cut off");
     const bool attaches = header.kind == ForwardHeader::Kind::client_request ||
                           header.kind == ForwardHeader::Kind::adopt_queue ||
-                          header.kind == ForwardHeader::Kind::transfer;
+                          header.kind == ForwardHeader::Kind::transfer || header.kind == ForwardHeader::Kind::cut;
     reader.require(forward.request.empty() != attaches, "a request is missing or not expected");
     if (!reader.ok()) return reader.failure();
     return forward;

@@ -69,7 +69,7 @@ struct ForwardHeader {
     // Commands that a balancer adds of itself; then there is no client request. queue/command.h says what their
     // `record_version` means; `authorised_at` is their `as_of`. seal_queue is answered with an image or a pre-copy.
     // `transfer` is a courier's. It brings a batch of one command (command_codec.h): a step of a transfer, or a Tick if
-    // the courier only asks for its work.
+    // the courier only asks for its work. `cut` brings a client's CutRequest, which is about no queue.
     enum class Kind : uint8_t {
         client_request = 0,
         ensure_queue,
@@ -77,7 +77,8 @@ struct ForwardHeader {
         seal_queue,
         adopt_queue,
         drop_copy,
-        transfer
+        transfer,
+        cut
     };
     Kind kind = Kind::client_request;
     QueueAttributes attributes;  // ensure_queue
@@ -123,11 +124,19 @@ struct Announcement {
     bool leaving = false;   // it is about to stop
     bool operator==(const Announcement&) const = default;
 };
+// See balancer/key_uses.h.
+struct KeyUse {
+    std::string key_id;
+    ClusterTime at;
+};
+constexpr size_t key_uses_max = 16;  // in one watch
+constexpr size_t keys_remembered_max = 100'000;
 // The changes after `since`, at most 1,000 and what belongs to the last one's version; answered at once.
 struct Watch {
     CatalogueVersion since;
     std::optional<Announcement> balancer{};
     bool has_couriers = false;  // it is a balancer, though it does not announce itself
+    std::vector<KeyUse> uses{};
 };
 struct ListQueues {
     std::string account;
@@ -196,6 +205,7 @@ struct QueueListAnswer {
 struct UserListAnswer {
     std::vector<metadata::UserRecord> records;
     bool more = false;
+    std::vector<KeyUse> uses{};  // of those of their keys of which one is known
 };
 struct GroupStatusAnswer {
     struct Group {

@@ -1,3 +1,4 @@
+#include "system/wire/key_use_codec.h"
 #include "system/wire/query_codec_internal.h"
 
 namespace quern::wire {
@@ -33,7 +34,8 @@ struct QueryMaker {
             const auto address = make_text(builder, own->address);
             balancer = fb::CreateAnnouncement(builder, own->node.value, address, own->busy, own->stores, own->leaving);
         }
-        return {fb::Query::Watch, fb::CreateWatch(builder, q.since.value, balancer, q.has_couriers).Union()};
+        const auto uses = make_key_uses(builder, q.uses);
+        return {fb::Query::Watch, fb::CreateWatch(builder, q.since.value, balancer, q.has_couriers, uses).Union()};
     }
     EncodedQuery operator()(const ListQueues& q) const {
         const auto account = make_text(builder, q.account);
@@ -82,6 +84,7 @@ ListQueues read(Reader& reader, const fb::ListQueues& from) {
 Watch read(Reader& reader, const fb::Watch& from) {
     Watch watch{CatalogueVersion(from.since())};
     watch.has_couriers = from.has_couriers();
+    watch.uses = read_key_uses(reader, from.uses());
     if (const fb::Announcement* own = from.balancer()) {
         watch.balancer =
             Announcement{NodeId(own->node()), reader.text(own->address()), own->busy(), own->stores(), own->leaving()};

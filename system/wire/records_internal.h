@@ -99,4 +99,14 @@ std::vector<NodeId> read_nodes(Reader& reader, const flatbuffers::Vector<uint32_
 Offset<Texts> make_addresses(FlatBufferBuilder& builder, const std::vector<std::string>& addresses);
 std::vector<std::string> read_addresses(Reader& reader, const Texts* addresses);
 
+// upkeep_codec.cc
+Offset<fb::Upkeep> make_upkeep(FlatBufferBuilder& builder, const metadata::Upkeep& upkeep);
+metadata::Upkeep read_upkeep(Reader& reader, const fb::Upkeep* table);
+Offset<void> make_upkeep_command(FlatBufferBuilder& builder, const metadata::ChangeUpkeep& change);
+Offset<void> make_upkeep_command(FlatBufferBuilder& builder, const metadata::RestoreUser& restore);
+Offset<void> make_upkeep_command(FlatBufferBuilder& builder, const metadata::RestoreQueue& restore);
+metadata::ChangeUpkeep read_upkeep_command(Reader& reader, const fb::ChangeUpkeep& table);
+metadata::RestoreUser read_upkeep_command(Reader& reader, const fb::RestoreUser& table);
+metadata::RestoreQueue read_upkeep_command(Reader& reader, const fb::RestoreQueue& table);
+
 }  // namespace quern::wire

@@ -32,13 +32,23 @@ struct RowMaker {
     }
     Offset<fb::CommandTransfer> operator()(const queue::StartRedrive& start) const {
         const auto name = make_text(builder, start.destination);
+        const auto source = make_text_if_any(builder, start.choice.source);
+        const auto error = start.choice.error ? builder.CreateString(*start.choice.error) : 0;
         fb::CommandTransferBuilder row(builder);
         row.add_name(name);
         row.add_per_second(start.per_second);
+        row.add_chosen_source(source);
+        row.add_chosen_error(error);
         return row.Finish();
     }
     Offset<fb::CommandTransfer> operator()(const queue::CancelRedrive& cancel) const {
         return fb::CreateCommandTransfer(builder, 0, 0, 0, cancel.id);
+    }
+    Offset<fb::CommandTransfer> operator()(const queue::HoldCut& hold) const {
+        fb::CommandTransferBuilder row(builder);
+        row.add_begun_ms(hold.at.ms);
+        row.add_step(static_cast<uint8_t>(hold.step));
+        return row.Finish();
     }
     Offset<fb::CommandTransfer> operator()(const auto&) const { QUERN_UNREACHABLE(); }
 };
@@ -64,7 +74,12 @@ void read_transfer_row(Reader& reader, fb::CommandKind kind, const fb::CommandTr
         operation = queue::EndTransfer{row.batch(), MessageSeq(row.through()), error_code_from(row.obstacle()),
                                        row.redrive(), row.fails()};
     } else if (kind == fb::CommandKind::start_redrive) {
-        operation = queue::StartRedrive{reader.text(row.name()), row.per_second()};
+        queue::Choice choice{reader.text(row.chosen_source())};
+        if (row.chosen_error() != nullptr) choice.error = reader.text(row.chosen_error());
+        operation = queue::StartRedrive{reader.text(row.name()), row.per_second(), std::move(choice)};
+    } else if (kind == fb::CommandKind::hold_cut) {
+        operation = queue::HoldCut{
+            {row.begun_ms()}, reader.in_range(row.step(), queue::HoldCut::Step::end, "a step of a cut is unknown")};
     } else {
         operation = queue::CancelRedrive{row.redrive()};
     }

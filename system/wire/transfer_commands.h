@@ -12,7 +12,7 @@ using TransferColumn = Offset<flatbuffers::Vector<Offset<fb::CommandTransfer>>>;
 // True if the command has a row in that column.
 inline bool is_transfer(const queue::Command& command) {
     static const size_t first = decltype(command.operation)(queue::BeginTransfer{}).index();
-    return command.operation.index() >= first;
+    return command.operation.index() >= first && !std::holds_alternative<queue::RestoreMessages>(command.operation);
 }
 TransferColumn make_transfer_column(FlatBufferBuilder& builder, const std::vector<queue::Command>& commands);
 // Sets the command's operation, except for the entries of an admission.

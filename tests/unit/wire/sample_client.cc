@@ -48,7 +48,8 @@ Operation operation(Prng& prng, size_t alternative, Arena& arena) {
         case 2: return DeleteRequest{list(prng, receipt_bytes)};
         case 3:
             return ChangeVisibilityRequest{list(prng, [](Prng& p) {
-                return ChangeVisibilityRequest::Entry{receipt_bytes(p), static_cast<int64_t>(p.below(1000))};
+                return ChangeVisibilityRequest::Entry{receipt_bytes(p), static_cast<int64_t>(p.below(1000)),
+                                                      p.chance(1, 4) ? text(p) : ""};
             })};
         case 4: return PurgeRequest{};
         case 5: return PeekRequest{MessageSeq(prng.next()), number32(prng)};
@@ -74,8 +75,22 @@ Operation operation(Prng& prng, size_t alternative, Arena& arena) {
         case 23: return MoveQueueRequest{GroupId(number32(prng)), text(prng)};
         case 24: return TagQueueRequest{tags(prng), list(prng, [](Prng& p) { return text(p); })};
         case 25: return ExplainRequest{MessageSeq(prng.next())};
-        case 26: return StartRedriveRequest{{text(prng), number32(prng)}};
-        default: return CancelRedriveRequest{prng.next()};
+        case 26:
+            return StartRedriveRequest{{text(prng),
+                                        number32(prng),
+                                        {text(prng), prng.chance(1, 2) ? std::optional(text(prng)) : std::nullopt}}};
+        case 27: return CancelRedriveRequest{prng.next()};
+        case 28: return UpkeepRequest{upkeep_change(prng)};
+        case 29: return RestoreUserRequest{std::make_shared<metadata::RestoreUser>(restored_user(prng))};
+        case 30: return RestoreQueueRequest{std::make_shared<metadata::RestoreQueue>(restored_queue(prng))};
+        case 31: return RestoreMessagesRequest{bytes(prng)};
+        default:
+            return CutRequest{static_cast<CutRequest::Step>(prng.below(5)),
+                              GroupId(number32(prng)),
+                              {signed_number(prng)},
+                              QueueId(prng.next()),
+                              prng.next(),
+                              QueueId(prng.next())};
     }
 }
 
@@ -179,6 +194,7 @@ ResponseBody response_body(Prng& prng, size_t alternative) {
         case 15: return ExplainResponse{list(prng, [](Prng& p) { return queue::Finding{text(p), text(p)}; })};
         case 16: return RedriveResponse{prng.next(), prng.next()};
         case 17: return transfer_response(prng);
+        case 18: return CutResponse{prng.chance(1, 2), bytes(prng), QueueId(prng.next()), prng.next()};
         default:
             return PartsResponse{{CatalogueVersion(prng.next()), {{QueueId(3)}, {QueueId(9), true}}},
                                  CatalogueVersion(prng.next()),

@@ -42,7 +42,10 @@ static decltype(metadata::Command::operation) command_of_level_3(Prng& prng, siz
         case 27: return metadata::EndGroup{GroupId(number32(prng))};
         case 28: return metadata::AddPart{QueueId(prng.next()), GroupId(number32(prng)), CatalogueVersion(prng.next())};
         case 29: return metadata::ClosePart{QueueId(prng.next()), prng.chance(1, 2), CatalogueVersion(prng.next())};
-        default: return metadata::EndPart{QueueId(prng.next()), CatalogueVersion(prng.next())};
+        case 30: return metadata::EndPart{QueueId(prng.next()), CatalogueVersion(prng.next())};
+        case 31: return upkeep_change(prng);
+        case 32: return restored_user(prng);
+        default: return restored_queue(prng);
     }
 }
 

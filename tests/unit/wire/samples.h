@@ -70,6 +70,16 @@ metadata::Grant grant(Prng& prng);
 metadata::AccessKey key(Prng& prng);
 metadata::QueueRecord queue_record(Prng& prng);
 metadata::UserRecord user_record(Prng& prng);
+inline metadata::ChangeUpkeep upkeep_change(Prng& prng) {
+    return {static_cast<metadata::ChangeUpkeep::Step>(prng.below(8)),
+            {signed_number(prng)},
+            signed_number(prng),
+            nodes(prng)};
+}
+inline metadata::RestoreUser restored_user(Prng& prng) { return {{signed_number(prng)}, user_record(prng)}; }
+inline metadata::RestoreQueue restored_queue(Prng& prng) {
+    return {{signed_number(prng)}, queue_record(prng), text(prng), prng.chance(1, 2)};
+}
 metadata::NodeRecord node_record(Prng& prng);
 metadata::GroupRecord group_record(Prng& prng);
 std::optional<metadata::ClusterRecord> settings(Prng& prng);
