@@ -50,11 +50,11 @@ void CertificateWatch::reload() {
     Result<void> taken = facts ? os_.renew_tls(*config_.tls) : fail(facts.error());
     if (!taken) {
         return env_.log.write(
-            LogLevel::error, "quernd",
+            LogLevel::error, {"quernd", "certificate_refused"},
             "SIGHUP: the new certificate cannot be used, so the old one stays in use: " + taken.error().to_string());
     }
     expires_ = facts->expires;
-    env_.log.write(LogLevel::info, "quernd",
+    env_.log.write(LogLevel::info, {"quernd", "certificate_taken"},
                    "SIGHUP: new connections use the certificate that is valid until " + os::date_text(expires_));
     look();
 }
@@ -64,11 +64,11 @@ void CertificateWatch::look() {
     const int64_t now = env_.clock.wall().latest.ns / 1'000'000'000;
     const int64_t days = (expires_ - now) / (24 * 3600);
     if (expires_ <= now) {
-        env_.log.write(LogLevel::error, "quernd",
+        env_.log.write(LogLevel::error, {"quernd", "certificate_expired"},
                        "the certificate has expired, and nobody new can connect; replace it in " +
                            config_.tls->certificate + " and send SIGHUP");
     } else if (days < warning_days) {
-        env_.log.write(LogLevel::warning, "quernd",
+        env_.log.write(LogLevel::warning, {"quernd", "certificate_ends"},
                        fmt::format("the certificate ends in {} days, at {}; replace it in {} and send SIGHUP", days,
                                    os::date_text(expires_), config_.tls->certificate));
     }

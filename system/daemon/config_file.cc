@@ -22,30 +22,12 @@ std::vector<std::string> read_lines(ConfigReader& reader, std::string_view field
     return {};
 }
 
-std::optional<std::vector<uint8_t>> from_hexadecimal(const std::string& text) {
-    std::vector<uint8_t> bytes;
-    for (size_t i = 0; i + 1 < text.size(); i += 2) {
-        unsigned value = 0;
-        const auto parsed = std::from_chars(text.data() + i, text.data() + i + 2, value, 16);
-        if (parsed.ptr != text.data() + i + 2) return std::nullopt;
-        bytes.push_back(static_cast<uint8_t>(value));
-    }
-    if (bytes.size() != ClusterKeys::secret_bytes || text.size() % 2 != 0) return std::nullopt;
-    return bytes;
-}
-
 // Reads the cluster's secrets, one per line. The first is used; the others are accepted as well.
 std::vector<std::vector<uint8_t>> read_cluster_secrets(ConfigReader& reader) {
-    std::vector<std::vector<uint8_t>> secrets;
-    for (const std::string& line : read_lines(reader, "secret_file")) {
-        std::optional<std::vector<uint8_t>> secret = from_hexadecimal(line);
-        if (!secret) {
-            reader.complain("secret_file", "names a file whose lines must have 64 hexadecimal digits each");
-            return {};
-        }
-        secrets.push_back(std::move(*secret));
-    }
-    return secrets;
+    Result<std::vector<std::vector<uint8_t>>> secrets = os::read_cluster_secrets(reader.path("secret_file"));
+    if (secrets) return std::move(*secrets);
+    reader.complain("secret_file", "names a file that cannot be used: " + secrets.error().detail);
+    return {};
 }
 
 std::string read_admin_secret(ConfigReader& reader) {
@@ -105,6 +87,9 @@ void read_test_fields([[maybe_unused]] ConfigReader& reader, [[maybe_unused]] no
     config.snapshot_entries = static_cast<size_t>(reader.number("test_snapshot_entries", 1, 1'000'000, usual_entries));
     const int64_t segment_kib = reader.number("test_segment_kib", 64, 1 << 20, usual_kib);
     config.storage.segment_bytes = static_cast<uint64_t>(segment_kib) * 1024;
+    // With a lower one the program plays an earlier version.
+    config.level_max = config.first_level =
+        static_cast<uint32_t>(reader.number("test_level", 1, config.level_max, config.level_max));
 #endif
 }
 
@@ -149,6 +134,9 @@ void read_node(ConfigReader& reader, node::Config& config) {
     config.message_memory_bytes = static_cast<uint64_t>(
         mib * reader.number("message_memory_mib", 64, 1 << 24, replica::message_memory_default / mib));
     config.audit_level = parse_audit_level(reader);
+    constexpr int64_t day_ms = 24 * 3600 * 1000;
+    config.scrub.interval = Duration::milliseconds(reader.number("scrub_interval_ms", 0, 365 * day_ms, 7 * day_ms));
+    config.scrub.bytes_per_second = static_cast<uint64_t>(mib * reader.number("scrub_mib_per_second", 1, 100'000, 16));
     read_test_fields(reader, config);
 }
 
@@ -159,6 +147,7 @@ void read_process(ConfigReader& reader, DaemonConfig& config) {
     config.log_format = parse_log_format(reader);
     config.log_file = reader.path("log_file", "");
     config.audit_file = reader.path("audit_file", "");
+    config.trace_file = reader.path("trace_file", "");
     config.core_files = reader.flag("core_files", false);
     config.wall_uncertainty = Duration::milliseconds(reader.number("clock_uncertainty_ms", 1, 10'000, 50));
 }

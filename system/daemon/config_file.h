@@ -26,6 +26,7 @@ struct DaemonConfig {
     os::LogFormat log_format = os::LogFormat::text;
     std::string log_file;    // empty: stderr
     std::string audit_file;  // empty: as log_file
+    std::string trace_file;  // empty: nothing is traced
     bool core_files = false;
     Duration wall_uncertainty = Duration::milliseconds(50);
     std::optional<os::TlsFiles> tls;  // nothing: all connections are plain

@@ -1,6 +1,7 @@
 // quernd, one node of a Quern cluster, or the parent of several. Its exit status is 0 after an orderly stop, 2 for a
 // wrong command line or configuration, 3 if its node was removed from the cluster, and 1 for everything else.
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -37,12 +38,12 @@ uint64_t raise_limits(Log& log) {
     constexpr uint64_t enough = 2 * limits::client_connections_max;
     const Result<uint64_t> descriptors = os::raise_descriptor_limit();
     if (!descriptors) {
-        log.write(LogLevel::warning, "quernd",
+        log.write(LogLevel::warning, {"quernd", "descriptors_not_raised"},
                   "the limit of open descriptors stays as it is: " + descriptors.error().to_string());
         return 0;
     }
     const bool few = *descriptors < enough;
-    log.write(few ? LogLevel::warning : LogLevel::info, "quernd",
+    log.write(few ? LogLevel::warning : LogLevel::info, {"quernd", "descriptors"},
               fmt::format("up to {} open descriptors (LimitNOFILE, ulimit -n){}", *descriptors,
                           few ? fmt::format(": {} connections of clients at most; {} are enough for all",
                                             *descriptors / 2, enough)
@@ -50,10 +51,26 @@ uint64_t raise_limits(Log& log) {
     return *descriptors;
 }
 
+// Logs the files that all users of the machine may use in a way that they should not, and returns how many these are.
+// Secrets that they may read keep the node from starting at all.
+int64_t count_exposed(const DaemonConfig& config, Log& log) {
+    const std::pair<const std::string&, mode_t> files[] = {
+        {config.data_directory, S_IRWXO}, {config.audit_file, S_IROTH | S_IWOTH}, {config.file, S_IWOTH}};
+    int64_t count = 0;
+    for (const auto& [path, forbidden] : files) {
+        struct stat facts {};
+        if (::stat(path.c_str(), &facts) != 0 || (facts.st_mode & forbidden) == 0 || S_ISCHR(facts.st_mode)) continue;
+        log.write(LogLevel::warning, {"quernd", "file_exposed"},
+                  path + " is open to all users of this machine; `chmod o=` closes it");
+        ++count;
+    }
+    return count;
+}
+
 // Checks that the present user may write all paths. The node may later run as another user.
 Result<void> check_paths(const DaemonConfig& config) {
     Result<void> writable = os::may_write(config.data_directory, os::PathKind::directory);
-    for (const std::string& log : {config.log_file, config.audit_file}) {
+    for (const std::string& log : {config.log_file, config.audit_file, config.trace_file}) {
         if (writable && !log.empty()) writable = os::may_write(log, os::PathKind::file);
     }
     return writable;
@@ -86,11 +103,17 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
     const LoopWatch loop_watch(env, supervision.is_child());
     node::Config node_config = config.node;
     node_config.descriptors_max = raise_limits(env.log);
+    env.metrics.gauge("descriptors_max").set(static_cast<int64_t>(node_config.descriptors_max));
+    env.metrics.gauge("files_exposed").set(count_exposed(config, env.log));
     const CertificateWatch watch(os_env, config, certificate);
     os::AuditFile audit(os_env, config.audit_file.empty() ? config.log_file : config.audit_file);
-    if (Result<void> writable = audit.check(); !writable)
-        return supervision.failed(writable.error(), Phase::starting, config);
+    TraceFile trace(os_env);
+    Result<void> writable = audit.check();
+    if (writable) writable = trace.use(config.trace_file);
+    if (!writable) return supervision.failed(writable.error(), Phase::starting, config);
     node_config.audit = &audit;
+    node_config.spans = &trace;
+    node_config.notes_key_uses = true;
     int status = 0;
     bool draining = false;
     node::Node node(env, std::move(node_config), [&](const Error& error) {
@@ -101,11 +124,11 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
         // A child may get SIGTERM from both its parent and the service manager, which is one request to stop.
         if (draining && number == SIGTERM && supervision.is_child()) return;
         if (std::exchange(draining, true)) return os_env.stop();
-        env.log.write(LogLevel::info, "quernd", "draining");
+        env.log.write(LogLevel::info, {"quernd", "draining"}, "draining");
         supervision.stopping();
         node.drain(config.drain_limit, [&] { os_env.stop(); });
     });
-    os::ReloadSignal hang_up(os_env, [&] { reload(config, node, os_env.log()); });
+    os::ReloadSignal hang_up(os_env, [&] { reload(config, node, os_env.log(), trace); });
     // Whoever starts the first nodes one after another must not wait for each of them.
     const auto waits = [&] { supervision.ready(); };
     const auto ready = [&](Result<void> started) {
@@ -114,14 +137,14 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
             return os_env.stop();
         }
         supervision.ready();
-        env.log.write(LogLevel::info, "quernd",
+        env.log.write(LogLevel::info, {"quernd", "up"},
                       node.id() ? fmt::format("node {} is up", node.id().value) : "the balancer is up");
         if (const std::optional<Endpoint>& at = config.node.sqs_at) {
-            env.log.write(LogLevel::info, "quernd",
+            env.log.write(LogLevel::info, {"quernd", "sqs_port"},
                           fmt::format("SQS at {}://{}/", config.tls ? "https" : "http", at->to_string()));
         }
         if (node.admin() != nullptr) {
-            env.log.write(LogLevel::info, "quernd",
+            env.log.write(LogLevel::info, {"quernd", "admin_port"},
                           fmt::format("console, health and metrics at {}://{}/", config.tls ? "https" : "http",
                                       node.admin()->local().to_string()));
         }

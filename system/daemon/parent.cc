@@ -62,13 +62,15 @@ public:
             return static_cast<uint32_t>(std::ranges::count(children_, status, &Child::last_status));
         };
         if (stopping_) return ended_with(0) + ended_with(status_removed) == count ? 0 : status_failed;
-        say(LogLevel::error, "no child is left; the lines of each say why");
+        say(LogLevel::error, "no_child_left", "no child is left; the lines of each say why");
         if (ended_with(status_removed) == count) return status_removed;
         return ended_with(status_usage) == count ? status_usage : status_failed;
     }
 
 private:
-    void say(LogLevel level, const std::string& text) { env_.log.write(level, "quernd", text); }
+    void say(LogLevel level, std::string_view event, const std::string& text) {
+        env_.log.write(level, {"quernd", event}, text);
+    }
 
     Result<void> spawn(Child& child) {
         Result<std::unique_ptr<os::ReadyPipe>> pipe = os::ReadyPipe::open(os_, [this, &child] { on_ready(child); });
@@ -95,7 +97,8 @@ private:
         child.reload_due = false;
         const Result<void> spawned = spawn(child);
         if (spawned)
-            return say(LogLevel::info, fmt::format("child {} is process {}", child.number, child.process->pid()));
+            return say(LogLevel::info, "child_started",
+                       fmt::format("child {} is process {}", child.number, child.process->pid()));
         start_later(child, fmt::format("cannot be started ({})", spawned.error().detail));
         child.awaited = false;
         report();
@@ -104,7 +107,7 @@ private:
     void start_later(Child& child, const std::string& why) {
         if (env_.clock.now() >= child.began + steady_life) child.backoff.reset();
         const Duration pause = child.backoff.next(env_.entropy.next());
-        say(LogLevel::warning,
+        say(LogLevel::warning, "child_restarts",
             fmt::format("child {} {}; it is started again in {} ms", child.number, why, pause.to_milliseconds()));
         child.pause.start(env_.clock.now() + pause, [this, &child] { start(child); });
     }
@@ -121,13 +124,14 @@ private:
         child.ready = child.awaited = false;
         if (stopping_) {
             child.last_status = is_orderly_stop(how) ? 0 : status_failed;
-            if (child.last_status != 0) say(LogLevel::error, fmt::format("child {} {}", child.number, how.to_string()));
+            if (child.last_status != 0)
+                say(LogLevel::error, "child_failed", fmt::format("child {} {}", child.number, how.to_string()));
         } else if (is_worth_a_restart(how)) {
             start_later(child, how.to_string());
         } else {
             child.last_status = how.status;
             const bool removed = how.status == status_removed;
-            say(removed ? LogLevel::warning : LogLevel::error,
+            say(removed ? LogLevel::warning : LogLevel::error, "child_given_up",
                 fmt::format("child {} is not started again: {}", child.number,
                             removed ? "its node was removed" : "it would fail in the same way"));
         }
@@ -142,14 +146,14 @@ private:
         if (stopping_ || std::ranges::any_of(children_, &Child::awaited)) return;
         const auto ready = std::ranges::count_if(children_, &Child::ready);
         const std::string status = fmt::format("{} of {} children run", ready, children_.size());
-        say(LogLevel::info, status);
+        say(LogLevel::info, "children", status);
         (void)(ready > 0 ? notifier_.ready(status) : notifier_.send("STATUS=" + status));
     }
 
     // A service manager may send SIGTERM to the children as well, so for them only SIGINT is the second signal.
     void stop() {
         if (std::exchange(stopping_, true)) return signal_all(SIGINT);
-        say(LogLevel::info, "stopping all children");
+        say(LogLevel::info, "stopping", "stopping all children");
         (void)notifier_.stopping();
         for (Child& child : children_) {
             child.pause.cancel();

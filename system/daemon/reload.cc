@@ -12,11 +12,11 @@ namespace {
 void take_secrets(std::vector<std::vector<uint8_t>> secrets, node::Node& node, Log& log) {
     if (secrets == node.config().cluster_secrets) return;
     if (const Result<void> taken = node.replace_secrets(std::move(secrets)); !taken) {
-        return log.write(LogLevel::error, "quernd",
+        return log.write(LogLevel::error, {"quernd", "secrets_refused"},
                          "SIGHUP: the new cluster secrets cannot be used, so the old ones stay in use: " +
                              taken.error().to_string());
     }
-    log.write(LogLevel::info, "quernd",
+    log.write(LogLevel::info, {"quernd", "secrets_taken"},
               fmt::format("SIGHUP: {} cluster secrets are accepted now, and the first one is used: {}",
                           node.config().cluster_secrets.size(), secrets_text(node.config())));
 }
@@ -27,19 +27,22 @@ std::string secrets_text(const node::Config& config) {
     return fingerprints_text(secret_fingerprints(ClusterKeys(config.cluster_secrets)));
 }
 
-void reload(const DaemonConfig& started_with, node::Node& node, os::ProcessLog& log) {
+void reload(const DaemonConfig& started_with, node::Node& node, os::ProcessLog& log, TraceFile& trace) {
     Result<DaemonConfig> fresh = load_config(started_with.file, started_with.overrides);
     if (!fresh) {
-        return log.write(LogLevel::error, "quernd",
+        return log.write(LogLevel::error, {"quernd", "configuration_refused"},
                          "SIGHUP: the new configuration and secrets cannot be used, so the old ones stay in use: " +
                              fresh.error().to_string());
     }
     log.set_style(fresh->log_level, fresh->log_format);
     take_secrets(std::move(fresh->node.cluster_secrets), node, log);
+    if (const Result<void> used = trace.use(fresh->trace_file); !used)
+        log.write(LogLevel::error, {"quernd", "trace_file_refused"},
+                  "SIGHUP: tracing stays as it was: " + used.error().to_string());
     std::set<std::string> changed = changed_fields(started_with.settings, fresh->settings);
-    for (const char* taken : {"log_level", "log_format", "secret_file"}) changed.erase(taken);
+    for (const char* taken : {"log_level", "log_format", "secret_file", "trace_file"}) changed.erase(taken);
     if (changed.empty()) return;
-    log.write(LogLevel::warning, "quernd",
+    log.write(LogLevel::warning, {"quernd", "restart_needed"},
               fmt::format("SIGHUP: these changes need a restart: {}", fmt::join(changed, ", ")));
 }
 

@@ -85,6 +85,8 @@ void add_report(const metadata::HealthReport& report, const Gauges& gauges) {
     gauges.set("messages", "state", "delayed", report.delayed);
     gauges.set("disk_bytes", "kind", "messages", report.message_bytes);
     gauges.set("disk_bytes", "kind", "log", report.log_bytes);
+    gauges.set("disk_bytes", "kind", "spare", report.spare_bytes);
+    gauges.set("disk_bytes", "kind", "snapshots", report.snapshot_bytes);
     gauges.metrics.gauge("clock_offset_seconds").set_thousandths(report.clock_offset_us / 1000);
     int64_t oldest_ms = 0;
     for (const metadata::QueueReport& queue : report.queues) oldest_ms = std::max(oldest_ms, queue.oldest_ms);
@@ -108,6 +110,7 @@ void add_gauges(Node& node, WallTime now, Metrics& metrics) {
         add_membership(*node.host(), gauges);
         survey = node.host()->reporter().survey();
         add_report(survey.reports.front(), gauges);
+        gauges.set("backup_completed_seconds", survey.upkeep.backup.ms / 1000);
         gauges.set("catalogue_reachable", metadata::catalogue_works(survey));
     } else {
         survey.time = {now.ns / 1'000'000};

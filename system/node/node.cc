@@ -174,6 +174,7 @@ replica::HostOptions host_options(Env& env, const Config& config, const ClusterK
     options.ping_interval = config.ping_interval;
     options.snapshot_entries = config.snapshot_entries;
     options.storage = config.storage;
+    options.scrub = config.scrub;
     options.tables = config.tables;
     options.message_memory_bytes = config.message_memory_bytes;
     options.observer = config.observer;
@@ -308,6 +309,7 @@ void Node::start_balancer(const replica::HostOptions& own, Callback<void(Result<
     balancer::Options options;
     options.client_at = config_.client_at;
     options.announce = config_.announce;
+    options.notes_key_uses = config_.notes_key_uses;
     options.names_askers = config_.names_askers;
     options.region = config_.sqs_region;
     options.advertised_host = own.own.host;
@@ -323,6 +325,7 @@ void Node::start_balancer(const replica::HostOptions& own, Callback<void(Result<
         if (!listed || node.state == metadata::NodeStateKind::removed) options.seeds.push_back(node);
     }
     options.audit = config_.audit;
+    options.spans = config_.spans;
     options.audit_level = config_.audit_level;
     options.memory_bytes = config_.client_memory_bytes;
     options.connections_max = connections(config_, config_.tables.connections_max, 2);

@@ -44,6 +44,7 @@ struct Config {
     std::vector<Endpoint> join;               // peer ports of nodes to ask for the others; needed without `nodes`
     std::string advertised_host;              // where others reach a node that joins; empty: the host of `peer_at`
     bool announce = true;                     // see balancer::Options
+    bool notes_key_uses = false;              // likewise
     bool names_askers = true;                 // likewise
     std::string zone;
     NodeId certificate;                           // the number in the name of the node's certificate, if `self` is 0
@@ -68,6 +69,8 @@ struct Config {
     uint64_t message_memory_bytes = replica::message_memory_default;  // of the storage role
     TableSizes tables{};
     storage::Options storage;
+    replica::ScrubOptions scrub;
+    SpanLog* spans = nullptr;   // null: nothing is traced; must outlive the node
     AuditLog* audit = nullptr;  // null: the ordinary log; must outlive the node
     AuditLevel audit_level = AuditLevel::changes;
     replica::ReplicaObserver* observer = nullptr;  // the harness's; must outlive the node

@@ -62,4 +62,16 @@ void BodyIndex::clear() {
     size_ = 0;
 }
 
+std::vector<BodyRef> BodyIndex::list(const BodyRef& after, size_t count_max) const {
+    std::vector<BodyRef> bodies;
+    auto chunk = chunks_.upper_bound(key_of(after));
+    if (chunk != chunks_.begin()) --chunk;
+    for (; chunk != chunks_.end() && bodies.size() < count_max; ++chunk) {
+        for (const BodySlot& slot : chunk->second) {
+            if (slot.body() > after && bodies.size() < count_max) bodies.push_back(slot.body());
+        }
+    }
+    return bodies;
+}
+
 }  // namespace quern::storage

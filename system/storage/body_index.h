@@ -39,6 +39,8 @@ public:
             for (const BodySlot& slot : chunk) visit(slot);
         }
     }
+    // Returns the next bodies after `after`, in order.
+    std::vector<BodyRef> list(const BodyRef& after, size_t count_max) const;
     // Visits the slots after `after` up to `through` in order; the visitor returns false for slots
     // to erase.
     template <typename Visit>

@@ -26,6 +26,16 @@ void EntryReads::read(std::shared_ptr<File> file, const Position& position, Call
                   guard_.wrap([this, place, file](Result<Buffer> bytes) { on_read(place, std::move(bytes)); }));
 }
 
+void EntryReads::check(std::shared_ptr<File> file, const Position& position, Callback<void(Result<Buffer>)> done) {
+    if (position.damaged() || file == nullptr) return read(nullptr, position, std::move(done));
+    file->read_at(position.offset_bytes(), position.size_bytes,
+                  guard_.wrap([file, position, done = std::move(done)](Result<Buffer> bytes) mutable {
+                      const bool good = bytes && bytes->size() == position.size_bytes &&
+                                        crc32c(bytes->span()) == position.payload_crc;
+                      done(good ? std::move(bytes) : fail(ErrorCode::corrupt, "the entry fails its checksum"));
+                  }));
+}
+
 // Checks what was read, and answers all who wait for it. An unreadable sector is damage like a failed checksum.
 void EntryReads::on_read(const Place& place, Result<Buffer> bytes) {
     const auto [segment, unit, size, crc] = place;

@@ -22,7 +22,11 @@ public:
     // damaged or cannot be read.
     void read(std::shared_ptr<File> file, const Position& position, Callback<void(Result<Buffer>)> done);
 
+    // Does the same, but always from the file, and keeps nothing.
+    void check(std::shared_ptr<File> file, const Position& position, Callback<void(Result<Buffer>)> done);
+
     void check_invariants() const;
+
     void list_work(OpenWork& work) const { work.add("reads of entries", under_way_.size()); }
 
 private:

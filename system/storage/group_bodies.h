@@ -73,6 +73,7 @@ public:
     uint64_t file_bytes() const;
     uint64_t live_bytes() const;
     size_t count() const { return index_.size(); }
+    std::vector<BodyRef> list(const BodyRef& after, size_t count_max) const { return index_.list(after, count_max); }
 
     void check_invariants() const;
     void list_work(OpenWork& work) const { work.add("writes of bodies", jobs_.size() + unwritten_.size() + busy_); }

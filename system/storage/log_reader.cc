@@ -108,6 +108,12 @@ void LogReader::payload(GroupId group, LogIndex index, Callback<void(Result<Buff
         guard_.wrap([done = std::move(done), payload = std::move(payload)]() mutable { done(std::move(payload)); }));
 }
 
+void LogReader::check(GroupId group, LogIndex index, Callback<void(Result<Buffer>)> done) {
+    const Position* at = position(group, index);
+    if (at == nullptr || writer_.queue().entry(group, index).decides) return payload(group, index, std::move(done));
+    reads_.check(writer_.segments().file_of(at->segment_number()), *at, std::move(done));
+}
+
 void LogReader::entry(GroupId group, LogIndex index, Callback<void(Term, Result<Buffer>)> done) {
     const WriteQueue::Entry queued = writer_.queue().entry(group, index);
     const Position* at = position(group, index);

@@ -21,6 +21,8 @@ public:
     const Buffer* payload_in_memory(GroupId group, LogIndex index) const;
     // Reads and checks the payload of one entry, which is in the log or on its way there. not_found if it is neither.
     void payload(GroupId group, LogIndex index, Callback<void(Result<Buffer>)> done);
+    // Reads it from the disk, also if it was read lately.
+    void check(GroupId group, LogIndex index, Callback<void(Result<Buffer>)> done);
     // See NodeStorage::read_entry.
     void entry(GroupId group, LogIndex index, Callback<void(Term, Result<Buffer>)> done);
     // Called when something became durable: goes on with the loads that wait for it.

@@ -113,10 +113,25 @@ public:
     // Marks all stored bodies of the group as garbage (before a received snapshot, or on removal).
     void drop_all_bodies(GroupId group);
 
+    // The next four are for the scrub. Their reads pass the cache of payloads by.
+    LogEnds ends_of(GroupId group) const { return log_ends(groups_, group); }
+    void check_entry(GroupId group, LogIndex index, Callback<void(Result<Buffer>)> done) {
+        reader_.check(group, index, std::move(done));
+    }
+    std::vector<BodyRef> stored_bodies(GroupId group, const BodyRef& after, size_t count_max) {
+        return bodies_.of(group).list(after, count_max);
+    }
+    // A body that is damaged counts as missing from then on.
+    void check_body(GroupId group, const BodyRef& body, Callback<void(Result<Buffer>)> done) {
+        bodies_.of(group).read(body, std::move(done));
+    }
+
     // Returns the groups whose logs need the oldest WAL segment, sorted. Snapshots of them free it.
     std::vector<GroupId> groups_pinning_oldest_segment() const;
     uint64_t wal_bytes() const { return writer_.segments().used_bytes(); }
     uint64_t body_file_bytes() const { return bodies_.file_bytes(); }
+    uint64_t spare_bytes() const { return writer_.segments().unused_bytes(); }
+    uint64_t snapshot_file_bytes() const { return snapshots_.file_bytes(); }
     SpaceState space() const;
     // Returns how many bytes are left for new messages before space() is `hard`. This does not include the room that
     // the next segments of the log and the bodies will take. The answer may be a few seconds old.

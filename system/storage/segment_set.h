@@ -67,6 +67,14 @@ public:
     // Sets whether old files are kept to be used again. If not, they are removed, since others need the room.
     void keep_old(bool keep);
     uint64_t used_bytes() const;
+    // Returns the bytes of the segments that the log does not use: spares, and those that wait to become one.
+    uint64_t unused_bytes() const {
+        uint64_t bytes = making_ ? segment_bytes_ : 0;
+        for (const std::deque<Segment>* segments : {&spares_, &doomed_}) {
+            for (const Segment& segment : *segments) bytes += segment.bytes;
+        }
+        return bytes;
+    }
 
     void list_work(OpenWork& work) const {
         work.add("segments to remove", doomed_.size() + removing_);

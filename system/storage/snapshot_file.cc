@@ -39,8 +39,8 @@ enum class WriterState : uint8_t { unopened, ready, busy, finished, broken };
 
 class FileSnapshotWriter final : public SnapshotWriter {
 public:
-    FileSnapshotWriter(Env& env, const SnapshotHeader& header, std::string temporary)
-        : env_(env), header_(header), temporary_(std::move(temporary)) {}
+    FileSnapshotWriter(Env& env, const SnapshotHeader& header, std::string temporary, SnapshotSizes sizes)
+        : env_(env), header_(header), temporary_(std::move(temporary)), sizes_(std::move(sizes)) {}
     ~FileSnapshotWriter() override {
         if (state_ == WriterState::unopened || state_ == WriterState::finished) return;
         file_.reset();
@@ -111,6 +111,7 @@ private:
     void on_renamed(Result<void> done) {
         if (!done) return complete(std::move(done));
         state_ = WriterState::finished;
+        (*sizes_)[{header_.group, header_.index}] = at_;
         if (PLANTED(snapshot_folder_not_synced)) return complete({});
         env_.disk.sync_directory(snapshot_folder,
                                  guard_.wrap([this](Result<void> synced) { complete(std::move(synced)); }));
@@ -129,6 +130,7 @@ private:
     Env& env_;
     SnapshotHeader header_;
     std::string temporary_;
+    SnapshotSizes sizes_;
     WriterState state_ = WriterState::unopened;
     std::unique_ptr<File> file_;
     BufferChain outgoing_;
@@ -142,8 +144,8 @@ private:
 
 class FileSnapshotReader final : public SnapshotReader {
 public:
-    FileSnapshotReader(std::unique_ptr<File> file, const SnapshotHeader& header)
-        : file_(std::move(file)), header_(header) {}
+    FileSnapshotReader(std::unique_ptr<File> file, const SnapshotHeader& header, SnapshotSizes sizes)
+        : file_(std::move(file)), header_(header), sizes_(std::move(sizes)) {}
 
     using Done = Callback<void(Result<Buffer>)>;
 
@@ -196,7 +198,10 @@ private:
     }
     void on_chunk(Result<Buffer> bytes, Done done) {
         if (!bytes) return corrupt("chunk", done);
-        if (frame_.last) return done(Buffer());
+        if (frame_.last) {
+            (*sizes_)[{header_.group, header_.index}] = at_;
+            return done(Buffer());
+        }
         const size_t size = frame_.size_bytes;
         if (bytes->size() < size || crc32c(bytes->span().first(size)) != frame_.chunk_crc) {
             return corrupt("chunk", done);
@@ -216,6 +221,7 @@ private:
 
     std::unique_ptr<File> file_;
     SnapshotHeader header_;
+    SnapshotSizes sizes_;
     uint64_t at_ = 0;
     uint32_t chunks_ = 0;
     uint64_t chain_ = 0;
@@ -234,18 +240,18 @@ std::string snapshot_path(GroupId group, LogIndex index) {
 
 std::unique_ptr<SnapshotWriter> SnapshotFiles::write(GroupId group, LogIndex index) {
     const std::string temporary = snapshot_path(group, index) + "." + std::to_string(++writers_) + ".new";
-    return std::make_unique<FileSnapshotWriter>(env_, SnapshotHeader{node_uuid_, group, index}, temporary);
+    return std::make_unique<FileSnapshotWriter>(env_, SnapshotHeader{node_uuid_, group, index}, temporary, sizes_);
 }
 
 void SnapshotFiles::read(GroupId group, LogIndex index, Callback<void(Result<std::unique_ptr<SnapshotReader>>)> done) {
     const SnapshotHeader header{node_uuid_, group, index};
     env_.disk.open(snapshot_path(group, index), OpenMode::existing,
-                   [done = std::move(done), header](Result<std::unique_ptr<File>> file) mutable {
+                   [done = std::move(done), header, sizes = sizes_](Result<std::unique_ptr<File>> file) mutable {
                        if (!file && file.error().code == ErrorCode::not_found) {
                            return done(fail(ErrorCode::corrupt, "the snapshot's file is missing"));
                        }
                        if (!file) return done(fail(file.error()));
-                       done(std::make_unique<FileSnapshotReader>(std::move(*file), header));
+                       done(std::make_unique<FileSnapshotReader>(std::move(*file), header, sizes));
                    });
 }
 
@@ -267,7 +273,14 @@ void SnapshotFiles::clean(const std::map<GroupId, LogIndex>& current, Callback<v
                    });
 }
 
+uint64_t SnapshotFiles::file_bytes() const {
+    uint64_t bytes = 0;
+    for (const auto& [snapshot, size] : *sizes_) bytes += size;
+    return bytes;
+}
+
 void SnapshotFiles::remove_below(GroupId group, LogIndex index) {
+    sizes_->erase(sizes_->lower_bound({group, {}}), sizes_->lower_bound({group, index}));
     env_.disk.list(snapshot_folder, guard_.wrap([this, group, index](Result<std::vector<std::string>> names) {
         if (!names) return;
         for (const std::string& name : *names) {

@@ -13,6 +13,9 @@ constexpr size_t snapshot_chunk_bytes_max = 4 * 1024 * 1024;
 constexpr const char* snapshot_folder = "snapshots";
 std::string snapshot_path(GroupId group, LogIndex index);
 
+// The sizes of the snapshots that were written or read to their end. Writers and readers may outlive their maker.
+using SnapshotSizes = std::shared_ptr<std::map<std::pair<GroupId, LogIndex>, uint64_t>>;
+
 // All snapshot files of a node.
 class SnapshotFiles {
 public:
@@ -26,11 +29,13 @@ public:
     void read(GroupId group, LogIndex index, Callback<void(Result<std::unique_ptr<SnapshotReader>>)> done);
     // Removes the group's snapshots below `index`.
     void remove_below(GroupId group, LogIndex index);
+    uint64_t file_bytes() const;
 
 private:
     Env& env_;
     Uuid node_uuid_;
     uint64_t writers_ = 0;
+    SnapshotSizes sizes_ = std::make_shared<SnapshotSizes::element_type>();
     LifeGuard guard_;
 };
 

@@ -44,7 +44,8 @@ void SpaceWatch::on_space(const Result<DiskSpace>& space) {
         free_gauge_.set(static_cast<int64_t>(space->free_bytes));
         const SpaceState now = judge(space->free_bytes);
         if (now != state_) {
-            env_.log.write(LogLevel::warning, "space", "free bytes: " + std::to_string(space->free_bytes));
+            env_.log.write(LogLevel::warning, {"space", "disk_low"},
+                           "free bytes: " + std::to_string(space->free_bytes));
         }
         state_ = now;
         room_bytes_ = space->free_bytes - std::min(space->free_bytes, hard_);

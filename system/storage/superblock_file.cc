@@ -98,7 +98,7 @@ private:
         auto picked = pick_superblock(file->bytes.span());
         if (!picked) return finish(fail(picked.error()));
         if (picked->degraded) {
-            env_.log.write(LogLevel::warning, "superblock", "some copies are damaged");
+            env_.log.write(LogLevel::warning, {"superblock", "copies_damaged"}, "some copies are damaged");
         }
         finish(std::move(*picked));
     }

@@ -65,7 +65,7 @@ void WalRecovery::on_read(Result<WholeFile> file) {
 void WalRecovery::on_all_read() {
     auto finished = replay_.finish();
     for (const std::string& finding : replay_.findings()) {
-        env_.log.write(LogLevel::warning, "wal", finding);
+        env_.log.write(LogLevel::warning, {"wal", "recovered"}, finding);
     }
     if (!finished) return finish(fail(finished.error()));
     if (began_ && replay_.empty()) return finish(fail(ErrorCode::corrupt, "the write-ahead log is missing"));
@@ -216,7 +216,7 @@ void WalRecovery::shorten_last() {
 // room. Writes wait until there is a segment. A new node has nothing to serve.
 void WalRecovery::without_segment(const Error& why) {
     if (why.code != ErrorCode::no_space || recovered_.used.empty()) return finish(fail(why));
-    env_.log.write(LogLevel::warning, "wal", "no space for a new segment");
+    env_.log.write(LogLevel::warning, {"wal", "disk_full"}, "no space for a new segment");
     fresh_.file.reset();
     env_.disk.remove(segment_new_path(fresh_.number), [](const Result<void>&) {});
     recovered_.used.back().file->sync([self = shared_from_this()](Result<void> synced) {

@@ -72,7 +72,7 @@ void WalWriter::on_spare(Result<void> made) {
 // the order within a group stays as it was.
 void WalWriter::hold_for_space() {
     state_ = State::idle;
-    if (!holds_) env_.log.write(LogLevel::warning, "wal", "no space: writes wait for room on the disk");
+    if (!holds_) env_.log.write(LogLevel::warning, {"wal", "disk_full"}, "no space: writes wait for room on the disk");
     holds_ = true;
     room_timer_.start(env_.clock.now() + env_.tuning.roll_retry_interval, [this] { pump(); });
     const WriteQueue::Eligible urgent = queue_.let_urgent_pass();

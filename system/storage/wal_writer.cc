@@ -149,7 +149,8 @@ void WalWriter::on_closing_timer() {
 
 void WalWriter::fail_for_good(const Error& error) {
     if (state_ == State::failed) return;
-    env_.log.write(LogLevel::error, "wal", "a write failed, the node must stop: " + error.to_string());
+    env_.log.write(LogLevel::error, {"wal", "write_failed"},
+                   "a write failed, the node must stop: " + error.to_string());
     state_ = State::failed;
     closing_timer_.cancel();
     room_timer_.cancel();

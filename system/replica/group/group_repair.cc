@@ -40,7 +40,7 @@ void GroupReplica::log_repaired() {
     if (log_.faulty_from()) return repair_.start();
     log_.load(from, guard_.wrap([this, from](Result<std::vector<raft::Entry>> entries) {
         if (!entries || !log_damaged() || raft_->status().damaged_from != from) return;
-        host_.env().log.write(LogLevel::info, "replica",
+        host_.env().log.write(LogLevel::info, {"replica", "log_repaired", {.group = group().value}},
                               "the log of group " + std::to_string(group().value) + " was repaired from peers");
         raft_->repaired(std::move(*entries), now());
         mark_dirty();

@@ -47,30 +47,30 @@ void GroupReplica::start(storage::RecoveredGroup recovered, Callback<void(Result
 }
 
 void GroupReplica::restore_snapshot(Callback<void(Result<void>)> ready) {
-    read_local_snapshot(host_.storage(), group(),
-                        guard_.wrap([this, ready = std::move(ready)](Result<LoadedSnapshot> found) mutable {
-                            const bool damaged = !found && found.error().code == ErrorCode::corrupt;
-                            if (damaged && state_ == State::loading_snapshot) {
-                                // The log builds on this snapshot. So the group takes no part until a peer sends its
-                                // state; then everything is as it was.
-                                host_.env().log.write(LogLevel::warning, "replica",
-                                                      "snapshot of group " + std::to_string(group().value) +
-                                                          " is damaged, asking peers: " + found.error().to_string());
-                                set_state(State::lacking_snapshot);
-                                set_activity(Activity::repairing, true);
-                                repair_.start();
-                                return ready({});
-                            }
-                            if (!found) return ready(fail(std::move(found.error())));
-                            Result<void> restored = machine().restore(found->chunks);
-                            if (!restored) return ready(fail(std::move(restored.error())));
-                            set_activity(Activity::repairing, false);
-                            QUERN_ASSERT(machine().index() == log_.snapshot_index());
-                            applier_.restored(found->meta);
-                            bodies_.retain_live(machine().index());
-                            note_restored();
-                            start_core(std::move(ready));
-                        }));
+    read_local_snapshot(
+        host_.storage(), group(), guard_.wrap([this, ready = std::move(ready)](Result<LoadedSnapshot> found) mutable {
+            const bool damaged = !found && found.error().code == ErrorCode::corrupt;
+            if (damaged && state_ == State::loading_snapshot) {
+                // The log builds on this snapshot. So the group takes no part until a peer sends its
+                // state; then everything is as it was.
+                host_.env().log.write(LogLevel::warning, {"replica", "snapshot_damaged", {.group = group().value}},
+                                      "snapshot of group " + std::to_string(group().value) +
+                                          " is damaged, asking peers: " + found.error().to_string());
+                set_state(State::lacking_snapshot);
+                set_activity(Activity::repairing, true);
+                repair_.start();
+                return ready({});
+            }
+            if (!found) return ready(fail(std::move(found.error())));
+            Result<void> restored = machine().restore(found->chunks);
+            if (!restored) return ready(fail(std::move(restored.error())));
+            set_activity(Activity::repairing, false);
+            QUERN_ASSERT(machine().index() == log_.snapshot_index());
+            applier_.restored(found->meta);
+            bodies_.retain_live(machine().index());
+            note_restored();
+            start_core(std::move(ready));
+        }));
 }
 
 void GroupReplica::start_core(Callback<void(Result<void>)> ready) {

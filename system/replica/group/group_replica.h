@@ -117,12 +117,16 @@ public:
     // Does the same for a snapshot that could not begin, from the loop.
     void snapshot_put_off(NodeId peer);
     // Takes a local snapshot, so that the log can be cut. Does nothing if one is under way, has just failed, or would
-    // hold nothing new.
+    // hold nothing new. While a backup needs the log it does nothing either, unless the disk is short of space: then
+    // the backup gives way.
     void take_snapshot();
+    // Does the same also if nothing is new, since the present snapshot is damaged.
+    void replace_snapshot();
+    BodyHold& body_hold() { return snapshots_.hold(); }
     const raft::SnapshotMeta& applied_meta() const { return applier_.meta(); }
 
     // Drops the body of a message that the state machine no longer holds.
-    void drop_body(const BodyRef& body);
+    void drop_body(const BodyRef& body) { body_hold().drop(body); }
     // True if bodies of live messages are known to be missing or damaged here.
     bool lacks_bodies() const { return !host_.storage().missing_bodies(group()).empty(); }
     GroupBodies& bodies() { return bodies_; }

@@ -43,6 +43,7 @@ void GroupReplica::install_snapshot(const raft::SnapshotMeta& meta, NodeId from,
                                                             done = std::move(done)](Result<void> written) mutable {
         set_state(State::running);
         if (!written) return host_.storage_failed(written.error());
+        body_hold().release();
         Result<void> restored = machine().restore(chunks);
         if (!restored) return host_.storage_failed(restored.error());
         applier_.restored(meta);
@@ -71,17 +72,23 @@ void GroupReplica::note_left_out(const BodyRef& body) {
     if (ReplicaObserver* observer = host_.observer()) observer->body_left_out(host_.self(), group(), body);
 }
 
-void GroupReplica::drop_body(const BodyRef& body) {
-    bodies_.drop(body);
-    if (body.size_bytes > 0) snapshots_.body_dropped(body);
-}
-
 void GroupReplica::drop_unless_live(const std::vector<BodyRef>& bodies) {
     if (!lacks_snapshot()) bodies_.drop_unless_live(bodies);
 }
 
 void GroupReplica::take_snapshot() {
-    if (applier_.applied() == snapshots_.index() || !snapshots_.may_take()) return;
+    if (applier_.applied() != snapshots_.index()) replace_snapshot();
+}
+
+void GroupReplica::replace_snapshot() {
+    if (!snapshots_.may_take()) return;
+    if (body_hold().holds()) {
+        if (host_.storage().space() == storage::SpaceState::ok) return;
+        host_.env().log.write(
+            LogLevel::warning, {"replica", "cut_given_up", {.group = group().value}},
+            "group " + std::to_string(group().value) + " gives a backup up, since the disk is filling");
+        body_hold().release();
+    }
     snapshots_.take(applied_meta(), machine());
 }
 

@@ -11,6 +11,12 @@ void OwnSnapshots::restored(LogIndex index) {
     restored_meanwhile_ = task_ != nullptr;
 }
 
+// A snapshot that is under way may still copy the body, so it is dropped again at the end.
+void OwnSnapshots::drop(const BodyRef& body) {
+    bodies_.drop(body);
+    if (task_ != nullptr && body.size_bytes > 0) dropped_meanwhile_.insert(body);
+}
+
 void OwnSnapshots::take(const raft::SnapshotMeta& meta, StateMachine& machine) {
     QUERN_ASSERT(task_ == nullptr);
     QUERN_ASSERT(dropped_meanwhile_.empty());
@@ -43,7 +49,8 @@ void OwnSnapshots::ended(const Result<raft::SnapshotMeta>& result) {
     if (!result) {
         bodies_.repair_later();  // it may have found damage, and a quiet group takes no other snapshot
         not_before_ = host_.env().clock.now() + host_.env().tuning.snapshot_retry_pause;
-        host_.env().log.write(LogLevel::warning, "replica", "snapshot failed: " + result.error().to_string());
+        host_.env().log.write(LogLevel::warning, {"replica", "snapshot_failed"},
+                              "snapshot failed: " + result.error().to_string());
         if (host_.storage().failed()) host_.storage_failed(result.error());
         return;
     }

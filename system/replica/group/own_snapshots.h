@@ -6,6 +6,7 @@
 
 #include "system/base/open_work.h"
 #include "system/replica/group/activities.h"
+#include "system/replica/group/body_hold.h"
 #include "system/replica/group/group_bodies.h"
 #include "system/replica/group/local_snapshot.h"
 
@@ -21,7 +22,8 @@ public:
           bodies_(bodies),
           repair_(repair),
           activities_(activities),
-          taken_(std::move(taken)) {}
+          taken_(std::move(taken)),
+          hold_(host.env(), [this](const BodyRef& body) { drop(body); }) {}
 
     // True if a snapshot may begin: none is under way or being cleared up, and none has failed lately.
     bool may_take() const {
@@ -33,19 +35,18 @@ public:
     LogIndex index() const { return index_; }
     // Notes that the group's state now comes from a snapshot at this index.
     void restored(LogIndex index);
-    // Notes that the state no longer needs this body. A snapshot that is under way may still copy it, so it is dropped
-    // again at the end.
-    void body_dropped(const BodyRef& body) {
-        if (task_ != nullptr) dropped_meanwhile_.insert(body);
-    }
+    // Bodies that the state no longer needs are dropped through this.
+    BodyHold& hold() { return hold_; }
 
     void list_work(OpenWork& work) const {
         work.add("snapshots being written", task_ != nullptr);
         work.add("bodies dropped during a snapshot", dropped_meanwhile_.size());
+        hold_.list_work(work);
     }
 
 private:
     void ended(const Result<raft::SnapshotMeta>& result);
+    void drop(const BodyRef& body);
     void drop_again();
 
     GroupHost& host_;
@@ -59,6 +60,7 @@ private:
     std::unique_ptr<LocalSnapshotTask> task_;
     Instant not_before_;
     bool restored_meanwhile_ = false;
+    BodyHold hold_;
     LifeGuard guard_;
 };
 

@@ -33,7 +33,7 @@ ReplicaHost::ReplicaHost(Env& env, HostOptions options, Callback<void(const Erro
       leadership_(*this, options_, groups_, links_),
       snapshots_(env, links_, options_.self, options_.heartbeat_interval * 4 + env.tuning.snapshot_resend_pause),
       membership_(*this, options_, groups_, links_, snapshots_, [this] { port_.nodes_changed(); }),
-      reporter_(*this, groups_, links_, membership_),
+      reporter_(*this, options_, groups_, links_, membership_),
       requests_(*this, options_, groups_, turn_, links_, snapshots_, membership_, reporter_),
       port_(env, options_, membership_.view(), requests_,
             {.on_began = [this](NodeId node) { links_.session_began(node); },
@@ -66,6 +66,7 @@ void ReplicaHost::opened(std::unique_ptr<storage::NodeStorage> storage, Callback
     groups_.start(std::move(recovered), guard_.wrap([this, ready = std::move(ready)](Result<void> started) mutable {
         if (started) {
             membership_.start();
+            reporter_.start_scrub();
             every_ping();
         }
         ready(std::move(started));
@@ -126,7 +127,7 @@ void ReplicaHost::storage_failed(const Error& error) {
     if (turn_.stopped()) return;
     turn_.stop();
     membership_.stop();
-    env_.log.write(LogLevel::error, "host", "stopping: " + error.to_string());
+    env_.log.write(LogLevel::error, {"host", "stopping"}, "stopping: " + error.to_string());
     env_.loop.post(guard_.wrap([this, error] { fatal_(error); }));
 }
 

@@ -13,6 +13,7 @@
 //   port         peers and balancers that come to this node          host/peer_port.h
 //   requests     what they ask, and who answers it                   host/peer_service.h
 //   reporter     how the node is, for people                         host/reporter.h
+//   scrubber     looks for damage on the disk                        host/scrubber.h
 //   snapshots    between nodes                                       transfer/snapshot_exchange.h
 #pragma once
 

@@ -182,7 +182,7 @@ void HostedGroups::write_erasure(GroupId group) {
             leaving_.erase(group);
             if (observer != nullptr) observer->activity(options_.self, group, Activity::erasing, false);
         }));
-        host_.env().log.write(LogLevel::info, "host",
+        host_.env().log.write(LogLevel::info, {"host", "replica_erased", {.group = group.value}},
                               "the replica of group " + std::to_string(group.value) + " is erased");
     }));
 }

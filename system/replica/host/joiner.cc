@@ -138,7 +138,7 @@ void Joiner::decide() {
     }
     if (listed && may_take_listed_id()) {
         if (!shows_a_cluster(view) && !std::ranges::all_of(contacts_->all(), &Contacts::Contact::founder)) {
-            log_.write(env_.clock.now(), LogLevel::warning, "join",
+            log_.write(env_.clock.now(), LogLevel::warning, {"join", "no_cluster_found"},
                        "no node in `join` knows the cluster so far; this node waits for one, since it founds a "
                        "new cluster only without `join`");
             return;
@@ -183,10 +183,13 @@ Result<void> Joiner::check_refusals() {
         if (waits.empty()) waits = text;
     }
     if (refused && !hopeful && options_.nodes.empty()) return fail(std::move(*refused).with_advice());
-    if (refused) log_.write(env_.clock.now(), LogLevel::warning, "join", std::move(*refused).with_advice().to_string());
+    if (refused)
+        log_.write(env_.clock.now(), LogLevel::warning, {"join", "join_refused"},
+                   std::move(*refused).with_advice().to_string());
     if (refused || waits.empty() || env_.clock.now() < began_ + env_.tuning.join_answer_timeout) return {};
     const char* whom = options_.nodes.empty() ? "a node of the cluster" : "a majority of the listed nodes";
-    log_.write(env_.clock.now(), LogLevel::info, "join", fmt::format("this node waits for {} ({})", whom, waits));
+    log_.write(env_.clock.now(), LogLevel::info, {"join", "join_waits"},
+               fmt::format("this node waits for {} ({})", whom, waits));
     return {};
 }
 
@@ -215,7 +218,8 @@ void Joiner::on_join_answer(const Result<wire::Frame>& frame) {
     const Result<wire::QueryReply> reply = frame ? wire::decode_query_reply(*frame) : fail(frame.error());
     if (const auto* answer = reply ? std::get_if<wire::ChangeAnswer>(&reply->answer) : nullptr) {
         if (const auto* record = std::get_if<metadata::NodeRecord>(&answer->reply.result)) {
-            env_.log.write(LogLevel::info, "join", fmt::format("this node has joined as node {}", record->id.value));
+            env_.log.write(LogLevel::info, {"join", "joined", {.node = record->id.value}},
+                           fmt::format("this node has joined as node {}", record->id.value));
             return take_id(record->id, false);
         }
         const auto* error = std::get_if<Error>(&answer->reply.result);
@@ -230,10 +234,11 @@ void Joiner::on_join_answer(const Result<wire::Frame>& frame) {
     // The leader may be at an address that nobody has named yet, or behind a connection that only seems to be open.
     if (!patient) contacts_->ask_again();
     if (error.code == ErrorCode::already_exists) {
-        log_.write(env_.clock.now(), LogLevel::warning, "join",
+        log_.write(env_.clock.now(), LogLevel::warning, {"join", "id_in_use"},
                    "this node waits, in case the other one has just stopped: " + error.detail);
     } else if (!patient && !leader_) {
-        log_.write(env_.clock.now(), LogLevel::info, "join", "group 0 has no leader: " + error.to_string());
+        log_.write(env_.clock.now(), LogLevel::info, {"join", "no_catalogue_leader"},
+                   "group 0 has no leader: " + error.to_string());
     }
     timer_.start(env_.clock.now() + env_.tuning.join_retry_pause, [this] {
         joining_ = false;

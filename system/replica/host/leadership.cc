@@ -48,7 +48,8 @@ void Leadership::move_to_best_connected() {
         const NodeId better = best_connected(successors(*group), own_reach);
         if (!better || PLANTED(better_leader_ignored) || !moves_.track_better_leader(group->group(), better, now()))
             continue;
-        host_.env().log.write(LogLevel::info, "host",
+        host_.env().log.write(LogLevel::info,
+                              {"host", "leadership_given", {.node = better.value, .group = group->group().value}},
                               "node " + std::to_string(better.value) + " reaches more of group " +
                                   std::to_string(group->group().value) + ": it gets the leadership");
         hand_to(*group, better);
@@ -88,7 +89,7 @@ void Leadership::hand_over_if_time_lacks() {
         if (rests || group->status().transfer_to) continue;
         offer = {with_time(successors(*group), group->configuration().voters.size(), offer.to), now()};
         if (!offer.to || !group->transfer_leadership(offer.to)) continue;
-        time_warnings_.write(now(), LogLevel::warning, "host",
+        time_warnings_.write(now(), LogLevel::warning, {"host", "clock_off"},
                              "this node reaches no majority of clocks that agree, so it hands its groups to other "
                              "nodes; check this machine's clock and links");
     }

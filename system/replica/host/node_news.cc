@@ -42,7 +42,8 @@ bool NodeNews::believes(const std::vector<metadata::NodeRecord>& nodes) {
         // Nobody can tell here which cluster is the right one. The other one takes this node for its member.
         host_.storage_failed(has_a_double(host_.self()));
     } else if (!disputed.empty()) {
-        contradictions_.write(host_.env().clock.now(), LogLevel::error, "host", has_a_double(disputed.front()).detail);
+        contradictions_.write(host_.env().clock.now(), LogLevel::error, {"host", "node_doubled"},
+                              has_a_double(disputed.front()).detail);
     }
     return disputed.empty();
 }

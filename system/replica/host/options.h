@@ -16,6 +16,11 @@ namespace quern::replica {
 // Default for how much memory a node uses for the messages in its queues, without their bodies.
 constexpr uint64_t message_memory_default = 4ull << 30;
 
+struct ScrubOptions {
+    Duration interval{};  // from the end of one round to the beginning of the next; zero: there are none
+    uint64_t bytes_per_second = 16u << 20;
+};
+
 struct HostOptions {
     ClusterId cluster;
     NodeId self;
@@ -38,6 +43,7 @@ struct HostOptions {
     Duration ping_interval = Duration::milliseconds(1000);
     size_t snapshot_entries = 50'000;
     storage::Options storage;
+    ScrubOptions scrub;
     uint64_t message_memory_bytes = message_memory_default;
     TableSizes tables{};
     size_t greetings_max = limits::greetings_max;  // on the peer port

@@ -110,7 +110,7 @@ Result<void> PeerPort::admit(const std::string& name) {
     if (known->state == metadata::NodeStateKind::removed) return fail(was_removed(known->id));
     if (known->uuid && known->uuid != node->uuid) {
         Error reason = has_another_disk(known->id);
-        env_.log.write(LogLevel::error, "host", "refused " + printable(name) + ": " + reason.detail);
+        env_.log.write(LogLevel::error, {"host", "peer_refused"}, "refused " + printable(name) + ": " + reason.detail);
         return fail(std::move(reason));
     }
     if (known->certificate_number() == node->certificate_number()) return {};
@@ -130,7 +130,7 @@ void PeerPort::on_session(std::unique_ptr<link::FrameConnection> connection, con
 }
 
 void PeerPort::tell_leading(const wire::Leading& news) {
-    env_.log.write(LogLevel::info, "host", "this node leads " + described(news) + " from now on");
+    env_.log.write(LogLevel::info, {"host", "leads"}, "this node leads " + described(news) + " from now on");
     for (const auto& [id, session] : sessions_) session->tell(news);
     if (on_leading_) on_leading_(news);
 }

@@ -10,6 +10,9 @@ GroupReplica* PeerService::started_replica(GroupId group) const {
 }
 
 uint64_t PeerService::forward(const wire::Forward& request, Responder done) {
+    if (request.header.group == metadata_group && request.header.kind == wire::ForwardHeader::Kind::cut &&
+        !turn_.stopped())
+        return routes_.answer(groups_.metadata().read_cut(request), std::move(done));
     QueueService* service = turn_.stopped() ? nullptr : groups_.data(request.header.group);
     return routes_.forward(service, request, groups_.policy_version(), std::move(done));
 }

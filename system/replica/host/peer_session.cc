@@ -30,7 +30,7 @@ bool PeerSession::withdraw_one() {
 void PeerSession::on_frame(link::FrameConnection&, wire::Frame frame) {
     Result<void> done = dispatch(frame);
     if (done) return;
-    env_.log.write(LogLevel::warning, "peer",
+    env_.log.write(LogLevel::warning, {"peer", "peer_closed"},
                    "closing the connection of " + printable(name_) + ": " + done.error().to_string());
     end(done.error());
 }

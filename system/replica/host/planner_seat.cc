@@ -171,6 +171,9 @@ void PlannerSeat::on_loads() {
     }
     for (const metadata::HandOver& step : metadata::plan_leaders(known)) hand_over(step);
     act();
+    // The catalogue would refuse every step.
+    const metadata::Upkeep& upkeep = groups_.catalogue().settings().upkeep;
+    if (upkeep.cut.ms != 0 && upkeep.has_cut(links_.clock().shown_time(now).value_or(ClusterTime{}))) return;
     for (metadata::Plan::Step& step : queues_.plan(groups_.catalogue(), known, now, host_.env().tuning).steps) {
         std::visit([&](auto& command) { propose(std::move(command), std::move(step.text)); }, step.command);
     }
@@ -180,7 +183,7 @@ void PlannerSeat::on_loads() {
 void PlannerSeat::hand_over(const metadata::HandOver& step) {
     const Instant now = host_.env().clock.now();
     rests_.changes_leader(step.group, now);
-    host_.env().log.write(LogLevel::info, "planner", step.text);
+    host_.env().log.write(LogLevel::info, {"planner", "step"}, step.text);
     if (step.from != host_.self()) {
         return links_.ask(step.from, wire::FrameKind::query,
                           wire::encode(wire::Query(wire::TransferLeader{step.group, step.to})),
@@ -199,7 +202,7 @@ void PlannerSeat::propose(decltype(metadata::Command::operation) operation, std:
                                   --proposals_;
                                   last_.version = {};
                                   if (reply && !std::holds_alternative<Error>(reply->result))
-                                      host_.env().log.write(LogLevel::info, "planner", text);
+                                      host_.env().log.write(LogLevel::info, {"planner", "change"}, text);
                               }));
 }
 

@@ -1,5 +1,6 @@
 #include "system/replica/host/queue_watch.h"
 
+#include "system/base/prng.h"
 #include "system/metadata/problems.h"
 
 namespace quern::replica {
@@ -142,13 +143,23 @@ void QueueWatch::measure(Instant now, ClusterTime time) {
     }
     Candidates candidates;
     for (const auto& [id, queue] : watched_) {
-        Candidate& candidate = candidates[id] =
-            candidate_of(queue.group, *groups_.led_state(queue.group)->summary(id), time);
+        const Summary summary = *groups_.led_state(queue.group)->summary(id);
+        Candidate& candidate = candidates[id] = candidate_of(queue.group, summary, time);
+        // A queue that is served makes room for one that may be stuck, however old its messages are.
+        if (queue.last.queue && summary.counters.received != queue.last.counters.received) candidate.ranks[overdue] = 0;
         candidate.ranks[asked_for] = was_lately(queue.asked_at, now);
         candidate.ranks[refusing] = was_lately(queue.refused_at, now);
     }
     survey(time, candidates);
+    // Among equally overdue queues, those that are not watched take turns by lot.
+    for (auto& [id, candidate] : candidates) {
+        constexpr int64_t lots = 1024;
+        const auto lot = static_cast<int64_t>(mix64(id.value ^ mix64(static_cast<uint64_t>(time.ms))) % (lots - 1));
+        if (int64_t& rank = candidate.ranks[overdue]; rank > 0)
+            rank = rank * lots + (watched_.contains(id) ? lots - 1 : lot);
+    }
     add_busiest(now, candidates);
+
     choose(candidates, now);
     for (auto& [id, queue] : watched_) {
         const Summary before = std::exchange(queue.last, *groups_.led_state(queue.group)->summary(id));

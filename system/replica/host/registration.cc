@@ -26,7 +26,8 @@ void Registration::bootstrap_if_needed() {
         bootstrapping_ = false;
         if (reply || groups_.catalogue().bootstrapped()) return;
         // Leadership was lost. The next ping or status change tries again.
-        host_.env().log.write(LogLevel::info, "host", "bootstrap waits: " + reply.error().to_string());
+        host_.env().log.write(LogLevel::info, {"host", "bootstrap_waits"},
+                              "bootstrap waits: " + reply.error().to_string());
     }));
 }
 

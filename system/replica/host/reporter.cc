@@ -9,13 +9,16 @@
 
 namespace quern::replica {
 
-Reporter::Reporter(GroupHost& host, HostedGroups& groups, PeerLinks& links, Membership& membership)
+Reporter::Reporter(GroupHost& host, const HostOptions& options, HostedGroups& groups, PeerLinks& links,
+                   Membership& membership)
     : host_(host),
+      options_(options),
       groups_(groups),
       links_(links),
       view_(membership.view()),
       names_(host.env(), groups, membership.calls()),
       queues_(groups, names_),
+      scrubber_(host, groups, options.scrub),
       begun_(host.env().clock.now()),
       measured_(begun_) {
     host.env().metrics.counter("leader_changes_total");
@@ -122,6 +125,42 @@ void Reporter::measure() {
                   env.metrics.histogram("sync_seconds")});
 }
 
+void Reporter::describe_disk(metadata::HealthReport& report) const {
+    const storage::NodeStorage& storage = host_.storage();
+    report.message_bytes = static_cast<int64_t>(storage.body_file_bytes());
+    report.log_bytes = static_cast<int64_t>(storage.wal_bytes());
+    report.free_bytes = host_.env().metrics.gauge_value(labelled("disk_bytes", "kind", "free"));
+    report.disk_state = storage.space() == storage::SpaceState::ok     ? 0
+                        : storage.space() == storage::SpaceState::hard ? 2
+                                                                       : 1;
+    report.spare_bytes = static_cast<int64_t>(storage.spare_bytes());
+    report.snapshot_bytes = static_cast<int64_t>(storage.snapshot_file_bytes());
+    using metadata::LogKeptFor;
+    for (const GroupId id : storage.groups_pinning_oldest_segment()) {
+        GroupReplica* replica = groups_.replica(id);
+        if (replica == nullptr) continue;
+        const bool has_applied = replica->has_applied(storage.ends_of(id).snapshot.next());
+        const auto reason = static_cast<int64_t>(replica->body_hold().holds() ? LogKeptFor::backup
+                                                 : has_applied                ? LogKeptFor::next_snapshot
+                                                                              : LogKeptFor::unapplied_entries);
+        if (reason > report.log_kept_for)
+            std::tie(report.log_keeper, report.log_kept_for) = std::pair(id.value, reason);
+    }
+}
+
+void Reporter::describe_upkeep(metadata::HealthReport& report) const {
+    const Env& env = host_.env();
+    report.level_max = options_.level_max;
+    report.descriptors_max = env.metrics.gauge_value("descriptors_max");
+    report.files_exposed = env.metrics.gauge_value("files_exposed");
+    report.peers_unreached = std::ranges::count_if(links_.nodes(), [&](NodeId node) {
+        return !links_.reachability().reaches(node, env.clock.now()) && !is_silent(node);
+    });
+    report.scrub_interval_ms = options_.scrub.interval.to_milliseconds();
+    report.scrub_finished_ms = scrubber_.finished_ms() / 1000 * 1000;
+    report.damage_left = scrubber_.damage_left();
+}
+
 metadata::HealthReport Reporter::report(const metadata::Look& look) {
     Env& env = host_.env();
     const Instant now = env.clock.now();
@@ -131,13 +170,8 @@ metadata::HealthReport Reporter::report(const metadata::Look& look) {
     report.ready = static_cast<int64_t>(messages.ready);
     report.leased = static_cast<int64_t>(messages.leased);
     report.delayed = static_cast<int64_t>(messages.delayed);
-    const storage::NodeStorage& storage = host_.storage();
-    report.message_bytes = static_cast<int64_t>(storage.body_file_bytes());
-    report.log_bytes = static_cast<int64_t>(storage.wal_bytes());
-    report.free_bytes = env.metrics.gauge_value(labelled("disk_bytes", "kind", "free"));
-    report.disk_state = storage.space() == storage::SpaceState::ok     ? 0
-                        : storage.space() == storage::SpaceState::hard ? 2
-                                                                       : 1;
+    describe_disk(report);
+    describe_upkeep(report);
     if (env.metrics.gauge_value("disk_stuck") != 0)
         report.sync_p99_us = std::max(report.sync_p99_us, env.tuning.stuck_disk_patience.ns / 1000);
     const WallReading wall = env.clock.wall();
@@ -170,7 +204,7 @@ std::string Reporter::reason_needed() const {
 }
 
 metadata::Survey Reporter::survey() {
-    metadata::Survey survey{time(), {}, silent_nodes(), {report({})}};
+    metadata::Survey survey{time(), {}, silent_nodes(), {report({})}, groups_.catalogue().settings().upkeep};
     const bool has_settings = groups_.catalogue().bootstrapped();
     for (const auto& [id, record] : view_.groups()) {
         if (record.has_ended()) continue;

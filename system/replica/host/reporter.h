@@ -6,14 +6,17 @@
 #include "system/replica/host/membership.h"
 #include "system/replica/host/node_history.h"
 #include "system/replica/host/queue_watch.h"
+#include "system/replica/host/scrubber.h"
 
 namespace quern::replica {
 
 class Reporter {
 public:
     // All arguments outlive this object.
-    Reporter(GroupHost& host, HostedGroups& groups, PeerLinks& links, Membership& membership);
+    Reporter(GroupHost& host, const HostOptions& options, HostedGroups& groups, PeerLinks& links,
+             Membership& membership);
 
+    void start_scrub() { scrubber_.start(); }
     void measure();
     metadata::HealthReport report(const metadata::Look& look);
     // Returns what this node knows of the cluster without asking anybody.
@@ -33,13 +36,17 @@ private:
     queue::MessageCounts led_messages() const;
     void measure_groups(Duration since, ClusterTime time);
     void note_events(ClusterTime time);
+    void describe_disk(metadata::HealthReport& report) const;
+    void describe_upkeep(metadata::HealthReport& report) const;
 
     GroupHost& host_;
+    const HostOptions& options_;
     HostedGroups& groups_;
     PeerLinks& links_;
     const ClusterView& view_;
     QueueNames names_;
     QueueWatch queues_;
+    Scrubber scrubber_;
     NodeHistory history_;
     const Instant begun_;
     Instant measured_;

@@ -2,19 +2,24 @@
 
 namespace quern::replica {
 
+uint64_t RequestRoutes::answer(wire::Response response, Responder done) {
+    const uint64_t id = next_++;
+    forwarded_[id] = {};
+    env_.loop.post(guard_.wrap([this, id, response = std::move(response), done = std::move(done)]() mutable {
+        if (forwarded_.erase(id) > 0) done(wire::encode(response));
+    }));
+    return id;
+}
+
 uint64_t RequestRoutes::forward(QueueService* service, const wire::Forward& request, CatalogueVersion policy_version,
                                 Responder done) {
-    const uint64_t id = next_++;
     if (service == nullptr) {
         wire::Response response;
         response.group = request.header.group;
         response.error = Error(ErrorCode::group_does_not_exist);
-        forwarded_[id] = {};
-        env_.loop.post(guard_.wrap([this, id, response, done = std::move(done)]() mutable {
-            if (forwarded_.erase(id) > 0) done(wire::encode(response));
-        }));
-        return id;
+        return answer(std::move(response), std::move(done));
     }
+    const uint64_t id = next_++;
     const uint64_t number =
         service->forward(request, policy_version, [this, id, done = std::move(done)](wire::Encoded response) mutable {
             const size_t ended = forwarded_.erase(id);

@@ -90,7 +90,7 @@ bool Turn::disk_is_stuck() {
     const bool stuck =
         !writes_begun_.empty() && env_.clock.now() - writes_begun_.front() > env_.tuning.stuck_disk_patience;
     if (std::exchange(was_stuck_, stuck) != stuck) {
-        env_.log.write(LogLevel::warning, "host",
+        env_.log.write(LogLevel::warning, {"host", "disk_state"},
                        stuck ? "the disk has not finished a write for 3 s; this node cannot acknowledge anything"
                              : "the disk finishes writes again");
         env_.metrics.gauge("disk_stuck").set(stuck ? 1 : 0);

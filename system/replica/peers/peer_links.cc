@@ -268,7 +268,7 @@ void PeerLinks::log_refusal(const link::Link& link, const Error& reason) {
                 fingerprint_text(secret_fingerprints(*options_.keys).front()) + ", the first one of its secret_file";
     }
     refusals_.try_emplace(address, env_.log)
-        .first->second.write(env_.clock.now(), LogLevel::warning, "host", std::move(text));
+        .first->second.write(env_.clock.now(), LogLevel::warning, {"host", "peer_link"}, std::move(text));
 }
 
 }  // namespace quern::replica

@@ -38,8 +38,8 @@ CatalogueService::CatalogueService(GroupHost& host, ClusterClock& clock, UserTur
     : host_(host),
       clock_(clock),
       events_(events),
-      turns_(turns),
       bounds_(bounds),
+      lists_{turns},
       changed_(std::move(changed)),
       pending_shares_(host.env().tuning.catalogue_commands_waiting_max, pending_unit),
       refusals_(host.env()) {}
@@ -47,6 +47,7 @@ CatalogueService::CatalogueService(GroupHost& host, ClusterClock& clock, UserTur
 void CatalogueService::forget_replica() {
     replica_ = nullptr;
     status_changed({});
+    cut_ = {};
     catalogue_ = metadata::Catalogue(bounds_);
 }
 
@@ -112,6 +113,7 @@ void CatalogueService::apply(const raft::Entry& entry) {
     if (entry.kind == raft::EntryKind::command) {
         const Result<wire::MetadataBatch> batch = wire::decode_metadata_commands(entry.payload);
         QUERN_ASSERT_MSG(batch.has_value(), "a committed entry does not decode");
+        cut_.before_entry(catalogue_, batch->time, host_.env().tuning.catalogue_chunk_bytes);
         catalogue_.begin_entry(entry.index, batch->time);
         for (const metadata::Command& command : batch->commands) {
             const CatalogueVersion version = catalogue_.version();
@@ -181,6 +183,21 @@ wire::QueryReply CatalogueService::reply_at_now() const {
     return reply;
 }
 
+wire::Response CatalogueService::read_cut(const wire::Forward& forward) {
+    wire::Response response;
+    response.leader = reply_at_now().leader;
+    const Result<wire::Request> request = wire::decode_request(forward.request, forward.header.request_head_bytes);
+    const auto* asked = request ? std::get_if<wire::CutRequest>(&request->operation) : nullptr;
+    Result<wire::CutResponse> piece = fail(ErrorCode::invalid_argument, "the cut of group 0 can only be read");
+    if (!status_.leader_ready) {
+        piece = fail(ErrorCode::not_leader);
+    } else if (asked != nullptr && asked->step == wire::CutRequest::Step::read) {
+        piece = cut_.piece(catalogue_, asked->cut, asked->number);
+    }
+    piece ? void(response.body = std::move(*piece)) : void(response.error = std::move(piece.error()));
+    return response;
+}
+
 void CatalogueService::finish(QueryDone done, Error error) {
     wire::QueryReply reply = reply_at_now();
     reply.error = std::move(error);
@@ -216,9 +233,10 @@ void CatalogueService::query(wire::Query query, QueryDone done) {
 
 // Answers a query. A page of a list costs as much as hundreds of look-ups, so users take turns to get theirs.
 void CatalogueService::read(wire::Query query, QueryDone done) {
+    if (const auto* watch = std::get_if<wire::Watch>(&query)) lists_.keys.take(watch->uses, catalogue_);
     const UserId user = lister(query);
-    if (!user || turns_.step(user) || PLANTED(listings_first_come)) return answer_now(query, done);
-    size_t& waiting = lists_waiting_[user];
+    if (!user || lists_.turns.step(user) || PLANTED(listings_first_come)) return answer_now(query, done);
+    size_t& waiting = lists_.waiting[user];
     const size_t lists_waiting_max = host_.env().tuning.listings_waiting_max;
     if (waiting >= lists_waiting_max) {
         return finish(std::move(done),
@@ -226,8 +244,8 @@ void CatalogueService::read(wire::Query query, QueryDone done) {
                             static_cast<int64_t>(lists_waiting_max), static_cast<int64_t>(waiting) + 1));
     }
     ++waiting;
-    turns_.wait(user, guard_.wrap([this, user, query = std::move(query), done = std::move(done)]() mutable {
-        if (--lists_waiting_.at(user) == 0) lists_waiting_.erase(user);
+    lists_.turns.wait(user, guard_.wrap([this, user, query = std::move(query), done = std::move(done)]() mutable {
+        if (--lists_.waiting.at(user) == 0) lists_.waiting.erase(user);
         answer_now(query, done);
     }));
 }
@@ -322,6 +340,7 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
         }
         answer.more = answer.records.size() > count;
         if (answer.more) answer.records.pop_back();
+        lists_.keys.add_to(answer);
         reply.answer = std::move(answer);
     } else if (auto* deletions = std::get_if<wire::ListDeleting>(&query)) {
         reply.answer = unfinished_queues(catalogue_, deletions->after, tuning.queues_per_answer_max);

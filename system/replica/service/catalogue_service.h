@@ -12,7 +12,9 @@
 #include "system/replica/group/group_replica.h"
 #include "system/replica/group/proposed_entries.h"
 #include "system/replica/peers/cluster_clock.h"
+#include "system/replica/service/catalogue_cut.h"
 #include "system/replica/service/event_book.h"
+#include "system/replica/service/key_book.h"
 #include "system/replica/service/refusals.h"
 #include "system/wire/command_codec.h"
 #include "system/wire/peer_messages.h"
@@ -36,6 +38,8 @@ public:
     // Answers all queries but GroupStatus, TransferLeader and Meet, which the host answers. `done` runs once, from the loop.
     // Its error is not_leader, with a hint, if this node cannot answer.
     void query(wire::Query query, QueryDone done);
+    // Answers a forward of the kind `cut`.
+    wire::Response read_cut(const wire::Forward& forward);
     using Applied = Callback<void(Result<metadata::Reply>)>;
     // Proposes a command. `applied` gets its reply, once, from the loop, and never inside this call.
     void submit(metadata::Command command, Applied applied);
@@ -52,7 +56,7 @@ public:
     void status_changed(const raft::Status& status) override;
 
     void list_work(OpenWork& work) const {
-        work.add("listings that wait", lists_waiting_.size());
+        work.add("listings that wait", lists_.waiting.size());
         work.add("commands that wait for the catalogue", !pending_.empty() + pending_shares_.total());
         proposed_.list_work(work);
         refusals_.list_work(work);
@@ -63,6 +67,12 @@ private:
         metadata::Command command;
         size_t bytes = 0;  // encoded
         Applied applied;
+    };
+    // What lists of queues and users need.
+    struct Lists {
+        UserTurns& turns;
+        std::map<UserId, size_t> waiting{};  // for their user's turn
+        KeyBook keys{};
     };
     void read(wire::Query query, QueryDone done);
     void answer_now(const wire::Query& query, QueryDone& done) const;
@@ -75,12 +85,12 @@ private:
     GroupHost& host_;
     ClusterClock& clock_;
     EventBook& events_;
-    UserTurns& turns_;
     CatalogueBounds bounds_;
-    std::map<UserId, size_t> lists_waiting_;  // lists that wait for their user's turn
+    Lists lists_;
     Callback<void()> changed_;
     GroupReplica* replica_ = nullptr;
     metadata::Catalogue catalogue_{bounds_};
+    CatalogueCut cut_;
     raft::Status status_;
     FairQueue<UserId, Pending> pending_;  // users take turns
     Shares<UserId> pending_shares_;

@@ -37,7 +37,8 @@ wire::ReceiveResponse received_messages(const queue::GroupState& state, QueueId 
     for (size_t i = 0; i < deliveries.size(); ++i) {
         const queue::Delivery& delivery = deliveries[i];
         if (!found[i] && holds(state, queue, delivery)) {
-            log.write(LogLevel::error, "replica", "body not readable: " + found[i].error().to_string());
+            log.write(LogLevel::error, {"replica", "body_unreadable"},
+                      "body not readable: " + found[i].error().to_string());
             if (state.attributes(queue)->fifo) held_up.insert(delivery.lane);
         }
         if (!found[i] || held_up.contains(delivery.lane)) continue;

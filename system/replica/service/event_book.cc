@@ -89,6 +89,16 @@ struct Describe {
         if (queue == nullptr || !c.moved || queue->state != metadata::QueueStateKind::active) return {};
         return said("queue_moved", "Queue {} moved to group {}", name_text(queue->name), queue->group.value);
     }
+    Event operator()(const metadata::ChangeUpkeep& c) const {
+        using Step = metadata::ChangeUpkeep::Step;
+        if (c.step == Step::begin_cut) return said("backup_begun", "A backup has begun");
+        if (c.step == Step::note_backup) return said("backup_completed", "A backup is complete");
+        if (c.step == Step::begin_restore) return said("restore_begun", "A backup is being restored");
+        if (c.step == Step::end_restore) return said("restore_completed", "The restore is complete");
+        if (c.step != Step::reserve_stop) return {};
+        return said("stop_reserved", "Node {}{} may stop", c.nodes.front().value,
+                    c.nodes.size() > 1 ? " and the others of its host" : "");
+    }
     Event operator()(const metadata::SetCluster& c) const {
         return said("cluster_changed", "The setting {} is now {}",
                     metadata::setting_names[static_cast<size_t>(c.setting)],

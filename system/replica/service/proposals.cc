@@ -10,6 +10,8 @@ namespace quern::replica {
 
 namespace {
 
+constexpr int64_t pause_after_cut_ms = 50;
+
 size_t messages_of(const queue::Command& command) {
     if (auto* send = std::get_if<queue::Send>(&command.operation)) return send->entries.size();
     if (auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation)) return admit->entries.size();
@@ -17,7 +19,8 @@ size_t messages_of(const queue::Command& command) {
     if (auto* removal = std::get_if<queue::Delete>(&command.operation)) return removal->receipts.size();
     if (auto* change = std::get_if<queue::ChangeVisibility>(&command.operation)) return change->changes.size();
     const bool of_batch = std::holds_alternative<queue::BeginTransfer>(command.operation) ||
-                          std::holds_alternative<queue::EndTransfer>(command.operation);
+                          std::holds_alternative<queue::EndTransfer>(command.operation) ||
+                          std::holds_alternative<queue::RestoreMessages>(command.operation);
     return of_batch ? limits::batch_entries_max : 1;
 }
 
@@ -121,6 +124,11 @@ bool Proposals::propose_batch() {
     batch.begun = env_.clock.now();
     batch.time = clock_.time(batch.begun);
     if (PLANTED(leader_trusts_its_clock)) batch.time = ClusterTime{env_.clock.wall().latest.ns / 1'000'000};
+    if (cut_.ms != 0 && batch.time && *batch.time > cut_ && batch.time->ms - cut_.ms <= pause_after_cut_ms) {
+        const Duration rest = Duration::milliseconds(cut_.ms + pause_after_cut_ms + 1 - batch.time->ms);
+        pace_timer_.start(batch.begun + rest, [this] { replica_->wake_up(); });
+        return false;
+    }
     const size_t waiting = pending_.size();
     fill(batch);
     if (batch.commands.empty()) return pending_.size() < waiting;

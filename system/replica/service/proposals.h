@@ -43,6 +43,9 @@ public:
     void submit_reserved(queue::Command command, Applied applied);
     // Answers with this error, from the loop.
     void refuse(Applied applied, Error error) { refusals_.add(std::move(applied), std::move(error)); }
+    // Lets no entry leave for a moment after the cut of a backup, until the other leaders' clocks have passed it, too. So
+    // what a client does here after the cut cannot lead to something that another group has before it.
+    void pause_after(ClusterTime cut) { cut_ = cut; }
     bool any_waits() const { return !pending_.empty(); }
 
     // Proposes the commands that may leave now. Called at the end of a turn of the loop.
@@ -81,6 +84,7 @@ private:
     ClusterClock& clock_;
     GroupReplica* replica_ = nullptr;
     bool leading_ = false;
+    ClusterTime cut_;
     PendingCommands pending_;
     ProposedEntries<queue::Reply> proposed_;
     EntryPace pace_;

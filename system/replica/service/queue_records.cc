@@ -107,6 +107,12 @@ void QueueService::handle_catalogue(IncomingRequest call, const wire::Forward& r
         }
         case Kind::drop_copy: call.base.operation = queue::DropCopy{}; break;
         case Kind::transfer: return transfers_.handle(call.id, request, call.deadline);
+        case Kind::cut: {
+            const Result<wire::Request> decoded = wire::decode_request(request.request, header.request_head_bytes);
+            const auto* asked = decoded ? std::get_if<wire::CutRequest>(&decoded->operation) : nullptr;
+            if (asked != nullptr) return transfers_.cuts().handle(call.id, *asked, header.principal, call.deadline);
+            return respond_error(call.id, {}, Error(ErrorCode::protocol_error, "that is no step of a cut"));
+        }
         case Kind::client_request: QUERN_UNREACHABLE();
     }
     submit_call(std::move(call), [](queue::Reply&, wire::Response&) {});

@@ -144,6 +144,13 @@ void QueueService::handle(IncomingRequest call, wire::Operation& operation) {
     if (auto* peek = std::get_if<wire::PeekRequest>(&operation)) {
         return handle_peek(std::move(call), *peek);
     }
+    if (auto* restore = std::get_if<wire::RestoreMessagesRequest>(&operation)) {
+        if (std::optional<Error> full = space_.refusal(call.base.queue))
+            return respond_error(call.id, call.base.queue, std::move(*full));
+        call.base.token = {};
+        call.base.operation = queue::RestoreMessages{restore->page.span()};
+        return submit_call(std::move(call), [](queue::Reply&, wire::Response&) {});
+    }
     respond_error(call.id, call.base.queue,
                   Error(ErrorCode::unsupported_operation, "not an operation of a storage node"));
 }
@@ -313,10 +320,15 @@ void QueueService::handle_delete(IncomingRequest call, const wire::DeleteRequest
 
 void QueueService::handle_visibility(IncomingRequest call, const wire::ChangeVisibilityRequest& request) {
     queue::ChangeVisibility command;
+    // Errors take memory, as messages do. Where there is none, the leases are still changed.
+    std::optional<Error> full = request.has_errors() ? space_.refusal(call.base.queue) : std::nullopt;
+    if (full && std::ranges::count(request.entries, queue::lease_as_it_is,
+                                   &wire::ChangeVisibilityRequest::Entry::visibility_ms) > 0)
+        return respond_error(call.id, call.base.queue, std::move(*full));
     std::vector<ErrorCode> results =
         open_receipts(*options_.keys, call.base.queue, request.entries,
                       [&](const wire::ChangeVisibilityRequest::Entry& entry, const queue::Receipt& receipt) {
-                          command.changes.push_back({receipt, entry.visibility_ms});
+                          command.changes.push_back({receipt, entry.visibility_ms, full ? "" : entry.error});
                       });
     if (command.changes.empty() && !results.empty()) {
         return answers_.unproposed(call.id, call.base.queue, call.body.size(),

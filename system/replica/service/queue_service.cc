@@ -43,6 +43,7 @@ void QueueService::set_replica(GroupReplica& replica) {
 std::vector<queue::Reply> QueueService::apply_commands(const raft::Entry& entry) {
     wire::CommandBatch& batch = decoder_.decode(entry.payload);
     if (PLANTED(apply_by_local_clock)) batch.time = answers_.clock().time(now()).value_or(batch.time);
+    transfers_.cuts().before_entry(batch.time);
     state_.begin_entry(entry.index, batch.time);
     std::vector<queue::Reply> replies;
     replies.reserve(batch.commands.size());
@@ -51,6 +52,7 @@ std::vector<queue::Reply> QueueService::apply_commands(const raft::Entry& entry)
         if (std::holds_alternative<queue::Tick>(command.operation)) ticks_.applied();
         if (command.principal != last) options_.users->came(last = command.principal, now());
         replies.push_back(state_.apply(command, entry.payload.data()));
+        transfers_.cuts().applied(command);
         const auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation);
         const auto* admitted = admit == nullptr ? nullptr : std::get_if<queue::AdmitReply>(&replies.back().result);
         if (admitted != nullptr && !admit->source_name.empty() && status_.leader_ready) {

@@ -73,6 +73,8 @@ std::optional<Error> TransferService::check(const wire::ForwardHeader& header, c
         const ErrorCode obstacle = state_.obstacle(header.queue, admit->entries[0].content.size());
         return obstacle == ErrorCode::ok ? space_.refusal(header.queue) : Error(obstacle);
     }
+    if (std::holds_alternative<queue::EndTransfer>(command.operation) && cuts_.holds_batches())
+        return Error(ErrorCode::overloaded, "batches wait until the cut of a backup has passed");
     if (!attend(header.queue, header.courier)) return Error(ErrorCode::already_exists, "the queue has another courier");
     return std::nullopt;
 }
@@ -114,6 +116,7 @@ void TransferService::show_work(uint64_t request, QueueId queue, bool with_batch
     response.body = wire::TransferResponse{state_.transfer_work(queue)};
     std::vector<queue::Delivery> batch = with_batch ? state_.batch(queue) : std::vector<queue::Delivery>();
     if (batch.empty() || !askers_.has(request)) return answers_.give(request, std::move(response));
+    std::get<wire::TransferResponse>(response.body).errors = state_.errors_of_batch(queue);
     std::vector<BodyRef> bodies;
     for (const queue::Delivery& message : batch) bodies.push_back(message.content);
     // The target's answer covers all messages up to one, so none may be missing in between.

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "system/replica/service/answers.h"
+#include "system/replica/service/cut_service.h"
 #include "system/replica/service/proposals.h"
 #include "system/replica/service/space_check.h"
 #include "system/wire/peer_messages.h"
@@ -20,8 +21,19 @@ public:
     // All arguments outlive this object.
     TransferService(GroupHost& host, const queue::GroupState& state, const SpaceCheck& space, Proposals& proposals,
                     Askers& askers, Answers& answers)
-        : host_(host), state_(state), space_(space), proposals_(proposals), askers_(askers), answers_(answers) {}
-    void set_replica(GroupReplica& replica) { replica_ = &replica; }
+        : host_(host),
+          state_(state),
+          space_(space),
+          cuts_(state, proposals, askers, answers),
+          proposals_(proposals),
+          askers_(askers),
+          answers_(answers) {}
+    void set_replica(GroupReplica& replica) {
+        replica_ = &replica;
+        cuts_.set_replica(replica);
+    }
+    // The cut of a backup is here, since batches must wait for it.
+    CutService& cuts() { return cuts_; }
 
     // Answers a forward of the kind `transfer`.
     void handle(uint64_t request, const wire::Forward& forward, Instant deadline);
@@ -51,6 +63,7 @@ private:
     GroupHost& host_;
     const queue::GroupState& state_;
     const SpaceCheck& space_;
+    CutService cuts_;
     Proposals& proposals_;
     Askers& askers_;
     Answers& answers_;

@@ -159,6 +159,21 @@ TEST(Observing, many_queues_that_are_old_or_full_hide_no_other_problem) {
     EXPECT_TRUE(site.problems().ends_with("jobs has 1 message and no consumer.\n")) << site.problems();
 }
 
+TEST(Observing, many_queues_with_old_messages_that_are_served_hide_no_stuck_one) {
+    Watched site({.balancers = 0, .data_groups = 1});
+    const wire::CreateQueueRequest impatient{{}, {{"alert-after", "5s"}}};
+    for (int i = 0; i < 300; ++i) site.make(fmt::format("q{}", i), 1, impatient);
+    const auto serve = [&site](int rounds) {
+        for (int round = 0; round < rounds; ++round, site.wait(1)) {
+            for (int i = 0; i < 300; ++i) site.receive(fmt::format("q{}", i), 1, 0);
+        }
+    };
+    serve(4);
+    site.make("jobs", 1, impatient);
+    serve(20);
+    EXPECT_EQ(site.problems(), "jobs has 1 message and no consumer.\n");
+}
+
 TEST(Observing, a_queue_that_was_never_served_still_waits_under_a_new_leader) {
     Watched site;
     site.make("jobs", 1, {{}, {{"alert-after", "20s"}}});

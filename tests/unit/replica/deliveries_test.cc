@@ -11,7 +11,7 @@ constexpr QueueId orders{7};
 
 struct CountingLog final : Log {
     bool enabled(LogLevel) const override { return true; }
-    void write(LogLevel, std::string_view, std::string_view) override { ++lines; }
+    void write(LogLevel, const LogEvent&, std::string_view) override { ++lines; }
     size_t lines = 0;
 };
 

@@ -15,7 +15,7 @@ struct PeerServiceTest : NodeParts {
         ASSERT_TRUE(parts->ready.has_value());
         snapshots.emplace(env, parts->links, NodeId(1), Duration::seconds(1));
         membership.emplace(*parts, parts->options, parts->groups, parts->links, *snapshots, [] {});
-        reporter.emplace(*parts, parts->groups, parts->links, *membership);
+        reporter.emplace(*parts, parts->options, parts->groups, parts->links, *membership);
         service.emplace(*parts, parts->options, parts->groups, parts->turn, parts->links, *snapshots, *membership,
                         *reporter);
     }

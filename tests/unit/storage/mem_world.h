@@ -26,7 +26,7 @@ public:
     }
     void connect(const Endpoint&, Callback<void(Result<std::unique_ptr<Connection>>)>) override {}
     bool enabled(LogLevel) const override { return true; }
-    void write(LogLevel, std::string_view, std::string_view text) override { findings.emplace_back(text); }
+    void write(LogLevel, const LogEvent&, std::string_view text) override { findings.emplace_back(text); }
 
     // Runs until no task is left or the disk crashed. Timers do not fire.
     void run();
