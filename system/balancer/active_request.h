@@ -53,6 +53,8 @@ public:
     bool overdue(Instant time) const {
         return arrived_.deadline < time && !std::holds_alternative<wire::ReceiveRequest>(arrived_.request.operation);
     }
+    // True if a request on messages has been allowed.
+    bool was_granted() const { return was_granted_; }
     Instant came() const { return arrived_.came; }
     const wire::Request& request() const { return arrived_.request; }
 
@@ -66,6 +68,7 @@ protected:
     const Context& context_;
     Identity& identity_;
     Arrived arrived_;
+    bool was_granted_ = false;
 
     // Frees the bytes in which the request came. `arrived_.request` must have no spans into them.
     void forget_body() {

@@ -121,7 +121,7 @@ void Audit::write(const std::string& fields, const std::string& more) {
     std::string line = fmt::format("{{\"time\":\"{}\",\"node\":{},{}{}}}", time_text(env_.clock.wall().earliest),
                                    options_.self.value, fields, more);
     if (options_.audit != nullptr) return options_.audit->write(std::move(line));
-    env_.log.write(LogLevel::info, "audit", line);
+    env_.log.write(LogLevel::info, {"audit", "audited"}, line);
 }
 
 void Audit::tell_counted(Instant until) {

@@ -65,7 +65,11 @@ struct Object {
     void operator()(const wire::AddKeyRequest& r) const { fields.text("user", r.user); }
     void operator()(const wire::RemoveKeyRequest& r) const { fields.text("user", r.user); }
     void operator()(const wire::SetShareRequest& r) const { fields.text("user", r.user); }
+    void operator()(const wire::RestoreUserRequest& r) const { fields.text("user", r.restore->user.name); }
     void operator()(const wire::TransferLeaderRequest& r) const { fields.number("group", r.group.value); }
+    void operator()(const wire::CutRequest& r) const {
+        fields.number("group", r.group.value).flag("read", r.step == wire::CutRequest::Step::read);
+    }
     void operator()(const wire::SetNodeStateRequest& r) const { fields.number("node", r.change.node.value); }
     void operator()(const wire::SetClusterRequest& r) const {
         fields.text("setting", metadata::setting_names[static_cast<size_t>(r.change.setting)]);
@@ -87,6 +91,8 @@ struct Change {
     }
     void operator()(const wire::StartRedriveRequest& r) const {
         fields.text("destination", r.redrive.destination).number("per_second", r.redrive.per_second);
+        if (!r.redrive.choice.source.empty()) fields.text("source", r.redrive.choice.source);
+        if (r.redrive.choice.error) fields.text("error", *r.redrive.choice.error);
     }
     void operator()(const wire::CreateUserRequest& r) const {
         if (!r.account.empty()) fields.text("account", r.account);
@@ -112,6 +118,10 @@ struct Change {
         fields.text("state", metadata::state_name(r.change.state)).flag("gone", r.change.gone);
     }
     void operator()(const wire::SetClusterRequest& r) const { fields.number("value", r.change.value); }
+    void operator()(const wire::UpkeepRequest& r) const {
+        fields.text("step", metadata::upkeep_step_names[static_cast<size_t>(r.change.step)]);
+        if (!r.change.nodes.empty()) fields.number("node", r.change.nodes.front().value);
+    }
     void operator()(const wire::MoveQueueRequest& r) const { fields.number("group", r.to.value); }
     void operator()(const wire::TagQueueRequest& r) const {
         fields.number("tags_set", static_cast<int64_t>(r.set.size()));
@@ -145,6 +155,9 @@ JsonFields& JsonFields::object(std::string_view name, const JsonFields& value) {
 }
 
 bool is_change(const wire::Operation& operation) {
+    // Whoever reads a cut gets all messages and users.
+    const auto* cut = std::get_if<wire::CutRequest>(&operation);
+    if (cut != nullptr) return cut->step == wire::CutRequest::Step::begin || cut->step == wire::CutRequest::Step::read;
     const bool on_messages = std::holds_alternative<wire::SendRequest>(operation) ||
                              std::holds_alternative<wire::ReceiveRequest>(operation) ||
                              std::holds_alternative<wire::DeleteRequest>(operation) ||

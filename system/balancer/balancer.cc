@@ -14,6 +14,7 @@
 #include "system/balancer/request_meter.h"
 #include "system/balancer/resealer.h"
 #include "system/balancer/session.h"
+#include "system/balancer/tracer.h"
 #include "system/base/development_key.h"
 #include "system/base/planted_bug.h"
 #include "system/base/tuning.h"
@@ -42,9 +43,10 @@ public:
           turns_(env, options_.users ? *options_.users : own_users_, env.tuning.frames_after_wait),
           meter_(env.metrics),
           context_{env,     options_, upstreams_, leaders_, leader_wait_, catalogue_, load_,
-                   budget_, turns_,   meter_,     audit_,   mover_,       couriers_},
+                   budget_, turns_,   meter_,     audit_,   mover_,       couriers_,  tracer_},
           catalogue_(context_),
           audit_(env, options_, catalogue_),
+          tracer_(env, options_, catalogue_),
           mover_(context_),
           couriers_(context_),
           janitor_(context_),
@@ -117,9 +119,10 @@ private:
     RecentUsers own_users_;
     UserTurns turns_;
     RequestMeter meter_;
-    Context context_;  // refers to the next four members, which are made after it
+    Context context_;  // refers to the next five members, which are made after it
     CatalogueClient catalogue_;
     Audit audit_;
+    Tracer tracer_;
     Mover mover_;
     Couriers couriers_;
     Janitor janitor_;
@@ -224,7 +227,7 @@ std::optional<KeyOwner> Balancer::Impl::owner_of(const std::string& key_id, cons
         if (key.id != key_id) continue;
         Result<std::string> secret = metadata::unseal_secret(*options_.keys, key.id, key.secret_sealed.span());
         if (!secret) {
-            env_.log.write(LogLevel::error, "balancer",
+            env_.log.write(LogLevel::error, {"balancer", "secret_unreadable"},
                            "the secret of an access key cannot be read: " + secret.error().detail);
             return {};
         }

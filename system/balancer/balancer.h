@@ -17,6 +17,7 @@
 #include "system/base/cluster_keys.h"
 #include "system/base/open_work.h"
 #include "system/base/recent_users.h"
+#include "system/base/span_log.h"
 #include "system/io/env.h"
 #include "system/metadata/cache.h"
 
@@ -28,6 +29,7 @@ struct Options {
     Endpoint client_at;
     // If set, the balancer announces itself with its watch, and names other balancers to its clients (announcer.h).
     bool announce = false;
+    bool notes_key_uses = false;  // see key_uses.h
     bool names_askers = false;    // leaders learn who receives, deletes and purges (wire::ForwardHeader::asker)
     std::string advertised_host;  // is announced if the host of `client_at` is a wildcard
     NodeId self;                  // this node's id, also for a node without storage
@@ -42,6 +44,7 @@ struct Options {
     RecentUsers* users = nullptr;  // the node's; null: the balancer has its own
     AuditLog* audit = nullptr;     // null: the ordinary log; must outlive the balancer
     AuditLevel audit_level = AuditLevel::changes;
+    SpanLog* spans = nullptr;  // null: nothing is traced; must outlive the balancer
     size_t connections_max = limits::client_connections_max;
     size_t greetings_max = limits::greetings_max;
     size_t memory_bytes = limits::client_memory_default;  // for all that is held for clients

@@ -23,6 +23,7 @@
 #include "system/balancer/context.h"
 #include "system/balancer/freed_names.h"
 #include "system/balancer/group_call.h"
+#include "system/balancer/key_uses.h"
 #include "system/balancer/permit_renewals.h"
 #include "system/balancer/places.h"
 #include "system/base/cluster_time_estimate.h"
@@ -76,6 +77,7 @@ public:
     bool dead(QueueId queue) const { return deleted_queues_.contains(queue); }
 
     const FreedNames& freed_names() const { return freed_names_; }
+    KeyUses& key_uses() { return key_uses_; }
     Announcer& announcer() { return announcer_; }
     const Announcer& announcer() const { return announcer_; }
 
@@ -166,6 +168,7 @@ private:
     ClusterTimeEstimate time_;
     uint32_t level_ = metadata::fixed_level;
     Announcer announcer_;
+    KeyUses key_uses_;
     GroupCall watch_;
     PermitRenewals renewals_;
     bool followed_ = false;  // a watch was answered at least once

@@ -30,7 +30,7 @@ void CatalogueClient::poll() {
     options.attempt_timeout = context_.env.tuning.watch_attempt_timeout;
     const CatalogueVersion since = followed_ ? cache_.version() : CatalogueVersion{};
     const std::optional<wire::Announcement> own = announcer_.next(context_.env);
-    watch_.query(options, wire::Watch{since, own, !own && level_ >= metadata::ordered_level},
+    watch_.query(options, wire::Watch{since, own, !own && level_ >= metadata::ordered_level, key_uses_.next()},
                  [this](Result<GroupReply> result) { on_watch_reply(std::move(result)); });
 }
 
@@ -60,7 +60,7 @@ bool CatalogueClient::take_watch(const wire::QueryReply& reply) {
     const auto* answer = std::get_if<wire::WatchAnswer>(&reply.answer);
     if (answer == nullptr) return false;
     if (reply.cluster && reply.cluster != context_.options.cluster) {
-        context_.env.log.write(LogLevel::error, "balancer",
+        context_.env.log.write(LogLevel::error, {"balancer", "other_cluster"},
                                "a storage node of another cluster answered; it is ignored");
         return false;
     }

@@ -16,6 +16,7 @@ class CatalogueClient;
 class Audit;
 class Budget;
 class RequestMeter;
+class Tracer;
 
 // Counters of requests. The parts that start and end requests keep them.
 struct Load {
@@ -38,6 +39,7 @@ struct Context {
     Audit& audit;
     Mover& mover;
     Couriers& couriers;
+    Tracer& tracer;
 };
 
 }  // namespace quern::balancer

@@ -14,7 +14,8 @@ namespace {
 using DeadLetters = queue::TransferWork::DeadLetters;
 
 // Returns the label that a message has in its next queue. A redrive makes a new message of it.
-queue::Label next_label(const wire::ReceivedMessage& message, const metadata::QueueRecord& source, bool of_redrive) {
+queue::Label next_label(const wire::ReceivedMessage& message, std::string_view error,
+                        const metadata::QueueRecord& source, bool of_redrive) {
     queue::Label label = message.label();
     if (of_redrive) {
         label.origin.reset();
@@ -23,6 +24,7 @@ queue::Label next_label(const wire::ReceivedMessage& message, const metadata::Qu
     if (!label.origin) label.origin = {{}, {source.id, message.seq}, message.sent, message.first_received};
     label.origin->queue = source.whole_name();
     label.origin->receive_count += message.receive_count;
+    if (!error.empty()) label.origin->error = error;
     return label;
 }
 
@@ -137,6 +139,7 @@ void Courier::on_work(wire::TransferResponse& answer, ClusterTime now) {
     const bool redrive_was_last = work_.of_redrive;
     work_ = std::move(answer.work);
     batch_ = std::move(answer.batch);
+    errors_ = std::move(answer.errors);
     if (work_.batch != 0) {
         given_up_ = ErrorCode::ok;
         if (!batch_.empty()) return admit();
@@ -217,8 +220,10 @@ void Courier::admit() {
     contents.reserve(batch_.size());
     for (const wire::ReceivedMessage& message : batch_) {
         std::string& content = contents.emplace_back(message.body()).append(message.attributes());
+        const size_t place = PLANTED(error_of_first_in_batch) ? 0 : admission.numbers.size();
+        const std::string_view error = place < errors_.size() ? std::string_view(errors_[place]) : "";
         const uint32_t label_bytes =
-            queue::append_label(next_label(message, source_.record, work_.of_redrive), content);
+            queue::append_label(next_label(message, error, source_.record, work_.of_redrive), content);
         admission.numbers.push_back(message.seq);
         queue::hash_label(
             admission.entries.emplace_back(queue::SendEntry{as_bytes(content), message.body_bytes, 0, label_bytes}),
@@ -245,7 +250,7 @@ void Courier::note_obstacle(ErrorCode obstacle) {
     hold(false);
     context_.env.metrics.counter("balancer_batches_held_up_total").add();
     if (obstacle == work_.obstacle) return ask_for_work();
-    context_.env.log.write(LogLevel::info, "balancer",
+    context_.env.log.write(LogLevel::info, {"balancer", "dead_letters_held_up", {.queue = source_.record.id.value}},
                            fmt::format("the dead letters of queue {} cannot move to {}: {}", source_.record.name.name,
                                        source_.record.policies->dead_letter_queue, error_name(obstacle)));
     tell_source(queue::EndTransfer{.obstacle = obstacle});

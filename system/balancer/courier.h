@@ -70,7 +70,8 @@ private:
     Known target_;
     queue::TransferWork work_;
     std::vector<wire::ReceivedMessage> batch_;
-    bool looked_again_ = false;  // for the contents of the present batch
+    std::vector<std::string> errors_;  // see wire::TransferResponse
+    bool looked_again_ = false;        // for the contents of the present batch
     bool hurried_ = false;
     ErrorCode given_up_ = ErrorCode::ok;   // why the present batch is offered without its messages
     std::array<Instant, 2> held_until_{};  // after an obstacle: the dead letters, and the redrive

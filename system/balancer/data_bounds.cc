@@ -1,6 +1,7 @@
 #include "system/balancer/data_request.h"
 #include "system/base/limits.h"
 #include "system/metadata/validate.h"
+#include "system/wire/last_error_text.h"
 
 namespace quern::balancer {
 
@@ -42,16 +43,41 @@ Result<void> check(const wire::ReceiveRequest& request) {
     if (request.attempt.empty() || queue::is_label_id(request.attempt)) return check_count(request.messages_max);
     return fail(ErrorCode::invalid_argument, "a receive attempt id has 1 to 128 letters, digits and punctuation marks");
 }
+Result<void> check_error(std::string_view error) {
+    if (wire::as_last_error(error) == error) return {};
+    return fail(ErrorCode::invalid_argument,
+                "an error is one line of at most 256 bytes of UTF-8, without control characters");
+}
 Result<void> check(const wire::StartRedriveRequest& request) {
+    const queue::Choice& choice = request.redrive.choice;
+    if (Result<void> error = check_error(choice.error.value_or("")); !error) return error;
+    if (Result<void> name = metadata::validate_queue_name(choice.source); !name && !choice.source.empty()) return name;
     return request.redrive.destination.empty() ? Result<void>()
                                                : metadata::validate_queue_name(request.redrive.destination);
 }
 Result<void> check(const wire::DeleteRequest& request) { return check_batch(request.receipts.size()); }
-Result<void> check(const wire::ChangeVisibilityRequest& request) { return check_batch(request.entries.size()); }
+Result<void> check(const wire::ChangeVisibilityRequest& request) {
+    for (const wire::ChangeVisibilityRequest::Entry& entry : request.entries) {
+        if (Result<void> error = check_error(entry.error); !error) return error;
+    }
+    return check_batch(request.entries.size());
+}
 Result<void> check(const wire::PeekRequest& request) { return check_count(request.messages_max); }
+Result<void> check(const wire::RestoreMessagesRequest& request) {
+    if (request.page.size() <= limits::batch_bytes_max) return {};
+    return fail(Error(ErrorCode::batch_too_large, "the page has too many bytes", limits::batch_bytes_max,
+                      static_cast<int64_t>(request.page.size())));
+}
 template <typename Other>
 Result<void> check(const Other&) {
     return {};
+}
+
+bool needs_upkeep_level(const wire::Operation& operation) {
+    if (const auto* change = std::get_if<wire::ChangeVisibilityRequest>(&operation)) return change->has_errors();
+    if (const auto* start = std::get_if<wire::StartRedriveRequest>(&operation))
+        return static_cast<bool>(start->redrive.choice);
+    return std::holds_alternative<wire::RestoreMessagesRequest>(operation);
 }
 
 }  // namespace
@@ -68,6 +94,9 @@ Result<void> check_bounds(const wire::Request& request) {
 Result<void> check_granted(const wire::Request& request, const Granted& granted, uint32_t level) {
     if (level < metadata::ordered_level && wire::needs_ordered_level(request.operation)) {
         return fail(metadata::level_too_low(metadata::ordered_level));
+    }
+    if (level < metadata::upkeep_level && needs_upkeep_level(request.operation)) {
+        return fail(metadata::level_too_low(metadata::upkeep_level));
     }
     if (const auto* start = std::get_if<wire::StartRedriveRequest>(&request.operation)) {
         const std::string& from = granted.record->name.name;

@@ -76,6 +76,7 @@ void DataRequest::judge(OnPermit on_permit) {
     Permit::Ask ask;
     ask.action = wire::required_action(request.operation);
     ask.queue_must_exist = true;
+    ask.any_account = ask.action == metadata::Action::administer;
     if (ask.action != metadata::Action::purge || !PLANTED(purge_by_name)) ask.queue = request.queue;
     ask.name = request.queue_name;
     ask.want_record = std::holds_alternative<wire::QueueStatusRequest>(request.operation) || request.begun.ms > 0;
@@ -125,6 +126,7 @@ void DataRequest::permitted(Result<Granted> granted) {
     pause_timer_.cancel();
     if (!granted && call_.ambiguous() && PLANTED(purge_by_name)) return refresh_catalogue(granted.error());
     if (!granted) return refuse(std::move(granted.error()));
+    was_granted_ = true;
     if (std::optional<Error> why = may_be_another(*granted)) {
         if (arrived_.request.first_attempt && !call_.ambiguous()) return refer_to(granted->queue.id);
         if (why->code != ErrorCode::stale_catalogue) return refuse(std::move(*why));

@@ -42,8 +42,9 @@ public:
     static Error gone() { return Error(ErrorCode::unauthenticated, "the access key was deleted"); }
     // False if the key's id has passed to another user since the login. He may have taken it over with another secret.
     bool is(const metadata::UserRecord& user) const { return !tenant.user || user.id == tenant.user; }
-    Tenant tenant;  // what the connection holds
-    Buffer asker;   // see wire::ForwardHeader
+    Tenant tenant;        // what the connection holds
+    Buffer asker;         // see wire::ForwardHeader
+    Instant noted_until;  // see KeyUses
 
     // Looks up the user's record. If `found`, user() is the record as of version(). If `unknown`, it has to be fetched.
     metadata::Lookup look_up(CatalogueClient& catalogue, Instant now) {

@@ -1,13 +1,14 @@
 #include "system/balancer/cluster_requests.h"
 #include "system/balancer/data_request.h"
 #include "system/balancer/queue_requests.h"
+#include "system/balancer/upkeep_requests.h"
 #include "system/balancer/user_requests.h"
 
 namespace quern::balancer {
 
 namespace {
 
-enum class Handler : uint8_t { data, queue, user, cluster, move };
+enum class Handler : uint8_t { data, queue, user, cluster, move, upkeep };
 
 struct HandlerOf {
     Handler operator()(const wire::CreateQueueRequest&) const { return Handler::queue; }
@@ -28,6 +29,10 @@ struct HandlerOf {
     Handler operator()(const wire::SetNodeStateRequest&) const { return Handler::cluster; }
     Handler operator()(const wire::SetClusterRequest&) const { return Handler::cluster; }
     Handler operator()(const wire::MoveQueueRequest&) const { return Handler::move; }
+    Handler operator()(const wire::UpkeepRequest&) const { return Handler::upkeep; }
+    Handler operator()(const wire::RestoreUserRequest&) const { return Handler::upkeep; }
+    Handler operator()(const wire::RestoreQueueRequest&) const { return Handler::queue; }
+    Handler operator()(const wire::CutRequest&) const { return Handler::upkeep; }
     template <typename OnMessages>
     Handler operator()(const OnMessages&) const {
         return Handler::data;
@@ -43,6 +48,7 @@ std::unique_ptr<ActiveRequest> make_request(const Context& context, AnswerSink& 
         case Handler::user: return make_user_request(context, sink, identity, std::move(arrived));
         case Handler::cluster: return make_cluster_request(context, sink, identity, std::move(arrived));
         case Handler::move: return make_move_request(context, sink, identity, std::move(arrived));
+        case Handler::upkeep: return make_upkeep_request(context, sink, identity, std::move(arrived));
         case Handler::data: break;
     }
     return std::make_unique<DataRequest>(context, sink, identity, std::move(arrived));

@@ -67,6 +67,7 @@ metadata::Survey survey_of(const wire::ClusterStatusResponse& status,
     using State = metadata::NodeStateKind;
     metadata::Survey survey;
     std::set<NodeId> lost;
+    if (status.settings) survey.upkeep = status.settings->upkeep;
     for (const wire::ClusterStatusResponse::Node& node : status.nodes) {
         const NodeId id = node.record.id;
         if (node.record.state == State::lost) lost.insert(id);

@@ -35,7 +35,12 @@ void Permit::ask_again(Instant deadline, Done done) {
 
 Permit::Decision Permit::step() {
     if (user_ == nullptr) {
-        const Lookup lookup = identity_.look_up(context_.catalogue, context_.env.clock.now());
+        const Instant now = context_.env.clock.now();
+        if (now >= identity_.noted_until && context_.options.notes_key_uses) {
+            identity_.noted_until = now + KeyUses::period;
+            context_.catalogue.key_uses().note(identity_.key_id(), context_.catalogue.time());
+        }
+        const Lookup lookup = identity_.look_up(context_.catalogue, now);
         if (lookup == Lookup::unknown) {
             waiter_ = context_.catalogue.fetch_user(identity_.tenant, identity_.key_id(), ask_.deadline,
                                                     [this](Result<FoundUser> user) { on_user(std::move(user)); });
@@ -109,7 +114,7 @@ Permit::Decision Permit::judge_queue() {
 
 Permit::Decision Permit::judge_record(const metadata::QueueRecord& record, bool cached_user) {
     const bool may_be_stale = !fetched_ && !followed_ && !PLANTED(refusal_from_cache);
-    bool allowed = metadata::allowed_on(*user_, ask_.action, record);
+    bool allowed = ask_.any_account ? may(ask_.action, "") : metadata::allowed_on(*user_, ask_.action, record);
     if (PLANTED(fetched_queue_of_any_account) && fetched_) allowed = may(ask_.action, record.whole_name());
     if (!allowed && !mine(record)) return may_be_stale && !ask_.queue ? refresh_first() : absent();
     const Further* lacking = first_lacking(&record);

@@ -32,8 +32,9 @@ public:
     struct Ask {
         metadata::Action action = metadata::Action::count;
         bool queue_must_exist = false;
-        QueueId queue;     // if given, it names the queue, and `name` does not
-        std::string name;  // canonical, or empty
+        bool any_account = false;  // the action is one on the whole cluster, so the queue may be anybody's
+        QueueId queue;             // if given, it names the queue, and `name` does not
+        std::string name;          // canonical, or empty
         bool want_record = false;
         bool listing = false;              // of queues: the permission on some of them is enough
         bool about_asker = false;          // it needs no permission

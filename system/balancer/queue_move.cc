@@ -184,7 +184,9 @@ void QueueMove::stay(GroupId refuser, const Error& why) {
     refusal_.detail =
         fmt::format("queue {} stays in group {}; group {} says: {}", record_.name.name, record_.group.value,
                     refuser.value, why.detail.empty() ? error_name(why.code) : why.detail);
-    if (!record_.is_ending()) context_.env.log.write(LogLevel::warning, "balancer", refusal_.detail);
+    if (!record_.is_ending())
+        context_.env.log.write(LogLevel::warning, {"balancer", "move_refused", {.queue = record_.id.value}},
+                               refusal_.detail);
     change(metadata::DecideMove{record_.id, record_.move, false});
 }
 

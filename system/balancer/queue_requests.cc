@@ -215,13 +215,21 @@ private:
 };
 
 // Changes a queue's attributes, its tags or its owner.
-class ChangeQueue final : public QueueChange {
+class ChangeQueue : public QueueChange {
 public:
     using QueueChange::QueueChange;
     void start() override {
         const auto* set = std::get_if<wire::SetAttributesRequest>(&arrived_.request.operation);
         Result<void> valid = set == nullptr ? Result<void>() : metadata::validate_policies(*set->policies);
         valid ? authorise_queue(Target::existing_queue) : finish(std::move(valid.error()));
+    }
+
+protected:
+    // Answers once the queue's group uses this record.
+    void put_in_force(const metadata::QueueRecord& record, const metadata::Reply& reply) {
+        record_ = record;
+        if (!reply.repeated) context_.catalogue.learned_queue(record_, reply.version);
+        tell_group(record_, seen_at(reply), Kind::ensure_queue);
     }
 
 private:
@@ -238,11 +246,7 @@ private:
             metadata::SetQueueAttributes{name(), set.attributes, set.mask, incarnation(), set.policies, set.expected});
     }
     void changed(const metadata::Reply& reply) override {
-        const metadata::QueueRecord* record = take_record(reply);
-        if (record == nullptr) return;
-        record_ = *record;
-        if (!reply.repeated) context_.catalogue.learned_queue(record_, reply.version);
-        tell_group(record_, seen_at(reply), Kind::ensure_queue);
+        if (const metadata::QueueRecord* record = take_record(reply)) put_in_force(*record, reply);
     }
     void on_group_result(const Error& error) override {
         if (error.code == ErrorCode::ok) return finish_with(record_);
@@ -264,6 +268,20 @@ private:
 
     metadata::QueueRecord record_;
     unsigned reads_ = 0;
+};
+
+// Makes or opens a queue of a backup.
+class RestoreQueue final : public ChangeQueue {
+public:
+    using ChangeQueue::ChangeQueue;
+    void start() override { authorise(Target::none); }
+
+private:
+    void permitted() override { change(*std::get<wire::RestoreQueueRequest>(arrived_.request.operation).restore); }
+    void changed(const metadata::Reply& reply) override {
+        const auto* record = std::get_if<metadata::QueueRecord>(&reply.result);
+        record == nullptr ? finish(another_request()) : put_in_force(*record, reply);
+    }
 };
 
 class DeleteQueue final : public QueueChange {
@@ -388,6 +406,9 @@ std::unique_ptr<ActiveRequest> make_queue_request(const Context& context, Answer
         std::holds_alternative<wire::TagQueueRequest>(operation) ||
         std::holds_alternative<wire::SetOwnerRequest>(operation)) {
         return std::make_unique<ChangeQueue>(context, sink, identity, std::move(arrived));
+    }
+    if (std::holds_alternative<wire::RestoreQueueRequest>(operation)) {
+        return std::make_unique<RestoreQueue>(context, sink, identity, std::move(arrived));
     }
     QUERN_ASSERT(std::holds_alternative<wire::ListQueuesRequest>(operation));
     return std::make_unique<ListQueues>(context, sink, identity, std::move(arrived));

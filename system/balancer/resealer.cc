@@ -57,7 +57,7 @@ void Resealer::on_node_reply(NodeId node, const Result<wire::QueryReply>& reply)
     if (!asked_.empty()) return;
     if (!lacking_) return begin_round();
     if (!std::exchange(told_lacking_, true)) {
-        context_.env.log.write(LogLevel::warning, "balancer",
+        context_.env.log.write(LogLevel::warning, {"balancer", "reseal_waits"},
                                fmt::format("users' secrets cannot be sealed under the cluster's new secret {} yet: "
                                            "node {} does not have it, or does not answer",
                                            fingerprint_text(ours), lacking_->value));
@@ -101,7 +101,7 @@ void Resealer::collect(const metadata::UserRecord& user) {
                 old_.push_back({user.name, key});
             } else {
                 context_.env.log.write(
-                    LogLevel::error, "balancer",
+                    LogLevel::error, {"balancer", "secret_unreadable"},
                     "the secret of access key " + printable(key.id) + " is sealed under none of the cluster's secrets");
             }
         }
@@ -132,7 +132,7 @@ void Resealer::reseal_next() {
 void Resealer::end_round(bool complete) {
     old_.clear();
     if (!complete || found_ > 0) return begin_later();
-    context_.env.log.write(LogLevel::info, "balancer",
+    context_.env.log.write(LogLevel::info, {"balancer", "resealed"},
                            "all secrets of users are sealed under the first of the cluster's secrets");
 }
 

@@ -4,6 +4,7 @@
 
 #include "system/balancer/audit.h"
 #include "system/balancer/request_meter.h"
+#include "system/balancer/tracer.h"
 #include "system/base/client_limits.h"
 #include "system/base/limits.h"
 #include "system/base/planted_bug.h"
@@ -265,6 +266,7 @@ void Session::answer(uint64_t id, ErrorCode code, wire::Encoded response) {
     context_.meter.count(&answered.request().operation, code, context_.env.clock.now() - answered.came());
     if (PLANTED(places_not_given_back) && (code == ErrorCode::outcome_unknown || code == ErrorCode::unavailable))
         ++context_.load.inflight;
+    context_.tracer.on_answer(answered, code, response);
     context_.audit.on_answer(identity_, connection_->peer(), answered.request(), code, response.head);
     send(id, std::move(response));
     withdraw(id);

@@ -185,7 +185,7 @@ void Upstreams::pinged(NodeId id, Instant asked, const Result<wire::Frame>& fram
     const Instant now = env_.clock.now();
     if (node.health.pinged(frame.has_value(), asked, node.link->heard(), now)) {
         env_.metrics.counter("balancer_nodes_quiet_total").add();
-        env_.log.write(LogLevel::warning, "balancer",
+        env_.log.write(LogLevel::warning, {"balancer", "node_quiet", {.node = id.value}},
                        fmt::format("node {} has stopped sending; requests try other nodes first", id.value));
     }
     // Nothing else shows this while no request goes there, and the node could not tell us that it leads a group now.
@@ -205,7 +205,7 @@ void Upstreams::on_link_down(link::Link& link, const Error& reason) {
     for (auto& [id, node] : nodes_) {
         if (node.link.get() == &link) end_dialling(node);
     }
-    env_.log.write(LogLevel::debug, "balancer",
+    env_.log.write(LogLevel::debug, {"balancer", "node_unreachable"},
                    link.options().endpoint.to_string() + " is not reachable: " + reason.detail);
 }
 
@@ -421,7 +421,7 @@ void Upstreams::judge(const Pending& pending, const Error* error) {
     const NodeHealth::Finding finding = node.health.timed_out(pending.started, heard, now);
     if (finding == NodeHealth::Finding::nothing) return;
     env_.metrics.counter("balancer_nodes_suspected_total").add();
-    env_.log.write(LogLevel::warning, "balancer",
+    env_.log.write(LogLevel::warning, {"balancer", "node_suspected", {.node = pending.node.value}},
                    fmt::format("node {} does not answer; it is tried last for a while", pending.node.value));
     if (node.link != nullptr && finding == NodeHealth::Finding::silent) dial_anew(node);
 }

@@ -226,9 +226,13 @@ private:
     }
     void finish_list(const wire::UserListAnswer& found) {
         wire::ListUsersResponse list;
+        std::map<std::string_view, ClusterTime> used;
+        for (const wire::KeyUse& use : found.uses) used[use.key_id] = use.at;
         for (const metadata::UserRecord& record : found.records) {
             wire::ListUsersResponse::User user{record.name, record.account, {}, record.grants, record.share, record.id};
             for (const metadata::AccessKey& key : record.keys) user.key_ids.push_back(key.id);
+            for (size_t i = 0; !found.uses.empty() && i < record.keys.size(); ++i)
+                user.keys_used.push_back(used[record.keys[i].id]);
             list.users.push_back(std::move(user));
         }
         list.more = found.more;
