@@ -1,0 +1,68 @@
+#include "system/backup/contents.h"
+
+namespace quern::backup {
+
+Result<Contents> Contents::open(Store& store, ClusterTime cut) {
+    Result<Manifest> manifest = get_manifest(store, cut);
+    if (!manifest) return fail(manifest.error());
+    std::vector<Buffer> pieces;
+    for (const std::string& sha256 : manifest->catalogue) {
+        const Result<std::string> piece = get_data(store, sha256);
+        if (!piece) return fail(piece.error());
+        pieces.push_back(Buffer::copy_of(*piece));
+    }
+    Result<metadata::Catalogue> catalogue = metadata::Catalogue::restore(pieces);
+    if (!catalogue || catalogue->settings().upkeep.cut != manifest->cut)
+        return damaged(store, "its catalogue is not that of its cut");
+    return Contents(store, std::move(*manifest), std::move(*catalogue));
+}
+
+const metadata::QueueRecord& Contents::whole_of(QueueId part) const {
+    const metadata::QueueRecord& record = *catalogue_.find_queue(part);
+    return record.is_further_part() ? *catalogue_.find_queue(record.parts.all.front().id) : record;
+}
+
+Result<void> Contents::visit(const Visit& visit, const metadata::QueueRecord* only) const {
+    std::map<QueueId, MessageSeq> last;
+    uint64_t count = 0;
+    for (const Manifest::Page& page : manifest_.pages) {
+        const auto is_in_page = [&page](QueueId id) { return page.first <= id && id <= page.last; };
+        if (only != nullptr && !is_in_page(only->id) &&
+            std::ranges::none_of(only->parts.all, is_in_page, &metadata::Parts::Part::id))
+            continue;
+        const Result<std::string> bytes = get_data(*store_, page.sha256);
+        if (!bytes) return fail(bytes.error());
+        std::optional<std::vector<queue::SavedMessage>> messages = queue::decode_page(as_bytes(*bytes));
+        const auto fits = [&](const queue::SavedMessage& message) {
+            const metadata::QueueRecord* record = catalogue_.find_queue(message.id.queue);
+            return record != nullptr && record->state == metadata::QueueStateKind::active && is_in_page(record->id) &&
+                   std::exchange(last[record->id], message.id.seq) < message.id.seq;
+        };
+        if (!messages || !std::ranges::all_of(*messages, fits))
+            return damaged(*store_, data_name(page.sha256) + " does not fit the rest");
+        count += messages->size();
+        if (only != nullptr)
+            std::erase_if(*messages, [only](const auto& one) { return !only->has_part(one.id.queue); });
+        if (Result<void> visited = visit(*messages); !visited) return visited;
+    }
+    if (only == nullptr && count != manifest_.messages)
+        return damaged(*store_, "it has another number of messages than it says");
+    return {};
+}
+
+Result<std::map<QueueId, ClusterTime>> Contents::verify(const OnProgress& on_progress) const {
+    std::map<QueueId, ClusterTime> oldest;
+    uint64_t count = 0;
+    const Result<void> read = visit([&](const std::vector<queue::SavedMessage>& messages) {
+        for (const queue::SavedMessage& message : messages) {
+            ClusterTime& sent = oldest.try_emplace(whole_of(message.id.queue).id, message.sent).first->second;
+            sent = std::min(sent, message.sent);
+        }
+        on_progress(count += messages.size());
+        return Result<void>();
+    });
+    if (!read) return fail(read.error());
+    return oldest;
+}
+
+}  // namespace quern::backup

@@ -1,0 +1,38 @@
+// Reads a backup, and checks all of it on the way.
+#pragma once
+
+#include <map>
+
+#include "system/backup/create.h"
+#include "system/metadata/catalogue.h"
+#include "system/queue/backup_page.h"
+
+namespace quern::backup {
+
+class Contents {
+public:
+    // Reads the manifest of this cut (0: the latest) and the catalogue. `store` outlives the result.
+    static Result<Contents> open(Store& store, ClusterTime cut);
+
+    const Manifest& manifest() const { return manifest_; }
+    const metadata::Catalogue& catalogue() const { return catalogue_; }
+    // Returns the queue of which this id is one of the parts. The id is that of a message that was visited.
+    const metadata::QueueRecord& whole_of(QueueId part) const;
+
+    using Visit = std::function<Result<void>(std::vector<queue::SavedMessage>&)>;
+    // Visits the messages page by page, always in the same order, in which those of a part rise. With `only`, it reads
+    // just those of that queue. Stops at the first error; corrupt is that of a damaged backup.
+    Result<void> visit(const Visit& visit, const metadata::QueueRecord* only = nullptr) const;
+    // Reads all files. Returns when the oldest message of each queue was sent, for those that have any.
+    Result<std::map<QueueId, ClusterTime>> verify(const OnProgress& on_progress) const;
+
+private:
+    Contents(Store& store, Manifest manifest, metadata::Catalogue catalogue)
+        : store_(&store), manifest_(std::move(manifest)), catalogue_(std::move(catalogue)) {}
+
+    Store* store_;
+    Manifest manifest_;
+    metadata::Catalogue catalogue_;
+};
+
+}  // namespace quern::backup

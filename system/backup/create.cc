@@ -1,0 +1,209 @@
+#include "system/backup/create.h"
+
+#include <fmt/format.h>
+
+#include "system/backup/cut.h"
+#include "system/metadata/catalogue.h"
+#include "system/queue/backup_page.h"
+
+namespace quern::backup {
+
+namespace {
+
+constexpr int cuts_tried_max = 5;
+constexpr size_t groups_read_at_once = 2;
+
+// Copies one cut into the store.
+class Copy {
+public:
+    Copy(Calls& calls, Store& store, const CreateOptions& options, Created& created)
+        : calls_(calls), store_(store), options_(options), created_(created), cut_(calls, options.cutter) {}
+
+    Result<void> run(Duration lead);
+    // True if the error is the store's, so that another cut would not help.
+    bool store_failed() const { return store_failed_; }
+
+private:
+    struct Reading {
+        GroupId group;
+        queue::MessageId next{};
+    };
+    Result<std::string> add(std::string_view bytes);
+    Result<void> copy_catalogue();
+    Result<void> copy_groups();
+    Result<void> copy_page(GroupId group, ByteSpan page);
+    const metadata::QueueRecord* active(QueueId queue) const;
+    Result<bool> has_arrived(const queue::SavedMessage& message);
+
+    Calls& calls_;
+    Store& store_;
+    const CreateOptions& options_;
+    Created& created_;
+    Cut cut_;
+    metadata::Catalogue catalogue_;
+    std::map<QueueId, MessageSeq> arrived_;  // of each queue that has a batch under way
+    Instant next_read_;
+    bool store_failed_ = false;
+};
+
+// Returns the file's checksum.
+Result<std::string> Copy::add(std::string_view bytes) {
+    std::string sha256 = sha256_text(bytes);
+    const Result<bool> written = store_.add(data_name(sha256), bytes);
+    store_failed_ = !written;
+    if (!written) return fail(written.error());
+    created_.manifest.bytes += bytes.size();
+    created_.bytes_written += *written ? bytes.size() : 0;
+    if (options_.bytes_per_second > 0) {
+        next_read_ =
+            next_read_ + Duration{static_cast<int64_t>(bytes.size() * 1'000'000'000 / options_.bytes_per_second)};
+        calls_.wait(std::max(Duration::zero(), next_read_ - calls_.now()));
+    }
+    if (Result<void> kept = cut_.keep(); !kept) return fail(kept.error());
+    return sha256;
+}
+
+Result<void> Copy::copy_catalogue() {
+    std::vector<Buffer> pieces;
+    for (;;) {
+        const Result<wire::CutResponse> piece = cut_.catalogue_piece(pieces.size());
+        if (!piece) return fail(piece.error());
+        if (piece->page.empty()) break;
+        const Result<std::string> name = add(piece->page.text());
+        if (!name) return fail(name.error());
+        created_.manifest.catalogue.push_back(*name);
+        pieces.push_back(piece->page);
+    }
+    Result<metadata::Catalogue> catalogue = metadata::Catalogue::restore(pieces);
+    if (!catalogue) return fail(catalogue.error());
+    catalogue_ = std::move(*catalogue);
+    for (const metadata::GroupRecord& group : catalogue_.groups()) {
+        if (catalogue_.queue_count(group.id) > 0 && std::ranges::count(cut_.groups(), group.id) == 0)
+            return fail(ErrorCode::not_found, fmt::format("group {} was made just before the cut", group.id.value));
+    }
+    created_.manifest.queues = catalogue_.queue_count();
+    created_.manifest.users = catalogue_.user_count();
+    return {};
+}
+
+const metadata::QueueRecord* Copy::active(QueueId queue) const {
+    const metadata::QueueRecord* record = catalogue_.find_queue(queue);
+    return record != nullptr && record->state == metadata::QueueStateKind::active ? record : nullptr;
+}
+
+// True if the message was on its way to another queue, which had taken it in at the cut.
+Result<bool> Copy::has_arrived(const queue::SavedMessage& message) {
+    const metadata::QueueRecord* target = active(message.target);
+    if (target == nullptr) return false;
+    if (!arrived_.contains(message.id.queue)) {
+        const auto arrival = body_of<wire::CutResponse>(calls_.ask(
+            cut_.step(wire::CutRequest::Step::arrival, target->group, target->id, message.batch, message.id.queue)
+                .operation));
+        if (!arrival) return fail(arrival.error());
+        arrived_[message.id.queue] = MessageSeq(arrival->number);
+    }
+    return message.id.seq <= arrived_.at(message.id.queue);
+}
+
+// A group may still have queues that are deleted, or copies of those that have moved. The catalogue says which count.
+Result<void> Copy::copy_page(GroupId group, ByteSpan page) {
+    std::optional<std::vector<queue::SavedMessage>> messages = queue::decode_page(page);
+    if (!messages) return fail(ErrorCode::protocol_error, "the cluster has sent a page that cannot be read");
+    std::string bytes;
+    Manifest::Page listed;
+    for (queue::SavedMessage& message : *messages) {
+        const metadata::QueueRecord* record = active(message.id.queue);
+        if (record == nullptr || record->group != group) continue;
+        const Result<bool> arrived = has_arrived(message);
+        if (!arrived) return fail(arrived.error());
+        if (*arrived) continue;
+        message.target = {};
+        message.batch = 0;
+        queue::append_saved(message, bytes);
+        listed.last = message.id.queue;
+        if (!listed.first) listed.first = listed.last;
+        ++created_.manifest.messages;
+    }
+    if (bytes.empty()) return cut_.keep();
+    const Result<std::string> name = add(bytes);
+    if (!name) return fail(name.error());
+    listed.sha256 = *name;
+    created_.manifest.pages.push_back(std::move(listed));
+    options_.on_progress(created_.manifest.messages);
+    return {};
+}
+
+Result<void> Copy::copy_groups() {
+    std::vector<Reading> open;
+    for (auto next = cut_.groups().begin(); next != cut_.groups().end() || !open.empty();) {
+        for (; next != cut_.groups().end() && open.size() < groups_read_at_once; ++next) open.push_back({*next});
+        std::vector<wire::Request> reads;
+        for (const Reading& one : open)
+            reads.push_back(cut_.step(wire::CutRequest::Step::read, one.group, one.next.queue, one.next.seq.value));
+        const Result<Calls::Answers> answers = calls_.ask_all(std::move(reads));
+        if (!answers) return fail(answers.error());
+        for (size_t i = 0; i < open.size(); ++i) {
+            const auto page = body_of<wire::CutResponse>((*answers)[i]);
+            if (!page) return fail(page.error());
+            if (Result<void> copied = copy_page(open[i].group, page->page.span()); !copied) return copied;
+            open[i].next = {page->queue, MessageSeq(page->number)};
+        }
+        std::erase_if(open, [](const Reading& one) { return !one.next.queue; });
+    }
+    return {};
+}
+
+Result<void> Copy::run(Duration lead) {
+    Result<void> done = cut_.take(lead);
+    created_.manifest.cut = cut_.time();
+    next_read_ = calls_.now();
+    if (done) done = copy_catalogue();
+    return done ? copy_groups() : done;
+}
+
+// Returns the manifest as far as it is known before the cut.
+Result<Manifest> begin_manifest(ClusterId cluster, Store& store) {
+    const Result<Manifest> last = get_manifest(store);
+    if (!last && last.error().code != ErrorCode::not_found) return last;
+    if (last && last->cluster != cluster) {
+        return fail(ErrorCode::already_exists,
+                    store.place() + " has the backups of another cluster; take another place");
+    }
+    return Manifest{cluster, {}, last ? last->cut : ClusterTime{}};
+}
+
+}  // namespace
+
+Result<Created> create(Calls& calls, Store& store, const CreateOptions& options) {
+    const auto status = body_of<wire::ClusterStatusResponse>(calls.ask(wire::ClusterStatusRequest{}));
+    if (!status) return fail(status.error());
+    const bool has_had_one = status->settings && status->settings->upkeep.backup.ms != 0;
+    const int64_t interval_ms =
+        options.interval_ms.value_or(has_had_one ? status->settings->upkeep.backup_interval_ms : 24 * 3600 * 1000);
+    const Result<Manifest> begun = begin_manifest(status->cluster, store);
+    if (!begun) return fail(begun.error());
+    Created created;
+    for (int tried = 0;; ++tried) {
+        created.manifest = *begun;
+        Copy copy(calls, store, options, created);
+        const Result<void> copied = copy.run(options.lead * (1 << tried));
+        if (copied) break;
+        const ErrorCode code = copied.error().code;
+        const bool is_lost = code == ErrorCode::not_found || code == ErrorCode::corrupt;
+        if (!is_lost || copy.store_failed() || tried + 1 == cuts_tried_max) return fail(copied.error());
+        options.on_setback(copied.error());
+    }
+    const Manifest& manifest = created.manifest;
+    if (manifest.cut <= manifest.previous)
+        return fail(ErrorCode::invalid_argument, store.place() + " has a backup that is later than the cluster's time");
+    const std::string text = to_json(manifest);
+    Result<void> published = store.publish(manifest_name(manifest.cut), text);
+    if (published) published = store.publish(latest_manifest, text);
+    if (!published) return fail(published.error());
+    // The backup is complete, whether or not the cluster hears of it.
+    calls.clear_up(
+        {request_of(wire::UpkeepRequest{{metadata::ChangeUpkeep::Step::note_backup, manifest.cut, interval_ms}})});
+    return created;
+}
+
+}  // namespace quern::backup

@@ -1,0 +1,127 @@
+#include "system/backup/manifest.h"
+
+#include <fmt/format.h>
+
+#include <nlohmann/json.hpp>
+
+#include "system/queue/label.h"
+
+namespace quern::backup {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr uint64_t manifest_format = 1;
+
+// The library's parser does not recurse, but its writer does.
+Json shallow_json(std::string_view text) {
+    constexpr int depth_max = 4;
+    bool too_deep = false;
+    const auto watch = [&too_deep](int depth, Json::parse_event_t, Json&) { return !(too_deep |= depth > depth_max); };
+    Json json = Json::parse(text, watch, false);
+    return too_deep ? Json() : json;
+}
+
+bool is_checksum(const std::string& text) {
+    return text.size() == 64 && text.find_first_not_of("0123456789abcdef") == text.npos;
+}
+
+bool is_sound(const Manifest& manifest) {
+    constexpr int64_t cut_ms_max = int64_t{1} << 50;
+    return manifest.previous.ms >= 0 && manifest.previous < manifest.cut && manifest.cut.ms <= cut_ms_max &&
+           std::ranges::all_of(manifest.catalogue, is_checksum) &&
+           std::ranges::all_of(manifest.pages, is_checksum, &Manifest::Page::sha256);
+}
+
+// The library says by exceptions what is missing, or of the wrong type.
+ClusterTime time_in(const Json& json) { return {static_cast<int64_t>(json.get<uint64_t>())}; }
+
+Manifest manifest_in(const Json& json) {
+    const std::string cluster = json.at("cluster");
+    Manifest manifest{{std::stoull(cluster.substr(0, 16), nullptr, 16), std::stoull(cluster.substr(16), nullptr, 16)},
+                      time_in(json.at("cut_ms")),
+                      time_in(json.at("previous_cut_ms")),
+                      json.at("queues"),
+                      json.at("users"),
+                      json.at("messages"),
+                      json.at("bytes")};
+    for (const Json& piece : json.at("catalogue")) manifest.catalogue.push_back(piece.get<std::string>());
+    for (const Json& page : json.at("pages")) {
+        manifest.pages.push_back(
+            {page.at(0).get<std::string>(), QueueId(page.at(1).get<uint64_t>()), QueueId(page.at(2).get<uint64_t>())});
+    }
+    return manifest;
+}
+
+}  // namespace
+
+std::string sha256_text(std::string_view bytes) { return queue::id_of_body(as_bytes(bytes)); }
+std::string manifest_name(ClusterTime cut) { return fmt::format("manifests/{}.json", cut.ms); }
+std::string data_name(const std::string& sha256) { return fmt::format("data/{}/{}", sha256.substr(0, 2), sha256); }
+
+std::string to_json(const Manifest& manifest) {
+    Json json = {{"format", manifest_format},
+                 {"cluster", fmt::format("{:016x}{:016x}", manifest.cluster.high, manifest.cluster.low)},
+                 {"cut_ms", manifest.cut.ms},
+                 {"previous_cut_ms", manifest.previous.ms},
+                 {"queues", manifest.queues},
+                 {"users", manifest.users},
+                 {"messages", manifest.messages},
+                 {"bytes", manifest.bytes},
+                 {"catalogue", manifest.catalogue},
+                 {"pages", Json::array()}};
+    for (const Manifest::Page& page : manifest.pages)
+        json["pages"].push_back(Json::array({page.sha256, page.first.value, page.last.value}));
+    const std::string checksum = sha256_text(json.dump());
+    json["sha256"] = checksum;
+    return json.dump() + "\n";
+}
+
+Result<Manifest> parse_manifest(std::string_view text) {
+    try {
+        Json json = shallow_json(text);
+        const std::string checksum = json.at("sha256").get<std::string>();
+        json.erase("sha256");
+        if (sha256_text(json.dump()) != checksum) return fail(ErrorCode::corrupt, "its manifest fails its checksum");
+        if (json.at("format") != manifest_format)
+            return fail(ErrorCode::data_version_unknown,
+                        "the backup was made by a later version; read it with that one");
+        Manifest manifest = manifest_in(json);
+        if (!is_sound(manifest)) return fail(ErrorCode::corrupt, "its manifest makes no sense");
+        return manifest;
+    } catch (const std::exception&) {
+        return fail(ErrorCode::corrupt, "its manifest cannot be read");
+    }
+}
+
+Failure damaged(const Store& store, const std::string& why) {
+    return fail(Error(ErrorCode::corrupt, fmt::format("the backup in {} is damaged: {}", store.place(), why))
+                    .with_outcome(Outcome::not_applied)
+                    .with_advice());
+}
+
+Result<Manifest> get_manifest(Store& store, ClusterTime cut) {
+    const std::string name = cut.ms == 0 ? latest_manifest : manifest_name(cut);
+    const Result<std::string> text = store.get(name);
+    if (!text && text.error().code == ErrorCode::not_found)
+        return fail(ErrorCode::not_found,
+                    fmt::format("there is no such backup in {}: {} is missing", store.place(), name));
+    if (!text) return fail(text.error());
+    Result<Manifest> manifest = parse_manifest(*text);
+    if (manifest && cut.ms != 0 && manifest->cut != cut) return damaged(store, name + " is that of another cut");
+    if (!manifest && manifest.error().code == ErrorCode::corrupt) {
+        return damaged(store, manifest.error().detail +
+                                  (cut.ms == 0 ? "; copy the last file of manifests/ over manifest.json" : ""));
+    }
+    return manifest;
+}
+
+Result<std::string> get_data(Store& store, const std::string& sha256) {
+    Result<std::string> bytes = store.get(data_name(sha256));
+    if (!bytes && bytes.error().code == ErrorCode::not_found) return damaged(store, data_name(sha256) + " is missing");
+    if (bytes && sha256_text(*bytes) != sha256) return damaged(store, data_name(sha256) + " fails its checksum");
+    return bytes;
+}
+
+}  // namespace quern::backup

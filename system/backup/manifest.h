@@ -1,0 +1,47 @@
+// The list of a backup's files (docs/formats/backup.md). It is written last, so without it there is no backup.
+#pragma once
+
+#include <vector>
+
+#include "system/backup/store.h"
+#include "system/base/ids.h"
+#include "system/base/time.h"
+
+namespace quern::backup {
+
+constexpr const char* latest_manifest = "manifest.json";
+
+struct Manifest {
+    struct Page {
+        std::string sha256;
+        QueueId first;  // its messages are of the queues from this id to `last`
+        QueueId last;
+    };
+    ClusterId cluster;
+    ClusterTime cut;
+    ClusterTime previous{};  // the cut of the backup before it in the same store; 0: it is the first
+    uint64_t queues = 0;
+    uint64_t users = 0;
+    uint64_t messages = 0;
+    uint64_t bytes = 0;                    // of all its files
+    std::vector<std::string> catalogue{};  // the checksums of its pieces
+    std::vector<Page> pages{};
+};
+
+std::string sha256_text(std::string_view bytes);
+// Each backup's manifest stays under this name when a later one becomes the latest.
+std::string manifest_name(ClusterTime cut);
+std::string data_name(const std::string& sha256);
+
+std::string to_json(const Manifest& manifest);
+// corrupt, or data_version_unknown.
+Result<Manifest> parse_manifest(std::string_view text);
+
+// Gets the manifest of this cut; with 0, the latest one. not_found: there is none.
+Result<Manifest> get_manifest(Store& store, ClusterTime cut = {});
+// Gets a file by its checksum. corrupt: it is missing, or has other bytes.
+Result<std::string> get_data(Store& store, const std::string& sha256);
+// Makes the error for a backup that cannot be used.
+Failure damaged(const Store& store, const std::string& why);
+
+}  // namespace quern::backup

@@ -1,0 +1,206 @@
+#include "system/backup/restore.h"
+
+#include "system/metadata/secret_box.h"
+#include "system/metadata/validate.h"
+
+namespace quern::backup {
+
+namespace {
+
+constexpr size_t records_restored_at_once = 1000;
+// Consumers get at least so long for a restored message, unless it had less left at the cut.
+constexpr int64_t retention_left_ms_min = 24LL * 3600 * 1000;
+
+Result<void> without_answers(const Result<Calls::Answers>& answers) {
+    return answers ? Result<void>() : fail(answers.error());
+}
+
+class Restore {
+public:
+    Restore(Calls& calls, const Contents& contents, const RestoreOptions& options)
+        : calls_(calls),
+          contents_(contents),
+          catalogue_(contents.catalogue()),
+          cut_(contents.manifest().cut),
+          options_(options) {}
+    Result<Restored> run();
+
+private:
+    // A queue that has messages, in the new cluster.
+    struct Filling {
+        ClusterTime oldest{};  // when its oldest message was sent
+        QueueId id{};
+        ClusterTime created{};
+        MessageSeq last{};
+        int64_t younger_ms = 0;
+        int64_t longer_ms = 0;  // is added to its retention
+    };
+    Result<std::vector<wire::Request>> user_requests();
+    Result<void> look_at_cluster();
+    Result<void> tell(metadata::ChangeUpkeep::Step step);
+    Result<void> make_queues(bool with_messages, bool opens);
+    Result<void> fill(std::vector<queue::SavedMessage>& messages);
+    void take_record(const metadata::QueueRecord& was, const metadata::QueueRecord& is, bool opens);
+    Result<void> make_up_for_waiting();
+
+    Calls& calls_;
+    const Contents& contents_;
+    const metadata::Catalogue& catalogue_;
+    const ClusterTime cut_;
+    const RestoreOptions& options_;
+
+    std::map<QueueId, Filling> fillings_;  // by their old ids
+    uint64_t messages_ = 0;
+    Restored restored_;
+};
+
+// Refuses early what the catalogue would refuse only after the whole backup was read.
+Result<void> Restore::look_at_cluster() {
+    const Result<wire::Response> answer = calls_.ask(wire::ClusterStatusRequest{});
+    const auto status = body_of<wire::ClusterStatusResponse>(answer);
+    if (!status) return fail(status.error());
+
+    if (status->queues > 0 && status->settings && status->settings->upkeep.restoring != cut_)
+        return tell(metadata::ChangeUpkeep::Step::begin_restore);
+    if (status->queues > 0 || options_.old_keys == nullptr) return {};
+    const auto users = body_of<wire::ListUsersResponse>(calls_.ask(wire::ListUsersRequest{}));
+    if (!users) return fail(users.error());
+    for (const wire::ListUsersResponse::User& user : users->users) {
+        if (catalogue_.find_user(user.name) != nullptr) restored_.users_kept.push_back(user.name);
+    }
+    return {};
+}
+
+Result<std::vector<wire::Request>> Restore::user_requests() {
+    std::vector<wire::Request> requests;
+    if (options_.old_keys == nullptr) return requests;
+    for (const metadata::UserRecord* user : catalogue_.list_users("", SIZE_MAX)) {
+        metadata::RestoreUser restore{cut_, *user};
+        for (metadata::AccessKey& key : restore.user.keys) {
+            const Result<std::string> secret =
+                metadata::unseal_secret(*options_.old_keys, key.id, key.secret_sealed.span());
+            if (!secret) {
+                return fail(Error(ErrorCode::invalid_argument,
+                                  "this is not the secret that the old cluster had at the cut: it does not open the "
+                                  "key of user " +
+                                      user->name + "; give that one, or --without-users")
+                                .with_advice());
+            }
+            key.secret_sealed = Buffer::copy_of(*secret);
+        }
+        requests.push_back(
+            request_of(wire::RestoreUserRequest{std::make_shared<metadata::RestoreUser>(std::move(restore))}));
+    }
+    restored_.users = requests.size();
+    return requests;
+}
+
+Result<void> Restore::tell(metadata::ChangeUpkeep::Step step) {
+    const auto version = static_cast<int64_t>(catalogue_.version().value);
+    return without_answers(calls_.ask_all({request_of(wire::UpkeepRequest{{step, cut_, version}})}));
+}
+
+// The time by which messages become younger follows from the record, so it is the same in each run.
+void Restore::take_record(const metadata::QueueRecord& was, const metadata::QueueRecord& is, bool opens) {
+    const int64_t retention_ms = was.attributes.retention_ms;
+    if (opens && is.attributes.retention_ms > retention_ms) restored_.queues_kept_longer.push_back(was.name.name);
+    if (opens) return;
+    Filling& filling = fillings_.at(was.id);
+    filling.id = is.id;
+    filling.created = is.created;
+    if (filling.oldest.ms + retention_ms - is.created.ms >= std::min(retention_left_ms_min, retention_ms / 2)) return;
+    filling.younger_ms = std::max<int64_t>(is.created.ms - cut_.ms, 0);
+    ++restored_.queues_made_younger;
+}
+
+Result<void> Restore::make_queues(bool with_messages, bool opens) {
+    for (QueueId after;;) {
+        std::vector<const metadata::QueueRecord*> records = catalogue_.queues_after(after, records_restored_at_once);
+        if (records.empty()) return {};
+        after = records.back()->id;
+        std::erase_if(records, [&](const metadata::QueueRecord* record) {
+            return record->state != metadata::QueueStateKind::active || record->is_further_part() ||
+                   fillings_.contains(record->id) != with_messages;
+        });
+        std::vector<wire::Request> requests;
+        for (const metadata::QueueRecord* record : records) {
+            const metadata::UserRecord* owner = catalogue_.find_user(record->owner);
+            metadata::RestoreQueue restore{cut_, *record, owner != nullptr ? owner->name : "", opens};
+            if (with_messages) restore.queue.attributes.retention_ms += fillings_.at(record->id).longer_ms;
+            requests.push_back(
+                request_of(wire::RestoreQueueRequest{std::make_shared<metadata::RestoreQueue>(std::move(restore))}));
+        }
+        const Result<Calls::Answers> answers = calls_.ask_all(std::move(requests));
+        if (!answers) return fail(answers.error());
+        for (size_t i = 0; with_messages && i < records.size(); ++i) {
+            const auto made = body_of<wire::QueueResponse>((*answers)[i]);
+            if (!made) return fail(made.error());
+            take_record(*records[i], made->record, opens);
+        }
+    }
+}
+
+// The parts of a queue become one. The numbers follow from the order of the pages, so they are the same in each run.
+Result<void> Restore::fill(std::vector<queue::SavedMessage>& messages) {
+    std::map<QueueId, std::string> pages;
+    for (queue::SavedMessage& message : messages) {
+        Filling& filling = fillings_.at(contents_.whole_of(message.id.queue).id);
+        filling.last = filling.last.next();
+        message.id = {filling.id, filling.last};
+        message.sent = message.sent.plus_ms(filling.younger_ms);
+        if (message.receive_count > 0) message.first_received = message.first_received.plus_ms(filling.younger_ms);
+        queue::append_saved(message, pages[filling.id]);
+    }
+    std::vector<wire::Request> requests;
+    for (const auto& [id, page] : pages)
+        requests.push_back(request_of(wire::RestoreMessagesRequest{Buffer::copy_of(page)}, id));
+    options_.on_progress(messages_ += messages.size());
+    return without_answers(calls_.ask_all(std::move(requests)));
+}
+
+// Nobody could receive from a queue while it was closed. If that has used up much of what its oldest message had left, the
+// queue gets that time back.
+Result<void> Restore::make_up_for_waiting() {
+    const Result<wire::Response> answer = calls_.ask(wire::ClusterStatusRequest{});
+    if (!answer) return fail(answer.error());
+    for (auto& [id, filling] : fillings_) {
+        const int64_t retention_ms = catalogue_.find_queue(id)->attributes.retention_ms;
+        const int64_t closed_ms = answer->time.ms - filling.created.ms;
+        const int64_t left_ms = filling.oldest.ms + filling.younger_ms + retention_ms - answer->time.ms;
+        if (closed_ms > retention_ms / 10 && left_ms <= closed_ms)
+            filling.longer_ms = std::min((closed_ms / 1000 + 1) * 1000, metadata::retention_ms_max - retention_ms);
+    }
+    return {};
+}
+
+Result<Restored> Restore::run() {
+    using Step = metadata::ChangeUpkeep::Step;
+    Result<std::vector<wire::Request>> users = user_requests();
+    if (!users) return fail(users.error());
+    if (Result<void> empty = look_at_cluster(); !empty) return fail(empty.error());
+    const Result<std::map<QueueId, ClusterTime>> oldest = contents_.verify([](uint64_t) {});
+    if (!oldest) return fail(oldest.error());
+    for (const auto& [id, sent] : *oldest) fillings_[id].oldest = sent;
+    Result<void> done = tell(Step::begin_restore);
+    if (!done) return fail(done.error());
+    done = without_answers(calls_.ask_all(std::move(*users)));
+    if (done) done = make_queues(true, false);
+    if (done) done = contents_.visit([this](std::vector<queue::SavedMessage>& messages) { return fill(messages); });
+    if (done) done = make_queues(false, true);
+    if (done) done = make_up_for_waiting();
+    if (done) done = make_queues(true, true);
+    if (done) done = tell(Step::end_restore);
+    if (done) return restored_;
+    Error error = done.error();
+    if (error.code != ErrorCode::not_found)
+        error.detail += "; the restore is not complete, and the same command goes on with it";
+    return fail(std::move(error).with_advice());
+}
+
+}  // namespace
+
+Result<Restored> restore(Calls& calls, const Contents& contents, const RestoreOptions& options) {
+    return Restore(calls, contents, options).run();
+}
+
+}  // namespace quern::backup

@@ -1,0 +1,26 @@
+// Fuzzes a page of a backup. What is accepted has one encoding only, and whatever a queue makes of it is a sound state.
+#include <cstdlib>
+
+#include "system/queue/backup_page.h"
+#include "system/queue/group_state.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+    using namespace quern;
+    const auto messages = queue::decode_page({data, size});
+    if (!messages) return 0;
+    std::string again;
+    for (const queue::SavedMessage& message : *messages) queue::append_saved(message, again);
+    if (again != as_text({data, size})) std::abort();
+    for (const bool fifo : {false, true}) {
+        queue::EnsureQueue ensure;
+        ensure.attributes.paused = sends_paused | receives_paused;
+        ensure.attributes.fifo = fifo;
+        queue::GroupState state;
+        state.begin_entry(LogIndex(1), ClusterTime{100});
+        state.apply({QueueId(1), CatalogueVersion(1), {}, {}, ensure}, data);
+        state.apply({QueueId(1), CatalogueVersion(1), {}, {}, queue::RestoreMessages{{data, size}}}, data);
+        state.check_invariants();
+        if (!queue::GroupState::restore({state.freeze()->next_chunk(SIZE_MAX)})) std::abort();
+    }
+    return 0;
+}
