@@ -39,11 +39,30 @@ quern::Result<std::shared_ptr<Background>> start_background(const Options& optio
     return background;
 }
 
+using TraceSource = std::function<TraceContext()>;
+
+void add_trace(const TraceSource& source, wire::AttributeList& list) {
+    const auto has = [&list](const char* name) {
+        return std::ranges::count(list, name, &wire::MessageAttribute::name) > 0;
+    };
+    if (!source || has("traceparent") || has("tracestate")) return;
+    const TraceContext context = source();
+    for (const auto& [name, value] :
+         {std::pair("traceparent", context.traceparent), {"tracestate", context.tracestate}}) {
+        const wire::MessageAttribute attribute{name, "String", value};
+        if (list.size() >= wire::message_attributes_max || value.empty() || !wire::flaw_of(attribute, false).empty())
+            return;
+        list.push_back(attribute);
+    }
+}
+
 // Fails for a message that no queue would take.
-quern::Result<client::OutgoingMessage> outgoing(std::string_view body, const SendOptions& options) {
+quern::Result<client::OutgoingMessage> outgoing(std::string_view body, const SendOptions& options,
+                                                const TraceSource& trace) {
     wire::AttributeList list;
     for (const Attribute& one : options.attributes)
         list.push_back({.name = one.name, .type = one.type, .value = one.value});
+    add_trace(trace, list);
     const quern::Result<std::string> attributes = wire::encode_user_attributes(std::move(list));
     if (!attributes) return fail(attributes.error());
     client::OutgoingMessage message = client::OutgoingMessage::of(
@@ -61,7 +80,7 @@ Error never_received() {
 
 // --- the parts of a client ------------------------------------------------------------------------------
 
-Client::Impl::Impl(const Options& options) : renew_leases(options.renew_leases) {
+Client::Impl::Impl(const Options& options) : renew_leases(options.renew_leases), trace_context(options.trace_context) {
     quern::Result<std::shared_ptr<Background>> started = start_background(options);
     if (started) {
         background = std::move(*started);
@@ -147,7 +166,7 @@ Result<Done> Client::create_queue(const std::string& queue, const QueueOptions& 
 
 void Client::send(const std::string& queue, std::string_view body, const SendOptions& options,
                   Callback<std::string> callback) {
-    quern::Result<client::OutgoingMessage> message = outgoing(body, options);
+    quern::Result<client::OutgoingMessage> message = outgoing(body, options, impl_->trace_context);
     impl_->start(std::move(callback),
                  [queue, message = std::move(message)](Engine& engine, Completion<std::string> done) mutable {
                      if (!message) return done(to_api(message.error()));
@@ -173,11 +192,12 @@ namespace {
 using Sent = std::vector<Result<std::string>>;
 
 // Returns the messages of the request that begins with this one. It ends before one that no queue would take.
-std::vector<client::OutgoingMessage> next_request(size_t begin, size_t end, const MessageAt& message_at) {
+std::vector<client::OutgoingMessage> next_request(size_t begin, size_t end, const MessageAt& message_at,
+                                                  const TraceSource& trace) {
     std::vector<client::OutgoingMessage> messages;
     for (size_t bytes = 0; begin < end && messages.size() < limits::batch_entries_max; ++begin) {
         const auto [body, options] = message_at(begin);
-        quern::Result<client::OutgoingMessage> message = outgoing(body, options);
+        quern::Result<client::OutgoingMessage> message = outgoing(body, options, trace);
         if (!message) break;
         bytes += message->content.size();
         if (bytes > limits::batch_bytes_max) break;
@@ -219,10 +239,10 @@ Sent Client::Impl::send_all(const std::string& queue, size_t count, const Messag
     Sent sent;
     sent.reserve(count);
     while (sent.size() < count) {
-        std::vector<client::OutgoingMessage> messages = next_request(sent.size(), count, message_at);
+        std::vector<client::OutgoingMessage> messages = next_request(sent.size(), count, message_at, trace_context);
         if (messages.empty()) {
             const auto [body, options] = message_at(sent.size());
-            sent.emplace_back(to_api(outgoing(body, options).error()));
+            sent.emplace_back(to_api(outgoing(body, options, trace_context).error()));
             continue;
         }
         const size_t end = sent.size() + messages.size();
@@ -260,14 +280,20 @@ std::vector<Attribute> attributes_of(const wire::ReceivedMessage& message) {
 Message message_of(const std::string& queue, QueueId part, const wire::ReceivedMessage& one,
                    const std::weak_ptr<Background>& renewing) {
     const queue::Label label = one.label();
-    return {queue::message_id_to_text({part, one.seq}),
-            std::string(one.body()),
-            one.receive_count,
-            std::chrono::milliseconds(one.sent.ms),
-            std::make_shared<Message::Lease>(renewing.lock(), sdk::Delivery{queue, one.seq, one.receipt}),
-            std::string(label.group),
-            std::string(label.origin ? label.origin->queue : ""),
-            attributes_of(one)};
+    Message message{queue::message_id_to_text({part, one.seq}),
+                    std::string(one.body()),
+                    one.receive_count,
+                    std::chrono::milliseconds(one.sent.ms),
+                    std::make_shared<Message::Lease>(renewing.lock(), sdk::Delivery{queue, one.seq, one.receipt}),
+                    std::string(label.group),
+                    std::string(label.origin ? label.origin->queue : ""),
+                    attributes_of(one)};
+    if (label.origin) message.last_error = label.origin->error;
+    for (const Attribute& attribute : message.attributes) {
+        if (attribute.name == "traceparent") message.trace.traceparent = attribute.value;
+        if (attribute.name == "tracestate") message.trace.tracestate = attribute.value;
+    }
+    return message;
 }
 
 }  // namespace
@@ -347,11 +373,7 @@ Result<Done> Client::done(const Message& message) {
 }
 
 void Client::extend(const Message& message, std::chrono::milliseconds lease, Callback<Done> callback) {
-    impl_->start(std::move(callback), [held = message.lease, lease](Engine& engine, Completion<Done> done) {
-        if (held == nullptr) return done(never_received());
-        held->over = true;
-        engine.change_lease(held->delivery, lease.count(), success_to(std::move(done)));
-    });
+    give_back(message, lease, "", std::move(callback));
 }
 
 Result<Done> Client::extend(const Message& message, std::chrono::milliseconds lease) {
@@ -364,6 +386,19 @@ void Client::give_back(const Message& message, std::chrono::milliseconds after, 
 
 Result<Done> Client::give_back(const Message& message, std::chrono::milliseconds after) {
     return extend(message, after);
+}
+
+void Client::give_back(const Message& message, std::chrono::milliseconds after, const std::string& error,
+                       Callback<Done> callback) {
+    impl_->start(std::move(callback), [held = message.lease, after, error](Engine& engine, Completion<Done> done) {
+        if (held == nullptr) return done(never_received());
+        held->over = true;
+        engine.change_lease(held->delivery, after.count(), error, success_to(std::move(done)));
+    });
+}
+
+Result<Done> Client::give_back(const Message& message, std::chrono::milliseconds after, const std::string& error) {
+    return impl_->wait<Done>([&](Callback<Done> callback) { give_back(message, after, error, std::move(callback)); });
 }
 
 }  // namespace quern::api

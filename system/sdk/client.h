@@ -60,6 +60,12 @@ private:
 // The result of calls that return nothing but success.
 struct Done {};
 
+// The two headers of W3C Trace Context. They travel as the attributes `traceparent` and `tracestate`.
+struct TraceContext {
+    std::string traceparent{};  // empty: there is no trace
+    std::string tracestate{};
+};
+
 // The same options as those of the command `quern`. Missing ones come from the environment variables named here, then
 // from `client_file`, then from defaults: 127.0.0.1:7400, the key "admin", no TLS.
 struct Options {
@@ -80,6 +86,9 @@ struct Options {
     // While all endpoints fail, the client goes on with other balancers that the cluster has named. This turns that
     // off, for a client behind NAT or a proxy; so does QUERN_ONLY_ENDPOINTS=1.
     bool only_endpoints = false;
+    // Is asked for each message, in the thread that sends it. A message keeps a `traceparent` of its own, and gets none if
+    // that would make more than 10 attributes.
+    std::function<TraceContext()> trace_context{};
 };
 
 struct QueueOptions {
@@ -176,6 +185,8 @@ struct Message {
     std::string group{};
     std::string dead_letter_of{};         // the queue from which it came, if it is one
     std::vector<Attribute> attributes{};  // sorted by name
+    TraceContext trace{};                 // that of its sender
+    std::string last_error{};             // of a dead letter: what a consumer said last in give_back()
 };
 
 class Client {
@@ -251,6 +262,10 @@ public:
     // Ends the lease, so that the message can be received again, at once or after a while.
     Result<Done> give_back(const Message& message, std::chrono::milliseconds after = std::chrono::seconds(0));
     void give_back(const Message& message, std::chrono::milliseconds after, Callback<Done> callback);
+    // Also says why, in one line of up to 256 bytes. If the message becomes a dead letter, it keeps the last such error.
+    Result<Done> give_back(const Message& message, std::chrono::milliseconds after, const std::string& error);
+    void give_back(const Message& message, std::chrono::milliseconds after, const std::string& error,
+                   Callback<Done> callback);
 
     // Pauses what is named, and resumes the other.
     Result<Done> set_paused(const std::string& queue, Paused paused);

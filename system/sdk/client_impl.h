@@ -90,6 +90,7 @@ struct Client::Impl {
     std::shared_ptr<Background> background;  // null: an option is wrong
     Error wrong;                             // what is wrong with the options
     bool renew_leases;
+    std::function<TraceContext()> trace_context;
 };
 
 }  // namespace quern::api

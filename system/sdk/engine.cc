@@ -1,6 +1,7 @@
 #include "system/sdk/engine.h"
 
 #include "system/metadata/validate.h"
+#include "system/wire/last_error_text.h"
 
 namespace quern::sdk {
 
@@ -179,9 +180,9 @@ void Engine::delete_gathered(const Part& part) {
                             });
 }
 
-void Engine::change_lease(const Delivery& delivery, int64_t lease_ms, Done<void> done) {
+void Engine::change_lease(const Delivery& delivery, int64_t lease_ms, const std::string& error, Done<void> done) {
     let_go(delivery);
-    client_.change_visibility(delivery.queue, {{delivery.receipt, lease_ms}},
+    client_.change_visibility(delivery.queue, {{delivery.receipt, lease_ms, wire::as_last_error(error)}},
                               [done = std::move(done)](Result<std::vector<ErrorCode>> results) mutable {
                                   if (!results) return done(fail(std::move(results.error())));
                                   if (results->front() != ErrorCode::ok) return done(fail(results->front()));

@@ -57,7 +57,7 @@ public:
     // Deletes the message together with others of the queue that are finished in the same turn of the loop.
     void finish(const Delivery& delivery, Done<void> done);
     // Lets the lease end `lease_ms` from now.
-    void change_lease(const Delivery& delivery, int64_t lease_ms, Done<void> done);
+    void change_lease(const Delivery& delivery, int64_t lease_ms, const std::string& error, Done<void> done);
 
 private:
     using Part = std::pair<std::string, QueueId>;

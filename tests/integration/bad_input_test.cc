@@ -92,7 +92,7 @@ void nothing_there(const DevCluster& cluster) {
     EXPECT_EQ(cluster.run({"peek", "slow"}).err, "");
     expect_failure(cluster.run({"peek", "slow", "--part", "1"}), {"has no part 1"});
     expect_failure(cluster.run({"queue", "sources", "nope"}), {"there is no queue nope"});
-    expect_failure(cluster.run({"cluster", "set", "level=6"}), {"levels up to 5"});
+    expect_failure(cluster.run({"cluster", "set", "level=7"}), {"levels up to 6"});
     cluster.ok({"receive", "slow"});
     EXPECT_EQ(cluster.run({"receive", "slow"}).err,
               "quern: no message in slow to receive now; `quern queue explain slow` says why\n");

@@ -60,6 +60,24 @@ void expect_limits_and_pauses(quern::Client& client) {
     EXPECT_EQ(client.explain("orders.fifo", *sent.at(1)).error().code, "invalid_argument");
 }
 
+void expect_trace_contexts(quern::Options options) {
+    options.trace_context = [] { return quern::TraceContext{"parent", "state"}; };
+    quern::Client client(options);
+    ASSERT_TRUE(client.create_queue("traced"));
+    const auto trace_of = [&client](const std::vector<quern::Attribute>& attributes) {
+        EXPECT_TRUE(client.send_all("traced", {"body"}, {.attributes = attributes}).at(0));
+        const quern::TraceContext trace = client.receive("traced", 1, no_wait)->at(0).trace;
+        return trace.traceparent + "," + trace.tracestate;
+    };
+    EXPECT_EQ(trace_of({{"traceparent", "own"}}), "own,");
+    std::vector<quern::Attribute> many;
+    while (many.size() < 8) many.push_back({"n" + std::to_string(many.size()), "1"});
+    for (const char* wanted : {"parent,state", "parent,", ","}) {
+        EXPECT_EQ(trace_of(many), wanted);
+        many.push_back({"n" + std::to_string(many.size()), "1"});
+    }
+}
+
 void expect_attributes(quern::Client& client) {
     using Attributes = std::vector<quern::Attribute>;
     ASSERT_TRUE(client.create_queue("marked"));
@@ -157,6 +175,14 @@ void expect_redrives(quern::Client& client) {
     EXPECT_EQ(bodies_in(client, "jobs").size(), 100u);
 }
 
+void expect_last_errors(quern::Client& client) {
+    ASSERT_TRUE(client.send("jobs", "poison"));
+    const quern::Message message = client.receive("jobs")->at(0);
+    ASSERT_TRUE(client.give_back(message, std::chrono::seconds(0), "no such\ncustomer \xff"));
+    ASSERT_TRUE(client.receive("jobs", 1, std::chrono::seconds(0)));
+    EXPECT_EQ(client.receive("failed")->at(0).last_error, "no such customer ?");
+}
+
 TEST(Sdk, reaches_all_that_queues_can_do) {
     const TemporaryFolder folder;
     DevCluster cluster(folder / "data", 1);
@@ -168,9 +194,11 @@ TEST(Sdk, reaches_all_that_queues_can_do) {
     expect_fifo_batches(client);
     expect_limits_and_pauses(client);
     expect_attributes(client);
+    expect_trace_contexts(options);
     expect_changes_and_ends(client);
     expect_senders_apart(client);
     expect_redrives(client);
+    expect_last_errors(client);
     cluster.stop();
 }
 

@@ -122,7 +122,7 @@ TEST_F(EngineTest, an_older_delivery_does_not_let_go_of_a_newer_one) {
 TEST_F(EngineTest, a_lease_that_was_changed_is_not_renewed) {
     const Delivery delivery = receive();
     Answer<void> changed;
-    engine.change_lease(delivery, 60'000, changed.callback());
+    engine.change_lease(delivery, 60'000, "", changed.callback());
     pass(Duration::seconds(31));
     ASSERT_TRUE(changed.done());
     EXPECT_TRUE(*changed.result);
