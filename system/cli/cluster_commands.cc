@@ -59,6 +59,7 @@ void add_cluster_commands(CLI::App& app, Commands& commands) {
     group->require_subcommand(1);
     add_status(*group, commands);
     add_member_commands(*group, commands);
+    add_stop_command(*group, commands);
     add_transfer(*group, commands);
 }
 

@@ -141,6 +141,8 @@ int run(int argc, char** argv) {
     add_console_command(app, commands);
     add_user_commands(app, commands);
     add_cluster_commands(app, commands);
+    add_backup_commands(app, commands);
+    add_care_commands(app, commands);
     add_certificate_commands(app, commands);
     add_bench_command(app, commands);
     add_dev_command(app, commands);

@@ -150,6 +150,7 @@ void add_visibility(CLI::App& app, Commands& commands) {
         std::string queue;
         std::string receipt;
         int64_t visibility_ms = 0;
+        std::string error;
     };
     auto options = std::make_shared<Options>();
     CLI::App* command = commands.add(app, "visibility", "Extend or shorten a lease, counted from now",
@@ -158,13 +159,14 @@ void add_visibility(CLI::App& app, Commands& commands) {
     command->add_option("queue", options->queue, "the queue")->required();
     command->add_option("receipt", options->receipt, "as `quern receive` printed it")->required();
     add_duration(command, "duration", options->visibility_ms, "0 to 12h")->required();
+    command->add_option("--error", options->error, "why the message could not be handled; its dead letter keeps that");
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         Result<wire::ReceiptBytes> receipt = parse_receipt(options->receipt);
         if (!receipt) return fail(std::move(receipt.error()));
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
-        auto changed = (*session)->ask_for<wire::ChangeVisibilityResponse>(
-            on_queue(options->queue, wire::ChangeVisibilityRequest{{{*receipt, options->visibility_ms}}}));
+        auto changed = (*session)->ask_for<wire::ChangeVisibilityResponse>(on_queue(
+            options->queue, wire::ChangeVisibilityRequest{{{*receipt, options->visibility_ms, options->error}}}));
         if (!changed) return fail(std::move(changed.error()));
         if (changed->results.size() == 1 && changed->results[0] != ErrorCode::ok) {
             return fail(changed->results[0],

@@ -12,7 +12,9 @@
 #include "system/cli/queue_output.h"
 #include "system/client/leases.h"
 #include "system/client/subscription.h"
+#include "system/os/last_line.h"
 #include "system/queue/receipt.h"
+#include "system/wire/last_error_text.h"
 
 namespace quern::cli {
 
@@ -173,10 +175,14 @@ Result<os::ChildExit> Receiver::run_command(const wire::ReceivedMessage& message
     // The command ends by itself, and gets Ctrl-C as this program does.
     shell.dies_with_parent = false;
     shell.own_group = false;
+    const auto errors = os::LastLine::open(session_.os(), limits::last_error_bytes_max);
+    if (!errors) return fail(errors.error());
+    shell.errors = (*errors)->descriptor();
     std::optional<os::ChildExit> exit;
     const auto process = os::ChildProcess::start(session_.os(), shell, [&exit](os::ChildExit how) { exit = how; });
     if (!process) return fail(process.error());
     session_.run_until([&exit] { return exit.has_value(); }, Instant::never());
+    last_line_ = wire::as_last_error((*errors)->take());
     return *exit;
 }
 
@@ -194,8 +200,15 @@ void Receiver::handle_failure(const Result<os::ChildExit>& exit, const std::stri
                    back ? "is back in the queue" : "comes back when its lease ends");
         return;
     }
-    fmt::print(stderr, "quern: the command {}{} for message {}; it {}\n", exit->signal != 0 ? "was " : "",
-               exit->to_string(), id, back ? "is back in the queue" : "comes back when its lease ends");
+    const std::string end = fmt::format("the command {}{}", exit->signal != 0 ? "was " : "", exit->to_string());
+    if (leased && !was_interrupted(exit)) {
+        // It does no harm if this is refused, for lack of the permission or of the cluster's level.
+        const std::string error = last_line_.empty() ? end : last_line_;
+        (void)session_.finish(
+            on_queue(options_.queue, wire::ChangeVisibilityRequest{{{*leased, queue::lease_as_it_is, error}}}));
+    }
+    fmt::print(stderr, "quern: {} for message {}; it {}\n", end, id,
+               back ? "is back in the queue" : "comes back when its lease ends");
 }
 
 // Ends the lease, so that the message can be received again. Returns whether that was done: it takes the permission

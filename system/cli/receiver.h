@@ -55,6 +55,7 @@ private:
     uint64_t received_ = 0;
     uint64_t commands_failed_ = 0;
     bool command_unusable_ = false;  // it cannot be run, whatever the message
+    std::string last_line_;          // that the last command wrote to stderr
 };
 
 }  // namespace quern::cli

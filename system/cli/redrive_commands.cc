@@ -22,8 +22,10 @@ Result<std::vector<queue::Redrive>> redrives_of(Session& session, const std::str
 }
 
 Result<int> start_redrive(Session& session, const RedriveOptions& options, bool json) {
-    if (!options.redrive.destination.empty()) {
-        const auto found = redrives_of(session, options.redrive.destination);
+    const queue::StartRedrive& redrive = options.redrive;
+    if (const std::string& target = redrive.destination.empty() ? redrive.choice.source : redrive.destination;
+        !target.empty()) {
+        const auto found = redrives_of(session, target);
         if (!found && found.error().code == ErrorCode::queue_does_not_exist) return fail(found.error());
     }
     auto started =
@@ -73,9 +75,14 @@ void add_redrive_commands(CLI::App& app, Commands& commands) {
     };
     CLI::App* start = add("start", "Begin to move the messages that the queue has now",
                           "  quern redrive start failed                  each goes back to where it came from\n"
-                          "  quern redrive start failed --to jobs --rate 100\n",
+                          "  quern redrive start failed --to jobs --rate 100\n"
+                          "  quern redrive start failed --from jobs --error 'no such customer'\n",
                           start_redrive);
     start->add_option("--to", options->redrive.destination, "the queue that gets them all");
+    start->add_option("--from", options->redrive.choice.source, "takes only the dead letters of this queue");
+    start->add_option_function<std::string>(
+        "--error", [options](const std::string& text) { options->redrive.choice.error = text; },
+        "takes only dead letters whose last error is exactly this, as `quern peek --json` shows it; '': none");
     start->add_option("--rate", options->redrive.per_second, "messages a second; default: as fast as it can")
         ->check(CLI::Range(1u, 1'000'000u));
     add("list", "Show the queue's last ten redrives", "  quern redrive list failed\n", list_redrives);

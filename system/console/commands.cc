@@ -136,8 +136,10 @@ void explain(Arguments& given, Command& command) {
 }
 
 void start_redrive(Arguments& given, Command& command) {
-    orders(command,
-           wire::StartRedriveRequest{{given.text("to"), static_cast<uint32_t>(given.number("rate", UINT32_MAX))}});
+    queue::StartRedrive start{
+        given.text("to"), static_cast<uint32_t>(given.number("rate", UINT32_MAX)), {given.text("from")}};
+    if (given.has("error")) start.choice.error = given.text("error");
+    orders(command, wire::StartRedriveRequest{std::move(start)});
 }
 
 void cancel_redrive(Arguments& given, Command& command) {

@@ -79,6 +79,7 @@ Json of_message(const wire::ReceivedMessage& message, QueueId queue, bool with_r
                                     {"id", queue::message_id_to_text(origin->id)},
                                     {"sent", time_text(origin->sent)},
                                     {"receive_count", origin->receive_count}};
+        if (!origin->error.empty()) object["dead_letter_of"]["error"] = origin->error;
     }
     return object;
 }
@@ -117,11 +118,16 @@ Json of_grants(const std::vector<metadata::Grant>& grants) {
 Json of_users(const wire::ListUsersResponse& list) {
     Json users = Json::array();
     for (const auto& user : list.users) {
+        Json used = Json::object();
+        for (size_t i = 0; i < user.keys_used.size(); ++i) {
+            if (user.keys_used[i].ms > 0) used[user.key_ids[i]] = time_text(user.keys_used[i]);
+        }
         users.push_back({{"user", user.name},
                          {"account", user.account},
                          {"keys", user.key_ids},
                          {"share", user.share},
                          {"grants", of_grants(user.grants)}});
+        if (!used.empty()) users.back()["last_used"] = std::move(used);
     }
     return {{"users", std::move(users)}};
 }

@@ -55,13 +55,14 @@ async function sample(name, queue) {
   return all.sort((a, b) => new Date(a.sent) - new Date(b.sent));
 }
 
-const sendBack = (name, count) => openDialog({
-  title: `Send ${counted(count, "message")} back?`,
+// `chosen` has `from` and `error`, or is empty.
+const sendBack = (name, what, chosen = {}) => openDialog({
+  title: `Send ${what} back?`,
   text: () => "Each goes to the queue that it came from, and none is lost or doubled. You can stop it half-way.",
   fields: field("rate", "Messages a second", { type: "number", min: 1, value: 10, autofocus: true }),
-  line: typed => command("redrive", "start", name, "--rate", typed.rate ?? ""),
+  line: typed => command("redrive", "start", name, "--rate", typed.rate ?? "", chosen.from ? ["--from", chosen.from, "--error", chosen.error] : []),
   ready: typed => Number(typed.rate) >= 1,
-  run: typed => ask("redrive/start", { queue: name, rate: Number(typed.rate) }).then(() => "They are on their way."),
+  run: typed => ask("redrive/start", { queue: name, rate: Number(typed.rate), ...chosen }).then(() => "They are on their way."),
 });
 
 const stop = (name, redrive) => openDialog({
@@ -72,16 +73,21 @@ const stop = (name, redrive) => openDialog({
 });
 
 export function deadLetters(name) {
-  let queue = null, sources = [], example = null, readAt;
+  let queue = null, sources = [], forecasts = [], example = null, readAt;
   async function readSources() {
-    const bySource = Map.groupBy(await sample(name, queue), message => message.dead_letter_of?.queue ?? "");
+    const bySource = Map.groupBy(await sample(name, queue), ({ dead_letter_of: origin }) => `${origin?.queue ?? ""}\n${origin?.error ?? ""}`);
     const found = [...bySource].sort((a, b) => b[1].length - a[1].length).slice(0, 20);
-    sources = await Promise.all(found.map(async ([source, messages]) => ({ source, messages,
-      forecast: source ? await forecast(source, messages.length) : "Some were sent here directly. Sending back stops at the first of them." })));
+    sources = found.map(([key, messages]) => {
+      const [source, error] = key.split("\n");
+      return { key, source, error, messages };
+    });
+    forecasts = await Promise.all([...Map.groupBy(sources, one => one.source)].map(([source, groups]) => source
+      ? forecast(source, groups.reduce((sum, one) => sum + one.messages.length, 0)) : "Some were sent here directly. Sending all back stops at the first of them."));
     example = sources.length ? await wholeMessage(name, sources[0].messages[0].part, sources[0].messages[0].number) : null;
   }
-  const row = ({ source, messages }) => ({ key: source, cells: [source ? h("a", { href: linkTo(source) }, source) : "no queue", grouped(messages.length),
-    source ? messages[0].dead_letter_of.receive_count + "×" : "–", ago(messages[0].sent), ago(messages.at(-1).sent)] });
+  const row = ({ key, source, error, messages }) => ({ key, cells: [error || h("span.soft", "none was named"), source ? h("a", { href: linkTo(source) }, source) : "no queue", grouped(messages.length),
+    source ? messages[0].dead_letter_of.receive_count + "×" : "–", ago(messages[0].sent), ago(messages.at(-1).sent),
+    source && !queue.attributes.fifo && h(".acts", act("Send back…", ["receive delete_message", name], () => sendBack(name, "those with this error", { from: source, error })))] });
   return {
     title: name,
     async load() {
@@ -98,11 +104,11 @@ export function deadLetters(name) {
         head([counted(count, "dead letter") + " in ", h("a.crumb", { href: linkTo(name) }, h("b", name))], line,
           act("Export", ["peek", name], () => exportAll(name, queue).catch(error => notice(error.message))), act("Delete…", ["purge", name], () => purge(name, queue), "risk"),
           running ? act("Stop…", ["receive", name], () => stop(name, running), "main")
-            : count > 0 && act(`Send back ${grouped(count)}…`, ["receive delete_message", name], () => sendBack(name, count), "main")),
-        sources.length > 0 && h("section.card.row", table([["From", "wide name"], ["Count", "num"], ["Received", "num w"], ["First", "num w"], ["Last", "num"]],
+            : count > 0 && act(`Send back ${grouped(count)}…`, ["receive delete_message", name], () => sendBack(name, counted(count, "message")), "main")),
+        sources.length > 0 && h("section.card.row", table([["Last error", "wide wrap"], ["From", "name w"], ["Count", "num"], ["Received", "num w"], ["First", "num w"], ["Last", "num w"], [h("span.unseen", "Actions")]],
           sources.map(row), count > groupedMax && `These are the oldest ${grouped(groupedMax)}.`)),
         example && h(".row.two.start", messageCard(`One of the ${grouped(sources[0].messages.length)}`, example),
-          card("If they went back now", null, h(".stack", sources.map(one => h("p", one.forecast)), copyable(command("redrive", "start", name, "--rate", 10)))))];
+          card("If they went back now", null, h(".stack", forecasts.map(text => h("p", text)), copyable(command("redrive", "start", name, "--rate", 10)))))];
     },
   };
 }

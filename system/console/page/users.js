@@ -3,7 +3,7 @@ import { choice, field, openDialog } from "./dialog.js";
 import { act, copyable, head, table } from "./pieces.js";
 import { ask, state } from "./state.js";
 import { h } from "./view.js";
-import { command, counted } from "./words.js";
+import { ago, command, counted } from "./words.js";
 
 const actions = ["send", "receive", "delete_message", "change_visibility", "purge", "get_attributes", "set_attributes", "create_queue",
   "delete_queue", "list_queues", "peek", "observe", "administer"];
@@ -49,7 +49,8 @@ function revoke(user, one) {
   });
 }
 
-const row = user => ({ key: user.user, cells: [[h("b", user.user), user.account !== state.me.account && h("span.soft", " " + user.account)], user.keys.join(" "),
+const row = user => ({ key: user.user, cells: [[h("b", user.user), user.account !== state.me.account && h("span.soft", " " + user.account)],
+  user.keys.map(key => h("", key, " ", h("span.soft", user.last_used?.[key] ? "used " + ago(user.last_used[key]) : "no use known"))),
   user.grants.length ? user.grants.map(one => h(".acts.line", h("span", grantText(one)), act("Revoke…", ["administer"], () => revoke(user.user, one), "risk"))) : h("span.soft", "nothing"),
   h(".acts", act("Grant…", ["administer"], () => grant(user.user)))] });
 

@@ -1,0 +1,281 @@
+// quern backup create|list|verify|restore|send
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <csignal>
+
+#include "system/backup/restore.h"
+#include "system/base/log.h"
+#include "system/base/size_text.h"
+#include "system/cli/command.h"
+#include "system/cli/output.h"
+#include "system/cli/progress.h"
+#include "system/cli/session.h"
+#include "system/cli/stores.h"
+#include "system/cli/units.h"
+#include "system/json/answers.h"
+#include "system/metadata/validate.h"
+#include "system/os/clock.h"
+#include "system/os/secret_file.h"
+
+namespace quern::cli {
+
+namespace {
+
+struct BackupOptions {
+    std::string place;
+    int64_t cut = 0;
+    std::string rate = "0";
+    int64_t every_ms = -1;
+    std::string old_secret_file;
+    bool without_users = false;
+    std::string queue;
+    std::string target;
+};
+
+// What a command works with.
+struct Work {
+    const GlobalOptions& global;
+    const BackupOptions& options;
+    backup::Store& store;
+    Session* session = nullptr;  // both are null for a command that needs no cluster
+    backup::Calls* calls = nullptr;
+
+    Result<backup::Contents> contents() const { return backup::Contents::open(store, {options.cut}); }
+    backup::OnProgress shown_in(Progress& progress) const {
+        return [&progress](uint64_t done) { progress.update(done, os::SystemClock({}).now()); };
+    }
+};
+
+std::optional<int64_t> rate_of(const std::string& text) {
+    return parse_bytes(text.ends_with("/s") ? text.substr(0, text.size() - 2) : text);
+}
+
+json::Json json_of(const backup::Manifest& manifest) {
+    return {{"cut", manifest.cut.ms},  {"time", time_text(manifest.cut)}, {"queues", manifest.queues},
+            {"users", manifest.users}, {"messages", manifest.messages},   {"bytes", manifest.bytes}};
+}
+
+std::string summary_of(const backup::Manifest& manifest) {
+    return fmt::format("{} in {} as of {}", counted_text(manifest.messages, "message"),
+                       counted_text(manifest.queues, "queue"), time_text(manifest.cut));
+}
+
+int print_result(const Work& work, const backup::Manifest& manifest, const json::Json& more, const std::string& text) {
+    json::Json object = json_of(manifest);
+    object.update(more);
+    fmt::print("{}\n", work.global.json ? json::text_of(object) : text);
+    return 0;
+}
+
+Result<int> create_backup(const Work& work) {
+    Progress progress("messages", 0, !work.global.json);
+    backup::CreateOptions options{static_cast<int64_t>(work.session->env().entropy.next() >> 1),
+                                  static_cast<uint64_t>(*rate_of(work.options.rate))};
+    if (work.options.every_ms >= 0) options.interval_ms = work.options.every_ms;
+    options.on_progress = work.shown_in(progress);
+    options.on_setback = [&progress](const Error& why) {
+        progress.clear();
+        fmt::print(stderr, "quern: {}; taking another cut\n", why.detail);
+    };
+    const Result<backup::Created> made = backup::create(*work.calls, work.store, options);
+    progress.clear();
+    if (!made) return fail(made.error());
+    return print_result(work, made->manifest, {{"bytes_written", made->bytes_written}},
+                        fmt::format("backed up {}: {}, of which {} are new", summary_of(made->manifest),
+                                    size_text(made->manifest.bytes), size_text(made->bytes_written)));
+}
+
+Result<int> list_backups(const Work& work) {
+    std::vector<std::vector<std::string>> rows{{"cut", "time", "queues", "messages", "size"}};
+    json::Json list = json::Json::array();
+    for (ClusterTime cut; list.empty() || cut.ms != 0;) {
+        const Result<backup::Manifest> manifest = backup::get_manifest(work.store, cut);
+        if (!manifest && !list.empty()) {
+            fmt::print(stderr, "quern: {}; the names of the files in manifests/ are the cuts of earlier backups\n",
+                       manifest.error().detail);
+            break;
+        }
+        if (!manifest) return fail(manifest.error());
+        list.push_back(json_of(*manifest));
+        rows.push_back({std::to_string(manifest->cut.ms), time_text(manifest->cut), grouped(manifest->queues),
+                        grouped(manifest->messages), size_text(manifest->bytes)});
+        cut = manifest->previous;
+    }
+    work.global.json ? fmt::print("{}\n", json::text_of({{"backups", list}})) : print_table(rows);
+    return 0;
+}
+
+Result<int> verify_backup(const Work& work) {
+    const Result<backup::Contents> contents = work.contents();
+    if (!contents) return fail(contents.error());
+    Progress progress("messages", contents->manifest().messages, !work.global.json);
+    const auto read = contents->verify(work.shown_in(progress));
+    progress.clear();
+    if (!read) return fail(read.error());
+    return print_result(work, contents->manifest(), {{"sound", true}},
+                        "the backup is sound: " + summary_of(contents->manifest()));
+}
+
+Result<int> restore_backup(const Work& work) {
+    std::optional<ClusterKeys> keys;
+    if (!work.options.without_users) {
+        if (work.options.old_secret_file.empty())
+            return fail(Error(ErrorCode::invalid_argument,
+                              "users need --old-secret-file, the old cluster's cluster.secret; or say --without-users")
+                            .with_advice());
+        auto secrets = os::read_cluster_secrets(work.options.old_secret_file);
+        if (!secrets) return fail(secrets.error());
+        secrets->resize(std::min(secrets->size(), ClusterKeys::secrets_max));
+        keys.emplace(*secrets);
+    }
+    const Result<backup::Contents> contents = work.contents();
+    if (!contents) return fail(contents.error());
+    Progress progress("messages", contents->manifest().messages, !work.global.json);
+    const Result<backup::Restored> restored =
+        backup::restore(*work.calls, *contents, {keys ? &*keys : nullptr, work.shown_in(progress)});
+    progress.clear();
+    if (!restored) return fail(restored.error());
+    const uint64_t users = restored->users - restored->users_kept.size();
+    std::string text =
+        fmt::format("restored {}, and {}", summary_of(contents->manifest()), counted_text(users, "user"));
+    if (!restored->users_kept.empty())
+        text += fmt::format("\nthese users were here already, and keep their keys: {}",
+                            fmt::join(restored->users_kept, ", "));
+    if (restored->queues_made_younger > 0) {
+        text += fmt::format(
+            "\nin {} the retention would end messages soon, so they count as sent that much later as the "
+            "restore is after the cut",
+            counted_text(restored->queues_made_younger, "queue"));
+    }
+    if (!restored->queues_kept_longer.empty()) {
+        text += fmt::format("\nthe restore took so long that these queues have got a longer retention: {}",
+                            fmt::join(restored->queues_kept_longer, ", "));
+    }
+    if (users > 0) text += "\nkeys and grants that were taken back after the cut work again; see `quern user list`";
+    return print_result(work, contents->manifest(),
+                        {{"users", users},
+                         {"users_kept", restored->users_kept},
+                         {"queues_made_younger", restored->queues_made_younger},
+                         {"queues_kept_longer", restored->queues_kept_longer}},
+                        text);
+}
+
+Result<int> send_from_backup(const Work& work) {
+    const Result<backup::Contents> contents = work.contents();
+    if (!contents) return fail(contents.error());
+    const metadata::QueueRecord* queue =
+        contents->catalogue().find_queue(metadata::resolve_queue_name(work.options.queue, metadata::default_account));
+    if (queue == nullptr) {
+        return fail(Error(ErrorCode::not_found, "the backup has no queue " + printable(work.options.queue) +
+                                                    "; one of another account is written ACCOUNT:NAME")
+                        .with_advice());
+    }
+    Progress progress("messages", 0, !work.global.json);
+    const Result<backup::SentAgain> sent =
+        backup::send_again(*work.calls, *contents, *queue, work.options.target, work.shown_in(progress));
+    progress.clear();
+    if (!sent) return fail(sent.error());
+    std::string text = fmt::format("sent {} to {}, as of {}", counted_text(sent->messages, "message"),
+                                   work.options.target, time_text(contents->manifest().cut));
+    if (sent->dead_letters > 0)
+        text += "\ndead letters among them no longer know their queue and last error, so a redrive needs --to";
+    return print_result(work, contents->manifest(), {{"sent", sent->messages}, {"dead_letters", sent->dead_letters}},
+                        text);
+}
+
+// A terminal that goes away ends the command as Ctrl-C does, so that it gives its cut back. What nohup has set stays.
+void stop_on_hangup() {
+    const auto stop = [](int) {
+        ::dup2(::open("/dev/null", O_WRONLY), STDERR_FILENO);
+        ::raise(SIGTERM);
+    };
+    if (std::signal(SIGHUP, stop) == SIG_IGN) std::signal(SIGHUP, SIG_IGN);
+}
+
+Result<int> run_backup_command(const GlobalOptions& global, const BackupOptions& options, bool needs_cluster,
+                               Result<int> (*action)(const Work&)) {
+    using Opened = Result<std::unique_ptr<backup::Store>>;
+    const Opened store =
+        options.place.starts_with("s3://") ? open_s3_store(options.place) : Opened(open_folder_store(options.place));
+    if (!store) return fail(store.error());
+    if (!needs_cluster) return action({global, options, **store});
+    const Result<std::unique_ptr<Session>> opened = Session::open(global);
+    if (!opened) return fail(opened.error());
+    Session& session = **opened;
+    session.catch_interrupts();
+    stop_on_hangup();
+    const auto run_until = [&session](Callback<bool()> done, Duration within) {
+        session.run_until(std::move(done), session.env().clock.now() + within);
+    };
+    backup::Calls calls(session.client(), run_until, [&session] { return session.interrupted(); });
+    return action({global, options, **store, &session, &calls});
+}
+
+}  // namespace
+
+void add_backup_commands(CLI::App& app, Commands& commands) {
+    CLI::App* group =
+        commands.add(app, "backup", "Back a running cluster up, and bring it back",
+                     "  quern backup create /mnt/backups/quern\n  quern backup verify s3://backups/quern\n");
+    group->require_subcommand(1);
+    const auto options = std::make_shared<BackupOptions>();
+    const auto add = [&](const char* name, const char* description, const char* examples, bool needs_cluster,
+                         Result<int> (*action)(const Work&)) {
+        CLI::App* command = commands.add(*group, name, description, examples);
+        command->add_option("place", options->place, "a folder, or s3://BUCKET/PATH")
+            ->required()
+            ->check([](const std::string& place) {
+                return !place.empty() && (place.starts_with("s3://") || place.find(':') >= place.find('/'))
+                           ? ""
+                           : "it must be a folder, or s3://BUCKET/PATH";
+            });
+        if (action != create_backup && action != list_backups)
+            command->add_option("--cut", options->cut, "an earlier backup, as `quern backup list` names it")
+                ->check([](const std::string& text) {
+                    return !text.empty() && text.find_first_not_of("0123456789") == text.npos
+                               ? ""
+                               : "it must be a number from the first column of `quern backup list`";
+                });
+        commands.run(command, [=](const GlobalOptions& global) {
+            return run_backup_command(global, *options, needs_cluster, action);
+        });
+        return command;
+    };
+    CLI::App* command = add("create", "Save all queues, messages and users as they are at one moment",
+                            "  quern backup create /mnt/backups/quern --rate 100MiB/s\n  quern backup create "
+                            "s3://backups/quern --every 1h\n",
+                            true, create_backup);
+    command->add_option("--rate", options->rate, "read at most so much a second")
+        ->type_name("SIZE")
+        ->check([](const std::string& text) {
+            const int64_t rate = rate_of(text).value_or(1);
+            return rate == 0 || rate >= 64 * 1024 ? "" : "it must have a unit such as 100MiB/s, and be 64KiB/s or more";
+        });
+    add_duration(
+        command, "--every", options->every_ms,
+        "when the next one is due (as last time, at first 24h; 0: never); twice that is the problem backup_old")
+        ->check([](const std::string& text) {
+            return parse_duration_ms(text).value_or(0) <= 366LL * 24 * 3600 * 1000 ? "" : "it must be within a year";
+        });
+    add("list", "List the backups in a place, the latest first", "  quern backup list /mnt/backups/quern\n", false,
+        list_backups);
+    add("verify", "Read a whole backup and check it; this needs no cluster",
+        "  quern backup verify /mnt/backups/quern\n", false, verify_backup);
+    command =
+        add("restore", "Bring a backup into a cluster without queues, of any size",
+            "  quern backup restore /mnt/backups/quern --old-secret-file old/cluster.secret\n", true, restore_backup);
+    command->add_flag("--without-users", options->without_users, "leave the users out; you own all queues then")
+        ->excludes(command
+                       ->add_option("--old-secret-file", options->old_secret_file,
+                                    "the old cluster's secret, which opens those of its users")
+                       ->type_name("FILE"));
+    command = add("send", "Send the messages of one queue of a backup to a queue of this cluster",
+                  "  quern backup send /mnt/backups/quern orders --to orders   after a purge by mistake\n", true,
+                  send_from_backup);
+    command->add_option("queue", options->queue, "its name in the backup")->required();
+    command->add_option("--to", options->target, "the queue that gets them; it must exist")->required();
+}
+
+}  // namespace quern::cli

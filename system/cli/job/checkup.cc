@@ -1,0 +1,145 @@
+#include "system/cli/job/checkup.h"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "system/base/client_limits.h"
+#include "system/base/number_text.h"
+#include "system/io/network.h"
+
+namespace quern::cli {
+
+namespace {
+
+using Report = metadata::HealthReport;
+using Found = std::vector<std::string>;
+
+struct Patient {
+    const wire::ClusterStatusResponse& status;
+    ClusterTime now;
+    std::set<std::string> codes_used{};
+
+    // Returns the texts of the problems with these codes.
+    Found problems(std::initializer_list<const char*> codes) {
+        Found found;
+        for (const metadata::Problem& problem : status.observation->problems) {
+            if (std::ranges::count(codes, problem.code) > 0) found.push_back(problem.text);
+        }
+        codes_used.insert(codes.begin(), codes.end());
+        return found;
+    }
+    Found other_problems() const {
+        Found found;
+        for (const metadata::Problem& problem : status.observation->problems) {
+            if (!codes_used.contains(problem.code)) found.push_back(problem.code + ": " + problem.text);
+        }
+        return found;
+    }
+    // `flaw` returns the rest of a sentence about the node, or nothing. Earlier versions report too little for it.
+    Found of_nodes(const std::function<std::string(const Report&)>& flaw) const {
+        Found found;
+        for (const Report& report : status.observation->nodes) {
+            const std::string rest = report.level_max == 0 ? "" : flaw(report);
+            if (!rest.empty()) found.push_back(fmt::format("Node {} {}.", report.node.value, rest));
+        }
+        return found;
+    }
+    // Names the places whose failure would stop a group.
+    Found needed(std::string_view kind, std::string metadata::NodeRecord::*place) const {
+        std::map<NodeId, std::string> places;
+        for (const auto& node : status.nodes) places[node.record.id] = node.record.*place;
+        std::set<std::string> needed;
+        for (const auto& group : status.groups) {
+            std::map<std::string, size_t> counts;
+            for (const auto& replica : group.replicas) ++counts[places[replica.node]];
+            for (const auto& [name, count] : counts) {
+                if (2 * count >= group.replicas.size() && group.target.empty()) needed.insert(name);
+            }
+        }
+        Found found;
+        for (const std::string& name : needed)
+            found.push_back(name.empty() ? "Nodes name no zone."
+                                         : fmt::format("Queues would stop without the {} {}.", kind, name));
+        return found;
+    }
+    Found secrets() const {
+        std::set<std::vector<uint32_t>> lists;
+        for (const auto& node : status.nodes) {
+            if (node.reachable) lists.insert(node.secrets);
+        }
+        return lists.size() > 1 ? Found{"The nodes have different secrets."} : Found{};
+    }
+    Found versions() {
+        Found found = problems({"versions_mixed"});
+        const auto can_rise = [this](const Report& report) { return report.level_max > status.settings->level; };
+        if (status.settings && std::ranges::all_of(status.observation->nodes, can_rise))
+            found.push_back(fmt::format("The cluster is still at level {}.", status.settings->level));
+        return found;
+    }
+    Found backup() {
+        Found found = problems({"backup_old", "restore_unfinished"});
+        if (!status.settings) return {"The catalogue has no leader, so nothing is known of backups."};
+        if (status.settings->upkeep.backup.ms == 0) found.emplace_back("There has never been a backup.");
+        return found;
+    }
+    std::string scrub_flaw(const Report& report) const {
+        if (report.scrub_interval_ms == 0) return "has its scrub turned off";
+
+        const int64_t age_ms = report.scrub_finished_ms == 0 ? report.up_ms : now.ms - report.scrub_finished_ms;
+        return age_ms / 2 > report.scrub_interval_ms ? "has finished no scrub for " + age_text(age_ms) : "";
+    }
+};
+
+}  // namespace
+
+std::vector<Check> check_up(const wire::ClusterStatusResponse& status, ClusterTime now, bool encrypted) {
+    constexpr int64_t descriptors_enough = 2 * limits::client_connections_max;
+    Patient cluster{status, now};
+    const bool is_local =
+        std::ranges::all_of(status.nodes, [](const auto& node) { return is_loopback(node.record.host); });
+    std::vector<Check> checks = {
+        {"nodes", "all nodes answer, and all groups have their replicas", "start what is down; see docs/runbooks.md",
+         cluster.problems({"group_stopped", "node_silent", "replicas_missing"})},
+        {"hosts", "any one machine may fail", "run at least three machines, with `quern cluster set replication=3`",
+         cluster.needed("host", &metadata::NodeRecord::host)},
+        {"zones", "any one zone may fail", "give the nodes a `zone` in node.toml, three different ones",
+         cluster.needed("zone", &metadata::NodeRecord::zone)},
+        {"ports", "the nodes reach each other", "open the peer ports between all nodes, in both directions",
+         cluster.of_nodes([](const Report& r) {
+             return r.peers_unreached == 0
+                        ? ""
+                        : "reaches " + counted_text(r.peers_unreached, "node") + " only through others";
+         })},
+        {"clocks", "the clocks agree", "run chrony on each machine", cluster.problems({"clock_off"})},
+        {"sync_time", "the disks are fast enough", "give the node a disk of its own, or a faster one",
+         cluster.problems({"disk_slow"})},
+        {"disk_space", "the disks have room", "see `quern disk`", cluster.problems({"disk_full", "disk_filling"})},
+        {"descriptors", "the nodes may open enough files",
+         "raise LimitNOFILE or `ulimit -n` to 20,000 or more, and restart", cluster.of_nodes([](const Report& r) {
+             return r.descriptors_max >= descriptors_enough
+                        ? ""
+                        : "may open only " + grouped(r.descriptors_max) + " descriptors";
+         })},
+        {"file_modes", "other users cannot get at the nodes' files",
+         "its log names them at each start; `chmod o=` them, and restart", cluster.of_nodes([](const Report& r) {
+             return r.files_exposed == 0 ? "" : "has files that are open to all users of its machine";
+         })},
+        {"tls", "connections are encrypted, or stay on this machine", "add [tls] to all nodes (docs/OPERATIONS.md)",
+         encrypted || is_local ? Found{} : Found{"Messages cross the network in clear."}},
+        {"certificates", "no certificate ends within 14 days", "renew it; see docs/runbooks.md",
+         cluster.problems({"certificate_ends"})},
+        {"secrets", "all nodes have the same secrets", "finish the step of their replacement on all nodes",
+         cluster.secrets()},
+        {"versions", "all nodes run one version, at its level", "see `quern upgrade check`", cluster.versions()},
+        {"backup", "the last backup is recent", "run `quern backup create` from a timer (docs/backup.md)",
+         cluster.backup()},
+        {"damage", "no damage is known", "see docs/runbooks.md", cluster.problems({"data_damaged"})},
+        {"scrub", "the disks are searched for damage", "see its log, and `scrub_interval_ms`",
+         cluster.of_nodes([&cluster](const Report& report) { return cluster.scrub_flaw(report); })},
+    };
+    checks.push_back({"queues", "no queue needs anybody", "see docs/runbooks.md", cluster.other_problems()});
+    return checks;
+}
+
+}  // namespace quern::cli
