@@ -55,6 +55,11 @@ OpKind kind_of(const wire::Request& request) {
         OpKind operator()(const wire::ExplainRequest&) const { return OpKind::count; }
         OpKind operator()(const wire::StartRedriveRequest&) const { return OpKind::count; }
         OpKind operator()(const wire::CancelRedriveRequest&) const { return OpKind::count; }
+        OpKind operator()(const wire::UpkeepRequest&) const { return OpKind::count; }
+        OpKind operator()(const wire::RestoreUserRequest&) const { return OpKind::count; }
+        OpKind operator()(const wire::RestoreQueueRequest&) const { return OpKind::count; }
+        OpKind operator()(const wire::RestoreMessagesRequest&) const { return OpKind::count; }
+        OpKind operator()(const wire::CutRequest&) const { return OpKind::count; }
     };
     return std::visit(Kind{}, request.operation);
 }

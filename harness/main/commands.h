@@ -48,6 +48,7 @@ void add_replay_command(CLI::App& app, Command& chosen);
 void add_shrink_command(CLI::App& app, Command& chosen);
 void add_check_command(CLI::App& app, Command& chosen);
 void add_merge_command(CLI::App& app, Command& chosen);
+void add_backups_command(CLI::App& app, Command& chosen);
 void add_causality_command(CLI::App& app, Command& chosen);
 void add_view_command(CLI::App& app, Command& chosen);
 void add_scale_command(CLI::App& app, Command& chosen);

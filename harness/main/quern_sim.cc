@@ -149,6 +149,7 @@ int main(int argc, char** argv) {
     add_causality_command(app, chosen);
     add_merge_command(app, chosen);
     add_scale_command(app, chosen);
+    add_backups_command(app, chosen);
     std::string bug;
     for (const char* command : {"run", "replay", "shrink", "view", "causality"}) {
         app.get_subcommand(command)->add_option("--bug", bug,
