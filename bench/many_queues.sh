@@ -8,7 +8,8 @@
 # free, so further users follow the first. Then the cluster rests for ten seconds, and is watched for --seconds. Prints
 # creations a second, the CPU that an idle node takes, and how much the nodes' resident memory has grown for each queue
 # and replica. That includes the catalogue and the nodes' own balancers. Caches fill most in the beginning, so the
-# growth after the first user's half million is printed, too.
+# growth after the first user's half million is printed, too. At last it prints what looking costs: the size of /metrics
+# and /live, the time that they take, and the CPU that the three nodes together spend on one answer.
 set -eu
 . "$(dirname "${BASH_SOURCE[0]}")/cluster.sh"
 
@@ -21,6 +22,8 @@ read_options "bin balancers in-flight seconds" "$@"
 
 make_cluster main "$bin"
 home=$folder/main through="1 2 3"
+admin=127.0.0.1:$((${first_ports[main]} + 200))
+sed -i "1i admin = \"$admin\"" "$home/node1.toml"
 start_nodes main 1 2 3
 wait_healthy main
 # The founders take six ports. So the balancers have the numbers from 7 on, as their ports do.
@@ -63,8 +66,24 @@ create() {
     cat "$folder/result" >>"$folder/results"
 }
 
+# look PATH: asks for the page ten times a second, for --seconds, and prints what one answer costs beyond an idle cluster.
+look() {
+    local asked=$((seconds * 10)) begun idle_us us
+    curl -fsS -o /dev/null -c "$folder/cookies" -H "X-Quern: 1" -H "Origin: http://$admin" "http://$admin/api/sign-in" \
+        -d "{\"key\":\"admin\",\"secret\":\"$(cat "$home/admin.secret")\"}"
+    begun=$(cpu_us main)
+    sleep "$seconds"
+    idle_us=$(($(cpu_us main) - begun))
+    begun=$(cpu_us main)
+    curl -fsS --rate 10/s -b "$folder/cookies" -o "$folder/page" -w '%{time_total}\n' "http://$admin$1#[1-$asked]" >"$folder/times"
+    us=$((($(cpu_us main) - begun - idle_us) / asked))
+    echo "$1: $(wc -c <"$folder/page") bytes, $us us of CPU, seconds: $(summary <"$folder/times")"
+}
+
 empty_cpu=$(idle_cpu)
 empty_kib=$(resident_kib)
+echo "without queues, $(look /metrics)"
+echo "without queues, $(look /live)"
 for ((made = 0, user = 1; made < count; made += share, ++user)); do
     share=$(((queues_max - made + 1) / 2))
     [ $share -le $((count - made)) ] || share=$((count - made))
@@ -91,3 +110,5 @@ if [ "$balancers" -gt 0 ]; then
     echo "idle CPU without the pure balancers: $(idle_cpu) % of a core"
 fi
 wait_healthy main
+look /metrics
+look /live

@@ -17,7 +17,7 @@ target_compile_features(quern_client_archive INTERFACE cxx_std_17)
 target_link_libraries(quern_client_archive PRIVATE spdlog::spdlog fmt::fmt OpenSSL::SSL OpenSSL::Crypto Threads::Threads
                                                    xxhash)
 
-install(TARGETS quern quernd RUNTIME COMPONENT programs)
+install(TARGETS quern quernd quern-disk RUNTIME COMPONENT programs)
 install(TARGETS quern-sim RUNTIME COMPONENT simulator)
 install(TARGETS quern_client_archive EXPORT quern ARCHIVE COMPONENT development)
 install(FILES system/sdk/client.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/quern COMPONENT development)

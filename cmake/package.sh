@@ -2,9 +2,11 @@
 # Makes the packages of a build (cmake/package.cmake).
 #
 #     cmake/package.sh BUILD FOLDER [OPTIONS OF CPACK...]
+#
+# If QUERN_SIGNING_KEY names a private key of OpenSSH, the list of checksums is signed with it.
 set -euo pipefail
 
-build=$1 out=$2
+build=$1 out=$2 key=${QUERN_SIGNING_KEY:+$(realpath "$QUERN_SIGNING_KEY")}
 shift 2
 source=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$source" log -1 --format=%ct 2>/dev/null || stat -c %Y "$source/CMakeLists.txt")}
@@ -49,3 +51,5 @@ echo 'quern:x:10001:' >"$image/etc/group"
 
 cd "$out"
 sha256sum ./*.deb ./*.tar.gz | tee SHA256SUMS | sed "s|.* \./|$out/|"
+rm -f SHA256SUMS.sig
+[ -z "$key" ] || ssh-keygen -q -Y sign -f "$key" -n quern SHA256SUMS

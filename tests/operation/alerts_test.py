@@ -4,6 +4,7 @@ The rules are those that ship, but fire at once. That they wait as long as they 
 """
 import json
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -12,6 +13,7 @@ import urllib.parse
 
 import yaml
 
+import care_test
 from site_of_nodes import PROGRAMS, SOURCE, Site, address, fetch, until
 
 DEPLOY = SOURCE / "docs/deploy"
@@ -66,6 +68,10 @@ class Often(Watched):
         self.site.nodes[2].stop()
         self.rehearse("node_silent", "Node 3 is down. Nothing is lost; another failure would stop the queues.")
 
+    def test_backup_old(self):
+        self.site.quern("backup", "create", "backups", "--every", "1s")
+        self.rehearse("backup_old", "The last backup is .* old; one is due every 1000 ms.", PLACE="backups", EVERY="24h")
+
     def test_dead_letters(self):
         self.site.make_dead_letters("invoices", 30)
         self.rehearse("dead_letters", "invoices-dead has 30 dead letters, 30 from the last hour.", QUEUE="invoices-dead")
@@ -105,6 +111,35 @@ class Often(Watched):
                 text = fetch(node.url() + path)[1]
                 self.site.run("promtool", "check", "metrics", stdin=text)
                 self.assertEqual([name for name in re.findall(r"# TYPE quern_(\w+)", text) if not re.search(f"`{name}[`{{]", documented)], [])
+
+
+class Recovery(Watched):
+    """The first test needs a cluster without queues."""
+
+    def test_1_restore_unfinished(self):
+        old = Site(numbers=(4,))
+        self.addCleanup(old.close)
+        old.start().run("sh", "-ec", "quern queue create jobs; seq 300000 | quern send jobs --lines -")
+        given = {"PLACE": str(old.folder / "b"), "CUT": str(old.json("backup", "create", "b")["cut"]), "SECRET": str(old.cluster / "cluster.secret")}
+        restore = self.site.begin("quern", "backup", "restore", given["PLACE"], "--without-users")
+        until(lambda: "jobs" in self.site.quern("queue", "list").stdout, "the restore has begun")
+        restore.kill()
+        self.rehearse("restore_unfinished", f"The restore of cut {given['CUT']} is not complete", **given)
+        self.assertEqual(self.site.counters("jobs")["ready"], 300000)
+        self.site.quern("queue", "delete", "jobs")  # or the next test would wait for the scrub to read them
+
+    def test_2_data_damaged(self):
+        for node in self.site.nodes:
+            node.stop(signal.SIGTERM)
+        self.site.start(**care_test.Scrub.SMALL)
+        care_test.Scrub.stock(self.site, "spoilt")
+        until(lambda: all(b"body-03-" in b"".join(map(pathlib.Path.read_bytes, node.folder.glob("data/bodies/*"))) for node in self.site.nodes), "it is stored")
+        for node in self.site.nodes:
+            node.stop(signal.SIGTERM)  # or a copy in memory or in the log would mend it
+            care_test.spoil([*node.folder.glob("data/bodies/*"), *node.folder.glob("data/wal/*.seg")], b"body-03-")
+        self.site.start(**care_test.Scrub.SMALL)
+        until(lambda: self.fires("data_damaged"), "the scrubs give up", 180)
+        self.rehearse("data_damaged", "Node . has damage in 1 place", by_hand=lambda: self.site.quern("queue", "purge", "spoilt"))
 
 
 class Seldom(Watched):
@@ -189,12 +224,12 @@ class Files(unittest.TestCase):
         self.assertEqual(self.site.quern("alerts").stdout, (DEPLOY / "alerts.yml").read_text(), "run `quern alerts > docs/deploy/alerts.yml`")
         codes = [rule["labels"]["problem"] for rule in RULES]
         self.assertEqual(list(RUNBOOKS), codes)
-        rehearsed = " ".join(dir(Often) + dir(Seldom))
+        rehearsed = " ".join(dir(Often) + dir(Recovery) + dir(Seldom))
         self.assertEqual([code for code in codes if code not in rehearsed], [])
 
     def test_each_alert_waits_for_its_time(self):
         minutes = {"group_stopped": 0.5, "node_silent": 2, "replicas_missing": 15, "disk_slow": 5, "disk_filling": 5, "clock_off": 5,
-                   "versions_mixed": 1440, "sends_refused": 1, "dead_letters": 5}
+                   "restore_unfinished": 60, "versions_mixed": 1440, "sends_refused": 1, "dead_letters": 5}
         tests = []
         for rule in RULES:
             code = rule["labels"]["problem"]

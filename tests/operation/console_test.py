@@ -351,6 +351,22 @@ class Pages(Fixture):
         self.sees("2 messages purged.")
         self.assertRegex(until(lambda: re.search(".*purged.*", self.site.quern("events").stdout), "the purge is an event")[0], "Queue chores was purged of 2 messages by admin$")
 
+    def test_dead_letters_of_one_error_are_sent_back(self):
+        site = self.site
+        site.quern("queue", "create", "sorted-dead")
+        site.quern("queue", "create", "sorted", "--dead-letter-queue", "sorted-dead", "--max-receives", 1, "--visibility", "2s")
+        site.quern("send", "sorted", "--lines", "-", stdin=f"{HOSTILE[0]}\nno such customer\n{HOSTILE[0]}\n")
+        site.quern("receive", "sorted", "--max", 3, "--exec", "cat >&2; false", check=False)
+        until(lambda: site.quern("receive", "sorted") and site.counters("sorted-dead")["ready"] == 3, "the letters are dead")
+        self.visit("dead/sorted-dead", HOSTILE[0] + "\tsorted\t2")
+        self.audit("dead-sorted")
+        self.use("Send back…")
+        self.sees("--from sorted --error", "dialog")
+        self.press(Keys.ENTER)
+        self.sees("1 dead letter in")
+        self.assertEqual(site.quern("peek", "sorted-dead").stdout, "no such customer\n")
+        self.assertNotEqual(self.browser.title, "taken")
+
     def test_a_user_is_created_and_his_secret_shown_once(self):
         self.visit("users", "viewer")
         self.use("Create a user")

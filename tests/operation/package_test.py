@@ -113,6 +113,12 @@ class BareDebian(Packed):
         run("lintian", "--allow-root", "--fail-on", "error,warning", "--suppress-tags",
             "initial-upload-closes-no-bugs,bogus-mail-host,pkg-config-unavailable-for-cross-compilation", *self.packages.glob("*.deb"))
 
+    def test_the_checksums_are_signed_with_the_key_that_is_named(self):
+        run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.folder / "key")
+        run("env", f"QUERN_SIGNING_KEY={self.folder}/key", SOURCE / "cmake/package.sh", PROGRAMS.parent, self.folder / "signed")
+        (self.folder / "signers").write_text("team " + (self.folder / "key.pub").read_text())
+        run("sh", "-ec", "ssh-keygen -Y verify -n quern -f ../signers -I team -s SHA256SUMS.sig <SHA256SUMS; sha256sum -c SHA256SUMS", cwd=self.folder / "signed")
+
     def test_packing_again_gives_the_same_bytes(self):
         self.assertEqual((self.pack("again") / "SHA256SUMS").read_text(), (self.packages / "SHA256SUMS").read_text())
 

@@ -1,4 +1,4 @@
-"""`quern init`, the sources of a configuration, signals, and a rolling restart."""
+"""`quern init`, the sources of a configuration, and signals."""
 import json
 import os
 import re
@@ -7,22 +7,17 @@ import socket
 import subprocess
 import unittest
 
-from site_of_nodes import SOURCE, Node, Site, address, until
+from site_of_nodes import SOURCE, Node, SiteTest, address, until
 
 
-class Fixture(unittest.TestCase):
+class Fixture(SiteTest):
     def setUp(self):
-        self.site = Site()
-        self.addCleanup(self.site.close)
+        self.site = self.site_of(1, 2, 3)
         self.node = self.site.nodes[0]
         self.config = self.node.folder / "node.toml"
 
     def quernd(self, *words, **variables):
         return self.site.run("quernd", "--config", self.config, *words, check=False, **variables)
-
-    def refused(self, done, status, sentence):
-        self.assertEqual((done.returncode, len(done.stderr.splitlines())), (status, 1), done.stderr)
-        self.assertIn(sentence, done.stderr)
 
 
 class Init(Fixture):
@@ -102,7 +97,7 @@ class Configuration(Fixture):
         self.config.write_text("log_format = 'json'\nclient_memory_mib = 100\n" + self.config.read_text())
         os.kill(self.node.pid(), signal.SIGHUP)
         line = json.loads(until(lambda: re.search(".*SIGHUP.*", self.node.log()), "the node has read its file")[0])
-        self.assertEqual((line["level"], line["text"]), ("warning", "SIGHUP: these changes need a restart: client_memory_mib"))
+        self.assertEqual((line["level"], line["event"], line["fields"], line["text"]), ("warning", "restart_needed", {}, "SIGHUP: these changes need a restart: client_memory_mib"))
         self.config.write_text('"a\\"b\\\\" = 1\n' + self.config.read_text())
         os.kill(self.node.pid(), signal.SIGHUP)
         line = json.loads(until(lambda: re.search(".*stay in use.*", self.node.log()), "the node has refused its file")[0])
@@ -127,28 +122,6 @@ class Manuals(Fixture):
         script = 'source <(quern completion); COMP_WORDS=(quern --json "$@"); COMP_CWORD=$(($# + 1)); _quern; echo "${COMPREPLY[*]}"'
         self.assertEqual(self.site.run("bash", "-c", script, "-", "queue", "pu").stdout, "purge\n")
         self.assertEqual(self.site.run("bash", "-c", script, "-", "queue", "create", "jobs", "--vis").stdout, "--visibility\n")
-
-
-class Restart(Fixture):
-    def test_clients_see_no_error_in_a_rolling_restart(self):
-        self.site.add_tls()
-        self.site.start().quern("queue", "create", "jobs")
-        numbers = subprocess.Popen(["sh", "-c", "while [ ! -e end ]; do seq 100; sleep 0.02; done"], cwd=self.site.folder, stdout=subprocess.PIPE)
-        self.site.background.append(numbers)
-        sender = self.site.begin("quern", "--json", "send", "jobs", "--lines", "-", stdin=numbers.stdout, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        receiver = self.site.begin("quern", "receive", "jobs", "--follow", "--delete", "--max", 100, stderr=subprocess.PIPE)
-        until(lambda: self.site.counters("jobs")["deleted"] > 0, "the load runs")
-        script = re.search(r"\*\*Rolling restart.*?```sh\n(.*?)```", (SOURCE / "docs/OPERATIONS.md").read_text(), re.S)[1]
-        before = [node.pid() for node in self.site.nodes]
-        self.site.run("sh", "-ec", script, HOSTS=" ".join(node.host for node in self.site.nodes))
-        self.assertFalse({node.pid() for node in self.site.nodes} & {None, *before})
-        (self.site.folder / "end").touch()
-        sent = json.loads(sender.communicate(timeout=60)[0])["sent"]
-        until(lambda: self.site.counters("jobs")["deleted"] == sent, "all messages are done", 90)
-        self.assertEqual(self.site.counters("jobs")["sent"], sent)
-        self.assertIsNone(receiver.poll())
-        receiver.send_signal(signal.SIGINT)
-        self.assertNotIn("quern:", receiver.communicate(timeout=60)[1])
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import unittest
 import urllib.error
 import urllib.request
 
@@ -87,12 +88,12 @@ class Node:
 
 
 class Site:
-    def __init__(self, tls=False):
+    def __init__(self, tls=False, numbers=(1, 2, 3)):
         self.folder = pathlib.Path(tempfile.mkdtemp())
         self.cluster, self.background = self.folder / "quern-cluster", []
-        hosts = [address(number) for number in (1, 2, 3)]
+        hosts = [address(number) for number in numbers]
         self.environment = {"PATH": f"{self.folder}/tools:{PROGRAMS}:/usr/bin:/bin", "QUERN_BUILD": str(PROGRAMS.parent), "SITE": str(self.cluster)}
-        self.printed = self.quern("init", "--nodes", ",".join(hosts), "--zones", "a,b,c").stdout
+        self.printed = self.quern("init", "--nodes", ",".join(hosts), "--zones", ",".join("abcdefg"[:len(hosts)])).stdout
         self.environment.update(pair.split("=") for pair in re.search("export (.*)", self.printed)[1].split())
         self.nodes = [Node(self.cluster / host) for host in hosts]
         (self.folder / "tools").mkdir()
@@ -117,9 +118,9 @@ class Site:
         for kind in "crt", "key":
             shutil.copy(self.cluster / f"node-{number}.{kind}", node.folder / f"node.{kind}")
 
-    def start(self):
+    def start(self, program=None, **variables):
         for node in self.nodes:
-            node.start()
+            node.start(program, **variables)
         self.await_health()
         return self
 
@@ -129,7 +130,8 @@ class Site:
     def close(self):
         for process in self.background:
             process.kill()
-            process.communicate()
+            with process:  # closes its pipes, and waits
+                pass
         for node in self.nodes:
             node.stop()
         shutil.rmtree(self.folder, ignore_errors=True)
@@ -152,6 +154,26 @@ class Site:
         self.background.append(subprocess.Popen(list(map(str, words)), cwd=self.folder, env=self.environment, text=True, **options))
         return self.background[-1]
 
+    def begin_load(self, queue):
+        """Sends and deletes until the returned function is called. That one checks that no client has seen an error."""
+        self.quern("queue", "create", queue)
+        numbers = self.begin("sh", "-c", f"while [ ! -e {queue}.end ]; do seq 100; sleep 0.02; done", stdout=subprocess.PIPE)
+        sender = self.begin("quern", "--json", "send", queue, "--lines", "-", stdin=numbers.stdout, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        receiver = self.begin("quern", "receive", queue, "--follow", "--delete", "--max", 100, stderr=subprocess.PIPE)
+        until(lambda: self.counters(queue)["deleted"] > 0, "the load runs")
+
+        def end():
+            (self.folder / f"{queue}.end").touch()
+            sent = json.loads(sender.communicate(timeout=60)[0])["sent"]
+            assert sender.returncode == 0
+            until(lambda: self.counters(queue)["deleted"] == sent, "all messages are done", 90)
+            assert self.counters(queue)["sent"] == sent and receiver.poll() is None
+            receiver.send_signal(signal.SIGINT)
+            said = receiver.communicate(timeout=60)[1]
+            assert "quern:" not in said, said
+            return sent
+        return end
+
     def make_user(self, name, *grant):
         made = self.json("user", "create", name)
         self.quern("user", "grant", name, *grant)
@@ -167,11 +189,24 @@ class Site:
         return self.json("queue", "show", queue)["counters"]
 
 
+class SiteTest(unittest.TestCase):
+    def site_of(self, *numbers, **options):
+        site = Site(numbers=numbers, **options)
+        self.addCleanup(site.close)
+        return site
+
+    def refused(self, done, status, sentence):
+        self.assertEqual((done.returncode, len(done.stderr.splitlines())), (status, 1), done.stdout + done.stderr)
+        self.assertIn(sentence, done.stderr)
+
+
 def stand_in_for_ssh(host, *words):
     node = Node(pathlib.Path(os.environ["SITE"], host))
     command = " ".join(words).removeprefix("sudo ")
-    if command == "systemctl restart quern":
+    if command in ("systemctl restart quern", "systemctl stop quern"):
         node.stop(signal.SIGTERM)
+    if command == "systemctl stop quern":
+        return
     if command in ("systemctl start quern", "systemctl restart quern"):
         node.start()
     elif command == "systemctl reload quern":

@@ -23,7 +23,7 @@ struct Room {
 #define QUERN_METADATA_TYPES                                                                                         \
     "system/metadata/load.h", "system/metadata/types.h", "system/metadata/command.h", "system/metadata/authorise.h", \
         "system/metadata/listable.h", "system/metadata/observation.h", "system/metadata/problems.h",                 \
-        "system/metadata/replica_count.h", "system/metadata/validate.h"
+        "system/metadata/replica_count.h", "system/metadata/upkeep.h", "system/metadata/validate.h"
 
 // Headers of the kernel, which no other room may include.
 constexpr std::string_view posix[] = {"unistd.h", "fcntl.h",  "signal.h", "pthread.h", "dirent.h", "poll.h",
@@ -73,10 +73,19 @@ const std::vector<Room>& system_rooms() {
          {"CLI/", "posix"}},
         {"system/cli",
          {"system/base", "system/io", "system/os", "system/wire", "system/link", "system/client", "system/json",
-          "system/console"},
+          "system/console", "system/backup"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/metadata/secret_box.h", "system/sdk/target.h",
           "system/sdk/client_file.h", "system/sqs/fault.h", "system/sqs/policy.h", "system/sqs/message_id.h"},
-         {"CLI/", "nlohmann/", "posix"}},
+         {"CLI/", "nlohmann/", "posix", "curl/", "dlfcn.h"}},
+        {"system/backup",
+         {"system/base"},
+         {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/client/client.h", "system/queue/backup_page.h",
+          "system/metadata/catalogue.h", "system/metadata/secret_box.h"},
+         {"nlohmann/"}},
+        {"system/disk",
+         {"system/base", "system/io", "system/os", "system/storage"},
+         {QUERN_RAFT_TYPES, "system/queue/group_state.h", "system/metadata/catalogue.h", "system/wire/command_codec.h"},
+         {}},
     };
     return table;
 }
@@ -131,7 +140,7 @@ const std::vector<Room>& storage_role_rooms() {
         {"system/replica/host",
          {"system/base", "system/io", "system/wire", "system/link", "system/storage", "system/raft", "system/metadata",
           "system/replica"},
-         {},
+         {"system/queue/encoding.h"},
          {}},
         // Only observer.h, to which all floors report.
         {"system/replica", {"system/raft", "system/queue"}, {}, {}},
@@ -181,6 +190,7 @@ const std::vector<Room>& test_bed_rooms() {
          {"system/base", "system/os", "harness/history", "harness/plan", "harness/run"},
          {},
          {"nlohmann/", "posix"}},
+        {"harness/backups", {"system/base", "sim", "system/client", "system/backup"}, {}, {}},
         {"harness/shrink", {"system/base", "harness/plan", "harness/campaign"}, {}, {}},
         {"harness/drawn", {"system/base", "harness/campaign"}, {}, {"nlohmann/", "posix"}},
         {"harness/explain",
@@ -190,7 +200,7 @@ const std::vector<Room>& test_bed_rooms() {
          {"nlohmann/", "posix"}},
         {"harness/main",
          {"system/base", "harness/history", "harness/checkers", "harness/plan", "harness/run", "harness/campaign",
-          "harness/shrink", "harness/explain", "harness/drawn"},
+          "harness/shrink", "harness/explain", "harness/drawn", "harness/backups"},
          {},
          {"nlohmann/", "CLI/", "posix"}},
         // Judges of stopped nodes must apply their logs first.
@@ -232,7 +242,8 @@ constexpr std::string_view worldly[] = {"thread",    "mutex",      "shared_mutex
                                         "semaphore", "latch",      "barrier",      "stop_token",         "chrono",
                                         "random",    "filesystem", "fstream",      "iostream",           "csignal",
                                         "ctime",     "coroutine"};
-constexpr std::string_view worldly_folders[] = {"system/os", "system/sdk", "system/daemon", "system/cli", "harness"};
+constexpr std::string_view worldly_folders[] = {"system/os",  "system/sdk",  "system/daemon",
+                                                "system/cli", "system/disk", "harness"};
 
 bool below(std::string_view path, std::string_view folder) {
     return path.starts_with(folder) && path.size() > folder.size() && path[folder.size()] == '/';

@@ -1,0 +1,217 @@
+"""`quern backup` with real nodes, into a folder and into a store that speaks S3."""
+import hashlib
+import http.server
+import json
+import re
+import signal
+import subprocess
+import threading
+import time
+import unittest
+
+import botocore.auth
+import botocore.awsrequest
+import botocore.credentials
+
+from site_of_nodes import SiteTest, address, until
+
+
+class Bucket(http.server.BaseHTTPRequestHandler):
+    """Checks each signature with the code of AWS's own SDK."""
+    protocol_version = "HTTP/1.1"
+    wbufsize = 65536
+
+    def is_signed(self, body):
+        given = re.fullmatch(r"AWS4-HMAC-SHA256 Credential=key/\d+/here/s3/aws4_request, SignedHeaders=(\S+), Signature=(\w+)", self.headers["Authorization"])
+        if not given or self.headers["x-amz-content-sha256"] != hashlib.sha256(body).hexdigest():
+            return False
+        request = botocore.awsrequest.AWSRequest(self.command, f"http://{self.headers['Host']}{self.path}", {name: self.headers[name] for name in given[1].split(";")})
+        request.context["timestamp"] = self.headers["x-amz-date"]
+        signer = botocore.auth.S3SigV4Auth(botocore.credentials.Credentials("key", "secret"), "s3", "here")
+        return "x-amz-security-token" in given[1] and given[2] == signer.signature(signer.string_to_sign(request, signer.canonical_request(request)), request)
+
+    def do_GET(self):
+        body, objects = self.rfile.read(int(self.headers.get("Content-Length", 0))), self.server.objects
+        if not self.is_signed(body):
+            status, answer = 403, b"<Error><Code>SignatureDoesNotMatch</Code></Error>"
+        elif self.server.hiccups:
+            status, answer = self.server.hiccups.pop(), b"<Error><Code>SlowDown</Code></Error>"
+        elif self.command == "PUT":
+            objects[self.path], status, answer = body, 200, b""
+        else:
+            status, answer = (200, objects[self.path]) if self.path in objects else (404, b"<Error><Code>NoSuchKey</Code></Error>")
+        self.send_response(status)
+        self.send_header("Content-Length", len(answer))
+        self.end_headers()
+        self.wfile.write(answer if self.command != "HEAD" else b"")
+    do_HEAD = do_PUT = do_GET
+
+    def handle_expect_100(self):
+        return super().handle_expect_100() and not self.wfile.flush()
+
+    def log_message(self, *words):
+        pass
+
+
+class Backups(SiteTest):
+    def bucket_for(self, *sites):
+        server = http.server.ThreadingHTTPServer((address(0), 0), Bucket)
+        server.objects, server.hiccups = {}, []
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        for site in sites:
+            site.environment.update(AWS_ENDPOINT_URL=f"http://{address(0)}:{server.server_port}", AWS_REGION="here", AWS_ACCESS_KEY_ID="key",
+                                    AWS_SECRET_ACCESS_KEY="secret", AWS_SESSION_TOKEN="token")
+        return server
+
+    @staticmethod
+    def fill(site, queue, count, size=10):
+        site.quern("queue", "create", queue)
+        site.run("sh", "-c", f"seq -f %0{size}.0f {count} | quern send {queue} --lines -")
+
+    @staticmethod
+    def restore(new, place, old, *words, **options):
+        return new.quern("backup", "restore", place, "--old-secret-file", old.cluster / "cluster.secret", *words, **options)
+
+    @staticmethod
+    def drain(site, queue):
+        bodies = []
+        while lines := site.quern("receive", queue, "--max", 1000, "--delete", "--json", check=False).stdout.splitlines():
+            bodies += [int(json.loads(line)["body"]) for line in lines]
+        return bodies
+
+
+class UnderLoad(Backups):
+    def test_a_backup_of_three_busy_nodes_comes_back_on_four(self):
+        """The numbers are sent and deleted in order, so the counters before and after the cut say which must be there."""
+        old, new = self.site_of(1, 2, 3).start(), self.site_of(4, 5, 6, 7)
+        key, secret = old.make_user("worker", "receive", "delete_message", "--prefix", "jobs")
+        old.make_dead_letters("invoices", 5)
+        old.quern("queue", "create", "jobs.fifo", "--content-deduplication", "on", "--tag", "team=a")
+        numbers = old.begin("sh", "-c", "for i in $(seq 0 50 999999); do seq $((i + 1)) $((i + 50)); sleep 0.02; done", stdout=subprocess.PIPE)
+        old.begin("quern", "send", "jobs.fifo", "--group", "one", "--lines", "-", stdin=numbers.stdout)
+        old.begin("sh", "-c", "while quern receive jobs.fifo --max 20 --delete; do :; done")
+        end_load = old.begin_load("other")
+        backup = old.begin("quern", "--json", "backup", "create", "backups", stdout=subprocess.PIPE)
+        samples = []
+        while backup.poll() is None or len(samples) < 2:
+            samples.append((time.time(), old.counters("jobs.fifo"), time.time()))
+        made = json.loads(backup.communicate()[0])
+        samples.append((time.time() + 1, old.counters("jobs.fifo"), time.time() + 1))
+        end_load()
+        before = [counters for _, counters, ended in samples if ended * 1000 < made["cut"] - 50][-1]
+        after = [counters for begun, counters, _ in samples if begun * 1000 > made["cut"] + 50][0]
+        for process in old.background:
+            process.kill()
+        self.assertIn("keep their keys: admin", self.restore(new.start(), old.folder / "backups", old).stdout)
+        self.assertEqual(new.json("queue", "show", "jobs.fifo")["tags"], {"team": "a"})
+        new.quern("redrive", "start", "invoices-dead")
+        until(lambda: new.counters("invoices")["ready"] == 5, "the dead letters know their queue")
+        (new.folder / "secret").touch(0o600)
+        (new.folder / "secret").write_text(secret)
+        new.environment.update(QUERN_KEY=key, QUERN_SECRET_FILE=str(new.folder / "secret"))
+        found = self.drain(new, "jobs.fifo")
+        self.assertEqual(found, list(range(found[0], found[-1] + 1)))
+        self.assertTrue(0 < before["deleted"] < found[0] <= after["deleted"] + 1 and before["sent"] <= found[-1] <= after["sent"], (before, found[0], found[-1], after))
+        print(f"messages {found[0]} to {found[-1]} came back; before the cut {before['deleted']} were deleted and {before['sent']} sent")
+
+
+class BadInput(Backups):
+    def test_each_gets_one_sentence_and_leaves_nothing_half_done(self):
+        old, new = self.site_of(1).start(), self.site_of(2).start()
+        place = old.folder / "backups"
+        self.fill(old, "jobs", 3000, 200)
+        self.refused(old.quern("backup", "verify", place, check=False), 1, "there is no such backup")
+        self.refused(old.quern("backup", "create", place, "--rate", "fast", check=False), 2, "such as 100MiB/s")
+        slow = old.begin("quern", "backup", "create", place, "--rate", "64KiB/s", stderr=subprocess.PIPE)
+        until(lambda: "for a backup" in old.quern("disk").stdout, "the first backup runs")
+        self.refused(old.quern("backup", "create", "elsewhere", check=False), 1, "another backup is being taken")
+        slow.send_signal(signal.SIGINT)
+        self.assertIn("interrupted", slow.communicate(timeout=20)[1])
+        slow = old.begin("env", "--default-signal=HUP", "quern", "backup", "create", place, "--rate", "64KiB/s")
+        until(lambda: "for a backup" in old.quern("disk").stdout, "the second backup runs")
+        slow.send_signal(signal.SIGHUP)
+        self.assertEqual(slow.wait(20), 1)
+        self.refused(old.quern("backup", "create", "s3:/bucket", check=False), 2, "a folder, or s3://")
+        self.refused(old.quern("backup", "create", "not/mounted", check=False), 1, "No such file or directory")
+        self.refused(old.quern("backup", "verify", place, "--cut", "2026-12-31T03:00:02Z", check=False), 2, "the first column")
+        self.assertFalse((place / "manifest.json").exists())
+        first = old.json("backup", "create", place)
+        self.assertNotIn("for a backup", old.quern("disk").stdout)
+        self.assertEqual({oct(path.stat().st_mode & 0o77) for path in [place, *place.rglob("*")]}, {"0o0"})
+
+        self.refused(self.restore(old, place, old, check=False), 1, "the cluster is not empty: it has 1 queue")
+        self.refused(self.restore(new, place, new, check=False), 1, "this is not the secret that the old cluster had")
+        self.refused(new.quern("backup", "restore", place, check=False), 1, "--without-users")
+        self.refused(new.quern("backup", "create", place, check=False), 1, "has the backups of another cluster")
+        page = max((path for path in place.rglob("data/*/*")), key=lambda path: path.stat().st_size)
+        for file, sentence in (page, "fails its checksum"), (place / "manifest.json", "copy the last file of manifests/"):
+            good = file.read_bytes()
+            for bad in good[:-9], good[:40] + b"#" + good[41:]:
+                file.write_bytes(bad)
+                self.refused(new.quern("backup", "verify", place, check=False), 1, sentence)
+                self.refused(self.restore(new, place, old, check=False), 1, "is damaged")
+            file.write_bytes(good)
+        page.unlink()
+        self.refused(self.restore(new, place, old, check=False), 1, "is missing")
+        self.assertEqual(new.json("cluster", "status")["queues"], 0)
+
+        second = old.json("backup", "create", place)
+        self.assertTrue(page.stat().st_size <= second["bytes_written"] < second["bytes"] / 2, second)
+        old.quern("queue", "purge", "jobs")
+        old.quern("backup", "create", place)
+        self.assertEqual([one["messages"] for one in old.json("backup", "list", place)["backups"]], [0, 3000, 3000])
+        old.quern("queue", "create", "small", "--max-messages", 2999)
+        self.refused(old.quern("backup", "send", place, "jobs", "--to", "small", "--cut", first["cut"], check=False), 1, "nothing was sent")
+        old.quern("backup", "send", place, "jobs", "--to", "jobs", "--cut", first["cut"])
+        self.assertEqual(self.drain(old, "jobs"), list(range(1, 3001)))
+
+        both = [new.begin("quern", "backup", "restore", place, "--without-users", "--cut", first["cut"]) for _ in range(2)]
+        self.assertIn(0, [one.wait() for one in both])
+        self.assertEqual(self.drain(new, "jobs"), list(range(1, 3001)))
+
+    def test_a_full_target(self):
+        site = self.site_of(1).start()
+        self.fill(site, "jobs", 3000, 200)
+        (site.folder / "small").mkdir()
+        script = "mount -t tmpfs -o size=300k none small || exit 77; quern backup create small; status=$?; test -e small/manifest.json || exit $status"
+        done = site.run("unshare", "--map-root-user", "--mount", "sh", "-c", script, check=False)
+        if done.returncode == 77 or done.stderr.startswith("unshare"):
+            self.skipTest("this machine allows no file system of one's own")
+        self.refused(done, 1, "No space left on device")
+        self.assertNotIn("for a backup", site.quern("disk").stdout)
+
+
+class S3(Backups):
+    def test_there_and_back_through_hiccups(self):
+        old, new = self.site_of(1).start(), self.site_of(2).start()
+        bucket = self.bucket_for(old, new)
+        self.fill(old, "jobs", 2500, 1500)
+        self.refused(old.quern("backup", "create", "s3://b/p", check=False, AWS_SECRET_ACCESS_KEY="wrong"), 1, "403 SignatureDoesNotMatch")
+        self.refused(old.quern("backup", "create", "s3://b/../c", check=False), 1, "write s3://BUCKET/PATH")
+        bucket.hiccups = [503, 500]
+        first, second = (old.json("backup", "create", "s3://b/p/") for _ in range(2))
+        self.assertEqual(list(bucket.objects)[0][:10], "/b/p/data/")
+        self.assertEqual((first["bytes_written"], second["bytes_written"] < 10000), (first["bytes"], True))
+        self.restore(new, "s3://b/p", old)
+        self.assertEqual(self.drain(new, "jobs"), list(range(1, 2501)))
+
+
+class Large(Backups):
+    def test_a_gibibyte_to_a_folder_and_to_s3_and_back(self):
+        old = self.site_of(1, 2, 3).start()
+        self.fill(old, "jobs", 262144, 4096)
+        for number, place in (4, old.folder / "backups"), (5, "s3://b/p"):
+            new = self.site_of(number).start()
+            self.bucket_for(old, new)
+            times = [time.monotonic()]
+            for step in lambda: old.quern("backup", "create", place), lambda: self.restore(new, place, old):
+                step()
+                times.append(time.monotonic())
+            self.assertEqual(new.counters("jobs"), old.counters("jobs"))
+            print(f"{place}: create {times[1] - times[0]:.1f} s, restore {times[2] - times[1]:.1f} s")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,140 @@
+"""`quern cluster safe-to-stop`, and what rests on it: rolling restarts and upgrades, and the manifests for Kubernetes."""
+import os
+import re
+import signal
+import subprocess
+import time
+import unittest
+
+import yaml
+
+from site_of_nodes import PROGRAMS, SOURCE, SiteTest, fetch, until
+
+OPERATIONS = (SOURCE / "docs/OPERATIONS.md").read_text()
+MANIFESTS = {one["kind"] + "/" + one["metadata"]["name"]: one for one in yaml.safe_load_all((SOURCE / "docs/deploy/kubernetes.yaml").read_text())}
+POD = MANIFESTS["StatefulSet/quern"]["spec"]["template"]
+CONTAINER = POD["spec"]["containers"][0]
+PRE_STOP = ["quern", *CONTAINER["lifecycle"]["preStop"]["exec"]["command"][1:]]
+
+
+def ask(site, *words):
+    done = site.quern("cluster", "safe-to-stop", *words, check=False)
+    return done.returncode, done.stdout.strip()
+
+
+class Restart(SiteTest):
+    def test_clients_see_no_error_in_a_rolling_restart(self):
+        site = self.site_of(1, 2, 3, tls=True).start()
+        end_load = site.begin_load("jobs")
+        script = re.search(r"\*\*Rolling restart.*?```sh\n(.*?)```", OPERATIONS, re.S)[1]
+        before = [node.pid() for node in site.nodes]
+        site.run("sh", "-ec", script, HOSTS=" ".join(node.host for node in site.nodes))
+        self.assertFalse({node.pid() for node in site.nodes} & {None, *before})
+        self.assertNotEqual(site.run("sh", "-c", script, HOSTS="mistyped", check=False).returncode, 0)
+        end_load()
+
+    def test_clients_see_no_error_in_an_upgrade_forth_and_back(self):
+        """QUERN_PREVIOUS may name the quernd of the last release. Without it, this one plays a version of level 5."""
+        previous = os.environ.get("QUERN_PREVIOUS")
+        old = {"program": previous} if previous else {"program": PROGRAMS / "quernd-chaos", "QUERND_TEST_LEVEL": "5"}
+        site = self.site_of(1, 2, 3).start(**old)
+        end_load = site.begin_load("jobs")
+
+        def change_to(version):
+            for number, node in enumerate(site.nodes, 1):
+                site.quern("cluster", "safe-to-stop", number, "--wait", "1m")
+                node.stop(signal.SIGTERM)
+                node.start(**version)
+            site.await_health()
+        self.assertNotIn("cannot be undone", site.quern("upgrade", "check").stdout)
+        for version in {}, old, {}:
+            change_to(version)
+        self.assertIn("The level rises to 6 when no node has restarted for ten minutes. That cannot be undone.", site.quern("upgrade", "check").stdout)
+        self.refused(site.quern("backup", "create", "backups", check=False), 1, "quern cluster set level=6")
+        until(lambda: site.quern("cluster", "set", "level=6", check=False).returncode == 0, "the level rises")
+        until(lambda: site.quern("backup", "create", "backups", check=False).returncode == 0, "the balancer knows the level")
+        print(f"{end_load()} messages and nine restarts without an error")
+
+
+class Turns(SiteTest):
+    def test_of_two_who_ask_at_once_one_gets_a_yes_until_its_node_is_back(self):
+        site = self.site_of(1, 2, 3).start()
+        until(lambda: "Healthy" in site.quern("cluster", "status").stdout, "any node may fail")
+        askers = [site.begin("quern", "cluster", "safe-to-stop", number) for number in (1, 2)]
+        self.assertEqual(sorted(asker.wait() for asker in askers), [0, 1])
+        first = 1 + [asker.returncode for asker in askers].index(0)
+        self.assertEqual(ask(site, 3), (1, f"not now: node {first} was allowed to stop, and has not started again; that yes ends with its restart, or after 10 min"))
+        site.nodes[first - 1].stop(signal.SIGTERM)
+        self.assertEqual(ask(site, first, "--wait", "10s"), (0, f"node {first} may stop: it does not answer anyway"))
+        waiting = site.begin("quern", "cluster", "safe-to-stop", site.nodes[2].host, "--wait", "1m")
+        time.sleep(1.5)
+        self.assertIsNone(waiting.poll())
+        site.nodes[first - 1].start()
+        self.assertEqual(waiting.wait(30), 0)
+        self.assertIn("Node 3 may stop", site.quern("events").stdout)
+
+    def test_a_node_that_has_crashed_holds_the_others_and_wrong_names_are_refused(self):
+        site = self.site_of(1, 2, 3).start()
+        site.nodes[2].stop()
+        until(lambda: ask(site, 1)[1].startswith("not now: node 3 is down or behind"), "node 3 is missed")
+        self.refused(site.quern("cluster", "safe-to-stop", 9, check=False), 1, "the cluster has no node or host 9")
+        self.refused(site.quern("cluster", "safe-to-stop", check=False), 2, "name a node or a host")
+
+
+class Kubernetes(SiteTest):
+    def test_fields(self):
+        own = MANIFESTS["StatefulSet/quern"]["spec"]
+        headless = MANIFESTS["Service/" + own["serviceName"]]["spec"]
+        self.assertEqual((own["podManagementPolicy"], headless["clusterIP"], headless["publishNotReadyAddresses"]), ("Parallel", "None", True))
+        self.assertEqual(MANIFESTS["PodDisruptionBudget/quern"]["spec"]["maxUnavailable"], 1)
+        self.assertIn("topology.kubernetes.io/zone", [rule["topologyKey"] for rule in POD["spec"]["topologySpreadConstraints"]])
+        self.assertGreater(POD["spec"]["terminationGracePeriodSeconds"], 60 * int(PRE_STOP[-1].removesuffix("m")) + 15)
+        for one in MANIFESTS.values():
+            selector = one["spec"]["selector"]
+            self.assertEqual(selector.get("matchLabels", selector), POD["metadata"]["labels"])
+
+    def test_the_files_that_the_document_makes_are_those_that_the_pods_read(self):
+        site = self.site_of(1)
+        (site.folder / "tools/kubectl").write_text('#!/bin/sh\necho "$@" >>kubectl.log\n')
+        (site.folder / "tools/kubectl").chmod(0o755)
+        script = re.search(r"## Kubernetes.*?```sh\n(.*?)```", (SOURCE / "docs/installing.md").read_text(), re.S)[1]
+        site.run("sh", "-ec", "mkdir own; cd own\n" + script)
+        made = dict(re.findall(r"create secret generic (\S+) --from-file=(\S+)", (site.folder / "own/kubectl.log").read_text()))
+        sources = next(volume for volume in POD["spec"]["volumes"] if volume["name"] == "configuration")["projected"]["sources"]
+        for source in sources:
+            name, folder = source["secret"]["name"], site.folder / "own" / made[source["secret"]["name"]]
+            self.assertEqual({item["key"]: item["path"] for item in source["secret"]["items"]}, {file.name: f"{name}/{file.name}" for file in folder.iterdir()})
+            values = site.run("quernd", "--config", folder / "node.toml", "--print").stdout
+            for port in CONTAINER["ports"]:
+                self.assertIn(f'0.0.0.0:{port["containerPort"]}', values)
+            self.assertIn("/var/lib/quern/data", values)  # the volume's own folder is open to all
+        self.assertEqual(len(sources), MANIFESTS["StatefulSet/quern"]["spec"]["replicas"])
+
+    def test_probes_and_the_hook_work_on_three_nodes_and_on_one(self):
+        for numbers in (1, 2, 3), (4,):
+            site = self.site_of(*numbers, tls=True).start()
+            for node in site.nodes:
+                for probe in (CONTAINER[kind]["httpGet"] for kind in ("livenessProbe", "readinessProbe")):
+                    port = next(port["containerPort"] for port in CONTAINER["ports"] if port["name"] == probe["port"])
+                    until(lambda: fetch(f'{probe["scheme"].lower()}://{node.host}:{port}{probe["path"]}')[0] == 200, probe["path"])
+                said = site.run(*PRE_STOP, HOSTNAME=node.host).stdout
+                self.assertEqual("queues stand still meanwhile" in said, len(numbers) == 1, said)
+                node.stop(signal.SIGTERM)
+                node.start()
+
+
+class AllStop(SiteTest):
+    def test_when_all_pods_end_the_others_follow_the_first_after_a_minute(self):
+        site = self.site_of(1, 2, 3).start()
+        begun = time.monotonic()
+        hooks = [subprocess.Popen(["sh", "-c", '"$@" && kill $0', str(node.pid()), *PRE_STOP], env={**site.environment, "HOSTNAME": node.host}) for node in site.nodes]
+        site.background += hooks
+        until(lambda: sum(not node.pid() for node in site.nodes) == 1, "the first has gone")
+        time.sleep(50)
+        self.assertEqual(sum(not node.pid() for node in site.nodes), 1)
+        self.assertEqual([hook.wait(40) for hook in hooks], [0, 0, 0])
+        self.assertLess(time.monotonic() - begun, 75)
+
+
+if __name__ == "__main__":
+    unittest.main()
