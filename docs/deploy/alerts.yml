@@ -38,6 +38,24 @@ groups:
         annotations:
           summary: A group lacks replicas, and nobody is making them
           description: '`quern cluster status` names it. The runbook is replicas_missing in /usr/share/doc/quern/docs/runbooks.md.'
+      - alert: QuernDataDamaged
+        expr: 'quern_problem{code="data_damaged"} > 0'
+        for: 0s
+        labels:
+          severity: warning
+          problem: data_damaged
+        annotations:
+          summary: A node has damage that no peer could repair
+          description: '`quern cluster status` names it. The runbook is data_damaged in /usr/share/doc/quern/docs/runbooks.md.'
+      - alert: QuernRestoreUnfinished
+        expr: 'max by (job) (quern_problem{code="restore_unfinished"}) > 0'
+        for: 1h
+        labels:
+          severity: warning
+          problem: restore_unfinished
+        annotations:
+          summary: A restore has begun, and its queues are closed
+          description: '`quern cluster status` names it. The runbook is restore_unfinished in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernDiskSlow
         expr: 'quern_problem{code="disk_slow"} > 0'
         for: 5m
@@ -83,6 +101,15 @@ groups:
         annotations:
           summary: The nodes run different versions
           description: '`quern cluster status` names it. The runbook is versions_mixed in /usr/share/doc/quern/docs/runbooks.md.'
+      - alert: QuernBackupOld
+        expr: 'max by (job) (quern_problem{code="backup_old"}) > 0'
+        for: 0s
+        labels:
+          severity: warning
+          problem: backup_old
+        annotations:
+          summary: No backup was completed for twice as long as is planned
+          description: '`quern cluster status` names it. The runbook is backup_old in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernSendsRefused
         expr: 'quern_problem{code="sends_refused"} > 0'
         for: 1m
