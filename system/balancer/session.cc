@@ -40,7 +40,8 @@ bool concerns_messages(const wire::Operation& operation) {
 
 bool asks_catalogue(const wire::Operation& operation) {
     return !concerns_messages(operation) && !std::holds_alternative<wire::PurgeRequest>(operation) &&
-           !std::holds_alternative<wire::QueueStatusRequest>(operation);
+           !std::holds_alternative<wire::QueueStatusRequest>(operation) &&
+           !std::holds_alternative<wire::RestoreMessagesRequest>(operation);
 }
 
 }  // namespace
