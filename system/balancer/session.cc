@@ -38,7 +38,10 @@ bool concerns_messages(const wire::Operation& operation) {
            std::holds_alternative<wire::ChangeVisibilityRequest>(operation);
 }
 
+// Such requests are rationed, so a bulk of data must not count as them.
 bool asks_catalogue(const wire::Operation& operation) {
+    static_assert(std::variant_size_v<wire::Operation> == 33, "does the new operation ask the catalogue?");
+    if (const auto* cut = std::get_if<wire::CutRequest>(&operation)) return cut->group == metadata_group;
     return !concerns_messages(operation) && !std::holds_alternative<wire::PurgeRequest>(operation) &&
            !std::holds_alternative<wire::QueueStatusRequest>(operation) &&
            !std::holds_alternative<wire::RestoreMessagesRequest>(operation);

@@ -183,6 +183,17 @@ TEST_F(Backup, one_that_takes_longer_than_a_cut_s_patience_keeps_its_cut) {
     EXPECT_GT((old.calls.now() - begun).to_milliseconds(), metadata::cut_patience_ms);
 }
 
+// Pages once counted as requests to the catalogue, which held a restore to 1.3 MB/s.
+TEST_F(Backup, a_restore_is_not_rationed) {
+    old.make("jobs");
+    for (int i = 0; i < 24; ++i) old.send("jobs", std::string(1'000'000, 'x'));
+    take();
+    Place fresh({.storage_nodes = 1});
+    const Instant begun = fresh.calls.now();
+    ASSERT_TRUE(fresh.restore_from(store));
+    EXPECT_LT((fresh.calls.now() - begun).to_milliseconds(), 3000);
+}
+
 TEST_F(Backup, without_an_interval_the_last_one_holds) {
     const auto interval_after = [this](std::optional<int64_t> given) {
         EXPECT_TRUE(create(old.calls, store, {.interval_ms = given}));
