@@ -175,7 +175,8 @@ Result<os::ChildExit> Receiver::run_command(const wire::ReceivedMessage& message
     // The command ends by itself, and gets Ctrl-C as this program does.
     shell.dies_with_parent = false;
     shell.own_group = false;
-    const auto errors = os::LastLine::open(session_.os(), limits::last_error_bytes_max);
+    // as_last_error() cuts the line, so it must get the last character as a whole.
+    const auto errors = os::LastLine::open(session_.os(), limits::last_error_bytes_max + 3);
     if (!errors) return fail(errors.error());
     shell.errors = (*errors)->descriptor();
     std::optional<os::ChildExit> exit;

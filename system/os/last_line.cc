@@ -34,18 +34,18 @@ struct LastLine::State : std::enable_shared_from_this<State> {
         for (const char c : text) follow(c);
         return true;
     }
+    static bool is_blank(char c) { return static_cast<unsigned char>(c) <= ' '; }
     void follow(char c) {
-        const bool is_blank = static_cast<unsigned char>(c) <= ' ' || c == 0x7f;
         if (c == '\n' || c == '\r') has_ended = true;
-        if (has_ended && is_blank) return;
+        if (has_ended && is_blank(c)) return;
         if (std::exchange(has_ended, false)) line.clear();
-        if (line.size() <= bytes_max) line += is_blank ? ' ' : c;
+        if (line.size() < bytes_max) line += c;
     }
 
     asio::posix::stream_descriptor from;
     const int to;
     const size_t bytes_max;
-    std::string line;  // one byte more than is kept shows whether a character of UTF-8 would be cut
+    std::string line;
     bool has_ended = true;
 };
 
@@ -64,10 +64,9 @@ int LastLine::descriptor() const { return state_->to; }
 
 std::string LastLine::take() {
     state_->forward();
-    const std::string& line = state_->line;
-    size_t kept = std::min(line.size(), state_->bytes_max);
-    while (kept > 0 && (line[kept - 1] == ' ' || (kept < line.size() && (line[kept] & 0xc0) == 0x80))) --kept;
-    return line.substr(0, kept);
+    std::string line = state_->line;
+    while (!line.empty() && State::is_blank(line.back())) line.pop_back();
+    return line;
 }
 
 }  // namespace quern::os

@@ -18,7 +18,7 @@ public:
     LastLine& operator=(const LastLine&) = delete;
 
     int descriptor() const;  // for ChildOptions::errors
-    // Returns the last line that is not blank, with blanks for control characters. To be called when the child has ended.
+    // Returns the last line that is not blank, without the blanks around it. Call it when the child has ended.
     std::string take();
 
 private:
