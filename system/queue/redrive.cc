@@ -115,7 +115,8 @@ void QueueState::end_redrive_if_done(ClusterTime now) {
     done.obstacle = ErrorCode::ok;
 }
 
-// Passes some of the messages at the front that were not chosen. Returns false if there are none.
+// Passes some of the messages at the front that were not chosen, and takes them off the number that is to be moved.
+// Returns false if there are none.
 bool QueueState::sift(ClusterTime now) {
     if (!data_->extras->sieve || data_->extras->active_redrive() == nullptr) return false;
     size_t passed = 0;

@@ -6,6 +6,16 @@
 
 namespace quern::storage {
 
+namespace {
+
+// An unreadable sector is damage like a failed checksum.
+Result<Buffer> checked_payload(Result<Buffer> bytes, uint32_t size, uint32_t crc) {
+    if (bytes && bytes->size() == size && (crc32c(bytes->span()) == crc || PLANTED(read_not_checked))) return bytes;
+    return fail(ErrorCode::corrupt, "the entry fails its checksum");
+}
+
+}  // namespace
+
 EntryReads::EntryReads(Env& env, uint64_t kept_bytes_max)
     : env_(env), kept_bytes_max_(kept_bytes_max), read_bytes_(env.metrics.counter("wal_read_bytes_total")) {}
 
@@ -30,21 +40,15 @@ void EntryReads::check(std::shared_ptr<File> file, const Position& position, Cal
     if (position.damaged() || file == nullptr) return read(nullptr, position, std::move(done));
     file->read_at(position.offset_bytes(), position.size_bytes,
                   guard_.wrap([file, position, done = std::move(done)](Result<Buffer> bytes) mutable {
-                      const bool good = bytes && bytes->size() == position.size_bytes &&
-                                        crc32c(bytes->span()) == position.payload_crc;
-                      done(good ? std::move(bytes) : fail(ErrorCode::corrupt, "the entry fails its checksum"));
+                      done(checked_payload(std::move(bytes), position.size_bytes, position.payload_crc));
                   }));
 }
 
-// Checks what was read, and answers all who wait for it. An unreadable sector is damage like a failed checksum.
+// Checks what was read, and answers all who wait for it.
 void EntryReads::on_read(const Place& place, Result<Buffer> bytes) {
     const auto [segment, unit, size, crc] = place;
-    const bool good = bytes && bytes->size() == size && (crc32c(bytes->span()) == crc || PLANTED(read_not_checked));
-    if (good) {
-        keep(place, *bytes);
-    } else {
-        bytes = fail(ErrorCode::corrupt, "the entry fails its checksum");
-    }
+    bytes = checked_payload(std::move(bytes), size, crc);
+    if (bytes) keep(place, *bytes);
     auto waiting = std::move(under_way_[place]);
     under_way_.erase(place);
     // Each in a turn of its own: what they do with an entry may take a while.

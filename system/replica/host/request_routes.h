@@ -19,10 +19,10 @@ public:
     // the loop, once, unless cancelled. Returns a number for cancel().
     uint64_t forward(QueueService* service, const wire::Forward& request, CatalogueVersion policy_version,
                      Responder done);
-    // Passes a request on to another node. The outcome of an error says whether it may have been applied. Returns a
-    // number for cancel().
     // Gives an answer that is known already, from the loop.
     uint64_t answer(wire::Response response, Responder done);
+    // Passes a request on to another node. The outcome of an error says whether it may have been applied. Returns a
+    // number for cancel().
     uint64_t relay(wire::Relay relay, Relays::Done done);
     // Cancels a request, since nobody waits for its answer any more.
     void cancel(uint64_t request);
