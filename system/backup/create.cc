@@ -5,6 +5,7 @@
 #include "system/backup/cut.h"
 #include "system/metadata/catalogue.h"
 #include "system/queue/backup_page.h"
+#include "system/queue/receipt.h"
 
 namespace quern::backup {
 
@@ -12,6 +13,8 @@ namespace {
 
 constexpr int cuts_tried_max = 5;
 constexpr size_t groups_read_at_once = 2;
+// A replica with a sound copy may be restarting. All unreadable messages of a cut together are waited for so long.
+constexpr int damage_waited_for_seconds = 10;
 
 // Copies one cut into the store.
 class Copy {
@@ -31,6 +34,10 @@ private:
     Result<std::string> add(std::string_view bytes);
     Result<void> copy_catalogue();
     Result<void> copy_groups();
+    Result<wire::CutResponse> read_past_damage(const Reading& reading);
+    wire::Request read_of(const Reading& one) const {
+        return cut_.step(wire::CutRequest::Step::read, one.group, one.next.queue, one.next.seq.value);
+    }
     Result<void> copy_page(GroupId group, ByteSpan page);
     const metadata::QueueRecord* active(QueueId queue) const;
     Result<bool> has_arrived(const queue::SavedMessage& message);
@@ -43,6 +50,7 @@ private:
     metadata::Catalogue catalogue_;
     std::map<QueueId, MessageSeq> arrived_;  // of each queue that has a batch under way
     Instant next_read_;
+    int damage_waits_ = 0;
     bool store_failed_ = false;
 };
 
@@ -133,17 +141,42 @@ Result<void> Copy::copy_page(GroupId group, ByteSpan page) {
     return {};
 }
 
+// Reads a page that may begin with a message which no replica can read. In place of that one it returns an empty page.
+Result<wire::CutResponse> Copy::read_past_damage(const Reading& reading) {
+    const queue::MessageId id = reading.next;
+    const metadata::QueueRecord* record = active(id.queue);
+    const bool counts = record != nullptr && record->group == reading.group;
+    for (;; calls_.wait(Duration::seconds(1))) {
+        const auto page = body_of<wire::CutResponse>(calls_.ask(read_of(reading).operation));
+        if (page || page.error().code != ErrorCode::corrupt || !id.seq) return page;
+        if (!counts || damage_waits_++ >= damage_waited_for_seconds) break;
+    }
+    if (counts) {
+        const metadata::QueueName name{record->name.account, std::string(record->whole_name())};
+        if (!options_.on_damaged) {
+            return fail(Error(ErrorCode::corrupt,
+                              fmt::format("no replica that is up can read message {} of queue {}; start the nodes that "
+                                          "are down, or leave such messages out with --skip-damaged",
+                                          queue::message_id_to_text(id), name.name))
+                            .with_outcome(Outcome::not_applied)
+                            .with_advice());
+        }
+        ++created_.manifest.left_out;
+        options_.on_damaged(name, id);
+    }
+    return wire::CutResponse{.queue = id.queue, .number = id.seq.next().value};
+}
+
 Result<void> Copy::copy_groups() {
     std::vector<Reading> open;
     for (auto next = cut_.groups().begin(); next != cut_.groups().end() || !open.empty();) {
         for (; next != cut_.groups().end() && open.size() < groups_read_at_once; ++next) open.push_back({*next});
         std::vector<wire::Request> reads;
-        for (const Reading& one : open)
-            reads.push_back(cut_.step(wire::CutRequest::Step::read, one.group, one.next.queue, one.next.seq.value));
+        for (const Reading& one : open) reads.push_back(read_of(one));
         const Result<Calls::Answers> answers = calls_.ask_all(std::move(reads));
-        if (!answers) return fail(answers.error());
+        if (!answers && answers.error().code != ErrorCode::corrupt) return fail(answers.error());
         for (size_t i = 0; i < open.size(); ++i) {
-            const auto page = body_of<wire::CutResponse>((*answers)[i]);
+            const auto page = answers ? body_of<wire::CutResponse>((*answers)[i]) : read_past_damage(open[i]);
             if (!page) return fail(page.error());
             if (Result<void> copied = copy_page(open[i].group, page->page.span()); !copied) return copied;
             open[i].next = {page->queue, MessageSeq(page->number)};
@@ -188,8 +221,7 @@ Result<Created> create(Calls& calls, Store& store, const CreateOptions& options)
         Copy copy(calls, store, options, created);
         const Result<void> copied = copy.run(options.lead * (1 << tried));
         if (copied) break;
-        const ErrorCode code = copied.error().code;
-        const bool is_lost = code == ErrorCode::not_found || code == ErrorCode::corrupt;
+        const bool is_lost = copied.error().code == ErrorCode::not_found;
         if (!is_lost || copy.store_failed() || tried + 1 == cuts_tried_max) return fail(copied.error());
         options.on_setback(copied.error());
     }

@@ -3,6 +3,7 @@
 
 #include "system/backup/calls.h"
 #include "system/backup/manifest.h"
+#include "system/queue/types.h"
 
 namespace quern::backup {
 
@@ -16,6 +17,8 @@ struct CreateOptions {
     std::optional<int64_t> interval_ms{};
     Duration lead = Duration::seconds(2);
     OnProgress on_progress = [](uint64_t) {};
+    // If this is set, a message that no replica can read is told to it, and left out. Otherwise it is an error.
+    std::function<void(const metadata::QueueName&, queue::MessageId)> on_damaged{};
     // Is told why a cut was lost, before the next one is taken.
     std::function<void(const Error&)> on_setback = [](const Error&) {};
 };

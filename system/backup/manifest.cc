@@ -46,6 +46,7 @@ Manifest manifest_in(const Json& json) {
                       json.at("users"),
                       json.at("messages"),
                       json.at("bytes")};
+    manifest.left_out = json.value("left_out", uint64_t{0});
     for (const Json& piece : json.at("catalogue")) manifest.catalogue.push_back(piece.get<std::string>());
     for (const Json& page : json.at("pages")) {
         manifest.pages.push_back(
@@ -73,6 +74,7 @@ std::string to_json(const Manifest& manifest) {
                  {"pages", Json::array()}};
     for (const Manifest::Page& page : manifest.pages)
         json["pages"].push_back(Json::array({page.sha256, page.first.value, page.last.value}));
+    if (manifest.left_out > 0) json["left_out"] = manifest.left_out;
     const std::string checksum = sha256_text(json.dump());
     json["sha256"] = checksum;
     return json.dump() + "\n";

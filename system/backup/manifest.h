@@ -26,6 +26,7 @@ struct Manifest {
     uint64_t bytes = 0;                    // of all its files
     std::vector<std::string> catalogue{};  // the checksums of its pieces
     std::vector<Page> pages{};
+    uint64_t left_out = 0;  // messages that no replica could read
 };
 
 std::string sha256_text(std::string_view bytes);

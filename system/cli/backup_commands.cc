@@ -18,6 +18,7 @@
 #include "system/metadata/validate.h"
 #include "system/os/clock.h"
 #include "system/os/secret_file.h"
+#include "system/queue/receipt.h"
 
 namespace quern::cli {
 
@@ -30,6 +31,7 @@ struct BackupOptions {
     int64_t every_ms = -1;
     std::string old_secret_file;
     bool without_users = false;
+    bool skip_damaged = false;
     std::string queue;
     std::string target;
 };
@@ -53,13 +55,16 @@ std::optional<int64_t> rate_of(const std::string& text) {
 }
 
 json::Json json_of(const backup::Manifest& manifest) {
-    return {{"cut", manifest.cut.ms},  {"time", time_text(manifest.cut)}, {"queues", manifest.queues},
-            {"users", manifest.users}, {"messages", manifest.messages},   {"bytes", manifest.bytes}};
+    return {{"cut", manifest.cut.ms},       {"time", time_text(manifest.cut)}, {"queues", manifest.queues},
+            {"users", manifest.users},      {"messages", manifest.messages},   {"bytes", manifest.bytes},
+            {"left_out", manifest.left_out}};
 }
 
 std::string summary_of(const backup::Manifest& manifest) {
-    return fmt::format("{} in {} as of {}", counted_text(manifest.messages, "message"),
-                       counted_text(manifest.queues, "queue"), time_text(manifest.cut));
+    return fmt::format(
+        "{} in {} as of {}{}", counted_text(manifest.messages, "message"), counted_text(manifest.queues, "queue"),
+        time_text(manifest.cut),
+        manifest.left_out == 0 ? "" : " (without " + counted_text(manifest.left_out, "damaged message") + ")");
 }
 
 int print_result(const Work& work, const backup::Manifest& manifest, const json::Json& more, const std::string& text) {
@@ -79,6 +84,14 @@ Result<int> create_backup(const Work& work) {
         progress.clear();
         fmt::print(stderr, "quern: {}; taking another cut\n", why.detail);
     };
+    if (work.options.skip_damaged) {
+        options.on_damaged = [&progress](const metadata::QueueName& name, queue::MessageId id) {
+            progress.clear();
+            fmt::print(stderr, "quern: message {} of queue {} is damaged, and is left out\n",
+                       queue::message_id_to_text(id),
+                       name.account == metadata::default_account ? name.name : name.in_full());
+        };
+    }
     const Result<backup::Created> made = backup::create(*work.calls, work.store, options);
     progress.clear();
     if (!made) return fail(made.error());
@@ -259,6 +272,8 @@ void add_backup_commands(CLI::App& app, Commands& commands) {
         ->check([](const std::string& text) {
             return parse_duration_ms(text).value_or(0) <= 366LL * 24 * 3600 * 1000 ? "" : "it must be within a year";
         });
+    command->add_flag("--skip-damaged", options->skip_damaged,
+                      "name the messages that no replica can read, and leave them out");
     add("list", "List the backups in a place, the latest first", "  quern backup list /mnt/backups/quern\n", false,
         list_backups);
     add("verify", "Read a whole backup and check it; this needs no cluster",

@@ -13,7 +13,7 @@ import botocore.auth
 import botocore.awsrequest
 import botocore.credentials
 
-from site_of_nodes import SiteTest, address, until
+from site_of_nodes import PROGRAMS, SiteTest, address, spoil, until
 
 
 class Bucket(http.server.BaseHTTPRequestHandler):
@@ -181,6 +181,31 @@ class BadInput(Backups):
             self.skipTest("this machine allows no file system of one's own")
         self.refused(done, 1, "No space left on device")
         self.assertNotIn("for a backup", site.quern("disk").stdout)
+
+
+class Damage(Backups):
+    def test_a_message_that_no_replica_can_read_is_named_and_left_out_only_if_that_is_asked(self):
+        old, new = self.site_of(1, 2, 3).start(program=PROGRAMS / "quernd-chaos", QUERND_TEST_SNAPSHOT_ENTRIES="20"), self.site_of(4).start()
+        self.fill(old, "jobs", 1500, 20)
+        self.fill(old, "other", 10)
+        for _ in range(25):
+            old.quern("send", "jobs", "0")
+        for node in old.nodes:
+            until(lambda: any(b"%020d" % 1500 in file.read_bytes() for file in node.folder.glob("data/bodies/*")), "the bodies are stored")
+        lost = [1, 500, 501, 1000]
+        for index, node in enumerate(old.nodes):
+            node.stop(signal.SIGTERM)
+            # Each of the last three has a sound copy on one node.
+            for number in *lost, 700 + index, 700 + (index + 1) % 3:
+                spoil(node.folder.glob("data/bodies/*"), b"%020d" % number)
+        old.start()
+        self.refused(old.quern("backup", "create", "backups", check=False), 1, "of queue jobs; start the nodes that are down, or leave such messages out with --skip-damaged")
+        self.assertFalse((old.folder / "backups/manifest.json").exists())
+        done = old.quern("backup", "create", "backups", "--skip-damaged")
+        self.assertEqual(len(set(re.findall(r"message (\S+) of queue jobs is damaged, and is left out", done.stderr))), len(lost))
+        self.assertIn("(without 4 damaged messages)", self.restore(new, old.folder / "backups", old).stdout)
+        self.assertEqual(self.drain(new, "jobs"), [number for number in range(1, 1501) if number not in lost] + [0] * 25)
+        self.assertEqual(self.drain(new, "other"), list(range(1, 11)))
 
 
 class S3(Backups):

@@ -7,23 +7,12 @@ import unittest
 
 import yaml
 
-from site_of_nodes import PROGRAMS, SOURCE, SiteTest, fetch, until
+from site_of_nodes import PROGRAMS, SOURCE, SiteTest, fetch, spoil, until
 
 
 def metric(node, name):
     found = re.search(f"^quern_{name} (\\d+)", fetch(node.url() + "/metrics")[1], re.M)
     return int(found[1]) if found else 0
-
-
-def spoil(files, text):
-    """Changes a byte wherever the text stands."""
-    places = [(file, found.start()) for file in files for found in re.finditer(text, file.read_bytes())]
-    assert places, text
-    for file, place in places:
-        with open(file, "r+b") as opened:
-            opened.seek(place)
-            opened.write(b"?")
-            os.fsync(opened.fileno())
 
 
 class Scrub(SiteTest):

@@ -27,6 +27,17 @@ def address(number):
     return f"127.{128 + (pid >> 16 & 15) * 8 + number}.{pid >> 8 & 255}.{pid & 255}"
 
 
+def spoil(files, text):
+    """Changes a byte wherever the text stands."""
+    places = [(file, found.start()) for file in files for found in re.finditer(text, file.read_bytes())]
+    assert places, text
+    for file, place in places:
+        with open(file, "r+b") as opened:
+            opened.seek(place)
+            opened.write(b"?")
+            os.fsync(opened.fileno())
+
+
 def until(reached, what, seconds=60):
     deadline = time.monotonic() + seconds
     while not (result := reached()):

@@ -74,15 +74,21 @@ void CutService::propose(uint64_t request, queue::HoldCut hold, UserId user, Ins
                       });
 }
 
+// A page ends before a message that no replica can read. Only a read that begins with exactly that one is refused, so the
+// reader knows which it is, and may go on behind it.
 void CutService::read(uint64_t request, queue::MessageId from, UserId user) {
     queue::GroupCut::Page page = cut_->page(from);
     const std::vector<BodyRef> bodies = std::move(page.bodies);
-    auto answer = [this, request, cut = at_, page = std::move(page)](std::vector<Result<Buffer>> found) mutable {
+    auto answer = [this, request, from, cut = at_, page = std::move(page)](std::vector<Result<Buffer>> found) mutable {
         if (!askers_.has(request)) return;
         if (!has(cut)) return answers_.refuse(request, {}, no_such_cut(replica_->group()));
         std::string bytes;
         for (size_t i = 0; i < found.size(); ++i) {
             queue::SavedMessage& message = page.messages[i];
+            if (!found[i] && message.id != from) {
+                page.next = message.id;
+                break;
+            }
             if (!found[i]) {
                 const std::string why = fmt::format("message {} cannot be read: {}",
                                                     queue::message_id_to_text(message.id), found[i].error().detail);
