@@ -295,8 +295,8 @@ add_test(NAME planted_bugs.fast_ones_are_caught
          COMMAND quern-sim-planted hunt --campaigns 1 --seeds-max 20 --bugs
                  ack_before_sync,vote_cleared_on_step_down,read_without_round,receipt_without_epoch,counter_drift,tokens_in_leader_memory,queue_id_reused,promise_before_write,no_tick,deletion_answered_early,token_drawn_twice,entries_share_a_term,broken_disk_not_told,secrets_under_own_key)
 add_test(NAME backups.seeds_are_silent COMMAND quern-sim backups --count 40)
-foreach(bug cut_one_entry_late cut_leaves_leases_out cut_lets_bodies_go page_restored_twice
-            error_of_first_in_batch redrive_ignores_choice)
+foreach(bug cut_one_entry_late cut_leaves_leases_out cut_lets_bodies_go queue_moves_across_cut
+            page_restored_twice error_of_first_in_batch redrive_ignores_choice)
     add_test(NAME backups.${bug}_is_caught COMMAND quern-sim-planted backups --bug ${bug})
     set_tests_properties(backups.${bug}_is_caught PROPERTIES PASS_REGULAR_EXPRESSION VIOLATION)
 endforeach()

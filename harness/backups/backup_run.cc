@@ -16,6 +16,14 @@ constexpr Duration faults_last = Duration::seconds(10);
 // A node that has lost its time, or a cluster whose clocks were ahead, needs a while after the faults.
 constexpr Duration done_after_heal_within = Duration::seconds(120);
 
+using Places = std::map<QueueId, GroupId>;
+
+Places places_in(const metadata::Catalogue& catalogue) {
+    Places places;
+    for (const metadata::QueueRecord* record : catalogue.queues_after({}, SIZE_MAX)) places[record->id] = record->group;
+    return places;
+}
+
 class BackupRun {
 public:
     explicit BackupRun(uint64_t seed) : seed_(seed), prng_(seed) {}
@@ -36,6 +44,7 @@ private:
     MemoryStore store_;
     wire::CreateUserResponse user_;
     ClusterTime cut_;
+    std::map<ClusterTime, Places> places_;  // for each cut, where the queues were when its last page was read
     bool one_moment_ = false;
     bool kept_errors_ = true;
     BackupResult result_;
@@ -109,6 +118,10 @@ Result<void> BackupRun::back_up(uint32_t nodes) {
         ++result_.cuts_lost;
         if (site.is_quiet()) result_.violations.push_back("a cut was lost without any fault: " + why.to_string());
     };
+    options.on_progress = [&](uint64_t) {
+        const replica::ReplicaHost* leader = site.cluster().leader_of(metadata_group);
+        if (leader != nullptr) places_[leader->catalogue().settings().upkeep.cut] = places_in(leader->catalogue());
+    };
     const Result<void> done = persist(site, result_.cuts_lost, [&]() -> Result<void> {
         const Result<backup::Created> created = backup::create(calls, store_, options);
         if (created) cut_ = created->manifest.cut;
@@ -140,6 +153,8 @@ Result<QueueContents> BackupRun::restore(uint32_t nodes) {
         return fail(ErrorCode::unavailable, "the cluster did not come up");
     const Result<backup::Contents> contents = backup::Contents::open(store_, {});
     if (!contents) return fail(contents.error());
+    if (places_.contains(cut_) && places_.at(cut_) != places_in(contents->catalogue()))
+        result_.violations.emplace_back("a queue has moved to another group while the backup was read");
     const ClusterKeys keys(site.cluster().config_of(*site.cluster().machines().front()).cluster_secrets);
     // The first command is broken off at some point, as by Ctrl-C.
     client::Client& client = site.add_client();
