@@ -148,7 +148,7 @@ class BadInput(Backups):
         page = max((path for path in place.rglob("data/*/*")), key=lambda path: path.stat().st_size)
         for file, sentence in (page, "fails its checksum"), (place / "manifest.json", "copy the last file of manifests/"):
             good = file.read_bytes()
-            for bad in good[:-9], good[:40] + b"#" + good[41:]:
+            for bad in good[:-9], good[:40] + b"#" + good[41:], good.replace(b"1", b"2", 1):
                 file.write_bytes(bad)
                 self.refused(new.quern("backup", "verify", place, check=False), 1, sentence)
                 self.refused(self.restore(new, place, old, check=False), 1, "is damaged")
