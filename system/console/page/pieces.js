@@ -43,7 +43,9 @@ export function notice(text) {
 
 export function copyable(text) {
   const copy = async () => navigator.clipboard.writeText(text).then(() => notice("Copied."), () => notice("The browser does not allow copying."));
-  return h(".cmd", h("pre", text), h("button", { type: "button", onclick: copy }, "Copy"));
+  // A line must not break between the dashes of an option.
+  const words = text.split(/(--[a-z-]+)/).map((part, i) => i % 2 && part.length < 30 ? h("span.option", part) : part);
+  return h(".cmd", h("pre", words), h("button", { type: "button", onclick: copy }, "Copy"));
 }
 
 export function download(name, parts) {

@@ -50,7 +50,7 @@ function revoke(user, one) {
 }
 
 const row = user => ({ key: user.user, cells: [[h("b", user.user), user.account !== state.me.account && h("span.soft", " " + user.account)],
-  user.keys.map(key => h("", key, " ", h("span.soft", user.last_used?.[key] ? "used " + ago(user.last_used[key]) : "no use known"))),
+  user.keys.map(key => h("", key)), user.keys.map(key => h("", user.last_used?.[key] ? ago(user.last_used[key]) : "not known")),
   user.grants.length ? user.grants.map(one => h(".acts.line", h("span", grantText(one)), act("Revoke…", ["administer"], () => revoke(user.user, one), "risk"))) : h("span.soft", "nothing"),
   h(".acts", act("Grant…", ["administer"], () => grant(user.user)))] });
 
@@ -62,7 +62,7 @@ export function users(after = "") {
     load: async () => { page = await ask("user/list", { after }); },
     draw: () => page && [
       head("Users", page.more || after ? "They are listed by name." : `${counted(page.users.length, "user")}. A denial beats every grant.`, act("Create a user", ["administer"], create, "main")),
-      h("section.card.row", table([["User", "name"], ["Keys", "mono soft w"], ["May", "wide wrap"], [h("span.unseen", "Actions")]], page.users.map(row),
+      h("section.card.row", table([["User", "name"], ["Keys", "mono soft w"], ["Last used", "soft w"], ["May", "wide wrap"], [h("span.unseen", "Actions")]], page.users.map(row),
         page.more && h("a", { href: "#/users/" + encodeURIComponent(page.users.at(-1).user) }, "The next ones")))],
   };
 }
