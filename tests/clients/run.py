@@ -13,6 +13,7 @@ import sys
 import tempfile
 
 from cluster import KEY, SECRET, Cluster
+from npm_packages import node_modules
 
 HERE = pathlib.Path(__file__).absolute().parent
 PYTHON = [sys.executable, "-B"]
@@ -28,19 +29,6 @@ STORIES = {
     "python_worker": PYTHON + [HERE / "worker_story.py", *PYTHON, HERE / "../../docs/examples/worker.py"],
     "worker": PYTHON + [HERE / "worker_story.py"],  # the command line names the program
 }
-
-
-def node_modules(build):
-    """Installs the packages of the lock file into the build, unless they are there."""
-    folder = build / "clients"
-    installed, wanted = folder / "installed", (HERE / "package-lock.json").read_text()
-    if not installed.exists() or installed.read_text() != wanted:
-        folder.mkdir(exist_ok=True)
-        for name in "package.json", "package-lock.json":
-            shutil.copy(HERE / name, folder)
-        subprocess.run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], cwd=folder, check=True, timeout=400)
-        installed.write_text(wanted)
-    return str(folder / "node_modules")
 
 
 def bare_environment(folder):

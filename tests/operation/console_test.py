@@ -5,6 +5,7 @@ import os
 import re
 import signal
 import subprocess
+import sys
 import time
 import unittest
 import urllib.parse
@@ -13,7 +14,10 @@ from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.keys import Keys
 
-from site_of_nodes import Site, fetch, until
+from site_of_nodes import PROGRAMS, SOURCE, Site, fetch, until
+
+sys.path.append(str(SOURCE / "tests/clients"))
+from npm_packages import node_modules
 
 HOSTILE = ['<script>document.title="taken"</script><img src=x onerror="document.title=\'taken\'">', "x" * (1 << 20), "\udced\udca0\udc80<b>"]
 
@@ -36,6 +40,9 @@ for (const element of document.querySelectorAll("body *")) {
 if (document.documentElement.scrollWidth > innerWidth) found.push("the page is wider than the window");
 if (document.querySelectorAll("main h1").length !== 1) found.push("the page needs one title");
 return found;
+"""
+AXE = """
+axe.run().then(result => arguments[0](result.violations.flatMap(rule => rule.nodes.map(node => rule.id + ": " + node.html.slice(0, 100)))));
 """
 
 
@@ -281,7 +288,10 @@ class Pages(Fixture):
         nameless = [node for node in tree if not node["ignored"] and node["role"]["value"] in controls and not node["name"]["value"].strip()]
         if folder := os.environ.get("QUERN_PICTURES"):
             self.browser.save_screenshot(f"{folder}/{name}.png")
-        self.assertEqual(nameless + self.browser.execute_script(AUDIT), [], name)
+        if not self.browser.execute_script("return 'axe' in window"):
+            with open(node_modules(PROGRAMS.parent) + "/axe-core/axe.min.js") as source:
+                self.browser.execute_script(source.read())
+        self.assertEqual(nameless + self.browser.execute_script(AUDIT) + self.browser.execute_async_script(AXE), [], name)
 
     def test_every_page_can_be_read_light_and_dark_wide_and_narrow(self):
         pages = {"": "no consumer", "queues/orders": "Why it is where it is", "dead": "Sort out", "dead/invoices-dead": "fit into", "cluster": "safe to stop", "users": "viewer"}
@@ -292,6 +302,12 @@ class Pages(Fixture):
                 self.resize(width)
                 self.browser.execute_async_script("requestAnimationFrame(() => requestAnimationFrame(arguments[0]))")
                 self.audit(f"{place.replace('/', '-') or 'overview'}-{theme}-{width}")
+
+    def test_the_audit_finds_a_flaw(self):
+        self.visit("users", "viewer")
+        self.browser.execute_script("document.documentElement.removeAttribute('lang')")
+        self.addCleanup(self.browser.execute_script, "document.documentElement.lang = 'en'")
+        self.assertRaisesRegex(AssertionError, "html-has-lang", self.audit, "flawed")
 
     def test_sums_add_up_under_load(self):
         self.visit("queues/orders", "ever sent")
