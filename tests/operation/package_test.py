@@ -59,19 +59,71 @@ class Contents(Packed):
         self.assertNotIn("quern.service", run("systemd-analyze", "verify", "--man=no", unit))
 
 
-class BareDebian(Packed):
+class InDebian(Packed):
     def within(self, script):
         mounted = 'mount -t proc proc "$0/proc" && exec chroot "$0" bash -ec "$1"'
         return run("unshare", "--mount", "--pid", "--fork", "sh", "-c", mounted, self.folder / "debian", script,
                    env={**os.environ, "PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive", "TMPDIR": "/tmp"})
 
-    def test_install_run_upgrade_and_purge(self):
+    def make_debian(self, *options):
+        """Leaves the packages in its root folder, and returns one of a later release."""
         root = self.folder / "debian"
-        run("debootstrap", "--variant=minbase", "bookworm", root)
+        run("debootstrap", "--variant=minbase", *options, "bookworm", root)
         shutil.copy("/etc/hosts", root / "etc")
         later = next(self.pack("later", "-D", "CPACK_DEBIAN_PACKAGE_RELEASE=2").glob("quern_*.deb"))
         for file in self.deb, later, self.archive:
             shutil.copy(file, root)
+        return later
+
+
+class Systemd(InDebian):
+    def test_the_unit_starts_reloads_restarts_and_stops_the_node(self):
+        later, root = self.make_debian("--include=systemd,systemd-sysv"), self.folder / "debian"
+        self.within(f"apt-get update; apt-get install -y /{self.deb.name}; echo 127.0.0.1 h1 >>/etc/hosts")
+        (root / "story").write_text(f"""
+            trap 'journalctl -u quern | tail -n 40' ERR
+            pid() {{ systemctl show --value -p MainPID quern; }}
+            soon() {{ for i in $(seq 600); do eval "$1" >/dev/null 2>&1 && return; sleep 0.1; done; false; }}
+            comes_back_after() {{ old=$(pid); kill -$1 $old; soon '[ $(pid) != $old ] && systemctl is-active quern'; }}
+            cd /root
+            quern init --nodes h1
+            install -g quern -m 640 quern-cluster/h1/* /etc/quern && systemctl enable --now quern
+            quern queue create kept
+            quern send kept survivor
+            first=$(pid)
+            grep 'Seccomp:.2' /proc/$first/status
+            systemctl reload quern
+            dpkg -i /{later.name}
+            sleep 35
+            [ $(pid) = $first ]  # also the watchdog has left it alone
+            comes_back_after KILL
+            comes_back_after STOP
+            quern receive kept --wait 5s | grep survivor
+            systemctl stop quern
+            [ $(systemctl show --value -p Result quern) = success ]
+            cp /etc/quern/node.toml good
+            sed -i '1i zoen = "a"' /etc/quern/node.toml
+            if systemctl start quern; then false; fi
+            sleep 3
+            systemctl is-failed quern
+            journalctl -u quern | grep 'zoen.*zone'
+            cp good /etc/quern/node.toml
+            systemctl start quern
+            last=$(pid)
+            dpkg --remove quern
+            [ ! -e /proc/$last ]
+            echo the story has ended""")
+        (root / "etc/systemd/system/story.service").write_text(
+            "[Unit]\nSuccessAction=exit-force\nFailureAction=exit-force\n[Service]\nExecStart=bash -eEx /story\nStandardOutput=file:/said\n")
+        subprocess.run(["systemd-nspawn", "--register=no", "--keep-unit", "--private-network", "-D", root, "--boot", "--", "--unit=story.service"],
+                       stdin=subprocess.DEVNULL, capture_output=True, timeout=400)
+        said = (root / "said").read_text()
+        self.assertTrue(said.endswith("the story has ended\n"), said[-6000:])
+
+
+class BareDebian(InDebian):
+    def test_install_run_upgrade_and_purge(self):
+        later = self.make_debian()
         self.assertIn("hello", self.within(f"tar -C /opt -xf /{self.archive.name}; PATH=$(echo /opt/quern-*/bin):$PATH" + THREE_NODES))
 
         begun = time.monotonic()
