@@ -67,6 +67,8 @@ class Configuration(Fixture):
         self.refused(self.quernd("--check"), 2, "date is no field; did you mean data?")
         self.config.write_text(text.replace("peer_port", "peerport", 1))
         self.refused(self.quernd("--check"), 2, "did you mean nodes.peer_port?")
+        self.config.write_text(text.replace("\nzone =", "\nzoen ="))
+        self.refused(self.quernd("--check"), 2, "zoen is no field; did you mean zone?")
         self.config.write_text("favourite_colour = 1\n" + text)
         self.refused(self.quernd("--check"), 2, "favourite_colour is no field; CONFIGURATION.md lists them")
 
