@@ -4,7 +4,7 @@
 
 namespace quern::os {
 
-DiskLane::~DiskLane() {
+void DiskLane::stop() {
     {
         const std::lock_guard lock(mutex_);
         stopping_ = true;
@@ -14,7 +14,7 @@ DiskLane::~DiskLane() {
 }
 
 void DiskLane::submit(std::unique_ptr<DiskJob> job) {
-    if (!thread_.joinable()) thread_ = start_quiet_thread(name_, [this] { run(); });
+    if (!thread_.joinable() && !stopping_) thread_ = start_quiet_thread(name_, [this] { run(); });
     bool idle = false;
     {
         const std::lock_guard lock(mutex_);
@@ -29,7 +29,7 @@ void DiskLane::run() {
     for (;;) {
         wake_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });
         if (stopping_) {
-            // The jobs that are left belong to the loop's thread, which waits in the destructor.
+            // The jobs that are left belong to the loop's thread, which waits in stop().
             return;
         }
         std::unique_ptr<DiskJob> job = std::move(jobs_.front());

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <optional>
 #include <thread>
+#include <utility>
 
 #include "system/base/result.h"
 #include "system/os/event_loop.h"
@@ -51,13 +52,16 @@ std::unique_ptr<DiskJob> make_job(Work work, After after) {
 class DiskLane {
 public:
     DiskLane(EventLoop& loop, const char* name) : loop_(loop), name_(name) {}
-    // Waits for the job that is being performed; those that wait are dropped without completing.
-    ~DiskLane();
+    ~DiskLane() { stop(); }
     DiskLane(const DiskLane&) = delete;
     DiskLane& operator=(const DiskLane&) = delete;
 
     // Loop thread only.
     void submit(std::unique_ptr<DiskJob> job);
+    // Waits for the job that is being performed. No other is performed or completed after that.
+    void stop();
+    // Destroys the jobs that wait in a stopped lane. Returns false if there were none.
+    bool drop_jobs() { return !std::exchange(jobs_, {}).empty(); }
     EventLoop& loop() { return loop_; }
 
 private:

@@ -40,7 +40,11 @@ Result<std::unique_ptr<OsEnv>> OsEnv::open(const OsOptions& options) {
 
 OsEnv::OsEnv(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 
-OsEnv::~OsEnv() { parts_->loop.discard(); }
+OsEnv::~OsEnv() {
+    parts_->disk.stop();  // its lanes post to the loop until then
+    parts_->loop.discard();
+    parts_->disk.drop_jobs();
+}
 
 ProcessLog& OsEnv::log() { return *parts_->log; }
 

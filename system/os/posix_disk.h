@@ -58,6 +58,15 @@ public:
     void sync_directory(const std::string& folder, Callback<void(Result<void>)> done) override;
     void space(Callback<void(Result<DiskSpace>)> done) override;
 
+    // These two end the disk. A job's callback may own a file, and a file that is destroyed submits one more job. So all
+    // lanes must have stopped, and still exist, when the last jobs are destroyed.
+    void stop() {
+        for (DiskLane* lane : {&core_.durable, &core_.background, &core_.reads}) lane->stop();
+    }
+    void drop_jobs() {
+        while (core_.durable.drop_jobs() || core_.background.drop_jobs() || core_.reads.drop_jobs()) continue;
+    }
+
 private:
     void open_on_lane(const std::string& path, OpenMode mode, bool direct,
                       Callback<void(Result<std::unique_ptr<File>>)> done);
