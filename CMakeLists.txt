@@ -100,10 +100,19 @@ endfunction()
 # Programs with a clock that can be put wrong replace these two, so they keep objects of their own.
 set_source_files_properties(system/os/clock.cc system/os/clock_offset.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
+# Sets `result` to every .cc below the folder. Further arguments name subfolders that are targets of their own.
+function(quern_sources result path)
+    file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${path}/*.cc)
+    foreach(subfolder ${ARGN})
+        list(FILTER sources EXCLUDE REGEX "/${path}/${subfolder}/")
+    endforeach()
+    set(${result} ${sources} PARENT_SCOPE)
+endfunction()
+
 # One library a room: every .cc below its folder. Arrows are those of docs/ARCHITECTURE.md.
 function(quern_room name path)
-    cmake_parse_arguments(ARG "" "" "DEPS;LIBS" ${ARGN})
-    file(GLOB sources CONFIGURE_DEPENDS ${path}/*.cc)
+    cmake_parse_arguments(ARG "" "" "DEPS;LIBS;EXCEPT" ${ARGN})
+    quern_sources(sources ${path} ${ARG_EXCEPT})
     if(sources)
         add_library(quern_${name} STATIC ${sources})
         quern_precompiled(quern_${name} product)
@@ -175,7 +184,7 @@ quern_room(sdk system/sdk DEPS client os)
 target_compile_definitions(quern_sdk PRIVATE QUERN_OWN_SOURCES)
 quern_room(simworld sim/world DEPS io)
 quern_room(simfaults sim/faults DEPS simworld)
-quern_room(sim sim DEPS simfaults node client)
+quern_room(sim sim EXCEPT world faults DEPS simfaults node client)
 quern_room(hostile harness/hostile DEPS link)
 quern_room(history harness/history DEPS queue)
 quern_room(checkers harness/checkers DEPS history)
@@ -195,7 +204,7 @@ include(proto/CMakeLists.txt OPTIONAL)
 # Only files that parse a command line or write JSON get the precompiled header with the libraries for that: a file has its
 # templates compiled each time, wanted or not, which takes seconds.
 function(quern_program name path)
-    file(GLOB sources CONFIGURE_DEPENDS ${path}/*.cc)
+    quern_sources(sources ${path} job)
     foreach(source ${sources})
         file(STRINGS ${source} uses REGEX "<CLI/|<nlohmann/|/json/answers\\.h\"|/command\\.h\"" LIMIT_COUNT 1)
         if(uses)
@@ -226,7 +235,7 @@ quern_unity(quern-disk)
 target_link_libraries(quern-disk PRIVATE quern_storage quern_wire quern_os)
 # Real nodes under faults. Their program is quernd with a clock that can be put wrong.
 quern_room(stopped harness/stopped DEPS model metadata storage wire)
-quern_room(chaos harness/chaos DEPS stopped checkers workload os cli_job)
+quern_room(chaos harness/chaos EXCEPT disk main planted DEPS stopped checkers workload os cli_job)
 quern_program(quern-chaos harness/chaos/main quern_chaos)
 quern_program(quernd-chaos system/daemon quern_node quern_os)
 target_sources(quernd-chaos PRIVATE system/os/clock.cc system/os/clock_offset.cc)
@@ -258,7 +267,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DI
 foreach(room ${simulated_rooms})
     # The files that have a bug count their steps, so that the length of a turn can be judged (harness/run/turn_steps.h).
     # Hostile clients use the others, too, for checksums and encoding. A new bug changes the list, so cmake looks again.
-    file(GLOB plain CONFIGURE_DEPENDS system/${room}/*.cc)
+    quern_sources(plain system/${room})
     set(counted "")
     foreach(source ${plain})
         file(STRINGS ${source} bugs REGEX "PLANTED\\(" LIMIT_COUNT 1)

@@ -134,9 +134,9 @@ private:
 
 }  // namespace
 
-std::vector<DrawnBug> possible_bugs(const std::string& file, std::string_view text) {
+std::vector<DrawnBug> possible_bugs(const std::string& file, std::string_view text, const std::string& room) {
     const std::vector<SourceToken> tokens = tokens_of(text);
-    BugRules rules(file, text, tokens);
+    BugRules rules(room, file, text, tokens);
     Walk(tokens, rules).scope({1, tokens.size() - 1});
     return rules.take();
 }

@@ -159,6 +159,7 @@ std::string_view BugRules::text_of(TokenRange range) const {
 void BugRules::add(BugKind kind, TokenRange range, std::string switched) {
     if (range.first == range.end) return;
     DrawnBug& bug = bugs_.emplace_back();
+    bug.room = room_;
     bug.file = file_;
     bug.line = tokens_[range.first].line;
     bug.last_line = tokens_[range.end - 1].line;
@@ -172,7 +173,8 @@ void BugRules::add(BugKind kind, TokenRange range, std::string switched) {
     }
     const size_t line_begin = text_.rfind('\n', bug.begin) + 1;
     const std::string_view line = text_.substr(line_begin, text_.find('\n', bug.begin) - line_begin);
-    const std::string identity = fmt::format("{} {} {} {}", file_, static_cast<int>(kind), bug.words, line);
+    const std::string identity = fmt::format("system/{}/{} {} {} {}", room_, file_.substr(file_.rfind('/') + 1),
+                                             static_cast<int>(kind), bug.words, line);
     const std::string numbered = fmt::format("{} {}", identity, alike_[identity]++);
     bug.name = fmt::format("{:08x}", crc32c({reinterpret_cast<const uint8_t*>(numbered.data()), numbered.size()}));
 }

@@ -18,8 +18,9 @@ struct TokenRange {
 class BugRules {
 public:
     // All arguments must outlive this object.
-    BugRules(const std::string& file, std::string_view text, const std::vector<SourceToken>& tokens)
-        : file_(file), text_(text), tokens_(tokens) {}
+    BugRules(const std::string& room, const std::string& file, std::string_view text,
+             const std::vector<SourceToken>& tokens)
+        : room_(room), file_(file), text_(text), tokens_(tokens) {}
 
     // Each of these adds the bugs that can be made there, which may be none.
     void at_token(size_t index);
@@ -46,6 +47,7 @@ private:
     std::string_view text_of(TokenRange range) const;
     void add(BugKind kind, TokenRange range, std::string switched);
 
+    const std::string& room_;
     const std::string& file_;
     std::string_view text_;
     const std::vector<SourceToken>& tokens_;

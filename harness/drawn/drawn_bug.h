@@ -46,7 +46,9 @@ constexpr std::string_view number_mark = "QUERN_DRAWN_NUMBER";
 // the spaces tell a comparison from a template's bracket. Some of these bugs will not compile.
 //
 // Assertions, checks of invariants, planted bugs, fault points, logs, metrics and observers are left alone.
-std::vector<DrawnBug> possible_bugs(const std::string& file, std::string_view text);
+//
+// A bug's name depends on the module (`room`) and the file's name, so it survives a move into a subfolder.
+std::vector<DrawnBug> possible_bugs(const std::string& file, std::string_view text, const std::string& room = {});
 
 // Draws `count` of the bugs, equally many of each kind as far as there are. No two of them overlap. Whether a bug is
 // drawn depends on the seed and on its name, so a change of the product leaves most of a draw as it was.

@@ -38,10 +38,9 @@ Sources read_sources(const std::string& build_folder) {
     Sources sources;
     for (std::string room; std::getline(list, room);) {
         std::error_code ignored;
-        for (const auto& entry : std::filesystem::directory_iterator(root + "/system/" + room, ignored)) {
+        for (const auto& entry : std::filesystem::recursive_directory_iterator(root + "/system/" + room, ignored)) {
             if (entry.path().extension() != ".cc") continue;
-            sources[room][fmt::format("system/{}/{}", room, entry.path().filename().string())] =
-                text_of_file(entry.path());
+            sources[room][entry.path().lexically_relative(root)] = text_of_file(entry.path());
         }
     }
     return sources;
@@ -60,7 +59,7 @@ std::vector<DrawnBug> draw_from(const Sources& sources, const DrawOptions& optio
         if (!options.rooms.empty() && std::count(options.rooms.begin(), options.rooms.end(), room) == 0) continue;
         for (const auto& [file, text] : files) {
             if (only_watches(file)) continue;
-            for (DrawnBug& bug : possible_bugs(file, text)) possible.emplace_back(std::move(bug)).room = room;
+            for (DrawnBug& bug : possible_bugs(file, text, room)) possible.push_back(std::move(bug));
         }
     }
     fmt::print(stderr, "drawing {} of {} possible bugs\n", options.count, possible.size());

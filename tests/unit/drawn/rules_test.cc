@@ -68,6 +68,14 @@ TEST(BugRules, leave_alone_what_only_checks_or_watches) {
     EXPECT_EQ(words_of(in_function("g(\"a < b\", '\"');"), BugKind::comparison_turned), Words{});
 }
 
+TEST(BugRules, names_survive_a_move_within_a_module) {
+    const std::string text = in_function("z();");
+    const std::string name = possible_bugs("system/storage/a.cc", text, "storage").at(0).name;
+    EXPECT_EQ(possible_bugs("system/storage/wal/a.cc", text, "storage").at(0).name, name);
+    EXPECT_NE(possible_bugs("system/storage/b.cc", text, "storage").at(0).name, name);
+    EXPECT_NE(possible_bugs("system/raft/a.cc", text, "raft").at(0).name, name);
+}
+
 TEST(BugRules, reach_methods_within_namespaces_and_classes) {
     const std::string text = "namespace n {\nclass A {\n    A() : a_(1), b_{2} { c(); }\n    int d_ = e();\n};\n}\n";
     EXPECT_EQ(words_of(text, BugKind::call_forgotten), Words{"c();"});
