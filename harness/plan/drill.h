@@ -85,4 +85,8 @@ constexpr std::array<DrillKind, drill_count> drill_kinds = {{
 constexpr const DrillKind& kind_of(Drill drill) { return drill_kinds[static_cast<size_t>(drill)]; }
 constexpr std::string_view drill_name(Drill drill) { return kind_of(drill).name; }
 
+struct RunPlan;
+// True if the plan's hand-over drill fills a disk; otherwise that drill cuts a link.
+bool hand_over_fills_disk(const RunPlan& plan);
+
 }  // namespace quern::harness

@@ -6,30 +6,7 @@ namespace {
 
 constexpr size_t records_max = 16;  // that an audit looks at
 
-std::string bytes_of(const metadata::Catalogue& catalogue) {
-    std::string bytes;
-    for (const Buffer& chunk : catalogue.snapshot(1 << 20)) bytes.append(chunk.data(), chunk.data() + chunk.size());
-    return bytes;
-}
-
 }  // namespace
-
-void check_catalogues(TestBed& bed, const std::vector<sim::Machine*>& storage) {
-    for (const sim::Machine* machine : storage) {
-        const replica::ReplicaHost* host = bed.cluster().host_on(*machine);
-        if (host == nullptr || !host->groups().contains(metadata_group)) continue;
-        const metadata::Catalogue& catalogue = host->catalogue();
-        const std::string bytes = bytes_of(catalogue);
-        const Result<metadata::Catalogue> restored =
-            metadata::Catalogue::restore({Buffer::copy_of(bytes)}, bed.cluster().shape().tables.catalogue);
-        if (!restored || bytes_of(*restored) != bytes) {
-            bed.found("R14", "a snapshot of the catalogue of " + machine->name() + " gives another catalogue back");
-        }
-        if (!catalogue.changes_since(catalogue.version(), 1)) {
-            bed.found("R14", "the catalogue of " + machine->name() + " would reset a watcher that is up to date");
-        }
-    }
-}
 
 std::string record_differs(const queue::GroupState& group, const metadata::Catalogue& catalogue) {
     for (const metadata::QueueRecord* record : catalogue.list_queues(metadata::default_account, "", "", records_max)) {

@@ -1,15 +1,11 @@
-// Judges the replicas of the catalogue at the end of a run.
+// Compares the catalogue with caches and data groups.
 #pragma once
 
-#include <vector>
+#include <string>
 
-#include "harness/run/test_bed.h"
+#include "sim/cluster.h"
 
 namespace quern::harness {
-
-// R14: checks that a snapshot of each machine's catalogue gives the same catalogue back, and that a watcher who is up to
-// date may stay so.
-void check_catalogues(TestBed& bed, const std::vector<sim::Machine*>& storage);
 
 // Q24: describes a record that the cache holds although it has followed the catalogue past the record's next change.
 // Returns an empty text if there is none, or if the two are at different versions. It looks at the first records only.

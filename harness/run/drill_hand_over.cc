@@ -48,10 +48,6 @@ void fill_disk(const GroupDrill& drill, sim::Machine& leader) {
 
 }  // namespace
 
-bool hand_over_fills_disk(const RunPlan& plan) {
-    return plan.drill == static_cast<int64_t>(Drill::hand_over) && draw(plan.seed, Concern::drill, 0, 4) % 2 == 1;
-}
-
 bool drill_hand_over(const GroupDrill& drill, Administrator& administrator) {
     // Each hand-over makes a node wait longer before the next one. A restart makes it forget them.
     sim::Machine& next = *drill.voters[1];

@@ -37,8 +37,6 @@ struct GroupDrill {
 
 // L16: leadership goes where an administrator sends it, and leaves a node with a cut link or a full disk.
 bool drill_hand_over(const GroupDrill& drill, Administrator& administrator);
-// True if that drill fills a disk in a run of this plan; otherwise it cuts a link.
-bool hand_over_fills_disk(const RunPlan& plan);
 // L17: an idle group hibernates. It then replaces a leader that is gone, and keeps one that is not.
 bool drill_sleep(const GroupDrill& drill);
 // R18: the second voter recovers a batch whose head is lost from the copy of that head, without help.

@@ -6,8 +6,8 @@
 
 #include "harness/checkers/check_reasons.h"
 #include "harness/model/group_judge.h"
+#include "harness/plan/drill.h"
 #include "harness/plan/node_limits.h"
-#include "harness/run/group_drills.h"
 
 namespace quern::harness {
 

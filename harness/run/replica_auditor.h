@@ -24,7 +24,7 @@
 #include "harness/run/message_audit.h"
 #include "harness/run/model_audit.h"
 #include "harness/run/periodic_audit.h"
-#include "harness/run/runner.h"
+#include "harness/run/run_options.h"
 #include "system/replica/observer.h"
 
 namespace quern::harness {

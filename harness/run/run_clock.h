@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "harness/history/verdict.h"
-#include "harness/run/runner.h"
+#include "harness/run/run_options.h"
 #include "sim/world/world.h"
 
 namespace quern::harness {

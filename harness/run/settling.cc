@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "harness/run/catalogue_audit.h"
+#include "harness/run/catalogue_check.h"
 #include "harness/run/core.h"
 #include "harness/run/disk_audit.h"
 #include "harness/run/footprint.h"
