@@ -258,12 +258,12 @@ target_link_libraries(quern-sim PRIVATE quern_sim_main)
 quern_optimise_whole(quern-sim)
 quern_link_for_speed(quern-sim)
 
-# The simulator once more, its nodes and clients built with the planted bugs (system/base/planted_bug.h). Their rooms
+# The simulator once more, its nodes and clients built with the planted bugs (system/base/planted/planted_bug.h). Their rooms
 # are compiled again, and these objects come before the rooms' libraries.
 set(simulated_rooms base raft queue metadata storage wire link replica/peers replica/group replica/service
                     replica/transfer replica/host balancer client sqs door node)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/system/base/planted_bugs.h
-             ${CMAKE_SOURCE_DIR}/system/base/planted_flow_bugs.h)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/system/base/planted/planted_bugs.h
+             ${CMAKE_SOURCE_DIR}/system/base/planted/planted_flow_bugs.h)
 foreach(room ${simulated_rooms})
     # The files that have a bug count their steps, so that the length of a turn can be judged (harness/run/turn_steps.h).
     # Hostile clients use the others, too, for checksums and encoding. A new bug changes the list, so cmake looks again.
@@ -439,7 +439,7 @@ add_test(NAME planted_bugs.a_campaign_without_canary_is_void
 set_tests_properties(planted_bugs.a_campaign_without_canary_is_void PROPERTIES PASS_REGULAR_EXPRESSION "VOID")
 add_test(NAME planted_bugs.quernd_has_none
          COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:quernd>
-                 -DLIST=${CMAKE_SOURCE_DIR}/system/base/planted_bugs.h
+                 -DLIST=${CMAKE_SOURCE_DIR}/system/base/planted/planted_bugs.h
                  -P ${CMAKE_SOURCE_DIR}/tests/tidy/no_planted_bugs.cmake)
 add_test(NAME campaign.shards_are_merged
          COMMAND sh -c "for i in 0 1; do $<TARGET_FILE:quern-sim> run --seeds 1..6 --shard $i/2 --out part$i.jsonl || exit 1; done; $<TARGET_FILE:quern-sim> merge part0.jsonl part1.jsonl && ! $<TARGET_FILE:quern-sim> merge part0.jsonl")

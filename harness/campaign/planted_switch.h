@@ -1,7 +1,7 @@
 // Sets which planted bug the nodes of this process have. Only the program `quern-sim-planted` has any.
 #pragma once
 
-#include "system/base/planted_bug_table.h"
+#include "system/base/planted/planted_bug_table.h"
 
 namespace quern::harness {
 

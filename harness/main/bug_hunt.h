@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "system/base/planted_bug_table.h"
+#include "system/base/planted/planted_bug_table.h"
 
 namespace quern::harness {
 

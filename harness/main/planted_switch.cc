@@ -2,7 +2,7 @@
 #include "harness/campaign/planted_switch.h"
 
 #include "system/base/assert.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::harness {
 

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "harness/shrink/shrinker.h"
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 
 namespace quern::harness {
 

@@ -9,7 +9,7 @@
 
 #include "sim/world/scheduler.h"
 #include "system/base/callback.h"
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 
 namespace quern::sim {
 

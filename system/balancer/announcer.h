@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "system/balancer/balancer.h"
-#include "system/base/recent_rate.h"
+#include "system/base/telemetry/recent_rate.h"
 #include "system/wire/peer_messages.h"
 
 namespace quern::balancer {

@@ -2,7 +2,7 @@
 
 #include <fmt/chrono.h>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/io/neighbourhood.h"
 #include "system/metadata/secret_box.h"
 

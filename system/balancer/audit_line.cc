@@ -1,6 +1,6 @@
 #include "system/balancer/audit_line.h"
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/metadata/validate.h"
 
 namespace quern::balancer {

@@ -11,7 +11,7 @@
 namespace quern::balancer {
 
 // Builds the fields of a JSON object, in the order in which they are added. Texts may come from anybody: they are cut
-// after 200 bytes, and characters that are not printable ASCII are written as \xHH (printable() in base/log.h).
+// after 200 bytes, and characters that are not printable ASCII are written as \xHH (printable() in base/telemetry/log.h).
 class JsonFields {
 public:
     JsonFields& text(std::string_view name, std::string_view value);

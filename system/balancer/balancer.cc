@@ -16,7 +16,7 @@
 #include "system/balancer/session.h"
 #include "system/balancer/tracer.h"
 #include "system/base/development_key.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/link/acceptor.h"
 #include "system/metadata/secret_box.h"

@@ -12,12 +12,12 @@
 #include <vector>
 
 #include "system/balancer/local_storage.h"
-#include "system/base/audit_log.h"
 #include "system/base/client_limits.h"
 #include "system/base/cluster_keys.h"
 #include "system/base/open_work.h"
 #include "system/base/recent_users.h"
-#include "system/base/span_log.h"
+#include "system/base/telemetry/audit_log.h"
+#include "system/base/telemetry/span_log.h"
 #include "system/io/env.h"
 #include "system/metadata/cache.h"
 

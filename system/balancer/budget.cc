@@ -1,6 +1,6 @@
 #include "system/balancer/budget.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::balancer {
 

@@ -1,6 +1,6 @@
 #include "system/balancer/catalogue_request.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/metadata/validate.h"
 

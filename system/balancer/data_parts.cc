@@ -1,7 +1,7 @@
 // How a client learns the parts of a queue. It chooses the part itself, since a repetition must meet the part that may
 // have applied its token. So the balancer only sees to it that the client chooses from the right list.
 #include "system/balancer/data_request.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::balancer {
 

@@ -7,7 +7,7 @@
 #include "system/balancer/budget.h"
 #include "system/balancer/catalogue_client.h"
 #include "system/balancer/leader_table.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/prng.h"
 #include "system/base/tuning.h"
 

@@ -4,7 +4,7 @@
 
 #include "system/balancer/mover.h"
 #include "system/balancer/queue_requests.h"
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/base/tuning.h"
 #include "system/metadata/validate.h"
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::balancer {
 

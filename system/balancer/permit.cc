@@ -1,7 +1,7 @@
 #include "system/balancer/permit.h"
 
-#include "system/base/log.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
+#include "system/base/telemetry/log.h"
 #include "system/metadata/listable.h"
 #include "system/metadata/validate.h"
 

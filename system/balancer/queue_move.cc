@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "system/balancer/catalogue_client.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 
 namespace quern::balancer {

@@ -1,7 +1,7 @@
 #include "system/balancer/queue_requests.h"
 
 #include "system/balancer/mover.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/metadata/authorise.h"
 #include "system/metadata/listable.h"

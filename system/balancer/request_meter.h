@@ -3,7 +3,7 @@
 
 #include <array>
 
-#include "system/base/metrics.h"
+#include "system/base/telemetry/metrics.h"
 #include "system/wire/client_messages.h"
 
 namespace quern::balancer {

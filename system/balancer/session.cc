@@ -7,7 +7,7 @@
 #include "system/balancer/tracer.h"
 #include "system/base/client_limits.h"
 #include "system/base/limits.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 
 namespace quern::balancer {

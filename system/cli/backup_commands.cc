@@ -6,8 +6,8 @@
 #include <csignal>
 
 #include "system/backup/restore.h"
-#include "system/base/log.h"
 #include "system/base/size_text.h"
+#include "system/base/telemetry/log.h"
 #include "system/cli/command.h"
 #include "system/cli/output.h"
 #include "system/cli/progress.h"

@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/cli/certificate_files.h"
 #include "system/cli/dev_record.h"
 #include "system/cli/private_file.h"

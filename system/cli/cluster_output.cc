@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "system/base/log.h"
 #include "system/base/secret_fingerprints.h"
+#include "system/base/telemetry/log.h"
 #include "system/cli/output.h"
 #include "system/cli/units.h"
 #include "system/json/answers.h"

@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/cli/command.h"
 #include "system/cli/error_meanings.h"
 #include "system/cli/output.h"

@@ -5,7 +5,7 @@
 #include <cstdio>
 #include <cstring>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/base/version.h"
 #include "system/cli/command.h"
 #include "system/cli/output.h"

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/cli/output.h"
 #include "system/cli/units.h"
 #include "system/json/answers.h"

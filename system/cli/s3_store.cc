@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "system/backup/manifest.h"
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/cli/stores.h"
 #include "system/os/block.h"
 #include "system/wire/characters.h"

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/cli/cluster_members.h"
 #include "system/cli/command.h"
 #include "system/cli/job/stop_turn.h"

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/cli/user_output.h"
 
 namespace quern::cli {

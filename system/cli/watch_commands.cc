@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/cli/cluster_members.h"
 #include "system/cli/cluster_output.h"
 #include "system/cli/command.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "system/base/client_limits.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/client/parted_call.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/prng.h"
 #include "system/wire/peer_messages.h"
 

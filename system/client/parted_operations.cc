@@ -1,5 +1,5 @@
 // The operations on a queue with parts, except the receive.
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/client/parted_call.h"
 
 namespace quern::client {

@@ -1,6 +1,6 @@
 #include "system/client/producer.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::client {
 

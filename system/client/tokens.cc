@@ -2,7 +2,7 @@
 
 #include "system/base/assert.h"
 #include "system/base/limits.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::client {
 

@@ -9,7 +9,7 @@
 #include <set>
 
 #include "system/base/limits.h"
-#include "system/base/token.h"
+#include "system/base/session/token.h"
 #include "system/io/entropy.h"
 
 namespace quern::client {

@@ -1,6 +1,6 @@
 #include "system/console/commands.h"
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/json/answers.h"
 #include "system/metadata/authorise.h"
 #include "system/metadata/validate.h"

@@ -5,7 +5,7 @@
 #include <charconv>
 #include <filesystem>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 
 namespace quern::daemon {
 

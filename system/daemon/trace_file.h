@@ -1,7 +1,7 @@
 // The file of `trace_file`. It and its predecessor hold about 128 MiB, and a slow disk loses spans.
 #pragma once
 
-#include "system/base/span_log.h"
+#include "system/base/telemetry/span_log.h"
 #include "system/os/audit_file.h"
 
 namespace quern::daemon {

@@ -1,6 +1,6 @@
 #include "system/door/visit.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/base/wipe.h"
 #include "system/io/neighbourhood.h"

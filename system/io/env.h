@@ -5,8 +5,8 @@
 #include <memory>
 
 #include "system/base/fault_point.h"
-#include "system/base/log.h"
-#include "system/base/metrics.h"
+#include "system/base/telemetry/log.h"
+#include "system/base/telemetry/metrics.h"
 #include "system/io/clock.h"
 #include "system/io/disk.h"
 #include "system/io/entropy.h"

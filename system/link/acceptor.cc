@@ -1,7 +1,7 @@
 #include "system/link/acceptor.h"
 
 #include "system/base/limits.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/base/wipe.h"
 #include "system/io/neighbourhood.h"

@@ -18,8 +18,8 @@
 
 #include "system/base/client_limits.h"
 #include "system/base/open_work.h"
-#include "system/base/seldom_log.h"
 #include "system/base/shares.h"
+#include "system/base/telemetry/seldom_log.h"
 #include "system/io/env.h"
 #include "system/link/frame_connection.h"
 #include "system/wire/handshake.h"

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "system/base/limits.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 
 namespace quern::link {

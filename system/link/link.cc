@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "system/base/client_limits.h"
-#include "system/base/log.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
+#include "system/base/telemetry/log.h"
 #include "system/base/tuning.h"
 #include "system/link/node_name.h"
 #include "system/wire/peer_messages.h"

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "system/base/log.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
+#include "system/base/telemetry/log.h"
 
 namespace quern::link {
 

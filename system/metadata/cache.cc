@@ -4,7 +4,7 @@
 
 #include "system/base/checksum.h"
 #include "system/base/limits.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/metadata/record_codec.h"
 #include "system/metadata/versioned_lru.h"
 

@@ -1,4 +1,4 @@
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/metadata/catalogue_state.h"
 #include "system/metadata/record_codec.h"
 #include "system/metadata/validate.h"

@@ -1,7 +1,7 @@
 // A queue moves to another group. tests/models/queue_move shows what goes wrong without each of these guards.
 #include <fmt/format.h>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/metadata/catalogue_state.h"
 
 namespace quern::metadata {

@@ -1,7 +1,7 @@
 #include <algorithm>
 
-#include "system/base/log.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
+#include "system/base/telemetry/log.h"
 #include "system/metadata/catalogue_state.h"
 #include "system/metadata/record_codec.h"
 #include "system/metadata/validate.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/metadata/fingerprint.h"
 #include "system/metadata/session_codec.h"
 #include "system/metadata/validate.h"

@@ -10,7 +10,7 @@
 
 #include "system/base/checksum.h"
 #include "system/base/limits.h"
-#include "system/base/session_table.h"
+#include "system/base/session/session_table.h"
 #include "system/metadata/catalogue.h"
 #include "system/metadata/change_log.h"
 #include "system/metadata/frozen_catalogue.h"

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "system/base/result.h"
-#include "system/base/token.h"
+#include "system/base/session/token.h"
 #include "system/metadata/types.h"
 
 namespace quern::metadata {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::metadata {
 

@@ -1,7 +1,7 @@
 // Remembered replies in the catalogue's snapshots (docs/formats/catalogue.md).
 #pragma once
 
-#include "system/base/session_image.h"
+#include "system/base/session/session_image.h"
 #include "system/metadata/record_codec.h"
 
 namespace quern::metadata {

@@ -1,7 +1,7 @@
 #include "system/metadata/validate.h"
 
 #include "system/base/limits.h"
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/metadata/authorise.h"
 
 namespace quern::metadata {

@@ -1,7 +1,7 @@
 // The metrics that are computed when somebody asks for them.
 #pragma once
 
-#include "system/base/metrics.h"
+#include "system/base/telemetry/metrics.h"
 
 namespace quern::node {
 

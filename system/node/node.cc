@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/console/door.h"
 #include "system/door/door.h"

@@ -12,8 +12,8 @@
 #include <string>
 #include <thread>
 
-#include "system/base/audit_log.h"
 #include "system/base/result.h"
+#include "system/base/telemetry/audit_log.h"
 #include "system/os/os_env.h"
 
 namespace quern::os {

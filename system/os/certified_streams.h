@@ -7,7 +7,7 @@
 #include <memory>
 #include <vector>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/io/env.h"
 #include "system/os/event_loop.h"
 

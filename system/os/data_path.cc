@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 
 namespace quern::os {
 

@@ -4,8 +4,8 @@
 #include <memory>
 #include <string>
 
-#include "system/base/log.h"
 #include "system/base/result.h"
+#include "system/base/telemetry/log.h"
 
 namespace quern::os {
 

@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <optional>
 
-#include "system/base/seldom_log.h"
+#include "system/base/telemetry/seldom_log.h"
 #include "system/os/posix_error.h"
 #include "system/os/process_limits.h"
 #include "system/os/tcp_address.h"

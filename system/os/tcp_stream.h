@@ -13,7 +13,7 @@
 #include <memory>
 #include <optional>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/io/clock.h"
 #include "system/io/network.h"
 #include "system/io/timers.h"

@@ -7,7 +7,7 @@
 #include <array>
 #include <memory>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/os/tls_context.h"
 
 namespace quern::os {

@@ -1,7 +1,7 @@
 // Reading a snapshot: bytes from a disk or a peer, so everything is checked.
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/encoding.h"
 #include "system/queue/extras_codec.h"
 #include "system/queue/group_image.h"

@@ -2,7 +2,7 @@
 // one item, and what was seen still counts after the scope has changed.
 #include "system/queue/deduplication.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::queue {
 

@@ -1,6 +1,6 @@
 #include "system/queue/extras_codec.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/group_image.h"
 #include "system/queue/label.h"
 

@@ -1,7 +1,7 @@
 #include "system/queue/fingerprint.h"
 
 #include "system/base/checksum.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/label.h"
 
 namespace quern::queue {

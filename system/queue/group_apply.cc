@@ -1,5 +1,5 @@
 // From a command to its reply: repetition, versions, the operation.
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/fingerprint.h"
 #include "system/queue/group_impl.h"
 

@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "system/base/session_table.h"
+#include "system/base/session/session_table.h"
 #include "system/queue/group_state.h"
 #include "system/queue/queue_state.h"
 #include "system/queue/retired_messages.h"

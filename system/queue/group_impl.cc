@@ -1,7 +1,7 @@
 // Time and sweeping, and what a group's state is made of.
 #include "system/queue/group_impl.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::queue {
 

@@ -14,7 +14,7 @@
 #include <set>
 #include <vector>
 
-#include "system/base/session_image.h"
+#include "system/base/session/session_image.h"
 #include "system/base/state_bounds.h"
 #include "system/queue/command.h"
 #include "system/queue/queue_image.h"

@@ -4,7 +4,7 @@
 #include <cstring>
 
 #include "system/base/mac.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/encoding.h"
 
 namespace quern::queue {

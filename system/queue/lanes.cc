@@ -1,6 +1,6 @@
 #include "system/queue/lanes.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::queue {
 

@@ -1,5 +1,5 @@
 // A receive that follows the lanes, or may meet messages that have had all their receives.
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/queue_state.h"
 
 namespace quern::queue {

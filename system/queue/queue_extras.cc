@@ -1,6 +1,6 @@
 #include "system/queue/queue_extras.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::queue {
 

@@ -1,7 +1,7 @@
 // Making and reading the images and pre-copies of queues that move.
 #include "system/queue/queue_image.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/decoded_queue_image.h"
 #include "system/queue/encoding.h"
 #include "system/queue/group_impl.h"

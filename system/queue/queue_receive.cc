@@ -1,7 +1,7 @@
 // Leases: handing out, deleting, extending.
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/group_state.h"
 #include "system/queue/label.h"
 #include "system/queue/queue_state.h"

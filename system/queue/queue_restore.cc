@@ -1,5 +1,5 @@
 // The messages of a backup come into a queue that is closed to everybody else.
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/backup_page.h"
 #include "system/queue/label.h"
 #include "system/queue/queue_state.h"

@@ -1,7 +1,7 @@
 // Sending: validation, room, the record.
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/label.h"
 #include "system/queue/queue_state.h"
 

@@ -1,5 +1,5 @@
 // What time makes due in one queue.
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/queue_state.h"
 
 namespace quern::queue {

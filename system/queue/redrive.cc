@@ -1,6 +1,6 @@
 // A redrive takes the messages that a queue had when it began, oldest first. It is over when none of these is ready; so
 // it leaves alone what consumers hold then. In a FIFO queue no message overtakes another of its group.
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/label.h"
 #include "system/queue/queue_state.h"
 

@@ -1,5 +1,5 @@
 // A queue leaves this group, or comes to it. tests/models/queue_move shows what goes wrong without each guard.
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/decoded_queue_image.h"
 #include "system/queue/group_impl.h"
 

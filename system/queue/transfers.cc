@@ -5,7 +5,7 @@
 //   source: EndTransfer     removes what the target took, and keeps the rest.
 //
 // A source has one batch at a time, so the target needs one number for each source, however long a step is delayed.
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/label.h"
 #include "system/queue/queue_state.h"
 

@@ -11,8 +11,8 @@
 #include "system/base/ids.h"
 #include "system/base/limits.h"
 #include "system/base/queue_attributes.h"
+#include "system/base/session/token.h"
 #include "system/base/time.h"
-#include "system/base/token.h"
 
 namespace quern::queue {
 

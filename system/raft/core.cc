@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "system/base/limits.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/raft/raft.h"
 
 namespace quern::raft {

@@ -1,5 +1,5 @@
 // Elections: thesis 3.4, 3.6.1; pre-vote and check-quorum 9.6; stickiness 4.2.3.
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/raft/raft.h"
 
 namespace quern::raft {

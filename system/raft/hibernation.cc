@@ -12,7 +12,7 @@
 // indeed, the same candidate wakes it, and it speaks up before the next attempt.
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/raft/raft.h"
 
 namespace quern::raft {

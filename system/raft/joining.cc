@@ -10,7 +10,7 @@
 // So a newcomer takes no entries, and neither votes nor stands, until a snapshot has given it a configuration. That
 // snapshot must be younger than the configuration with which the group last settled: one that was meant for an earlier
 // stay of this server may still be on its way.
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/raft/raft.h"
 
 namespace quern::raft {

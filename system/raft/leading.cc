@@ -1,7 +1,7 @@
 // Leading: the answers of peers, commitment, check-quorum. Thesis 3.5, 3.6.2, 10.2.1.
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/raft/raft.h"
 
 namespace quern::raft {

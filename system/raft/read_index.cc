@@ -1,6 +1,6 @@
 // Linearizable reads without log entries: thesis 6.4 (read_rounds.h).
 #include "system/base/limits.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/raft/raft.h"
 
 namespace quern::raft {

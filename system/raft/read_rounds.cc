@@ -1,6 +1,6 @@
 #include "system/raft/read_rounds.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::raft {
 

@@ -1,7 +1,7 @@
 // Replication, the follower's side: thesis 3.5.
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/raft/raft.h"
 
 namespace quern::raft {

@@ -2,7 +2,7 @@
 // requests to the driver for what is no longer in memory.
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/raft/raft.h"
 
 namespace quern::raft {

@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/raft/types.h"
 
 namespace quern::raft {

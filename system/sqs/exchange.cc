@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "system/base/checksum.h"
-#include "system/base/log.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
+#include "system/base/telemetry/log.h"
 #include "system/metadata/validate.h"
 
 namespace quern::sqs {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 
 namespace quern::sqs {
 

@@ -6,7 +6,7 @@
 
 #include <cstring>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/sqs/json_reader.h"
 
 namespace quern::sqs {

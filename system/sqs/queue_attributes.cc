@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/metadata/validate.h"
 #include "system/sqs/policy.h"
 #include "system/sqs/redrive_policies.h"

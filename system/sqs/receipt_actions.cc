@@ -1,7 +1,7 @@
 // The actions on receipts: DeleteMessage and ChangeMessageVisibility, and their batches.
 #include <fmt/format.h>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/sqs/actions.h"
 #include "system/sqs/entries_action.h"
 

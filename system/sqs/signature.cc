@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "system/base/limits.h"
-#include "system/base/log.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
+#include "system/base/telemetry/log.h"
 #include "system/base/wipe.h"
 #include "system/http/date.h"
 #include "system/metadata/validate.h"

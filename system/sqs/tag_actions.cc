@@ -1,5 +1,5 @@
 // The actions on the tags of a queue.
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/metadata/validate.h"
 #include "system/sqs/actions.h"
 

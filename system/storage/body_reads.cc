@@ -4,7 +4,7 @@
 #include <cstring>
 #include <span>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/io/user_turns.h"
 

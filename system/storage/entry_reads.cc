@@ -1,7 +1,7 @@
 #include "system/storage/entry_reads.h"
 
 #include "system/base/checksum.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 
 namespace quern::storage {

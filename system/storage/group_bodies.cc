@@ -4,7 +4,7 @@
 #include <array>
 #include <set>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/storage/bytes.h"
 

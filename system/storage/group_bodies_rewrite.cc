@@ -2,7 +2,7 @@
 // time (the store runs one rewrite at a time), and it is copied in steps.
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/storage/file_read.h"
 #include "system/storage/group_bodies.h"

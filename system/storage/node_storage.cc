@@ -1,6 +1,6 @@
 #include "system/storage/node_storage.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/storage/wal_format.h"
 

@@ -4,7 +4,7 @@
 #include <cstdio>
 
 #include "system/base/checksum.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/storage/file_remove.h"
 #include "system/storage/snapshot_format.h"
 

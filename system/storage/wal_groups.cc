@@ -5,7 +5,7 @@
 
 #include "system/base/checksum.h"
 #include "system/base/limits.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::storage {
 

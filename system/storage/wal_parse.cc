@@ -4,7 +4,7 @@
 #include <bit>
 
 #include "system/base/checksum.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/storage/bytes.h"
 
 namespace quern::storage {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "system/base/result.h"
-#include "system/base/token.h"
+#include "system/base/session/token.h"
 #include "system/metadata/command.h"
 #include "system/metadata/load.h"
 #include "system/metadata/observation.h"

@@ -1,6 +1,6 @@
 #include <array>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/wire/client_messages.h"
 
 namespace quern::wire {

@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "system/base/checksum.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/wire/frame.h"
 #include "system/wire/frame_layout.h"
 

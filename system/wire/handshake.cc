@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "proto/handshake_generated.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/wire/records_internal.h"
 
 namespace quern::wire {

@@ -8,7 +8,7 @@
 
 #include "system/base/buffer.h"
 #include "system/base/limits.h"
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/wire/characters.h"
 
 namespace quern::wire {

@@ -1,5 +1,5 @@
 #include "proto/raft_generated.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/wire/peer_messages.h"
 #include "system/wire/records_internal.h"
 

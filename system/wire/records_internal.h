@@ -6,7 +6,7 @@
 #include "proto/observation_generated.h"
 #include "proto/records_generated.h"
 #include "system/base/ids.h"
-#include "system/base/token.h"
+#include "system/base/session/token.h"
 #include "system/metadata/types.h"
 #include "system/wire/client_messages.h"
 #include "system/wire/codec_internal.h"

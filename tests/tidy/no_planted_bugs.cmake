@@ -1,4 +1,4 @@
-# cmake -DPROGRAM=… -DLIST=system/base/planted_bugs.h -P no_planted_bugs.cmake
+# cmake -DPROGRAM=… -DLIST=system/base/planted/planted_bugs.h -P no_planted_bugs.cmake
 # Fails if the program holds the name of a planted bug, or the switch that turns them on.
 file(READ ${LIST} list)
 string(REPLACE planted_bugs.h planted_flow_bugs.h further ${LIST})

@@ -81,7 +81,7 @@ TEST(Tidy, planted_bugs_stand_in_sources_of_rooms_that_are_built_with_them) {
     size_t switches = 0;
     for (const SourceFile& file : source_tree()) {
         if (!file.is_code() || file.text.find("PLANTED(") == std::string::npos) continue;
-        if (file.path == "system/base/planted_bug.h" || speaks_of_rules(file)) continue;
+        if (file.path == "system/base/planted/planted_bug.h" || speaks_of_rules(file)) continue;
         ++switches;
         const size_t room = file.path.find('/') + 1;
         const std::string name = file.path.substr(room, file.path.find('/', room) - room);

@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "system/base/limits.h"
-#include "system/base/token.h"
+#include "system/base/session/token.h"
 
 namespace quern::tests {
 

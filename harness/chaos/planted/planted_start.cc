@@ -1,9 +1,9 @@
 // Part of the program `quernd-planted` alone: the environment variable QUERN_PLANTED_BUG names the bug that the node
-// has (system/base/planted_bug.h).
+// has (system/base/planted/planted_bug.h).
 #include <cstdio>
 #include <cstdlib>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::harness::chaos {
 

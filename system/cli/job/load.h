@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "system/base/histogram.h"
+#include "system/base/telemetry/histogram.h"
 #include "system/cli/job/load_check.h"
 #include "system/client/client.h"
 

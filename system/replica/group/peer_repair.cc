@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/replica/group/group_replica.h"
 

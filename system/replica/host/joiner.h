@@ -14,7 +14,7 @@
 
 #include <memory>
 
-#include "system/base/seldom_log.h"
+#include "system/base/telemetry/seldom_log.h"
 #include "system/replica/host/contacts.h"
 #include "system/replica/host/options.h"
 

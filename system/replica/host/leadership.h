@@ -6,7 +6,7 @@
 #include <map>
 #include <vector>
 
-#include "system/base/seldom_log.h"
+#include "system/base/telemetry/seldom_log.h"
 #include "system/base/tuning.h"
 #include "system/replica/host/hosted_groups.h"
 #include "system/replica/peers/leader_moves.h"

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "system/base/recent_rate.h"
+#include "system/base/telemetry/recent_rate.h"
 #include "system/metadata/load.h"
 #include "system/replica/host/hosted_groups.h"
 #include "system/replica/host/replica_moves.h"

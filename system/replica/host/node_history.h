@@ -2,7 +2,7 @@
 // Pure.
 #pragma once
 
-#include "system/base/time_buckets.h"
+#include "system/base/telemetry/time_buckets.h"
 #include "system/replica/host/pulse.h"
 
 namespace quern::replica {

@@ -2,7 +2,7 @@
 // what other nodes tell.
 #pragma once
 
-#include "system/base/seldom_log.h"
+#include "system/base/telemetry/seldom_log.h"
 #include "system/replica/group/group_host.h"
 #include "system/replica/host/introductions.h"
 #include "system/replica/host/known_nodes.h"

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/link/node_name.h"
 #include "system/replica/host/peer_session.h"

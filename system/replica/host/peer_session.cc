@@ -1,6 +1,6 @@
 #include "system/replica/host/peer_session.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/wire/handshake.h"
 
 namespace quern::replica {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/size_text.h"
 #include "system/base/tuning.h"
 #include "system/metadata/validate.h"

@@ -4,7 +4,7 @@
 #include <iterator>
 
 #include "system/base/client_limits.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::replica {
 

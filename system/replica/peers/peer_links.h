@@ -14,7 +14,7 @@
 #include "system/base/cluster_keys.h"
 #include "system/base/open_work.h"
 #include "system/base/room.h"
-#include "system/base/seldom_log.h"
+#include "system/base/telemetry/seldom_log.h"
 #include "system/link/link.h"
 #include "system/metadata/types.h"
 #include "system/raft/raft.h"

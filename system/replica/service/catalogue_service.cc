@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
-#include "system/base/token_check.h"
+#include "system/base/planted/planted_bug.h"
+#include "system/base/session/token_check.h"
 #include "system/base/tuning.h"
 #include "system/metadata/frozen_catalogue.h"
 

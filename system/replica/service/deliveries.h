@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "system/base/cluster_keys.h"
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/queue/group_state.h"
 #include "system/wire/client_messages.h"
 

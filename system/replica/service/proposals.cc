@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/wire/command_codec.h"
 

@@ -1,5 +1,5 @@
 // How a data group's leader answers receives and peeks. Answers are made when there is time for their user.
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/replica/service/deliveries.h"
 #include "system/replica/service/queue_service.h"
 

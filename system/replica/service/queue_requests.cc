@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "system/base/client_limits.h"
-#include "system/base/planted_bug.h"
-#include "system/base/token_check.h"
+#include "system/base/planted/planted_bug.h"
+#include "system/base/session/token_check.h"
 #include "system/metadata/validate.h"
 #include "system/replica/service/queue_service.h"
 

@@ -1,6 +1,6 @@
 #include "system/replica/service/queue_service.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 
 namespace quern::replica {

@@ -2,7 +2,7 @@
 // share one, and the node's reporter (host/reporter.h) takes the news once a second.
 #pragma once
 
-#include "system/base/metrics.h"
+#include "system/base/telemetry/metrics.h"
 #include "system/replica/service/consumer_book.h"
 #include "system/replica/service/event_book.h"
 

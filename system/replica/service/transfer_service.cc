@@ -1,6 +1,6 @@
 #include "system/replica/service/transfer_service.h"
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/replica/service/deliveries.h"
 #include "system/wire/command_codec.h"

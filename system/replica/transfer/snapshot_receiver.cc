@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/replica/group/local_snapshot.h"
 
 namespace quern::replica {

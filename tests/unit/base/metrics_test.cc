@@ -1,4 +1,4 @@
-#include "system/base/metrics.h"
+#include "system/base/telemetry/metrics.h"
 
 #include <gtest/gtest.h>
 

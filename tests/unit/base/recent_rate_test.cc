@@ -1,8 +1,8 @@
-#include "system/base/recent_rate.h"
+#include "system/base/telemetry/recent_rate.h"
 
 #include <gtest/gtest.h>
 
-#include "system/base/metrics.h"
+#include "system/base/telemetry/metrics.h"
 
 namespace quern {
 namespace {

@@ -1,4 +1,4 @@
-#include "system/base/session_table.h"
+#include "system/base/session/session_table.h"
 
 #include <gtest/gtest.h>
 

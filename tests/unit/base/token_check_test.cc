@@ -1,9 +1,9 @@
-#include "system/base/token_check.h"
+#include "system/base/session/token_check.h"
 
 #include <gtest/gtest.h>
 
 #include "system/base/limits.h"
-#include "system/base/session_table.h"
+#include "system/base/session/session_table.h"
 
 namespace quern {
 namespace {

@@ -1,8 +1,8 @@
-#include "system/base/session_table.h"
+#include "system/base/session/session_table.h"
 
 #include <algorithm>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern {
 

@@ -1,4 +1,4 @@
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // What each metric means. A test compares this list with what a node shows, and with docs/monitoring.md.
-#include "system/base/metrics.h"
+#include "system/base/telemetry/metrics.h"
 
 namespace quern {
 

@@ -1,4 +1,4 @@
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "system/base/planted_bugs.h"
+#include "system/base/planted/planted_bugs.h"
 
 namespace quern {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "system/base/time_buckets.h"
+#include "system/base/telemetry/time_buckets.h"
 
 namespace quern {
 

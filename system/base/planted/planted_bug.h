@@ -7,7 +7,7 @@
 #pragma once
 
 #ifdef QUERN_PLANTED_BUGS
-#include "system/base/planted_bug_table.h"
+#include "system/base/planted/planted_bug_table.h"
 
 namespace quern {
 

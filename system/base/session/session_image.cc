@@ -1,9 +1,9 @@
-#include "system/base/session_image.h"
+#include "system/base/session/session_image.h"
 
 #include <algorithm>
 #include <set>
 
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern {
 

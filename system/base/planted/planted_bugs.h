@@ -2,8 +2,8 @@
 // and 4.
 #pragma once
 
-#include "system/base/planted_backup_bugs.h"
-#include "system/base/planted_flow_bugs.h"
+#include "system/base/planted/planted_backup_bugs.h"
+#include "system/base/planted/planted_flow_bugs.h"
 
 // clang-format off
 #define QUERN_PLANTED_BUG_LIST(X) \

@@ -1,7 +1,7 @@
-#include "system/base/token_check.h"
+#include "system/base/session/token_check.h"
 
 #include "system/base/limits.h"
-#include "system/base/planted_bug.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern {
 

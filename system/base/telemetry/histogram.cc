@@ -1,4 +1,4 @@
-#include "system/base/histogram.h"
+#include "system/base/telemetry/histogram.h"
 
 #include <algorithm>
 #include <bit>

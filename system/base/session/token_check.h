@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "system/base/error.h"
-#include "system/base/token.h"
+#include "system/base/session/token.h"
 
 namespace quern {
 

@@ -24,9 +24,9 @@
 
 #include "system/base/bucket_map.h"
 #include "system/base/error.h"
-#include "system/base/session_image.h"
+#include "system/base/session/session_image.h"
+#include "system/base/session/token.h"
 #include "system/base/shares.h"
-#include "system/base/token.h"
 
 namespace quern {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "system/base/log.h"
+#include "system/base/telemetry/log.h"
 #include "system/base/time.h"
 
 namespace quern {
