@@ -6,7 +6,7 @@
 
 #include <chrono>
 
-#include "system/os/tls_session.h"
+#include "system/os/tls/tls_session.h"
 #include "tests/certificates.h"
 #include "tests/conformance/temporary_folder.h"
 

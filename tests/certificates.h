@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "system/base/assert.h"
-#include "system/os/certificate_maker.h"
-#include "system/os/tls_files.h"
+#include "system/os/tls/certificate_maker.h"
+#include "system/os/tls/tls_files.h"
 
 namespace quern::tests {
 

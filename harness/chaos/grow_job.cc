@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "system/os/child_process.h"
+#include "system/os/process/child_process.h"
 
 namespace quern::harness::chaos {
 

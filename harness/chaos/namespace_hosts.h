@@ -8,7 +8,7 @@
 
 #include "harness/chaos/hosts.h"
 #include "harness/chaos/packet_rules.h"
-#include "system/os/child_process.h"
+#include "system/os/process/child_process.h"
 
 namespace quern::harness::chaos {
 

@@ -10,7 +10,7 @@
 
 #include "harness/chaos/cluster_files.h"
 #include "harness/chaos/real_workload_host.h"
-#include "system/os/child_process.h"
+#include "system/os/process/child_process.h"
 
 namespace quern::harness::chaos {
 

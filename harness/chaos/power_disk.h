@@ -6,7 +6,7 @@
 #include <string>
 
 #include "harness/chaos/disks.h"
-#include "system/os/child_process.h"
+#include "system/os/process/child_process.h"
 
 namespace quern::harness::chaos {
 

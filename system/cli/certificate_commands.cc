@@ -9,7 +9,7 @@
 #include "system/cli/command.h"
 #include "system/cli/dev_record.h"
 #include "system/cli/private_file.h"
-#include "system/os/tls_files.h"
+#include "system/os/tls/tls_files.h"
 
 namespace quern::cli {
 

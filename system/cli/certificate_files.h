@@ -2,7 +2,7 @@
 #pragma once
 
 #include "system/base/ids.h"
-#include "system/os/certificate_maker.h"
+#include "system/os/tls/certificate_maker.h"
 
 namespace quern::cli {
 

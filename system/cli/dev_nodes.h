@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "system/cli/dev_files.h"
-#include "system/os/child_process.h"
+#include "system/os/process/child_process.h"
 
 namespace quern::cli {
 

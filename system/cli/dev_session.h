@@ -8,7 +8,7 @@
 #include "system/cli/dev_members.h"
 #include "system/cli/dev_nodes.h"
 #include "system/client/client.h"
-#include "system/os/signals.h"
+#include "system/os/process/signals.h"
 
 namespace quern::cli {
 

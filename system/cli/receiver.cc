@@ -12,7 +12,7 @@
 #include "system/cli/queue_output.h"
 #include "system/client/leases.h"
 #include "system/client/subscription.h"
-#include "system/os/last_line.h"
+#include "system/os/process/last_line.h"
 #include "system/queue/receipt.h"
 #include "system/wire/last_error_text.h"
 

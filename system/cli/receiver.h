@@ -5,7 +5,7 @@
 #include <string>
 
 #include "system/cli/session.h"
-#include "system/os/child_process.h"
+#include "system/os/process/child_process.h"
 
 namespace quern::cli {
 

@@ -7,7 +7,7 @@
 #include "system/cli/options.h"
 #include "system/client/client.h"
 #include "system/os/os_env.h"
-#include "system/os/signals.h"
+#include "system/os/process/signals.h"
 
 namespace quern::cli {
 

@@ -11,7 +11,7 @@
 #include "system/cli/output.h"
 #include "system/json/answers.h"
 #include "system/metadata/problems.h"
-#include "system/os/terminal.h"
+#include "system/os/process/terminal.h"
 
 namespace quern::cli {
 

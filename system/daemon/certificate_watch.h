@@ -4,7 +4,7 @@
 
 #include "system/daemon/config_file.h"
 #include "system/os/os_env.h"
-#include "system/os/signals.h"
+#include "system/os/process/signals.h"
 
 namespace quern::daemon {
 

@@ -8,7 +8,7 @@
 #include "system/daemon/settings.h"
 #include "system/node/node.h"
 #include "system/os/log.h"
-#include "system/os/tls_files.h"
+#include "system/os/tls/tls_files.h"
 
 namespace quern::daemon {
 

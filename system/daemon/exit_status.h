@@ -2,7 +2,7 @@
 #pragma once
 
 #include "system/base/error.h"
-#include "system/os/child_process.h"
+#include "system/os/process/child_process.h"
 
 namespace quern::daemon {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "system/io/env.h"
-#include "system/os/sd_notify.h"
+#include "system/os/process/sd_notify.h"
 
 namespace quern::daemon {
 

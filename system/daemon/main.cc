@@ -24,9 +24,9 @@
 #include "system/os/audit_file.h"
 #include "system/os/freed_memory.h"
 #include "system/os/os_env.h"
-#include "system/os/process_limits.h"
-#include "system/os/signals.h"
-#include "system/os/usable_cores.h"
+#include "system/os/process/process_limits.h"
+#include "system/os/process/signals.h"
+#include "system/os/process/usable_cores.h"
 
 namespace quern::daemon {
 

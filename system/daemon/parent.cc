@@ -11,9 +11,9 @@
 #include "system/daemon/cores.h"
 #include "system/daemon/exit_status.h"
 #include "system/daemon/loop_watch.h"
-#include "system/os/ready_pipe.h"
-#include "system/os/sd_notify.h"
-#include "system/os/signals.h"
+#include "system/os/process/ready_pipe.h"
+#include "system/os/process/sd_notify.h"
+#include "system/os/process/signals.h"
 
 namespace quern::daemon {
 

@@ -5,8 +5,8 @@
 #include <cstdio>
 
 #include "system/daemon/child_data.h"
-#include "system/os/ready_pipe.h"
-#include "system/os/sd_notify.h"
+#include "system/os/process/ready_pipe.h"
+#include "system/os/process/sd_notify.h"
 
 namespace quern::daemon {
 

@@ -2,7 +2,7 @@
 // and hands over those that proved themselves. Before that nothing else is decoded, at most frame_bytes_max_before_auth
 // is held for each connection, and connections are bounded in number and time. They are sent two frames at most, the
 // greeting and the verdict. The reason: an address that was sent more counts as one that has proved itself when it
-// connects again (system/os/tls_stream.cc).
+// connects again (system/os/tls/tls_stream.cc).
 //
 // The addresses that connections come from share the places in the handshake (base/shares.h). When there are too many
 // connections, the oldest one of the address with most of them ends, never the newcomer, which may be the one that

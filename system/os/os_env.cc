@@ -3,7 +3,7 @@
 #include <csignal>
 
 #include "system/os/os_env_parts.h"
-#include "system/os/tls_context.h"
+#include "system/os/tls/tls_context.h"
 
 namespace quern::os {
 

@@ -12,7 +12,7 @@
 
 #include "system/io/env.h"
 #include "system/os/log.h"
-#include "system/os/tls_files.h"
+#include "system/os/tls/tls_files.h"
 
 namespace quern::os {
 

@@ -3,12 +3,12 @@
 #pragma once
 
 #include "system/os/clock.h"
-#include "system/os/data_directory.h"
+#include "system/os/disk/data_directory.h"
+#include "system/os/disk/posix_disk.h"
 #include "system/os/entropy.h"
 #include "system/os/log.h"
+#include "system/os/net/tcp_network.h"
 #include "system/os/os_env.h"
-#include "system/os/posix_disk.h"
-#include "system/os/tcp_network.h"
 #include "system/os/timers.h"
 
 namespace quern::os {

@@ -7,7 +7,7 @@
 
 #include "system/base/result.h"
 #include "system/io/network.h"
-#include "system/os/tls_files.h"
+#include "system/os/tls/tls_files.h"
 
 namespace quern::sdk {
 

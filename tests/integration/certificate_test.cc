@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "system/os/tls_files.h"
+#include "system/os/tls/tls_files.h"
 #include "tests/integration/process.h"
 
 namespace quern::tests {

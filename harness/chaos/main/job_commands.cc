@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
-#include "system/os/signals.h"
+#include "system/os/process/signals.h"
 
 namespace quern::harness::chaos {
 

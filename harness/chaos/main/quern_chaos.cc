@@ -15,7 +15,7 @@
 #include "harness/chaos/own_mounts.h"
 #include "harness/chaos/report.h"
 #include "harness/chaos/round_plan.h"
-#include "system/os/signals.h"
+#include "system/os/process/signals.h"
 
 namespace quern::harness::chaos {
 

@@ -12,8 +12,8 @@
 #include "harness/chaos/own_mounts.h"
 #include "harness/chaos/power_disk.h"
 #include "system/base/prng.h"
-#include "system/os/data_directory.h"
-#include "system/os/direct_writer.h"
+#include "system/os/disk/data_directory.h"
+#include "system/os/disk/direct_writer.h"
 #include "system/os/os_env.h"
 #include "tests/conformance/temporary_folder.h"
 

@@ -1,8 +1,8 @@
-#include "system/os/address_turns.h"
+#include "system/os/tls/address_turns.h"
 
 #include <gtest/gtest.h>
 
-#include "system/os/known_addresses.h"
+#include "system/os/tls/known_addresses.h"
 
 namespace quern::os {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <fstream>
 
-#include "system/os/data_directory.h"
+#include "system/os/disk/data_directory.h"
 #include "system/os/os_env.h"
 #include "tests/conformance/temporary_folder.h"
 

@@ -1,4 +1,4 @@
-#include "system/os/data_path.h"
+#include "system/os/disk/data_path.h"
 
 #include <gtest/gtest.h>
 

@@ -9,7 +9,7 @@
 #include <filesystem>
 
 #include "system/os/os_env.h"
-#include "system/os/process_limits.h"
+#include "system/os/process/process_limits.h"
 #include "tests/conformance/temporary_folder.h"
 
 namespace quern::os {

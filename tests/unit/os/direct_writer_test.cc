@@ -1,4 +1,4 @@
-#include "system/os/direct_writer.h"
+#include "system/os/disk/direct_writer.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
-#include "system/os/file_calls.h"
-#include "system/os/posix_disk.h"
-#include "system/os/unsynced_writes.h"
+#include "system/os/disk/file_calls.h"
+#include "system/os/disk/posix_disk.h"
+#include "system/os/disk/unsynced_writes.h"
 
 #include <fcntl.h>
 #include <linux/filter.h>

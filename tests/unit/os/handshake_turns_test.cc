@@ -1,4 +1,4 @@
-#include "system/os/handshake_turns.h"
+#include "system/os/tls/handshake_turns.h"
 
 #include <gtest/gtest.h>
 

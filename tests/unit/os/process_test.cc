@@ -4,8 +4,8 @@
 #include <sstream>
 #include <thread>
 
-#include "system/os/child_process.h"
-#include "system/os/signals.h"
+#include "system/os/process/child_process.h"
+#include "system/os/process/signals.h"
 #include "tests/conformance/temporary_folder.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "system/os/sd_notify.h"
+#include "system/os/process/sd_notify.h"
 
 #include <unistd.h>
 

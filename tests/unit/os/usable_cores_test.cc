@@ -1,4 +1,4 @@
-#include "system/os/usable_cores.h"
+#include "system/os/process/usable_cores.h"
 
 #include <gtest/gtest.h>
 #include <sched.h>

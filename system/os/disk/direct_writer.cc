@@ -1,0 +1,63 @@
+#include "system/os/disk/direct_writer.h"
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "system/base/assert.h"
+
+namespace quern::os {
+
+void FileDescriptors::close() const {
+    if (direct >= 0) ::close(direct);
+    if (cached >= 0) ::close(cached);
+}
+
+bool DirectWriter::is_direct(FileDescriptors file, uint64_t offset_bytes, Parts parts) const {
+    if (file.direct < 0 || refused_ || parts.empty()) return false;
+    size_t size_bytes = 0;
+    for (const ByteSpan part : parts) size_bytes += part.size();
+    return offset_bytes % log_block_bytes == 0 && size_bytes % log_block_bytes == 0;
+}
+
+Result<void> DirectWriter::write(FileDescriptors file, uint64_t offset_bytes, Parts parts, Durability durability) {
+    if (is_direct(file, offset_bytes, parts)) {
+        Result<void> written = write_in_pieces(file.direct, offset_bytes, parts, durability);
+        if (written || written.error().code != ErrorCode::invalid_argument) return written;
+        refused_ = true;  // a file system whose blocks are larger says so only now
+    }
+    return write_all(file.cached, offset_bytes, parts, durability);
+}
+
+Result<void> DirectWriter::write_in_pieces(int file, uint64_t offset_bytes, Parts parts, Durability durability) {
+    if (!buffer_) {
+        buffer_.reset(static_cast<uint8_t*>(std::aligned_alloc(buffer_bytes, buffer_bytes)));
+        QUERN_ASSERT(buffer_ != nullptr);
+        (void)::madvise(buffer_.get(), buffer_bytes, MADV_HUGEPAGE);
+    }
+    size_t filled_bytes = 0;
+    const auto write_piece = [&](Durability reach) {
+        const ByteSpan piece(buffer_.get(), filled_bytes);
+        return write_all(file, offset_bytes, Parts(&piece, 1), reach);
+    };
+    for (ByteSpan rest : parts) {
+        while (!rest.empty()) {
+            if (filled_bytes == buffer_bytes) {
+                if (auto written = write_piece(Durability::none); !written) return written;
+                offset_bytes += std::exchange(filled_bytes, 0);
+                // That piece may lie in the device's cache, and a sync of the last one alone would leave it there.
+                if (durability == Durability::these_bytes) durability = Durability::whole_file;
+            }
+            const size_t count = std::min(rest.size(), buffer_bytes - filled_bytes);
+            std::memcpy(buffer_.get() + filled_bytes, rest.data(), count);
+            filled_bytes += count;
+            rest = rest.subspan(count);
+        }
+    }
+    return write_piece(durability);
+}
+
+}  // namespace quern::os

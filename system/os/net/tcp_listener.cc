@@ -1,0 +1,130 @@
+#include "system/os/net/tcp_listener.h"
+
+#include <sys/socket.h>
+
+#include <asio/socket_base.hpp>
+#include <cerrno>
+#include <optional>
+
+#include "system/base/telemetry/seldom_log.h"
+#include "system/os/net/tcp_address.h"
+#include "system/os/posix_error.h"
+#include "system/os/process/process_limits.h"
+
+namespace quern::os {
+
+namespace {
+
+using asio::ip::tcp;
+
+// How long accepting pauses after the process ran out of descriptors or memory.
+constexpr Duration accept_pause = Duration::milliseconds(100);
+
+// Lives until its last handler has run; the TcpListener given to the user stops it.
+class Acceptor final : public std::enable_shared_from_this<Acceptor> {
+public:
+    Acceptor(TcpContext& context, Callback<void(std::unique_ptr<Connection>)> accepted)
+        : context_(context),
+          acceptor_(context.loop.context()),
+          accepted_(std::move(accepted)),
+          complaints_(context.log) {}
+
+    Result<Endpoint> open(const tcp::endpoint& at) {
+        asio::error_code error;
+        acceptor_.open(at.protocol(), error);
+        if (!error) close_on_exec(acceptor_.native_handle());
+        if (!error) acceptor_.set_option(asio::socket_base::reuse_address(true), error);
+        if (!error && at.port() != 0 && context_.shared_ports.contains(at.port())) error = share_port();
+        if (!error) acceptor_.bind(at, error);
+        if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
+        tcp::endpoint local;
+        if (!error) local = acceptor_.local_endpoint(error);
+        if (error) return posix_failure(error.value(), "cannot listen at " + endpoint_of(at).to_string());
+        return endpoint_of(local);
+    }
+
+    void accept_next() {
+        acceptor_.async_accept([self = shared_from_this()](const asio::error_code& error, tcp::socket socket) {
+            self->on_accept(error, std::move(socket));
+        });
+    }
+
+    void stop() {
+        stopped_ = true;
+        if (pause_) context_.timers.cancel(pause_);
+        asio::error_code ignored;
+        acceptor_.close(ignored);
+        waiting_.reset();
+        if (!delivering_) accepted_.reset();
+    }
+
+private:
+    asio::error_code share_port() {
+        const int on = 1;
+        if (::setsockopt(acceptor_.native_handle(), SOL_SOCKET, SO_REUSEPORT, &on, sizeof(on)) == 0) return {};
+        return {errno, asio::error::get_system_category()};
+    }
+
+    void on_accept(const asio::error_code& error, tcp::socket socket) {
+        if (stopped_) return;
+        if (error && error != asio::error::connection_aborted) return pause(error);
+        if (!error) close_on_exec(socket.native_handle());
+        if (!error && descriptors_scarce(acceptor_.native_handle())) {
+            waiting_ = std::move(socket);
+            return pause(asio::error::no_descriptors);
+        }
+        if (!error) {
+            delivering_ = true;
+            accepted_(make_connection(context_, std::move(socket), nullptr));
+            delivering_ = false;
+            if (stopped_) return accepted_.reset();
+        }
+        accept_next();
+    }
+
+    void pause(const asio::error_code& error) {
+        complaints_.write(context_.clock.now(), LogLevel::error, {"network", "accept_waits"},
+                          "connections have to wait: " + error.message());
+        pause_ = context_.timers.start(context_.clock.now() + accept_pause, [self = shared_from_this()] {
+            self->pause_ = TimerId{};
+            if (!self->waiting_) return self->accept_next();
+            self->on_accept({}, *std::exchange(self->waiting_, std::nullopt));
+        });
+    }
+
+    TcpContext& context_;
+    tcp::acceptor acceptor_;
+    Callback<void(std::unique_ptr<Connection>)> accepted_;
+    TimerId pause_;
+    std::optional<tcp::socket> waiting_;  // accepted, until there are descriptors enough
+    bool stopped_ = false;
+    bool delivering_ = false;
+    SeldomLog complaints_;
+};
+
+class TcpListener final : public Listener {
+public:
+    TcpListener(std::shared_ptr<Acceptor> acceptor, Endpoint local)
+        : acceptor_(std::move(acceptor)), local_(std::move(local)) {}
+    ~TcpListener() override { acceptor_->stop(); }
+    const Endpoint& local() const override { return local_; }
+
+private:
+    std::shared_ptr<Acceptor> acceptor_;
+    Endpoint local_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Listener>> listen_tcp(TcpContext& context, const Endpoint& at,
+                                             Callback<void(std::unique_ptr<Connection>)> accepted) {
+    const auto addresses = resolve_now(context.loop.context(), at);
+    if (!addresses) return fail(addresses.error());
+    auto acceptor = std::make_shared<Acceptor>(context, std::move(accepted));
+    Result<Endpoint> local = acceptor->open(addresses->front());
+    if (!local) return fail(std::move(local.error()));
+    acceptor->accept_next();
+    return std::make_unique<TcpListener>(std::move(acceptor), std::move(*local));
+}
+
+}  // namespace quern::os
