@@ -4,9 +4,9 @@
 
 #include <string>
 
-#include "system/storage/batch_builder.h"
-#include "system/storage/wal_groups.h"
-#include "system/storage/wal_replay.h"
+#include "system/storage/wal/batch_builder.h"
+#include "system/storage/wal/wal_groups.h"
+#include "system/storage/wal/wal_replay.h"
 
 namespace {
 

@@ -4,7 +4,7 @@
 #include <array>
 
 #include "system/base/checksum.h"
-#include "system/storage/body_format.h"
+#include "system/storage/bodies/body_format.h"
 
 namespace quern::harness {
 

@@ -12,7 +12,7 @@
 
 #include "sim/world/machine.h"
 #include "system/raft/types.h"
-#include "system/storage/wal_format.h"
+#include "system/storage/wal/wal_format.h"
 
 namespace quern::harness {
 

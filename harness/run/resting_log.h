@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "sim/world/machine.h"
-#include "system/storage/wal_parse.h"
+#include "system/storage/wal/wal_parse.h"
 
 namespace quern::harness {
 

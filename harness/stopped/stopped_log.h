@@ -12,7 +12,7 @@
 
 #include "system/base/callback.h"
 #include "system/raft/types.h"
-#include "system/storage/wal_format.h"
+#include "system/storage/wal/wal_format.h"
 
 namespace quern::harness {
 

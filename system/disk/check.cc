@@ -8,12 +8,12 @@
 #include "system/metadata/catalogue.h"
 #include "system/queue/group_state.h"
 #include "system/raft/types.h"
-#include "system/storage/body_format.h"
+#include "system/storage/bodies/body_format.h"
 #include "system/storage/file_read.h"
-#include "system/storage/segment_set.h"
 #include "system/storage/snapshot_file.h"
 #include "system/storage/superblock_file.h"
-#include "system/storage/wal_replay.h"
+#include "system/storage/wal/segment_set.h"
+#include "system/storage/wal/wal_replay.h"
 #include "system/wire/command_codec.h"
 
 namespace quern::disk {

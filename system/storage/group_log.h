@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "system/storage/wal_format.h"
+#include "system/storage/wal/wal_format.h"
 
 namespace quern::storage {
 

@@ -4,7 +4,7 @@
 #include "system/base/open_work.h"
 #include "system/storage/entry_reads.h"
 #include "system/storage/payload_cache.h"
-#include "system/storage/wal_writer.h"
+#include "system/storage/wal/wal_writer.h"
 
 namespace quern::storage {
 

@@ -22,13 +22,13 @@
 #include "system/base/open_work.h"
 #include "system/base/result.h"
 #include "system/io/env.h"
-#include "system/storage/body_reads.h"
-#include "system/storage/body_store.h"
+#include "system/storage/bodies/body_reads.h"
+#include "system/storage/bodies/body_store.h"
 #include "system/storage/log_reader.h"
 #include "system/storage/snapshot_file.h"
 #include "system/storage/space_watch.h"
 #include "system/storage/types.h"
-#include "system/storage/wal_recovery.h"
+#include "system/storage/wal/wal_recovery.h"
 
 namespace quern::storage {
 

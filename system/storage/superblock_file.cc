@@ -1,7 +1,7 @@
 #include "system/storage/superblock_file.h"
 
 #include "system/storage/file_read.h"
-#include "system/storage/segment_set.h"
+#include "system/storage/wal/segment_set.h"
 
 namespace quern::storage {
 

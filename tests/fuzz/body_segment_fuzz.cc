@@ -3,7 +3,7 @@
 #include <cstdlib>
 
 #include "system/base/checksum.h"
-#include "system/storage/body_format.h"
+#include "system/storage/bodies/body_format.h"
 #include "system/storage/bytes.h"
 #include "tests/fuzz/edits.h"
 

@@ -6,9 +6,9 @@
 #include <cstring>
 
 #include "system/base/checksum.h"
-#include "system/storage/batch_builder.h"
 #include "system/storage/bytes.h"
-#include "system/storage/wal_replay.h"
+#include "system/storage/wal/batch_builder.h"
+#include "system/storage/wal/wal_replay.h"
 
 namespace {
 

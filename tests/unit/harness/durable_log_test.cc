@@ -4,7 +4,7 @@
 #include "harness/invariants/durable_log.h"
 #include "sim/world/world.h"
 #include "system/storage/node_storage.h"
-#include "system/storage/wal_parse.h"
+#include "system/storage/wal/wal_parse.h"
 
 namespace quern::test {
 namespace {

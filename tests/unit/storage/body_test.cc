@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
-#include "system/storage/body_index.h"
+#include "system/storage/bodies/body_index.h"
 #include "tests/unit/storage/mem_world.h"
 
 namespace quern::test {

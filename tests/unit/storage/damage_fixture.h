@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "system/storage/bytes.h"
-#include "system/storage/wal_replay.h"
+#include "system/storage/wal/wal_replay.h"
 #include "tests/unit/storage/mem_world.h"
 
 namespace quern::test {

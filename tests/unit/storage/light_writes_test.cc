@@ -5,7 +5,7 @@
 #include <map>
 
 #include "system/base/tuning.h"
-#include "system/storage/wal_parse.h"
+#include "system/storage/wal/wal_parse.h"
 #include "tests/unit/storage/mem_world.h"
 
 namespace quern::test {

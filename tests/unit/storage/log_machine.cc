@@ -2,7 +2,7 @@
 
 #include <ostream>
 
-#include "system/storage/wal_parse.h"
+#include "system/storage/wal/wal_parse.h"
 
 namespace quern::test {
 

@@ -1,5 +1,5 @@
 // Tests what happens to log segments that are not needed any more.
-#include "system/storage/segment_set.h"
+#include "system/storage/wal/segment_set.h"
 
 #include <gtest/gtest.h>
 

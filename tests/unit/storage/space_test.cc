@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "system/storage/segment_set.h"
+#include "system/storage/wal/segment_set.h"
 #include "tests/unit/storage/mem_world.h"
 
 namespace quern::test {

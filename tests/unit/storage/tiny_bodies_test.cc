@@ -1,7 +1,7 @@
 // Tests that very many tiny bodies hold up no turn of the loop. Bounds in bytes alone would let a million pass.
 #include <gtest/gtest.h>
 
-#include "system/storage/group_bodies.h"
+#include "system/storage/bodies/group_bodies.h"
 #include "tests/unit/storage/mem_world.h"
 
 namespace quern::test {

@@ -1,14 +1,14 @@
 // Tests the layout itself: every kind of record can be read back, every flipped bit is noticed, and the bytes never
 // change.
-#include "system/storage/wal_format.h"
-#include "system/storage/wal_groups.h"
+#include "system/storage/wal/wal_format.h"
+#include "system/storage/wal/wal_groups.h"
 
 #include <gtest/gtest.h>
 
 #include <map>
 
 #include "system/base/checksum.h"
-#include "system/storage/batch_builder.h"
+#include "system/storage/wal/batch_builder.h"
 
 namespace quern::test {
 namespace {

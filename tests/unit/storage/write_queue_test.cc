@@ -1,5 +1,5 @@
 // Which writes leave with a batch, without any disk.
-#include "system/storage/write_queue.h"
+#include "system/storage/wal/write_queue.h"
 
 #include <gtest/gtest.h>
 

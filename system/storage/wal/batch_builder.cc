@@ -1,4 +1,4 @@
-#include "system/storage/batch_builder.h"
+#include "system/storage/wal/batch_builder.h"
 
 #include <algorithm>
 

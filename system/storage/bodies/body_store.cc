@@ -1,4 +1,4 @@
-#include "system/storage/body_store.h"
+#include "system/storage/bodies/body_store.h"
 
 namespace quern::storage {
 

@@ -1,4 +1,4 @@
-#include "system/storage/group_bodies.h"
+#include "system/storage/bodies/group_bodies.h"
 
 #include <algorithm>
 #include <array>

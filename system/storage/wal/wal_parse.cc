@@ -1,4 +1,4 @@
-#include "system/storage/wal_parse.h"
+#include "system/storage/wal/wal_parse.h"
 
 #include <algorithm>
 #include <bit>

@@ -1,4 +1,4 @@
-#include "system/storage/head_ledger.h"
+#include "system/storage/wal/head_ledger.h"
 
 #include <iterator>
 

@@ -1,8 +1,8 @@
 // Lays out one batch: turns records and payloads into a chain of buffers, and notes where each payload lies.
 #pragma once
 
-#include "system/storage/head_ledger.h"
-#include "system/storage/wal_format.h"
+#include "system/storage/wal/head_ledger.h"
+#include "system/storage/wal/wal_format.h"
 
 namespace quern::storage {
 

@@ -4,12 +4,12 @@
 
 #include <map>
 
-#include "system/storage/batch_builder.h"
 #include "system/storage/file_read.h"
-#include "system/storage/head_ledger.h"
-#include "system/storage/segment_set.h"
 #include "system/storage/types.h"
-#include "system/storage/wal_replay.h"
+#include "system/storage/wal/batch_builder.h"
+#include "system/storage/wal/head_ledger.h"
+#include "system/storage/wal/segment_set.h"
+#include "system/storage/wal/wal_replay.h"
 
 namespace quern::storage {
 

@@ -1,4 +1,4 @@
-#include "system/storage/wal_recovery.h"
+#include "system/storage/wal/wal_recovery.h"
 
 #include <algorithm>
 

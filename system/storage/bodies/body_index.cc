@@ -1,4 +1,4 @@
-#include "system/storage/body_index.h"
+#include "system/storage/bodies/body_index.h"
 
 #include <algorithm>
 

@@ -12,8 +12,8 @@
 
 #include "system/base/open_work.h"
 #include "system/io/env.h"
-#include "system/storage/body_format.h"
-#include "system/storage/body_index.h"
+#include "system/storage/bodies/body_format.h"
+#include "system/storage/bodies/body_index.h"
 #include "system/storage/file_read.h"
 
 namespace quern::storage {

@@ -7,8 +7,8 @@
 #pragma once
 
 #include "system/base/open_work.h"
-#include "system/storage/body_reader.h"
-#include "system/storage/body_store.h"
+#include "system/storage/bodies/body_reader.h"
+#include "system/storage/bodies/body_store.h"
 #include "system/storage/log_reader.h"
 #include "system/storage/read_turns.h"
 

@@ -1,5 +1,5 @@
 // BodyStore::recover: rebuilds the index of bodies from footers, or from whole segments.
-#include "system/storage/body_store.h"
+#include "system/storage/bodies/body_store.h"
 #include "system/storage/file_read.h"
 #include "system/storage/file_remove.h"
 

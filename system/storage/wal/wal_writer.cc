@@ -1,4 +1,4 @@
-#include "system/storage/wal_writer.h"
+#include "system/storage/wal/wal_writer.h"
 
 #include <algorithm>
 

@@ -4,8 +4,8 @@
 
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
+#include "system/storage/bodies/group_bodies.h"
 #include "system/storage/file_read.h"
-#include "system/storage/group_bodies.h"
 
 namespace quern::storage {
 

@@ -8,7 +8,7 @@
 //  2. In the second, batch 9 shows that the write of 8 had completed, so its entries may have been acknowledged. They
 //     count as faulty, and are fetched from peers.
 //  3. A last batch without blank sectors was written whole. It is damaged, too.
-#include "system/storage/wal_replay.h"
+#include "system/storage/wal/wal_replay.h"
 
 #include <algorithm>
 

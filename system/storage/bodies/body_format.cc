@@ -1,4 +1,4 @@
-#include "system/storage/body_format.h"
+#include "system/storage/bodies/body_format.h"
 
 #include <algorithm>
 #include <cstdio>

@@ -14,7 +14,7 @@
 #include "system/base/callback.h"
 #include "system/base/open_work.h"
 #include "system/base/tuning.h"
-#include "system/storage/wal_groups.h"
+#include "system/storage/wal/wal_groups.h"
 
 namespace quern::storage {
 

@@ -1,11 +1,11 @@
-#include "system/storage/segment_set.h"
+#include "system/storage/wal/segment_set.h"
 
 #include <algorithm>
 #include <cstdio>
 
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
-#include "system/storage/wal_format.h"
+#include "system/storage/wal/wal_format.h"
 
 namespace quern::storage {
 

@@ -1,8 +1,8 @@
-#include "system/storage/write_queue.h"
+#include "system/storage/wal/write_queue.h"
 
 #include <algorithm>
 
-#include "system/storage/wal_groups.h"
+#include "system/storage/wal/wal_groups.h"
 
 namespace quern::storage {
 

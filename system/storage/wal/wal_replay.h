@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "system/storage/payload_cache.h"
-#include "system/storage/wal_groups.h"
-#include "system/storage/wal_parse.h"
+#include "system/storage/wal/wal_groups.h"
+#include "system/storage/wal/wal_parse.h"
 
 namespace quern::storage {
 

@@ -14,11 +14,11 @@
 #include <vector>
 
 #include "system/base/open_work.h"
-#include "system/storage/batch_builder.h"
 #include "system/storage/payload_cache.h"
-#include "system/storage/segment_set.h"
-#include "system/storage/wal_groups.h"
-#include "system/storage/write_queue.h"
+#include "system/storage/wal/batch_builder.h"
+#include "system/storage/wal/segment_set.h"
+#include "system/storage/wal/wal_groups.h"
+#include "system/storage/wal/write_queue.h"
 
 namespace quern::storage {
 

@@ -1,4 +1,4 @@
-#include "system/storage/wal_groups.h"
+#include "system/storage/wal/wal_groups.h"
 
 #include <algorithm>
 #include <set>

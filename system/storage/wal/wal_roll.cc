@@ -3,7 +3,7 @@
 
 #include "system/base/tuning.h"
 #include "system/storage/bytes.h"
-#include "system/storage/wal_writer.h"
+#include "system/storage/wal/wal_writer.h"
 
 namespace quern::storage {
 

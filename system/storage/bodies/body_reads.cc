@@ -1,4 +1,4 @@
-#include "system/storage/body_reads.h"
+#include "system/storage/bodies/body_reads.h"
 
 #include <algorithm>
 #include <cstring>

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "system/base/tuning.h"
-#include "system/storage/body_store.h"
+#include "system/storage/bodies/body_store.h"
 
 namespace quern::storage {
 

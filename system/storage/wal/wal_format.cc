@@ -1,4 +1,4 @@
-#include "system/storage/wal_format.h"
+#include "system/storage/wal/wal_format.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // Finds the batches in the bytes of one segment file. Pure; any bytes may come in.
 #pragma once
 
-#include "system/storage/wal_format.h"
+#include "system/storage/wal/wal_format.h"
 
 namespace quern::storage {
 

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "system/base/open_work.h"
-#include "system/storage/group_bodies.h"
+#include "system/storage/bodies/group_bodies.h"
 #include "system/storage/log_reader.h"
 
 namespace quern::storage {

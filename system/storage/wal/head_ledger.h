@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "system/storage/wal_format.h"
+#include "system/storage/wal/wal_format.h"
 
 namespace quern::storage {
 
