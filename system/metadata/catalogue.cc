@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "system/metadata/catalogue_state.h"
+#include "system/metadata/catalogue/catalogue_state.h"
 #include "system/metadata/validate.h"
 
 namespace quern::metadata {

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "system/base/tuning.h"
-#include "system/metadata/planner.h"
+#include "system/metadata/planner/planner.h"
 
 namespace quern::replica {
 

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "system/metadata/planner.h"
+#include "system/metadata/planner/planner.h"
 #include "system/replica/host/load_meter.h"
 
 namespace quern::replica {

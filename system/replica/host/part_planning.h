@@ -1,11 +1,11 @@
-// Shows the planner of parts (metadata/part_planner.h) the queues that concern it, and gives it patience. Pure.
+// Shows the planner of parts (metadata/planner/part_planner.h) the queues that concern it, and gives it patience. Pure.
 #pragma once
 
 #include <map>
 
 #include "system/base/tuning.h"
 #include "system/metadata/catalogue.h"
-#include "system/metadata/part_planner.h"
+#include "system/metadata/planner/part_planner.h"
 
 namespace quern::replica {
 

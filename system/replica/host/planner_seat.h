@@ -1,4 +1,4 @@
-// Runs the planner (metadata/planner.h) while this node leads group 0, and proposes its steps. What it knows of nodes
+// Runs the planner (metadata/planner/planner.h) while this node leads group 0, and proposes its steps. What it knows of nodes
 // comes from pings and from reports of their loads, and stays in memory. It also raises the cluster's level, once all
 // nodes can work at a higher one.
 #pragma once
@@ -6,7 +6,7 @@
 #include <map>
 #include <optional>
 
-#include "system/metadata/demand.h"
+#include "system/metadata/planner/demand.h"
 #include "system/replica/host/balancer_roster.h"
 #include "system/replica/host/group_rests.h"
 #include "system/replica/host/load_reports.h"

@@ -1,4 +1,4 @@
-// Shows the planner of queues (metadata/queue_planner.h) what it needs of the catalogue, and gives it patience: the
+// Shows the planner of queues (metadata/planner/queue_planner.h) what it needs of the catalogue, and gives it patience: the
 // number of groups changes only if it has been wrong for a while, and what has moved rests. Pure.
 #pragma once
 
@@ -6,7 +6,7 @@
 
 #include "system/base/tuning.h"
 #include "system/metadata/catalogue.h"
-#include "system/metadata/queue_planner.h"
+#include "system/metadata/planner/queue_planner.h"
 #include "system/replica/host/part_planning.h"
 
 namespace quern::replica {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "system/metadata/planner.h"
+#include "system/metadata/planner/planner.h"
 #include "system/replica/group/membership_step.h"
 
 namespace quern::replica {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "system/metadata/catalogue.h"
-#include "system/metadata/frozen_catalogue.h"
+#include "system/metadata/catalogue/frozen_catalogue.h"
 #include "system/wire/client_messages.h"
 
 namespace quern::replica {

@@ -5,7 +5,7 @@
 #include "system/base/planted/planted_bug.h"
 #include "system/base/session/token_check.h"
 #include "system/base/tuning.h"
-#include "system/metadata/frozen_catalogue.h"
+#include "system/metadata/catalogue/frozen_catalogue.h"
 
 namespace quern::replica {
 

@@ -1,7 +1,7 @@
 // How many pure balancers are wanted.
 #include <gtest/gtest.h>
 
-#include "system/metadata/demand.h"
+#include "system/metadata/planner/demand.h"
 
 namespace quern::metadata {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "system/metadata/catalogue_state.h"
+#include "system/metadata/catalogue/catalogue_state.h"
 
 namespace quern::metadata {
 

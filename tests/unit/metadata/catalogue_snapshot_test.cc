@@ -1,7 +1,7 @@
 #include <fmt/ranges.h>
 
 #include "system/metadata/catalogue.h"
-#include "system/metadata/frozen_catalogue.h"
+#include "system/metadata/catalogue/frozen_catalogue.h"
 #include "tests/golden.h"
 #include "tests/unit/metadata/catalogue_fixture.h"
 

@@ -1,4 +1,4 @@
-#include "system/metadata/change_log.h"
+#include "system/metadata/catalogue/change_log.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // A queue gets parts and loses them: the catalogue's commands, and when the planner gives them.
-#include "system/metadata/part_planner.h"
+#include "system/metadata/planner/part_planner.h"
 #include "system/metadata/validate.h"
 #include "tests/unit/metadata/planner_fixture.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "system/base/prng.h"
-#include "system/metadata/planner.h"
+#include "system/metadata/planner/planner.h"
 #include "tests/unit/metadata/placement_fixture.h"
 
 namespace quern::metadata {

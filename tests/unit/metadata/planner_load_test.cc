@@ -1,5 +1,5 @@
 // The planner goes by what nodes report: loads, disks, memory and leaders.
-#include "system/metadata/demand.h"
+#include "system/metadata/planner/demand.h"
 #include "tests/unit/metadata/planner_fixture.h"
 
 namespace quern::metadata {

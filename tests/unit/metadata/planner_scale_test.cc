@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "system/base/prng.h"
-#include "system/metadata/queue_planner.h"
+#include "system/metadata/planner/queue_planner.h"
 
 namespace quern::metadata {
 namespace {

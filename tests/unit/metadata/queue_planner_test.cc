@@ -1,5 +1,5 @@
 // How many groups the planner wants, and which queues it moves.
-#include "system/metadata/queue_planner.h"
+#include "system/metadata/planner/queue_planner.h"
 
 #include "tests/unit/metadata/planner_fixture.h"
 

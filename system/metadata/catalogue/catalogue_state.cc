@@ -1,0 +1,165 @@
+#include "system/metadata/catalogue/catalogue_state.h"
+
+#include <algorithm>
+
+#include "system/base/planted/planted_bug.h"
+#include "system/metadata/catalogue/fingerprint.h"
+#include "system/metadata/session_codec.h"
+#include "system/metadata/validate.h"
+
+namespace quern::metadata {
+
+namespace {
+
+// The latest time that is accepted: far enough from the end of the type that adding any duration is safe.
+constexpr ClusterTime time_max{INT64_MAX / 2};
+
+bool comes_again(const Command& command, const Reply& reply) {
+    if (const auto* error = std::get_if<Error>(&reply.result)) {
+        return error->code == ErrorCode::stale_catalogue;
+    }
+    const auto* record = std::get_if<QueueRecord>(&reply.result);
+    return std::holds_alternative<CreateQueue>(command.operation) && record != nullptr &&
+           record->state == QueueStateKind::deleting;
+}
+
+template <typename... Operations>
+bool is_one_of(const Command& command) {
+    return (std::holds_alternative<Operations>(command.operation) || ...);
+}
+
+}  // namespace
+
+uint32_t level_needed(const Command& command) {
+    const auto& operation = command.operation;
+    if (const auto* set = std::get_if<SetCluster>(&operation)) {
+        return set->setting == Setting::level ? fixed_level : elastic_level;
+    }
+    if (is_one_of<ChangeUpkeep, RestoreUser, RestoreQueue>(command)) return upkeep_level;
+    if (const auto* create = std::get_if<CreateQueue>(&operation)) {
+        if (create->name.has_region()) return ordered_level;
+        if (is_fifo_name(create->name.name) || create->attributes.has_rules() || create->policies) return ordered_level;
+        return create->attributes.partitions == 1 ? fixed_level : mobile_level;
+    }
+    if (const auto* set = std::get_if<SetQueueAttributes>(&operation)) {
+        const QueueAttributes given = merge_attributes({}, set->attributes, set->mask);
+        if (given.has_rules() || set->policies || set->expected) return ordered_level;
+        return given.partitions == 1 ? fixed_level : mobile_level;
+    }
+    const auto* added = std::get_if<AddGrant>(&operation);
+    const auto* removed = std::get_if<RemoveGrant>(&operation);
+    const ActionSet granted = added != nullptr ? added->grant.actions : removed != nullptr ? removed->grant.actions : 0;
+    if ((granted & action_bit(Action::observe)) != 0) return operated_level;
+    if (is_one_of<MoveQueue, DecideMove, ForgetCopy, CreateGroup, EndGroup, AddPart, ClosePart, EndPart>(command)) {
+        return mobile_level;
+    }
+    const bool elastic = is_one_of<Join, SetNodeState, SetTarget, SettleGroup, ForgetReplica>(command);
+    return elastic ? elastic_level : fixed_level;
+}
+
+CatalogueState::CatalogueState(const CatalogueBounds& b)
+    : bounds(b), sessions(b.sessions), changes(b.change_log_entries_max, b.change_log_bytes_max) {}
+
+void CatalogueState::begin_entry(LogIndex entry, ClusterTime stamped) {
+    QUERN_ASSERT(entry == index.next());
+    QUERN_ASSERT(stamped <= time_max);
+    index = entry;
+    time = std::max(time, stamped);
+    rolling.add(index.value);
+    rolling.add(static_cast<uint64_t>(time.ms));
+    sessions.expire(time);
+}
+
+std::optional<Reply> CatalogueState::recall(const Command& command, uint64_t asked) {
+    if (!command.token.session) return std::nullopt;
+    const SessionTable::Check check = sessions.check(command.principal, command.token, asked, time);
+    if (check.state == SessionTable::TokenState::fresh) return std::nullopt;
+    if (check.state != SessionTable::TokenState::repeated) {
+        return Reply{.result = SessionTable::refusal(check.state, command.token, time), .version = version};
+    }
+    Reply reply = load_reply(*check.reply);
+    reply.repeated = true;
+    return reply;
+}
+
+std::optional<Error> CatalogueState::held_up(const Command& command) const {
+    if (settings.upkeep.has_cut(time) && is_one_of<MoveQueue, EndPart, CreateGroup, EndGroup>(command) &&
+        !PLANTED(queue_moves_across_cut)) {
+        return Error(ErrorCode::invalid_argument, "queues stay in their groups while a backup is being taken");
+    }
+    if (settings.upkeep.restoring.ms != 0 && is_one_of<CreateQueue, DeleteQueue, SetQueueAttributes>(command)) {
+        return Error(
+            ErrorCode::invalid_argument,
+            "a backup is being restored; if that was broken off, run `quern backup restore` again, with --cut " +
+                std::to_string(settings.upkeep.restoring.ms));
+    }
+    return std::nullopt;
+}
+
+Reply CatalogueState::apply(const Command& command) {
+    const uint64_t asked = command.token.session ? fingerprint(command) : 0;
+    if (std::optional<Reply> known = recall(command, asked)) {
+        hash_reply(*known);
+        return *known;
+    }
+    Reply reply;
+    const bool needs_cluster =
+        !std::holds_alternative<Bootstrap>(command.operation) && !std::holds_alternative<Tick>(command.operation);
+    if (needs_cluster && !bootstrapped()) {
+        reply.result = Error(ErrorCode::unavailable, "the cluster is not bootstrapped yet");
+    } else if (settings.level < level_needed(command)) {
+        reply.result = level_too_low(level_needed(command));
+    } else if (command.authorised_at && command.authorised_at < policy_version) {
+        reply.result = Error(ErrorCode::stale_catalogue, "permissions changed since the request was authorised");
+    } else if (std::optional<Error> wait = held_up(command)) {
+        reply.result = std::move(*wait);
+    } else {
+        const auto run_it = [this, &command](const auto& operation) {
+            if constexpr (requires { run(operation, command.principal); }) {
+                return run(operation, command.principal);
+            } else {
+                return run(operation);
+            }
+        };
+        reply.result = std::visit(run_it, command.operation);
+    }
+    reply.version = version;
+    if (command.token.session && !comes_again(command, reply) && !PLANTED(catalogue_forgets_tokens)) {
+        sessions.remember(command.principal, command.token, asked, time, store_reply(reply));
+    }
+    hash_reply(reply);
+    return reply;
+}
+
+CatalogueState::Result CatalogueState::run(const Tick&) { return std::monostate{}; }
+
+CatalogueVersion CatalogueState::raise_version() {
+    version = version.next();
+    return version;
+}
+
+void CatalogueState::hash_reply(const Reply& reply) {
+    ByteWriter writer(64 * 1024);
+    write_reply(writer, reply);
+    for (const Buffer& chunk : std::move(writer).finish()) rolling.add(chunk.span());
+    rolling.add(reply.repeated ? 1 : 0);
+}
+
+const QueueRecord* CatalogueState::find_queue(const QueueName& name) const {
+    const auto found = names.find(name);
+    return found == names.end() ? nullptr : *found;
+}
+
+const QueueRecord* CatalogueState::find_queue(QueueId id) const {
+    const auto found = queues.find(id);
+    return found == queues.end() ? nullptr : &found->second;
+}
+
+const UserRecord* CatalogueState::find_user_by_key(const std::string& key_id) const {
+    const auto owner = key_owners.find(key_id);
+    if (owner == key_owners.end()) return nullptr;
+    const auto found = users.find(owner->second);
+    return found == users.end() ? nullptr : &found->second;
+}
+
+}  // namespace quern::metadata
