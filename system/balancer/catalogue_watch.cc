@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "system/balancer/catalogue_client.h"
-#include "system/balancer/couriers.h"
-#include "system/balancer/leader_table.h"
+#include "system/balancer/routing/leader_table.h"
+#include "system/balancer/tasks/couriers.h"
 #include "system/base/tuning.h"
 
 namespace quern::balancer {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "system/balancer/audit.h"
-#include "system/balancer/request_meter.h"
-#include "system/balancer/tracer.h"
+#include "system/balancer/telemetry/audit.h"
+#include "system/balancer/telemetry/request_meter.h"
+#include "system/balancer/telemetry/tracer.h"
 #include "system/base/client_limits.h"
 #include "system/base/limits.h"
 #include "system/base/planted/planted_bug.h"

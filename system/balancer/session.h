@@ -17,7 +17,7 @@
 #include <map>
 #include <memory>
 
-#include "system/balancer/active_request.h"
+#include "system/balancer/requests/active_request.h"
 #include "system/base/open_work.h"
 #include "system/link/frame_connection.h"
 

@@ -1,5 +1,5 @@
 // Knows whether a call may have taken effect, from how its attempts ended, and so what its error may claim (contract.md
-// promise 5). balancer/attempt_policy.h does the same for the attempts of a balancer. Pure.
+// promise 5). balancer/routing/attempt_policy.h does the same for the attempts of a balancer. Pure.
 #pragma once
 
 #include "system/base/error.h"

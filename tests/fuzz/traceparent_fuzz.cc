@@ -1,7 +1,7 @@
 // Fuzzes the attribute `traceparent`. Its ids go into JSON as they are, so they must be digits.
 #include <cstdlib>
 
-#include "system/balancer/tracer.h"
+#include "system/balancer/telemetry/tracer.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const auto link = quern::balancer::parse_traceparent(quern::as_text({data, size}));

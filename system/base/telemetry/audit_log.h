@@ -1,4 +1,4 @@
-// The audit log: a record of who did what (balancer/audit.h). quernd writes it to a file (os/audit_file.h).
+// The audit log: a record of who did what (balancer/telemetry/audit.h). quernd writes it to a file (os/audit_file.h).
 #pragma once
 
 #include <string>

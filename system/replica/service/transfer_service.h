@@ -1,4 +1,4 @@
-// What the leader of a data group does for couriers (balancer/courier.h): it proposes their steps, shows them the next
+// What the leader of a data group does for couriers (balancer/tasks/courier.h): it proposes their steps, shows them the next
 // work of a queue, and knows which queues have none of them.
 //
 // A queue has one courier at a time, until that is silent for Tuning::courier_patience. This only saves work: two would

@@ -1,5 +1,5 @@
 // Backups of simulated clusters. `quern-sim backups` does the same under drawn faults.
-#include "system/balancer/audit_line.h"
+#include "system/balancer/telemetry/audit_line.h"
 #include "tests/unit/backup/place.h"
 
 namespace quern::backup {

@@ -1,4 +1,4 @@
-#include "system/balancer/attempt_policy.h"
+#include "system/balancer/routing/attempt_policy.h"
 
 #include <gtest/gtest.h>
 

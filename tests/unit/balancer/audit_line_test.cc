@@ -1,4 +1,4 @@
-#include "system/balancer/audit_line.h"
+#include "system/balancer/telemetry/audit_line.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // When the reports of the nodes add up to a healthy cluster.
 #include <gtest/gtest.h>
 
-#include "system/balancer/cluster_requests.h"
+#include "system/balancer/requests/cluster_requests.h"
 
 namespace quern::balancer {
 namespace {

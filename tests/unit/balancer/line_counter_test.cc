@@ -1,4 +1,4 @@
-#include "system/balancer/line_counter.h"
+#include "system/balancer/telemetry/line_counter.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // Tests a balancer that shares its process with a storage node and asks it without a socket.
 #include <gtest/gtest.h>
 
-#include "system/balancer/upstreams.h"
+#include "system/balancer/routing/upstreams.h"
 #include "system/base/tuning.h"
 #include "tests/turn_meter.h"
 #include "tests/unit/balancer/fake_cluster.h"

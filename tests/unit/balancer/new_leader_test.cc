@@ -1,7 +1,7 @@
 // When a node announces that it leads a group, requests that look for the leader go there at once.
 #include <gtest/gtest.h>
 
-#include "system/balancer/wait_lines.h"
+#include "system/balancer/routing/wait_lines.h"
 #include "system/base/tuning.h"
 #include "tests/turn_meter.h"
 #include "tests/unit/balancer/fake_cluster.h"

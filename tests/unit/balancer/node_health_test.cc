@@ -1,5 +1,5 @@
 // Tests when a storage node should be tried last. routing_test.cc shows what clients notice of it.
-#include "system/balancer/node_health.h"
+#include "system/balancer/routing/node_health.h"
 
 #include <gtest/gtest.h>
 

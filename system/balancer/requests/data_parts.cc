@@ -1,0 +1,38 @@
+// How a client learns the parts of a queue. It chooses the part itself, since a repetition must meet the part that may
+// have applied its token. So the balancer only sees to it that the client chooses from the right list.
+#include "system/balancer/requests/data_request.h"
+#include "system/base/planted/planted_bug.h"
+
+namespace quern::balancer {
+
+// Returns true if the request may be passed on. Otherwise it was answered, and is destroyed.
+bool DataRequest::check_parts() {
+    const wire::Request& request = arrived_.request;
+    const QueueTarget& queue = granted_.queue;
+    if (!wire::goes_to_parts(request.operation)) return true;
+    const CatalogueVersion version = queue.parts ? queue.parts->version : CatalogueVersion{};
+    if (request.parts_known && PLANTED(old_parts_pass)) return true;
+    if (request.parts_known == version) {
+        const bool new_send =
+            std::holds_alternative<wire::SendRequest>(request.operation) && request.first_attempt && !call_.ambiguous();
+        if (!version || !new_send || !queue.parts->is_closing(queue.id) || PLANTED(closing_part_takes_sends))
+            return true;
+    }
+    wire::Response response;
+    response.time = context_.catalogue.time();
+    if (request.parts_known > queue.version) {
+        // The client may lie, so its word evicts nothing from the cache that all share.
+        context_.catalogue.hurry();
+        response.error = Error(ErrorCode::stale_catalogue, "the client knows newer parts than this balancer");
+    } else {
+        response.error = Error(ErrorCode::parts_changed, "the queue has other parts than this client knows of");
+        response.queue = queue.id;
+        response.body = wire::PartsResponse{queue.parts ? *queue.parts : metadata::Parts{{}, {{queue.id}}},
+                                            queue.version, queue.attributes.receive_wait_ms};
+    }
+    response.error.outcome = call_.ambiguous() ? Outcome::unknown : Outcome::not_applied;
+    finish(response);
+    return false;
+}
+
+}  // namespace quern::balancer

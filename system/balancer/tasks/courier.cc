@@ -1,0 +1,263 @@
+#include "system/balancer/tasks/courier.h"
+
+#include <fmt/format.h>
+
+#include "system/base/planted/planted_bug.h"
+#include "system/base/tuning.h"
+#include "system/metadata/authorise.h"
+#include "system/wire/command_codec.h"
+
+namespace quern::balancer {
+
+namespace {
+
+using DeadLetters = queue::TransferWork::DeadLetters;
+
+// Returns the label that a message has in its next queue. A redrive makes a new message of it.
+queue::Label next_label(const wire::ReceivedMessage& message, std::string_view error,
+                        const metadata::QueueRecord& source, bool of_redrive) {
+    queue::Label label = message.label();
+    if (of_redrive) {
+        label.origin.reset();
+        return label;
+    }
+    if (!label.origin) label.origin = {{}, {source.id, message.seq}, message.sent, message.first_received};
+    label.origin->queue = source.whole_name();
+    label.origin->receive_count += message.receive_count;
+    if (!error.empty()) label.origin->error = error;
+    return label;
+}
+
+}  // namespace
+
+Courier::Courier(const Context& context, CourierOwner& owner, QueueId queue)
+    : context_(context),
+      owner_(owner),
+      number_(context.env.entropy.next() | 1),
+      call_(context),
+      rest_(context.env.timers) {
+    source_.record.id = queue;
+}
+
+void Courier::hurry() {
+    hurried_ = true;
+    if (rest_.pending()) rest_.start(context_.env.clock.now(), [this] { ask_for_work(); });
+}
+
+// --- calls
+
+GroupCall::Options Courier::options_for(GroupId group) const {
+    GroupCall::Options options;
+    options.group = group;
+    options.deadline = context_.env.clock.now() + context_.env.tuning.janitor_step_timeout;
+    options.mutates = group != metadata_group;
+    return options;
+}
+
+void Courier::find(wire::Query query, Found found) {
+    call_.query(options_for(metadata_group), std::move(query),
+                [this, found = std::move(found)](Result<GroupReply> result) mutable {
+                    const bool good = result && result->reply->error.code == ErrorCode::ok;
+                    auto* answer = good ? std::get_if<wire::QueueAnswer>(&result->reply->answer) : nullptr;
+                    if (answer == nullptr) return end();
+                    if (!answer->record) return found(nullptr);
+                    // Until its group has dropped it, a deleted queue may still hand out what it has taken in.
+                    if (answer->record->state != metadata::QueueStateKind::active) return end();
+                    const Known known{std::move(*answer->record), result->reply->version};
+                    found(&known);
+                });
+}
+
+void Courier::tell(const Known& queue, const Step& step, Answered answered) {
+    const metadata::QueueRecord& record = queue.record;
+    wire::Forward request;
+    request.header.group = record.group;
+    request.header.queue = record.id;
+    request.header.record_version = record.version;
+    request.header.authorised_at = queue.as_of;
+    request.header.principal = source_.record.owner;
+    request.header.kind = wire::ForwardHeader::Kind::transfer;
+    request.header.answer = wire::ForwardHeader::Answer::peeked_messages;
+    request.header.home = record.home;
+    request.header.courier = number_;
+    request.request = wire::encode_commands({}, {queue::Command{{}, {}, {}, {}, step}});
+    if (&queue == &source_) hurried_ = false;
+    forward(queue, request, answered);
+}
+
+void Courier::forward(const Known& queue, const wire::Forward& request, Answered answered) {
+    call_.forward(options_for(queue.record.group), request,
+                  [this, &queue, request, answered](Result<GroupReply> result) {
+                      const ErrorCode code = result ? result->answer.summary.error.code : result.error().code;
+                      if (code != ErrorCode::ok) return refused(queue, request, answered, code);
+                      const wire::Encoded& message = result->answer.message;
+                      BufferChain body(message.head);
+                      body.append(message.attachments);
+                      Result<wire::Response> response =
+                          wire::decode_response(body.flatten(), static_cast<uint32_t>(message.head.size()));
+                      auto* answer = response ? std::get_if<wire::TransferResponse>(&response->body) : nullptr;
+                      answer == nullptr ? end() : (this->*answered)(*answer, response->time);
+                  });
+}
+
+// A batch that was not answered stays under way: only its target can say what became of it.
+void Courier::refused(const Known& queue, const wire::Forward& request, Answered answered, ErrorCode code) {
+    if (PLANTED(doubt_keeps_batch) && &queue == &target_ && call_.ambiguous()) {
+        return tell_source(queue::EndTransfer{work_.batch});
+    }
+    const bool lacks_room =
+        code == ErrorCode::insufficient_storage || code == ErrorCode::queue_full || code == ErrorCode::queue_paused;
+    if (lacks_room && &queue == &target_ && given_up_ == ErrorCode::ok) return give_up_batch(code);
+    const bool disagrees = code == ErrorCode::stale_catalogue || code == ErrorCode::needs_attributes;
+    if (!disagrees || ++corrections_ > context_.env.tuning.change_corrections_max) return end();
+    if (code == ErrorCode::stale_catalogue) return read_source();
+    wire::Forward ensure{request.header, {}};
+    ensure.header.kind = wire::ForwardHeader::Kind::ensure_queue;
+    ensure.header.answer = wire::ForwardHeader::Answer::short_one;
+    ensure.header.attributes = queue.record.attributes_in_group();
+    ensure.header.owner = queue.record.owner;
+    call_.forward(options_for(queue.record.group), std::move(ensure),
+                  [this, &queue, request, answered](const Result<GroupReply>& result) {
+                      const bool good = result && result->answer.summary.error.code == ErrorCode::ok;
+                      good ? forward(queue, request, answered) : end();
+                  });
+}
+
+// --- steps
+
+void Courier::read_source() {
+    target_ = {};
+    find(wire::FindQueueById{source_.record.id}, [this](const Known* source) {
+        if (source == nullptr) return end();
+        source_ = *source;
+        ask_for_work();
+    });
+}
+
+// Dead letters and a redrive take turns.
+void Courier::on_work(wire::TransferResponse& answer, ClusterTime now) {
+    const bool redrive_was_last = work_.of_redrive;
+    work_ = std::move(answer.work);
+    batch_ = std::move(answer.batch);
+    errors_ = std::move(answer.errors);
+    if (work_.batch != 0) {
+        given_up_ = ErrorCode::ok;
+        if (!batch_.empty()) return admit();
+        return std::exchange(looked_again_, true) ? give_up_batch(ErrorCode::corrupt) : ask_for_work();
+    }
+    const bool has_dead_letters = work_.dead_letters != DeadLetters::none && !is_held(false);
+    const bool has_redrive = work_.redrive != 0 && !is_held(true);
+    const bool is_due = has_redrive && work_.redrive_due <= now;
+    if (has_dead_letters && (redrive_was_last || !is_due)) return begin_dead_letters();
+    if (is_due) return begin_redrive();
+    if (hurried_ && !is_held(false)) return ask_for_work();
+    if (!has_redrive || !owner_.may_rest()) return end();
+    owner_.on_delivered(source_.record.id);
+    const Duration pause = Duration::milliseconds(std::min<int64_t>(work_.redrive_due.ms - now.ms, 1000));
+    rest_.start(context_.env.clock.now() + pause, [this] { ask_for_work(); });
+}
+
+void Courier::begin_dead_letters() {
+    if (work_.dead_letters == DeadLetters::to_revive) return tell_source(queue::BeginTransfer{});
+    const metadata::QueueRecord& source = source_.record;
+    find(wire::FindQueue{{source.name.account, source.policies->dead_letter_queue}}, [this](const Known* target) {
+        if (target == nullptr) return note_obstacle(ErrorCode::queue_does_not_exist);
+        if (!target->record.policies->takes_dead_letters_of(source_.record.whole_name())) {
+            return note_obstacle(ErrorCode::access_denied);
+        }
+        if ((target->record.attributes.paused & sends_paused) != 0) return note_obstacle(ErrorCode::queue_paused);
+        target_ = *target;
+        tell_source(queue::BeginTransfer{target_.record.id});
+    });
+}
+
+void Courier::begin_redrive() {
+    if (!work_.redrive_has_message) return tell_source(queue::BeginTransfer{{}, work_.redrive});
+    if (work_.destination.empty()) return fail_redrive(ErrorCode::not_found);
+    find(wire::FindQueue{{source_.record.name.account, work_.destination}}, [this](const Known* target) {
+        if (target == nullptr) return fail_redrive(ErrorCode::queue_does_not_exist);
+        target_ = *target;
+        begin_if_allowed();
+    });
+}
+
+// A redrive sends in the name of whoever began it.
+void Courier::begin_if_allowed() {
+    call_.query(options_for(metadata_group), wire::FindUser{{}, work_.starter}, [this](Result<GroupReply> result) {
+        const bool good = result && result->reply->error.code == ErrorCode::ok;
+        const auto* answer = good ? std::get_if<wire::UserAnswer>(&result->reply->answer) : nullptr;
+        if (answer == nullptr) return end();
+        if (!answer->record || !metadata::allowed_on(*answer->record, metadata::Action::send, target_.record)) {
+            return fail_redrive(ErrorCode::access_denied);
+        }
+        tell_source(queue::BeginTransfer{target_.record.id, work_.redrive, work_.source});
+    });
+}
+
+void Courier::fail_redrive(ErrorCode why) {
+    tell_source(queue::EndTransfer{.obstacle = why, .redrive = work_.redrive, .fails = true});
+}
+
+// Offers the batch without its messages. The target then never takes them, or says that it has them already.
+void Courier::give_up_batch(ErrorCode why) {
+    given_up_ = why;
+    batch_.clear();
+    admit();
+}
+
+void Courier::admit() {
+    if (target_.record.id != work_.target) {
+        return find(wire::FindQueueById{work_.target}, [this](const Known* target) {
+            // What a forgotten queue has taken in is gone with it.
+            if (target == nullptr) return tell_source(queue::EndTransfer{work_.batch});
+            target_ = *target;
+            admit();
+        });
+    }
+    queue::AdmitTransfer admission{source_.record.id, work_.batch, work_.begun};
+    if (!work_.of_redrive) admission.source_name = source_.record.whole_name();
+    std::vector<std::string> contents;
+    contents.reserve(batch_.size());
+    for (const wire::ReceivedMessage& message : batch_) {
+        std::string& content = contents.emplace_back(message.body()).append(message.attributes());
+        const size_t place = PLANTED(error_of_first_in_batch) ? 0 : admission.numbers.size();
+        const std::string_view error = place < errors_.size() ? std::string_view(errors_[place]) : "";
+        const uint32_t label_bytes =
+            queue::append_label(next_label(message, error, source_.record, work_.of_redrive), content);
+        admission.numbers.push_back(message.seq);
+        queue::hash_label(
+            admission.entries.emplace_back(queue::SendEntry{as_bytes(content), message.body_bytes, 0, label_bytes}),
+            {});
+    }
+    batch_.clear();
+    tell(target_, std::move(admission), &Courier::on_admitted);
+}
+
+void Courier::on_admitted(wire::TransferResponse& answer, ClusterTime) {
+    queue::AdmitReply& reply = answer.admitted;
+    if (reply.obstacle == ErrorCode::ok && !reply.through) reply.obstacle = given_up_;
+    corrections_ = 0;
+    looked_again_ = false;
+    if (reply.obstacle != ErrorCode::ok) hold(work_.of_redrive);
+    context_.env.metrics
+        .counter(reply.obstacle == ErrorCode::ok ? "balancer_batches_moved_total" : "balancer_batches_held_up_total")
+        .add();
+    tell_source(queue::EndTransfer{work_.batch, reply.through, reply.obstacle});
+}
+
+// An obstacle that the queue knows already costs no log entry.
+void Courier::note_obstacle(ErrorCode obstacle) {
+    hold(false);
+    context_.env.metrics.counter("balancer_batches_held_up_total").add();
+    if (obstacle == work_.obstacle) return ask_for_work();
+    context_.env.log.write(LogLevel::info, {"balancer", "dead_letters_held_up", {.queue = source_.record.id.value}},
+                           fmt::format("the dead letters of queue {} cannot move to {}: {}", source_.record.name.name,
+                                       source_.record.policies->dead_letter_queue, error_name(obstacle)));
+    tell_source(queue::EndTransfer{.obstacle = obstacle});
+}
+
+void Courier::hold(bool of_redrive) {
+    held_until_[of_redrive ? 1 : 0] = context_.env.clock.now() + context_.env.tuning.courier_patience;
+}
+
+}  // namespace quern::balancer
