@@ -13,7 +13,7 @@
 #include "system/io/env.h"
 #include "system/node/node_pages.h"
 #include "system/replica/host/host.h"
-#include "system/replica/host/joiner.h"
+#include "system/replica/host/membership/joiner.h"
 
 namespace quern::door {
 class Door;

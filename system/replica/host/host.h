@@ -21,13 +21,13 @@
 #include <vector>
 
 #include "system/base/open_work.h"
-#include "system/replica/host/hosted_groups.h"
 #include "system/replica/host/leadership.h"
-#include "system/replica/host/membership.h"
-#include "system/replica/host/options.h"
+#include "system/replica/host/membership/membership.h"
 #include "system/replica/host/peer_port.h"
 #include "system/replica/host/peer_service.h"
-#include "system/replica/host/turn.h"
+#include "system/replica/host/registry/hosted_groups.h"
+#include "system/replica/host/registry/options.h"
+#include "system/replica/host/registry/turn.h"
 #include "system/replica/transfer/snapshot_exchange.h"
 
 namespace quern::replica {

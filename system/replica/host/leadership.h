@@ -8,7 +8,7 @@
 
 #include "system/base/telemetry/seldom_log.h"
 #include "system/base/tuning.h"
-#include "system/replica/host/hosted_groups.h"
+#include "system/replica/host/registry/hosted_groups.h"
 #include "system/replica/peers/leader_moves.h"
 #include "system/replica/peers/peer_links.h"
 #include "system/replica/peers/successor.h"

@@ -9,10 +9,10 @@
 
 #include "system/base/open_work.h"
 #include "system/link/acceptor.h"
-#include "system/replica/host/cluster_view.h"
 #include "system/replica/host/leading_notices.h"
-#include "system/replica/host/options.h"
 #include "system/replica/host/peer_requests.h"
+#include "system/replica/host/registry/cluster_view.h"
+#include "system/replica/host/registry/options.h"
 
 namespace quern::replica {
 

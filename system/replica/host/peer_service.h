@@ -6,12 +6,12 @@
 
 #include "system/base/open_work.h"
 #include "system/base/tuning.h"
-#include "system/replica/host/courier_calls.h"
-#include "system/replica/host/membership.h"
+#include "system/replica/host/membership/membership.h"
+#include "system/replica/host/monitor/reporter.h"
 #include "system/replica/host/peer_requests.h"
-#include "system/replica/host/reporter.h"
+#include "system/replica/host/registry/courier_calls.h"
+#include "system/replica/host/registry/turn.h"
 #include "system/replica/host/request_routes.h"
-#include "system/replica/host/turn.h"
 #include "system/replica/transfer/repair_server.h"
 #include "system/replica/transfer/snapshot_exchange.h"
 

@@ -10,7 +10,7 @@
 
 #include <deque>
 
-#include "system/replica/host/hosted_groups.h"
+#include "system/replica/host/registry/hosted_groups.h"
 
 namespace quern::replica {
 

@@ -4,7 +4,7 @@
 
 #include <csignal>
 
-#include "system/replica/host/cluster_view.h"
+#include "system/replica/host/registry/cluster_view.h"
 
 namespace quern::daemon {
 namespace {

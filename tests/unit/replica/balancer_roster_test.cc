@@ -1,4 +1,4 @@
-#include "system/replica/host/balancer_roster.h"
+#include "system/replica/host/membership/balancer_roster.h"
 
 #include <gtest/gtest.h>
 

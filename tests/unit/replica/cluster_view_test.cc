@@ -1,4 +1,4 @@
-#include "system/replica/host/cluster_view.h"
+#include "system/replica/host/registry/cluster_view.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "system/replica/host/contacts.h"
+#include "system/replica/host/membership/contacts.h"
 
 #include <gtest/gtest.h>
 

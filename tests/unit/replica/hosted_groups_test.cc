@@ -1,6 +1,6 @@
-#include "system/replica/host/hosted_groups.h"
+#include "system/replica/host/registry/hosted_groups.h"
 
-#include "system/replica/host/membership.h"
+#include "system/replica/host/membership/membership.h"
 #include "tests/unit/replica/node_parts.h"
 
 namespace quern::replica {

@@ -1,4 +1,4 @@
-#include "system/replica/host/known_nodes.h"
+#include "system/replica/host/membership/known_nodes.h"
 
 #include <gtest/gtest.h>
 

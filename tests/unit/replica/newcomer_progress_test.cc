@@ -1,4 +1,4 @@
-#include "system/replica/host/newcomer_progress.h"
+#include "system/replica/host/membership/newcomer_progress.h"
 
 #include <gtest/gtest.h>
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "system/link/acceptor.h"
-#include "system/replica/host/hosted_groups.h"
-#include "system/replica/host/registration.h"
-#include "system/replica/host/turn.h"
+#include "system/replica/host/membership/registration.h"
+#include "system/replica/host/registry/hosted_groups.h"
+#include "system/replica/host/registry/turn.h"
 #include "system/replica/peers/peer_links.h"
 #include "tests/unit/replica/serving.h"
 

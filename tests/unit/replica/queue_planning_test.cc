@@ -1,7 +1,7 @@
 // What the planner of queues is shown, and which nodes need links to each other.
 #include <gtest/gtest.h>
 
-#include "system/replica/host/needed_peers.h"
+#include "system/replica/host/membership/needed_peers.h"
 #include "system/replica/service/queue_meter.h"
 #include "tests/unit/metadata/catalogue_fixture.h"
 

@@ -1,4 +1,4 @@
-#include "system/replica/host/registration.h"
+#include "system/replica/host/membership/registration.h"
 
 #include "tests/unit/replica/node_parts.h"
 

@@ -1,4 +1,4 @@
-#include "system/replica/host/turn.h"
+#include "system/replica/host/registry/turn.h"
 
 #include "tests/unit/replica/node_parts.h"
 

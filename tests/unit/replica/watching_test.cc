@@ -1,7 +1,7 @@
 // The small books behind what people see: charts, trends, consumers and events.
 #include <gtest/gtest.h>
 
-#include "system/replica/host/node_history.h"
+#include "system/replica/host/monitor/node_history.h"
 #include "system/replica/service/traffic.h"
 
 namespace quern::replica {

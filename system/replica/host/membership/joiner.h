@@ -1,0 +1,70 @@
+// Finds out who this node is, before its storage opens.
+//
+//   superblock with an id ──────────────────────────────────────────────────────────────→ done
+//   none → format with a fresh uuid and id 0 → ask the others ─┬─ its listed id is free ─┬→ write the id → done
+//                                                              └─ Join ──────────────────┘
+//
+// After a crash at any arrow it asks again under the same uuid, and gets the same id.
+//
+// A founder with an empty disk cannot tell a new cluster from one in which it has lost its disk. So it takes its listed
+// id only when a majority of the list has answered, all others have failed to, and nobody knows another disk under that
+// id. Otherwise it joins as a new node, and the cluster replaces the old one. Unless a whole list of several has
+// answered, it also waits a moment for members that the list does not name: they keep dialling its address.
+#pragma once
+
+#include <memory>
+
+#include "system/base/telemetry/seldom_log.h"
+#include "system/replica/host/membership/contacts.h"
+#include "system/replica/host/registry/options.h"
+
+namespace quern::replica {
+
+class Joiner {
+public:
+    struct Identity {
+        NodeId node;
+        std::vector<metadata::NodeRecord> known;  // see HostOptions
+    };
+    using Done = Callback<void(Result<Identity>)>;
+    // `options.self` is the id of the configuration, or 0. `addresses` are asked beside those of the list. `waits` runs
+    // when other nodes are asked first.
+    Joiner(Env& env, HostOptions options, std::vector<Endpoint> addresses, Callback<void()> waits);
+
+    // `done` may destroy this object. The errors are those of the data directory and the port, and the reasons why the
+    // cluster does not take this node.
+    void start(Done done);
+    // Only asks for the cluster's nodes, as a balancer does that has no storage.
+    void find_nodes(Done done);
+
+private:
+    void on_superblock(Result<storage::Superblock> found);
+    Result<void> check(const storage::Superblock& found) const;
+    void ask_others();
+    void decide();
+    bool may_take_listed_id() const;
+    bool waits_for_members() const;
+    Result<void> check_refusals();
+    void join();
+    void on_join_answer(const Result<wire::Frame>& frame);
+    void take_id(NodeId node, bool founder);
+    void finish(Result<Identity> identity);
+
+    Env& env_;
+    HostOptions options_;
+    std::vector<Endpoint> addresses_;
+    Callback<void()> waits_;
+    Done done_;
+    NodeUuid uuid_;  // 0: only nodes are looked for
+    NodeId id_;      // of the superblock
+    std::unique_ptr<Contacts> contacts_;
+    Instant began_;
+    bool joining_ = false;  // Join is under way, or waits to be sent again
+    NodeId leader_;
+    size_t turn_ = 0;
+    SeldomLog log_;
+    OwnedTimer timer_;
+    LifeGuard guard_;
+};
+
+}  // namespace quern::replica

@@ -1,0 +1,74 @@
+// Watches the queues that matter among those that this node leads: those that wait longest, the busiest ones, and those
+// that are in trouble or that somebody looks at. Each second it also surveys a slice of all others. So its time and
+// memory do not grow with their number, but with a million queues it takes minutes to find one that has begun to wait.
+#pragma once
+
+#include "system/replica/host/monitor/pulse.h"
+#include "system/replica/host/monitor/queue_names.h"
+#include "system/replica/host/registry/hosted_groups.h"
+
+namespace quern::replica {
+
+// Counts what has happened within a time, to a sixtieth of it.
+class RecentCount {
+public:
+    explicit RecentCount(Duration window) : window_(window) {}
+    void add(Instant now, uint64_t count);
+    int64_t total(Instant now) const;
+
+private:
+    Duration window_;
+    std::vector<std::pair<Instant, uint64_t>> parts_;
+};
+
+class QueueWatch {
+public:
+    static constexpr size_t watched_max = 140;
+    static constexpr size_t surveyed_per_round = 2048;
+
+    QueueWatch(HostedGroups& groups, QueueNames& names) : groups_(groups), names_(names) {}
+
+    void measure(Instant now, ClusterTime time);
+    // Reports all watched queues, and those that the look names, which are watched from now on.
+    std::vector<metadata::QueueReport> report(const metadata::Look& look, Instant now, ClusterTime time);
+    size_t size() const { return watched_.size(); }
+
+private:
+    struct Watched {
+        explicit Watched(Instant now);
+        GroupId group;
+        queue::GroupState::Summary last{};
+        Instant served;  // when it last handed out a message, or had none
+        std::optional<Instant> refused_at;
+        std::optional<Instant> asked_at;
+        RecentCount refused;
+        RecentCount dead_letters;
+        Pulse pulse;  // sent, deleted, live
+    };
+    enum Rank : uint8_t { asked_for, refusing, holding_dead_letters, overdue, waiting, working, rank_count };
+    struct Candidate {
+        GroupId group;
+        std::array<int64_t, rank_count> ranks{};  // higher ones matter more; 0: not at all
+    };
+    struct Led {
+        Instant since;
+        uint64_t work = 0;  // at the last round
+    };
+    using Candidates = std::map<QueueId, Candidate>;
+
+    Candidate candidate_of(GroupId group, const queue::GroupState::Summary& queue, ClusterTime time) const;
+    std::vector<QueueId> ranking(const Candidates& candidates, size_t rank) const;
+    void survey(ClusterTime time, Candidates& candidates);
+    void add_busiest(Instant now, Candidates& candidates);
+    void choose(const Candidates& candidates, Instant now);
+    metadata::QueueReport report_of(const Watched& queue, Instant now, ClusterTime time) const;
+
+    HostedGroups& groups_;
+    QueueNames& names_;
+    std::map<QueueId, Watched> watched_;
+    std::map<GroupId, Led> led_;
+    GroupId surveyed_group_;
+    QueueId surveyed_queue_;
+};
+
+}  // namespace quern::replica

@@ -1,0 +1,229 @@
+#include "system/replica/host/monitor/reporter.h"
+
+#include <fmt/format.h>
+
+#include "system/base/number_text.h"
+#include "system/base/tuning.h"
+#include "system/base/version.h"
+#include "system/metadata/replica_count.h"
+
+namespace quern::replica {
+
+Reporter::Reporter(GroupHost& host, const HostOptions& options, HostedGroups& groups, PeerLinks& links,
+                   Membership& membership)
+    : host_(host),
+      options_(options),
+      groups_(groups),
+      links_(links),
+      view_(membership.view()),
+      names_(host.env(), groups, membership.calls()),
+      queues_(groups, names_),
+      scrubber_(host, groups, options.scrub),
+      begun_(host.env().clock.now()),
+      measured_(begun_) {
+    host.env().metrics.counter("leader_changes_total");
+}
+
+// Without an agreed time, the node's own is good enough for people.
+ClusterTime Reporter::time() const {
+    const Clock& clock = host_.env().clock;
+    return links_.clock().shown_time(clock.now()).value_or(ClusterTime{clock.wall().earliest.ns / 1'000'000});
+}
+
+// A node to which this one needs no link is not judged.
+bool Reporter::is_silent(NodeId node) const {
+    const Instant now = host_.env().clock.now();
+    return links_.has(node) && !links_.reachability().reaches(node, now) && !links_.reachability().relay_to(node, now);
+}
+
+metadata::Nodes Reporter::silent_nodes() const {
+    using State = metadata::NodeStateKind;
+    metadata::Nodes silent;
+    for (const auto& [id, node] : view_.nodes()) {
+        if ((node.state == State::active || node.state == State::draining) && is_silent(id)) silent.push_back(id);
+        const auto needs_it = [lost = id](const auto& group) { return metadata::has(group.second.replicas, lost); };
+        if (node.state == State::lost && std::ranges::any_of(view_.groups(), needs_it)) silent.push_back(id);
+    }
+    return silent;
+}
+
+queue::MessageCounts Reporter::led_messages() const {
+    queue::MessageCounts sum;
+    for (const auto& [id, replica] : groups_.replicas()) {
+        const queue::GroupState* state = groups_.led_state(id);
+        if (state == nullptr) continue;
+        sum.ready += state->message_counts().ready;
+        sum.delayed += state->message_counts().delayed;
+        sum.leased += state->message_counts().leased;
+    }
+    return sum;
+}
+
+void Reporter::measure_groups(Duration since, ClusterTime time) {
+    std::erase_if(known_, [this](const auto& one) { return groups_.replica(one.first) == nullptr; });
+    std::vector<uint32_t> taken;
+    for (const auto& [id, replica] : groups_.replicas()) {
+        if (!replica->started()) continue;
+        const raft::Status status = replica->status();
+        Known& known = known_.try_emplace(id, Known{{}, status.applied}).first->second;
+        const uint64_t entries =
+            status.applied.value - std::min(std::exchange(known.applied, status.applied), status.applied).value;
+        known.entries_per_second = static_cast<int64_t>(entries) * 1000 / std::max<int64_t>(since.to_milliseconds(), 1);
+        if (status.leader_ready && std::exchange(known.led, status.term) != status.term) taken.push_back(id.value);
+    }
+    if (taken.empty()) return;
+    host_.env().metrics.counter("leader_changes_total").add(taken.size());
+    constexpr size_t named_max = 8;
+    const std::string which = taken.size() > named_max
+                                  ? fmt::format("{} more groups", taken.size())
+                                  : fmt::format("group{} {}", taken.size() == 1 ? "" : "s", fmt::join(taken, ", "));
+    groups_.traffic().events.add(
+        {time, "leader_changed", fmt::format("Node {} leads {} now", host_.self().value, which)});
+}
+
+void Reporter::note_events(ClusterTime time) {
+    EventBook& events = groups_.traffic().events;
+    for (const Traffic::Purge& purge : groups_.traffic().take_purges()) {
+        const std::optional<QueueNames::Known> known = names_.find(purge.queue);
+        const std::string name = known ? known->name.name : fmt::format("with the id {}", purge.queue.value);
+        events.add({purge.time, "queue_purged",
+                    fmt::format("Queue {} was purged of {}", name, counted_text(purge.messages, "message")),
+                    purge.asker.substr(0, purge.asker.find(' '))});
+    }
+    // The leader of the catalogue has a link to every node, so it speaks for all.
+    const GroupReplica* catalogue = groups_.replica(metadata_group);
+    if (catalogue == nullptr || !catalogue->started() || !catalogue->status().leader_ready) return silent_.clear();
+    if (host_.env().clock.now() - begun_ < links_.ping_patience()) return;
+    const metadata::Nodes before = std::exchange(silent_, silent_nodes());
+    for (const NodeId node : silent_) {
+        if (!metadata::has(before, node))
+            events.add({time, "node_silent", fmt::format("Node {} is silent", node.value)});
+    }
+    for (const NodeId node : before) {
+        if (links_.has(node) && !is_silent(node))
+            events.add({time, "node_back", fmt::format("Node {} answers again", node.value)});
+    }
+}
+
+void Reporter::measure() {
+    Env& env = host_.env();
+    const Instant now = env.clock.now();
+    // Pings also go out whenever a link is made.
+    if ((now - measured_) * 6 < links_.ping_patience()) return;
+    const ClusterTime shown = time();
+    measure_groups(now - std::exchange(measured_, now), shown);
+    queues_.measure(now, shown);
+    note_events(shown);
+    Traffic& traffic = groups_.traffic();
+    traffic.consumers.sweep(now, [this](GroupId group, QueueId queue) {
+        const queue::GroupState* state = groups_.led_state(group);
+        return ConsumerBook::Led{state, state != nullptr && groups_.data(group)->polls().has_parked(queue)};
+    });
+    history_.add(now, shown,
+                 {traffic.sent(), traffic.deleted(), led_messages().live(), host_.storage().room_bytes(),
+                  links_.clock().own_offset(now), env.metrics.histogram("commit_seconds"),
+                  env.metrics.histogram("sync_seconds")});
+}
+
+void Reporter::describe_disk(metadata::HealthReport& report) const {
+    const storage::NodeStorage& storage = host_.storage();
+    report.message_bytes = static_cast<int64_t>(storage.body_file_bytes());
+    report.log_bytes = static_cast<int64_t>(storage.wal_bytes());
+    report.free_bytes = host_.env().metrics.gauge_value(labelled("disk_bytes", "kind", "free"));
+    report.disk_state = storage.space() == storage::SpaceState::ok     ? 0
+                        : storage.space() == storage::SpaceState::hard ? 2
+                                                                       : 1;
+    report.spare_bytes = static_cast<int64_t>(storage.spare_bytes());
+    report.snapshot_bytes = static_cast<int64_t>(storage.snapshot_file_bytes());
+    using metadata::LogKeptFor;
+    for (const GroupId id : storage.groups_pinning_oldest_segment()) {
+        GroupReplica* replica = groups_.replica(id);
+        if (replica == nullptr) continue;
+        const bool has_applied = replica->has_applied(storage.ends_of(id).snapshot.next());
+        const auto reason = static_cast<int64_t>(replica->body_hold().holds() ? LogKeptFor::backup
+                                                 : has_applied                ? LogKeptFor::next_snapshot
+                                                                              : LogKeptFor::unapplied_entries);
+        if (reason > report.log_kept_for)
+            std::tie(report.log_keeper, report.log_kept_for) = std::pair(id.value, reason);
+    }
+}
+
+void Reporter::describe_upkeep(metadata::HealthReport& report) const {
+    const Env& env = host_.env();
+    report.level_max = options_.level_max;
+    report.descriptors_max = env.metrics.gauge_value("descriptors_max");
+    report.files_exposed = env.metrics.gauge_value("files_exposed");
+    report.peers_unreached = std::ranges::count_if(links_.nodes(), [&](NodeId node) {
+        return !links_.reachability().reaches(node, env.clock.now()) && !is_silent(node);
+    });
+    report.scrub_interval_ms = options_.scrub.interval.to_milliseconds();
+    report.scrub_finished_ms = scrubber_.finished_ms() / 1000 * 1000;
+    report.damage_left = scrubber_.damage_left();
+}
+
+metadata::HealthReport Reporter::report(const metadata::Look& look) {
+    Env& env = host_.env();
+    const Instant now = env.clock.now();
+    metadata::HealthReport report{host_.self(), program_version, (now - begun_).to_milliseconds()};
+    history_.describe(look, report);
+    const queue::MessageCounts messages = led_messages();
+    report.ready = static_cast<int64_t>(messages.ready);
+    report.leased = static_cast<int64_t>(messages.leased);
+    report.delayed = static_cast<int64_t>(messages.delayed);
+    describe_disk(report);
+    describe_upkeep(report);
+    if (env.metrics.gauge_value("disk_stuck") != 0)
+        report.sync_p99_us = std::max(report.sync_p99_us, env.tuning.stuck_disk_patience.ns / 1000);
+    const WallReading wall = env.clock.wall();
+    report.clock_allowed_us = (wall.latest - wall.earliest).ns / 2000;
+    report.certificate_ends_ms = env.metrics.gauge_value("certificate_expires_seconds") * 1000;
+    for (const auto& [id, known] : known_) {
+        const QueueService* data = groups_.data(id);
+        report.replicas.push_back(
+            {id, data == nullptr ? 0 : static_cast<int64_t>(data->state().queue_count()), known.entries_per_second});
+    }
+    report.needed = reason_needed().empty() ? 0 : 1;
+    report.queues = queues_.report(look, now, time());
+    report.events = groups_.traffic().events.find(look);
+    return report;
+}
+
+std::string Reporter::reason_needed() const {
+    for (const auto& [id, group] : groups_.replicas()) {
+        if (!group->started()) continue;
+        const raft::Configuration& members = group->configuration();
+        for (const std::vector<NodeId>* voters : {&members.voters, &members.voters_old}) {
+            if (!raft::contains(*voters, host_.self())) continue;
+            const auto others = std::ranges::count_if(
+                *voters, [&](NodeId voter) { return voter != host_.self() && links_.is_ready(voter); });
+            if (static_cast<size_t>(others) > voters->size() / 2) continue;
+            return fmt::format("group {} would have only {} of its {} voters", id.value, others, voters->size());
+        }
+    }
+    return {};
+}
+
+metadata::Survey Reporter::survey() {
+    metadata::Survey survey{time(), {}, silent_nodes(), {report({})}, groups_.catalogue().settings().upkeep};
+    const bool has_settings = groups_.catalogue().bootstrapped();
+    for (const auto& [id, record] : view_.groups()) {
+        if (record.has_ended()) continue;
+        metadata::GroupHealth group{id, record.replicas};
+        const GroupReplica* replica = metadata::has(record.wanted(), host_.self()) ? groups_.replica(id) : nullptr;
+        group.has_leader =
+            replica == nullptr || !replica->started() || replica->status().joining || replica->status().leader;
+        group.moves = !record.target.empty();
+        group.lacks_replicas =
+            has_settings && metadata::lacks_replicas(groups_.catalogue().settings(), id, record.replicas.size());
+        for (const NodeId node : record.replicas) {
+            const bool is_lost =
+                view_.node(node) != nullptr && view_.node(node)->state == metadata::NodeStateKind::lost;
+            if (is_lost || is_silent(node)) group.absent.push_back(node);
+            group.lacks_replicas = group.lacks_replicas || is_lost;
+        }
+        survey.groups.push_back(std::move(group));
+    }
+    return survey;
+}
+
+}  // namespace quern::replica

@@ -1,0 +1,57 @@
+// Tells people how this node is. It measures with each round of pings, whether or not anybody looks. A report takes no
+// message and writes no log entry.
+#pragma once
+
+#include "system/metadata/problems.h"
+#include "system/replica/host/membership/membership.h"
+#include "system/replica/host/monitor/node_history.h"
+#include "system/replica/host/monitor/queue_watch.h"
+#include "system/replica/host/scrubber.h"
+
+namespace quern::replica {
+
+class Reporter {
+public:
+    // All arguments outlive this object.
+    Reporter(GroupHost& host, const HostOptions& options, HostedGroups& groups, PeerLinks& links,
+             Membership& membership);
+
+    void start_scrub() { scrubber_.start(); }
+    void measure();
+    metadata::HealthReport report(const metadata::Look& look);
+    // Returns what this node knows of the cluster without asking anybody.
+    metadata::Survey survey();
+    // Names a group that would have no majority of ready voters without this node; empty if there is none.
+    std::string reason_needed() const;
+    ClusterTime time() const;
+
+private:
+    struct Known {
+        Term led{};  // the term in which this node last led the group
+        LogIndex applied{};
+        int64_t entries_per_second = 0;
+    };
+    bool is_silent(NodeId node) const;
+    metadata::Nodes silent_nodes() const;
+    queue::MessageCounts led_messages() const;
+    void measure_groups(Duration since, ClusterTime time);
+    void note_events(ClusterTime time);
+    void describe_disk(metadata::HealthReport& report) const;
+    void describe_upkeep(metadata::HealthReport& report) const;
+
+    GroupHost& host_;
+    const HostOptions& options_;
+    HostedGroups& groups_;
+    PeerLinks& links_;
+    const ClusterView& view_;
+    QueueNames names_;
+    QueueWatch queues_;
+    Scrubber scrubber_;
+    NodeHistory history_;
+    const Instant begun_;
+    Instant measured_;
+    std::map<GroupId, Known> known_;
+    metadata::Nodes silent_;
+};
+
+}  // namespace quern::replica
