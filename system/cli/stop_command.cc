@@ -25,7 +25,7 @@ struct StopOptions {
     int64_t wait_ms = 0;
 };
 
-std::string own_host_name() {
+std::string name_of_this_host() {
     if (const char* given = std::getenv("HOSTNAME")) return given;
     std::array<char, 256> name{};
     ::gethostname(name.data(), name.size() - 1);
@@ -60,7 +60,7 @@ private:
 
 // A machine's own name may be the first part of the one that the cluster knows, as that of a pod is.
 Result<void> StopWait::find_nodes(const wire::ClusterStatusResponse& status) {
-    const std::string name = options_.self ? own_host_name() : options_.name;
+    const std::string name = options_.self ? name_of_this_host() : options_.name;
     nodes_.clear();
     for (const wire::ClusterStatusResponse::Node& node : status.nodes) {
         const std::string& host = node.record.host;
