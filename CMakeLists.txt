@@ -469,8 +469,8 @@ quern_tests(client tests/unit/client ROOMS client simworld)
 quern_tests(sdk tests/unit/sdk ROOMS sdk simworld)
 target_compile_definitions(test_sdk PRIVATE QUERN_OWN_SOURCES)
 quern_tests(cli tests/unit/cli ROOMS cli_job json simworld)
-target_sources(test_cli PRIVATE system/cli/attribute_errors.cc system/cli/cluster_output.cc system/cli/host_nodes.cc
-                                system/cli/line_file.cc system/cli/output.cc system/cli/queue_owners.cc
+target_sources(test_cli PRIVATE system/cli/queue/attribute_errors.cc system/cli/cluster/cluster_output.cc system/cli/cluster/host_nodes.cc
+                                system/cli/queue/line_file.cc system/cli/output.cc system/cli/queue/queue_owners.cc
                                 system/cli/units.cc)
 quern_tests(daemon tests/unit/daemon ROOMS node os)
 target_sources(test_daemon PRIVATE system/daemon/child_data.cc system/daemon/config_file.cc system/daemon/cores.cc

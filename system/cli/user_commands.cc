@@ -3,8 +3,8 @@
 
 #include "system/cli/command.h"
 #include "system/cli/output.h"
-#include "system/cli/queue_listing.h"
-#include "system/cli/queue_output.h"
+#include "system/cli/queue/queue_listing.h"
+#include "system/cli/queue/queue_output.h"
 #include "system/cli/session.h"
 #include "system/cli/user_output.h"
 #include "system/cli/users.h"

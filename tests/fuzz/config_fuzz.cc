@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "system/cli/dev_record.h"
+#include "system/cli/dev/dev_record.h"
 #include "system/daemon/config_file.h"
 #include "system/sdk/client_file.h"
 #include "tests/fuzz/memory_file.h"

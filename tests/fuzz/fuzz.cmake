@@ -60,7 +60,7 @@ quern_fuzz(campaign_part ROOMS campaign)
 quern_fuzz(config ROOMS node MUTATIONS 1000
            SOURCES system/daemon/config_file.cc system/daemon/config_reader.cc system/daemon/settings.cc
                    system/daemon/encryption.cc system/sdk/client_file.cc
-                   system/cli/dev_record.cc system/cli/dev_files.cc system/cli/private_file.cc
+                   system/cli/dev/dev_record.cc system/cli/dev/dev_files.cc system/cli/private_file.cc
                    system/os/toml_text.cc system/os/toml.cc system/os/secret_file.cc)
 
 # Writes the corpus's first inputs anew: `ninja fuzz_corpus`. Inputs that a fuzzer found stay.

@@ -1,4 +1,4 @@
-#include "system/cli/attribute_errors.h"
+#include "system/cli/queue/attribute_errors.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // `quern cluster status` says why a cluster is not healthy where its tables look well.
-#include "system/cli/cluster_output.h"
+#include "system/cli/cluster/cluster_output.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "system/cli/host_nodes.h"
+#include "system/cli/cluster/host_nodes.h"
 
 #include <gtest/gtest.h>
 

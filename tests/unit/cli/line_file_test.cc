@@ -1,4 +1,4 @@
-#include "system/cli/line_file.h"
+#include "system/cli/queue/line_file.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

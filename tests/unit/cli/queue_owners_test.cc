@@ -1,4 +1,4 @@
-#include "system/cli/queue_owners.h"
+#include "system/cli/queue/queue_owners.h"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,100 @@
+// quern init
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <array>
+#include <cstring>
+#include <filesystem>
+#include <nlohmann/json.hpp>
+
+#include "system/cli/cluster/cluster_folders.h"
+#include "system/cli/command.h"
+#include "system/os/entropy.h"
+
+namespace quern::cli {
+
+namespace {
+
+std::string own_host_name() {
+    std::array<char, 256> name{};
+    return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
+}
+
+std::string shell_word(const std::string& text) {
+    if (std::ranges::all_of(text,
+                            [](unsigned char c) { return std::isalnum(c) != 0 || std::strchr("/._-", c) != nullptr; }))
+        return text;
+    std::string word = "'";
+    for (const char c : text) word += c == '\'' ? "'\\''" : std::string(1, c);
+    return word + "'";
+}
+
+void print_next_steps(const FolderRequest& request, const Folders& folders) {
+    const std::string directory = std::filesystem::absolute(request.directory).lexically_normal().string();
+    const std::string path = shell_word(directory);
+    const bool on_one_machine = std::ranges::all_of(request.hosts, is_loopback);
+    fmt::print("{} has a folder for each host, {} TLS.\n\n", directory, folders.encrypted ? "with" : "without");
+    fmt::print("{}:\n", on_one_machine ? "Start the nodes" : "Copy each folder to its host. There, as root");
+    for (const std::string& host : request.hosts) {
+        if (on_one_machine) {
+            fmt::print("  quernd --config {}/{}/node.toml &\n", path, host);
+        } else {
+            fmt::print("  install -g quern -m 640 {}/* /etc/quern && systemctl enable --now quern\n", host);
+        }
+    }
+    if (!request.join.empty())
+        return fmt::print("\n`quern cluster status`, here or on one of the first nodes, then shows the new ones.\n");
+    if (request.hosts.size() < 3) fmt::print("\nWith fewer than three nodes, all queues stop when one node does.\n");
+    std::vector<std::string> endpoints;
+    for (const std::string& host : request.hosts) endpoints.push_back(Endpoint{host, usual_client_port}.to_string());
+    fmt::print("\nTo use the cluster from here:\n  export QUERN_ENDPOINTS={} QUERN_SECRET_FILE={}/admin.secret{}\n",
+               fmt::join(endpoints, ","), path, folders.encrypted ? " QUERN_AUTHORITY=" + path + "/authority.crt" : "");
+    fmt::print(
+        "  quern cluster status\n\nKeep {} safe: whoever has it has the cluster. `quern init --join` needs it.\n",
+        directory);
+}
+
+Result<int> init(FolderRequest request, bool json) {
+    if (request.hosts.empty() && request.join.empty())
+        return fail(ErrorCode::invalid_argument, "name the machines with --nodes, or a running node with --join");
+    if (request.hosts.empty()) request.hosts = {own_host_name()};
+    if (request.data.empty())
+        request.data = std::ranges::all_of(request.hosts, is_loopback) ? "data" : FolderRequest{}.data;
+    os::SystemEntropy entropy;
+    const Result<Folders> folders = write_cluster_folders(request, entropy);
+    if (!folders) return fail(folders.error());
+    const nlohmann::ordered_json made{{"cluster", folders->cluster},
+                                      {"directory", request.directory},
+                                      {"hosts", request.hosts},
+                                      {"tls", folders->encrypted}};
+    json ? fmt::print("{}\n", made.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace))
+         : print_next_steps(request, *folders);
+    return 0;
+}
+
+}  // namespace
+
+void add_init_command(CLI::App& app, Commands& commands) {
+    auto request = std::make_shared<FolderRequest>();
+    request->data.clear();
+    CLI::App* command = commands.add(app, "init", "Write configuration, secrets and certificates for each machine",
+                                     "  quern init --nodes h1,h2,h3 --zones a,b,c\n"
+                                     "  quern init --nodes h4 --zones a --join h1,h2     one more, later\n");
+    command->add_option("--nodes", request->hosts, "names or addresses of the machines; with --join: this one")
+        ->delimiter(',')
+        ->type_name("HOST,...");
+    CLI::Option* join = command->add_option("--join", request->join, "machines of the running cluster")
+                            ->delimiter(',')
+                            ->type_name("HOST,...");
+    command->add_option("--zones", request->zones, "the zone of each machine")->delimiter(',')->type_name("ZONE,...");
+    command->add_option("--directory", request->directory, "where the folders go")
+        ->capture_default_str()
+        ->type_name("DIR");
+    command->add_option("--data", request->data, "the nodes' data directory; usually /var/lib/quern")->type_name("DIR");
+    command->add_flag("--unencrypted", request->unencrypted, "no TLS: only if nobody else can reach the network")
+        ->excludes(join);
+    command->add_flag("--open-admin", request->open_admin, "let other machines reach metrics and console");
+    commands.run(command, [request](const GlobalOptions& global) { return init(*request, global.json); });
+}
+
+}  // namespace quern::cli

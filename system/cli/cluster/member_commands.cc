@@ -1,0 +1,183 @@
+// quern cluster drain|undrain|remove|set|plan
+#include <fmt/format.h>
+
+#include <charconv>
+
+#include "system/cli/cluster/cluster_members.h"
+#include "system/cli/cluster/cluster_output.h"
+#include "system/cli/cluster/host_changes.h"
+#include "system/cli/command.h"
+#include "system/cli/units.h"
+
+namespace quern::cli {
+
+namespace {
+
+using metadata::NodeStateKind;
+using metadata::Setting;
+
+struct NodeOptions {
+    std::string name;   // of a host, or the number of a node
+    uint32_t node = 0;  // set once the name is known to be a number
+    bool wait = false;
+    bool lost = false;
+};
+
+int print_state(const GlobalOptions& global, NodeId node, NodeStateKind state, const std::string& sentence) {
+    if (global.json) fmt::print("{{\"node\":{},\"state\":\"{}\"}}\n", node.value, state_name(state));
+    if (!global.json) fmt::print("node {} {}\n", node.value, sentence);
+    return 0;
+}
+
+Result<int> drain(Session& session, const GlobalOptions& global, const NodeOptions& options) {
+    const NodeId node(options.node);
+    Result<void> done = set_node_state(session, {node, NodeStateKind::draining});
+    if (done && options.wait) done = wait_until_empty(session, node, false, global.json);
+    if (!done) return fail(std::move(done.error()));
+    return print_state(
+        global, node, NodeStateKind::draining,
+        options.wait ? fmt::format("holds nothing and may be stopped; `quern cluster remove {}` forgets it", node.value)
+                     : "is draining; `quern cluster plan` shows how far that has come");
+}
+
+Result<int> undrain(Session& session, const GlobalOptions& global, const NodeOptions& options) {
+    Result<void> done = set_node_state(session, {NodeId(options.node), NodeStateKind::active});
+    if (!done) return fail(std::move(done.error()));
+    return print_state(global, NodeId(options.node), NodeStateKind::active, "is active");
+}
+
+// Has the groups of a node that is gone rebuilt from their other replicas.
+Result<void> give_up(Session& session, NodeId node, bool quiet) {
+    const Result<wire::ClusterStatusResponse> status =
+        ask_who_is_gone(session, [node](const metadata::NodeRecord& known) { return known.id == node; });
+    if (!status) return fail(status.error());
+    const auto known = std::ranges::find(status->nodes, node, [](const auto& one) { return one.record.id; });
+    if (known == status->nodes.end()) {
+        return fail(Error(ErrorCode::not_found,
+                          fmt::format("there is no node {}; `quern cluster status` lists the nodes", node.value))
+                        .with_advice());
+    }
+    if (known->record.state == NodeStateKind::removed) return {};
+    if (known->reachable) {
+        return fail(
+            Error(ErrorCode::invalid_argument,
+                  fmt::format("node {0} answers, so it is not lost: `quern cluster drain {0} --wait` empties it",
+                              node.value))
+                .with_advice());
+    }
+    Result<void> lost = set_node_state(session, {node, NodeStateKind::lost});
+    return lost ? wait_until_empty(session, node, true, quiet) : lost;
+}
+
+Result<int> remove(Session& session, const GlobalOptions& global, const NodeOptions& options) {
+    const NodeId node(options.node);
+    Result<void> done = options.lost ? give_up(session, node, global.json) : Result<void>();
+    if (done) done = set_node_state(session, {node, NodeStateKind::removed, options.lost});
+    if (!done) return fail(std::move(done.error()));
+    return print_state(global, node, NodeStateKind::removed, "is removed; if it still runs, it stops by itself");
+}
+
+using NodeAction = Result<int> (*)(Session&, const GlobalOptions&, const NodeOptions&);
+
+std::shared_ptr<NodeOptions> on_node(CLI::App* command, Commands& commands, NodeAction action, HostChange change) {
+    auto options = std::make_shared<NodeOptions>();
+    command
+        ->add_option("node", options->name,
+                     "a node's number, or a host for all its nodes, as `quern cluster status` shows them")
+        ->required();
+    commands.run(command, [options, action, change](const GlobalOptions& global) -> Result<int> {
+        Result<std::unique_ptr<Session>> session = Session::open(global);
+        if (!session) return fail(std::move(session.error()));
+        const std::string& name = options->name;
+        const std::from_chars_result read = std::from_chars(name.data(), name.data() + name.size(), options->node);
+        if (read.ec == std::errc() && read.ptr == name.data() + name.size()) return action(**session, global, *options);
+        const HostOrder order{name, options->lost ? HostChange::remove_lost : change, options->wait, global.json};
+        if (Result<void> done = change_host(**session, order); !done) return fail(std::move(done.error()));
+        return 0;
+    });
+    return options;
+}
+
+std::optional<metadata::SetCluster> parse_setting(const std::string& text) {
+    const size_t sign = text.find('=');
+    if (sign == std::string::npos) return std::nullopt;
+    const std::string key = text.substr(0, sign);
+    const std::string value = text.substr(sign + 1);
+    if (key == "replace_after") {
+        const std::optional<int64_t> time = parse_duration_ms(value);
+        return time ? std::optional(metadata::SetCluster{Setting::replace_after_ms, *time}) : std::nullopt;
+    }
+    const auto name = std::ranges::find(metadata::setting_names, key);
+    if (name == metadata::setting_names.end()) return std::nullopt;
+    metadata::SetCluster set{static_cast<Setting>(name - metadata::setting_names.begin())};
+    if (set.setting == Setting::balance) {
+        set.value = std::ranges::find(metadata::balance_names, value) - metadata::balance_names.begin();
+        return set.value < std::ssize(metadata::balance_names) ? std::optional(set) : std::nullopt;
+    }
+    const std::from_chars_result read = std::from_chars(value.data(), value.data() + value.size(), set.value);
+    return read.ec == std::errc() && read.ptr == value.data() + value.size() ? std::optional(set) : std::nullopt;
+}
+
+void add_set(CLI::App& group, Commands& commands) {
+    auto text = std::make_shared<std::string>();
+    CLI::App* command = commands.add(
+        group, "set", "Change a setting of the cluster; `quern cluster plan` shows them",
+        "  quern cluster set replication=5         replicas of each queue's group\n"
+        "  quern cluster set metadata_replicas=3   replicas of the catalogue\n"
+        "  quern cluster set replace_after=30m     a node that is silent for so long is replaced\n"
+        "  quern cluster set balance=repair        on: also spread replicas; off: replace no node by itself\n"
+        "  quern cluster set level=3               after an upgrade; there is no way back\n");
+    command->add_option("setting", *text, "KEY=VALUE")->required()->check([](const std::string& given) {
+        return parse_setting(given)
+                   ? ""
+                   : given +
+                         " is no setting with a value that it can have; the settings are replication=N, "
+                         "metadata_replicas=N, replace_after=30m, balance=on|repair|off and level=N";
+    });
+    commands.run(command, [text](const GlobalOptions& global) -> Result<int> {
+        Result<std::unique_ptr<Session>> session = Session::open(global);
+        if (!session) return fail(std::move(session.error()));
+        const metadata::SetCluster set = *parse_setting(*text);
+        Result<void> done = change_cluster(**session, wire::SetClusterRequest{set});
+        if (!done) return fail(std::move(done.error()));
+        const std::string_view name = metadata::setting_names[static_cast<size_t>(set.setting)];
+        // A number without a unit means seconds, which people have to see.
+        const bool is_time = set.setting == Setting::replace_after_ms;
+        const std::string said = is_time ? "replace_after=" + typed_duration(set.value) : *text;
+        global.json ? fmt::print("{{\"{}\":{}}}\n", name, set.value) : fmt::print("{} is set\n", said);
+        return 0;
+    });
+}
+
+}  // namespace
+
+void add_member_commands(CLI::App& group, Commands& commands) {
+    CLI::App* command = commands.add(group, "drain", "Move all replicas away from a node or a host",
+                                     "  quern cluster drain 4 --wait && quern cluster remove 4\n"
+                                     "  quern cluster drain 10.0.0.4 --wait   all nodes of that host\n");
+    command->add_flag("--wait", on_node(command, commands, drain, HostChange::drain)->wait,
+                      "return when the node holds nothing");
+    on_node(commands.add(group, "undrain", "Let a draining node or host take replicas again",
+                         "  quern cluster undrain 4\n"),
+            commands, undrain, HostChange::undrain);
+    command =
+        commands.add(group, "remove", "Forget a node or a host that holds nothing; it never comes back",
+                     "  quern cluster remove 4\n"
+                     "  quern cluster remove 2 --lost   its machine is gone: rebuild its replicas, then forget it\n");
+    command->add_flag("--lost", on_node(command, commands, remove, HostChange::remove)->lost,
+                      "the node is gone for good");
+    add_set(group, commands);
+    add_move_command(group, commands);
+    command =
+        commands.add(group, "plan", "Show the settings, which groups move, and what waits", "  quern cluster plan\n");
+    commands.run(command, [](const GlobalOptions& global) -> Result<int> {
+        Result<std::unique_ptr<Session>> session = Session::open(global);
+        if (!session) return fail(std::move(session.error()));
+        const Result<wire::ClusterStatusResponse> status = ask_cluster_status(**session);
+        if (!status) return fail(status.error());
+        print_cluster_plan(*status, global.json);
+        return 0;
+    });
+}
+
+}  // namespace quern::cli

@@ -1,0 +1,73 @@
+#include "system/cli/queue/attribute_errors.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+#include <optional>
+
+#include "system/cli/units.h"
+
+namespace quern::cli {
+
+namespace {
+
+struct AttributeWords {
+    std::string_view name;
+    std::string_view option;  // without "--"
+    std::string (*text)(int64_t value);
+};
+
+std::string count_text(int64_t value) { return std::to_string(value); }
+
+constexpr AttributeWords attribute_words[] = {
+    {"message_bytes_max", "max-message-bytes", typed_bytes},
+    {"queue_messages_max", "max-messages", count_text},
+    {"queue_bytes_max", "max-bytes", typed_bytes},
+    {"leased_messages_max", "max-leased", count_text},
+    {"visibility_ms", "visibility", typed_duration},
+    {"delay_ms", "delay", typed_duration},
+    {"retention_ms", "retention", typed_duration},
+    {"receive_wait_ms", "receive-wait", typed_duration},
+    {"partitions", "partitions", count_text},
+};
+
+// Takes `word` and the number after it from the front of `text`.
+std::optional<int64_t> take_number(std::string_view& text, std::string_view word) {
+    if (!text.starts_with(word)) return std::nullopt;
+    int64_t number = 0;
+    const char* end = text.data() + text.size();
+    const auto parsed = std::from_chars(text.data() + word.size(), end, number);
+    if (parsed.ec != std::errc{}) return std::nullopt;
+    text = {parsed.ptr, static_cast<size_t>(end - parsed.ptr)};
+    return number;
+}
+
+// Rewords "NAME is NUMBER, not NUMBER" in `detail`, if it is there.
+void reword_difference(std::string& detail, const AttributeWords& attribute) {
+    const std::string begin = fmt::format(" {} is ", attribute.name);
+    const size_t at = detail.find(begin);
+    if (at == std::string::npos) return;
+    std::string_view rest = std::string_view(detail).substr(at);
+    const std::optional<int64_t> existing = take_number(rest, begin);
+    const std::optional<int64_t> asked = existing ? take_number(rest, ", not ") : std::nullopt;
+    if (!asked) return;
+    detail = fmt::format("{} {} is {}, not {}{}", detail.substr(0, at), attribute.option, attribute.text(*existing),
+                         attribute.text(*asked), rest);
+}
+
+}  // namespace
+
+Error in_typed_units(Error error) {
+    for (const AttributeWords& attribute : attribute_words) {
+        if (error.code == ErrorCode::queue_already_exists) reword_difference(error.detail, attribute);
+        if (error.code != ErrorCode::invalid_attribute || error.limit < 0 || error.actual < 0) continue;
+        if (!error.detail.starts_with(fmt::format("{} is too ", attribute.name))) continue;
+        error.detail =
+            fmt::format("--{} is at {} {}, but is {}", attribute.option, error.actual > error.limit ? "most" : "least",
+                        attribute.text(error.limit), attribute.text(error.actual));
+        error.limit = error.actual = -1;
+    }
+    return error;
+}
+
+}  // namespace quern::cli

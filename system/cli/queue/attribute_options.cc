@@ -1,0 +1,92 @@
+#include "system/cli/queue/attribute_options.h"
+
+#include "system/metadata/validate.h"
+
+namespace quern::cli {
+
+namespace {
+
+int64_t choice(const std::string& given, std::string_view second) {
+    return given.empty() ? -1 : given == second ? 1 : 0;
+}
+
+}  // namespace
+
+void AttributeOptions::add_to(CLI::App* command) {
+    add_bytes(command, "--max-message-bytes", message_bytes, "1KiB to 1MiB, default 1MiB");
+    command->add_option("--max-messages", queue_messages, "messages the queue holds; 0: any number")
+        ->check(CLI::NonNegativeNumber);
+    add_bytes(command, "--max-bytes", queue_bytes, "bytes the queue holds; 0: any number");
+    command->add_option("--overflow", overflow, "at a maximum: reject sends, or drop the oldest")
+        ->check(CLI::IsMember({"reject", "drop_oldest"}));
+    command->add_option("--max-leased", leased_messages, "messages leased at once, default 120000")
+        ->check([](const std::string& text) {
+            return std::string(text == "0" || text.starts_with('-') ? "at least 1" : "");
+        });
+    command
+        ->add_option("--partitions", partitions,
+                     "parts it may get when it is busy, default 1; order then holds in each")
+        ->check(CLI::Range(size_t{1}, limits::parts_max));
+    add_duration(command, "--visibility", visibility_ms, "length of a lease, default 30s");
+    add_duration(command, "--delay", delay_ms, "before a message can be received, default 0s");
+    add_duration(command, "--retention", retention_ms, "how long a message is kept, default 4d");
+    add_duration(command, "--receive-wait", receive_wait_ms, "default wait of receives, default 0s");
+    command
+        ->add_option("--content-deduplication", content_deduplication,
+                     "FIFO: the body's hash is the id of a message without one")
+        ->check(CLI::IsMember({"on", "off"}));
+    command->add_option("--deduplication-scope", deduplication_scope, "FIFO: where an id counts, default queue")
+        ->check(CLI::IsMember({"queue", "group"}));
+    command->add_option("--priorities", priority_levels, "levels of priority, default 1; not for FIFO")
+        ->check(CLI::Range(1, int{limits::priority_levels_max}));
+    command->add_option("--dead-letter-queue", dead_letter_queue, "where a message goes after --max-receives");
+    command->add_option("--max-receives", receives_max, "of one message; 0: any number, and no dead-letter queue")
+        ->check(CLI::Range(0, 1000));
+    command->add_option("--allow-sources", sources, "whose dead-letter queue it may be: all, none, or up to 10 queues")
+        ->delimiter(',')
+        ->allow_extra_args(false)
+        ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    command->add_flag("--no-policy", no_policy, "remove the queue's policy");
+}
+
+wire::SetAttributesRequest AttributeOptions::given() const {
+    const std::pair<std::string_view, int64_t> values[] = {
+        {"message_bytes_max", message_bytes},
+        {"queue_messages_max", queue_messages},
+        {"queue_bytes_max", queue_bytes},
+        {"leased_messages_max", leased_messages},
+        {"partitions", partitions},
+        {"visibility_ms", visibility_ms},
+        {"delay_ms", delay_ms},
+        {"retention_ms", retention_ms},
+        {"receive_wait_ms", receive_wait_ms},
+        {"overflow", choice(overflow, "drop_oldest")},
+        {"content_deduplication", choice(content_deduplication, "on")},
+        {"group_deduplication", choice(deduplication_scope, "group")},
+        {"priority_levels", priority_levels},
+        {"receives_max", receives_max},
+    };
+    wire::SetAttributesRequest set;
+    for (const metadata::AttributeInfo& info : metadata::attribute_table()) {
+        for (const auto& [name, value] : values) {
+            if (name != info.name || value < 0) continue;
+            metadata::set_attribute_value(set.attributes, info, value);
+            set.mask |= info.bit;
+        }
+    }
+    metadata::QueuePolicies policies{dead_letter_queue};
+    if (!dead_letter_queue.empty() || receives_max == 0) set.mask |= metadata::dead_letter_queue_bit;
+    if (deduplication_scope == "queue") set.mask |= metadata::throughput_bit;
+    if (no_policy) set.mask |= metadata::policy_bit;
+    if (!sources.empty()) {
+        using metadata::Sources;
+        const std::string word = sources.size() == 1 ? sources[0] : "";
+        policies.sources = word == "all" ? Sources::all : word == "none" ? Sources::none : Sources::listed;
+        if (policies.sources == Sources::listed) policies.listed_sources = sources;
+        set.mask |= metadata::sources_bit;
+    }
+    set.policies = std::move(policies);
+    return set;
+}
+
+}  // namespace quern::cli

@@ -1,0 +1,133 @@
+// quern queue pause|resume|explain|sources
+#include <fmt/format.h>
+
+#include "system/cli/command.h"
+#include "system/cli/queue/queue_output.h"
+#include "system/cli/session.h"
+#include "system/metadata/validate.h"
+#include "system/sqs/message_id.h"
+
+namespace quern::cli {
+
+namespace {
+
+struct PauseOptions {
+    std::string queue;
+    bool sends = false;
+    bool receives = false;
+};
+
+// Changes the named directions alone.
+Result<int> change_pause(const GlobalOptions& global, const PauseOptions& options, bool pauses) {
+    Result<std::unique_ptr<Session>> session = Session::open(global);
+    if (!session) return fail(std::move(session.error()));
+    auto status = (*session)->ask_for<wire::QueueStatusResponse>(on_queue(options.queue, wire::QueueStatusRequest{}));
+    if (!status) return fail(std::move(status.error()));
+    const int named = (options.receives && !options.sends ? 0 : sends_paused) |
+                      (options.sends && !options.receives ? 0 : receives_paused);
+    const uint8_t before = status->record.attributes.paused;
+    wire::SetAttributesRequest set{{}, metadata::attribute_bit("paused"), {}, status->record.version};
+    set.attributes.paused = static_cast<uint8_t>(pauses ? before | named : before & ~named);
+    Result<wire::Response> response = (*session)->ask(on_queue(options.queue, set));
+    if (!response) return fail(std::move(response.error()));
+    const uint8_t paused = set.attributes.paused;
+    print_done(pauses ? "paused" : "resumed", options.queue,
+               fmt::format("queue {} {} sends, and hands out {}", options.queue,
+                           (paused & sends_paused) != 0 ? "refuses" : "takes",
+                           (paused & receives_paused) != 0 ? "nothing" : "messages"),
+               global.json);
+    return 0;
+}
+
+void add_pause(CLI::App& group, Commands& commands, bool pauses) {
+    auto options = std::make_shared<PauseOptions>();
+    CLI::App* command = pauses ? commands.add(group, "pause", "Refuse sends, hand out nothing, or both; leases go on",
+                                              "  quern queue pause jobs\n  quern queue pause jobs --receives\n")
+                               : commands.add(group, "resume", "End a pause", "  quern queue resume jobs\n");
+    command->add_option("name", options->queue, "the queue")->required();
+    command->add_flag("--sends", options->sends, "only sends");
+    command->add_flag("--receives", options->receives, "only receives");
+    commands.run(command,
+                 [options, pauses](const GlobalOptions& global) { return change_pause(global, *options, pauses); });
+}
+
+struct ExplainOptions {
+    std::string queue;
+    std::string message;
+};
+
+// Reads an id of Quern, or the UUID that a client of SQS has got.
+Result<queue::MessageId> message_named(std::string text, ClusterId cluster) {
+    const bool of_sqs = text.size() == 36 && std::erase(text, '-') == 4;
+    const Result<queue::MessageId> id = queue::message_id_from_text(of_sqs ? text.insert(16, "-") : text);
+    if (!id) return fail(ErrorCode::invalid_argument, "that is no message id of Quern or of SQS");
+    return of_sqs ? sqs::message_of({id->queue.value, id->seq.value}, cluster) : *id;
+}
+
+Result<int> explain(const GlobalOptions& global, const ExplainOptions& options) {
+    Result<std::unique_ptr<Session>> session = Session::open(global);
+    if (!session) return fail(std::move(session.error()));
+    wire::Request request = on_queue(options.queue, wire::ExplainRequest{});
+    if (!options.message.empty()) {
+        auto status =
+            (*session)->ask_for<wire::QueueStatusResponse>(on_queue(options.queue, wire::QueueStatusRequest{}));
+        if (!status) return fail(std::move(status.error()));
+        const Result<queue::MessageId> id = message_named(options.message, (*session)->client().cluster());
+        if (!id) return fail(id.error());
+        // A request by id goes to that queue, whatever name it has.
+        if (!status->record.has_part(id->queue)) {
+            return fail(ErrorCode::invalid_argument,
+                        "that is the id of a message of another queue, or of an earlier one of this name; in SQS a "
+                        "dead letter keeps the id that it had in its source");
+        }
+        request.queue = id->queue;
+        request.operation = wire::ExplainRequest{id->seq};
+    }
+    auto answer = (*session)->ask_for<wire::ExplainResponse>(std::move(request));
+    if (!answer) return fail(std::move(answer.error()));
+    print_findings(answer->findings, global.json);
+    return 0;
+}
+
+Result<int> list_sources(const GlobalOptions& global, const std::string& queue) {
+    Result<std::unique_ptr<Session>> session = Session::open(global);
+    if (!session) return fail(std::move(session.error()));
+    if (auto exists = (*session)->ask(on_queue(queue, wire::QueueStatusRequest{})); !exists)
+        return fail(std::move(exists.error()));
+    std::vector<std::string> names;
+    wire::ListQueuesRequest list;
+    list.dead_letter_queue = queue;
+    for (bool more = true; more;) {
+        auto page = (*session)->ask_for<wire::ListQueuesResponse>(on_queue("", list));
+        if (!page) return fail(std::move(page.error()));
+        names.insert(names.end(), page->names.begin(), page->names.end());
+        more = page->more && !page->names.empty();
+        if (more) list.after = names.back();
+    }
+    print_names("queues", names, global.json);
+    return 0;
+}
+
+}  // namespace
+
+void add_explain_command(CLI::App& parent, Commands& commands) {
+    auto options = std::make_shared<ExplainOptions>();
+    CLI::App* command = commands.add(parent, "explain", "Say why a queue, or one of its messages, does not move",
+                                     "  quern explain jobs\n  quern explain jobs MESSAGE-ID\n");
+    command->add_option("name", options->queue, "the queue")->required();
+    command->add_option("message", options->message, "an id, as `quern send` prints it, or a MessageId of SQS");
+    commands.run(command, [options](const GlobalOptions& global) { return explain(global, *options); });
+}
+
+void add_flow_commands(CLI::App& group, Commands& commands) {
+    for (const bool pauses : {true, false}) add_pause(group, commands, pauses);
+
+    add_explain_command(group, commands);
+    auto name = std::make_shared<std::string>();
+    CLI::App* command = commands.add(group, "sources", "List the queues that have this dead-letter queue",
+                                     "  quern queue sources failed\n");
+    command->add_option("name", *name, "the dead-letter queue")->required();
+    commands.run(command, [name](const GlobalOptions& global) { return list_sources(global, *name); });
+}
+
+}  // namespace quern::cli

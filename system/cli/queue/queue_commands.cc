@@ -1,0 +1,280 @@
+// quern queue create|list|show|set|tag|delete|purge
+#include <fmt/format.h>
+
+#include "system/cli/command.h"
+#include "system/cli/output.h"
+#include "system/cli/queue/attribute_errors.h"
+#include "system/cli/queue/attribute_options.h"
+#include "system/cli/queue/queue_listing.h"
+#include "system/cli/queue/queue_output.h"
+#include "system/cli/users.h"
+#include "system/metadata/problems.h"
+#include "system/metadata/validate.h"
+
+namespace quern::cli {
+
+namespace {
+
+constexpr const char* wrong_alert_time = "the tag alert-after must be a time such as 90s, 30m, 2h or 1d, or never";
+
+Result<wire::Response> ask_cluster(const GlobalOptions& global, wire::Request request) {
+    Result<std::unique_ptr<Session>> session = Session::open(global);
+    if (!session) return fail(std::move(session.error()));
+    return (*session)->ask(std::move(request));
+}
+
+// Asks for a change of attributes. Errors for people are in the units of the options; scripts get the cluster's own.
+Result<wire::Response> ask_for_attributes(const GlobalOptions& global, wire::Request request) {
+    Result<wire::Response> response = ask_cluster(global, std::move(request));
+    if (response || global.json) return response;
+    return fail(in_typed_units(std::move(response.error())));
+}
+
+void add_queue_create(CLI::App& group, Commands& commands) {
+    struct Options {
+        std::string name;
+        AttributeOptions attributes;
+        std::vector<std::string> tags;
+    };
+    auto options = std::make_shared<Options>();
+    CLI::App* command = commands.add(group, "create", "Create a queue",
+                                     "  quern queue create jobs\n"
+                                     "  quern queue create jobs --visibility 5m --max-messages 100000\n"
+                                     "  quern queue create jobs --tag team=billing\n"
+                                     "  quern queue create orders.fifo --content-deduplication on\n"
+                                     "  quern queue create jobs --dead-letter-queue failed --max-receives 5\n");
+    command->add_option("name", options->name, "1 to 80 of A-Z a-z 0-9 - _; with .fifo at the end: a FIFO queue")
+        ->required();
+    options->attributes.add_to(command);
+    command->add_option("--tag", options->tags, "KEY=VALUE; may be repeated")
+        ->allow_extra_args(false)
+        ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
+        const wire::SetAttributesRequest given = options->attributes.given();
+        if (!metadata::tagged_alert_after_ms(pairs_of(options->tags)))
+            return fail(ErrorCode::invalid_argument, wrong_alert_time);
+        const wire::CreateQueueRequest create{given.attributes, pairs_of(options->tags), given.policies};
+        Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, create));
+        if (!response) return fail(std::move(response.error()));
+        if (global.json) {
+            print_queue_json(std::get<wire::QueueResponse>(response->body).record, nullptr);
+        } else {
+            fmt::print("created queue {}\n", options->name);
+        }
+        return 0;
+    });
+}
+
+void add_queue_list(CLI::App& group, Commands& commands) {
+    struct Options {
+        std::string prefix;
+        std::string account;
+        std::string owner;
+        bool ownerless = false;
+    };
+    auto options = std::make_shared<Options>();
+    CLI::App* command = commands.add(group, "list", "List queues, one name a line",
+                                     "  quern queue list --prefix billing-\n"
+                                     "  quern queue list --owner team-a       for administrators, as the next ones\n"
+                                     "  quern queue list --ownerless          their owners are deleted\n"
+                                     "  quern queue list --account 111122223333\n"
+                                     "  quern queue list --account '*'        all accounts and regions\n");
+    command->add_option("--prefix", options->prefix, "only names that begin so");
+    command->add_option("--account", options->account, "12 digits, REGION:ACCOUNT, or * for all; default: your own");
+    CLI::Option* owner = command->add_option("--owner", options->owner, "only queues of this user");
+    command->add_flag("--ownerless", options->ownerless, "only queues whose owner is deleted")->excludes(owner);
+    commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
+        Result<std::unique_ptr<Session>> session = Session::open(global);
+        if (!session) return fail(std::move(session.error()));
+        Result<std::vector<std::string>> names = std::vector<std::string>();
+        if (options->ownerless) {
+            names = list_owned(**session, UserId(), options->prefix, options->account);
+        } else if (!options->owner.empty()) {
+            Result<User> user = find_user(**session, options->owner);
+            if (!user) return fail(std::move(user.error()));
+            const std::string& account = options->account.empty() ? user->account : options->account;
+            names = list_owned(**session, user->id, options->prefix, account);
+        } else {
+            Result<std::vector<ListedQueue>> queues = list_queues(**session, options->prefix, options->account);
+            if (!queues) return fail(std::move(queues.error()));
+            for (ListedQueue& queue : *queues) names->push_back(std::move(queue.name));
+        }
+        if (!names) return fail(std::move(names.error()));
+        print_names("queues", *names, global.json);
+        return 0;
+    });
+}
+
+void add_queue_show(CLI::App& group, Commands& commands) {
+    auto name = std::make_shared<std::string>();
+    CLI::App* command = commands.add(group, "show", "Show a queue's attributes and exact counters",
+                                     "  quern queue show jobs\n  quern queue show jobs --json\n");
+    command->add_option("name", *name, "the queue")->required();
+    commands.run(command, [name](const GlobalOptions& global) -> Result<int> {
+        Result<std::unique_ptr<Session>> session = Session::open(global);
+        if (!session) return fail(std::move(session.error()));
+        Result<wire::Response> response = (*session)->ask(on_queue(*name, wire::QueueStatusRequest{}));
+        if (!response) return fail(std::move(response.error()));
+        const auto* status = std::get_if<wire::QueueStatusResponse>(&response->body);
+        if (status == nullptr) return fail(ErrorCode::protocol_error, "no status in the answer");
+        if (global.json) {
+            print_queue_json(status->record, status);
+        } else {
+            print_queue(*status);
+        }
+        return 0;
+    });
+}
+
+void add_queue_set(CLI::App& group, Commands& commands) {
+    struct Options {
+        std::string name;
+        AttributeOptions attributes;
+    };
+    auto options = std::make_shared<Options>();
+    CLI::App* command = commands.add(group, "set", "Change attributes; the others stay as they are",
+                                     "  quern queue set jobs --visibility 10m\n"
+                                     "  quern queue set jobs --max-messages 0\n");
+    command->add_option("name", options->name, "the queue")->required();
+    options->attributes.add_to(command);
+    // A command that changes nothing is an error in the command line, not a success.
+    command->parse_complete_callback([options] {
+        if (options->attributes.given().mask == 0 && !options->name.empty()) {
+            throw CLI::RequiredError("at least one attribute");
+        }
+    });
+    commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
+        const wire::SetAttributesRequest set = options->attributes.given();
+        Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, set));
+        if (!response) return fail(std::move(response.error()));
+        if (global.json) {
+            print_queue_json(std::get<wire::QueueResponse>(response->body).record, nullptr);
+        } else {
+            fmt::print("queue {} is changed\n", options->name);
+        }
+        return 0;
+    });
+}
+
+void add_queue_tag(CLI::App& group, Commands& commands) {
+    struct Options {
+        std::string name;
+        std::vector<std::string> set;
+        std::vector<std::string> remove;
+    };
+    auto options = std::make_shared<Options>();
+    CLI::App* command = commands.add(group, "tag", "Set or remove tags; the others stay as they are",
+                                     "  quern queue tag jobs team=billing stage=test\n"
+                                     "  quern queue tag jobs --remove stage\n");
+    command->add_option("name", options->name, "the queue")->required();
+    command->add_option("tags", options->set, "KEY=VALUE")->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    command->add_option("--remove", options->remove, "KEY; may be repeated")
+        ->expected(1)
+        ->allow_extra_args(false)
+        ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    command->parse_complete_callback([options] {
+        if (options->set.empty() && options->remove.empty() && !options->name.empty()) {
+            throw CLI::RequiredError("at least one tag");
+        }
+    });
+    commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
+        if (!metadata::tagged_alert_after_ms(pairs_of(options->set)))
+            return fail(ErrorCode::invalid_argument, wrong_alert_time);
+        const wire::TagQueueRequest change{pairs_of(options->set), options->remove};
+        Result<wire::Response> response = ask_cluster(global, on_queue(options->name, change));
+        if (!response) return fail(std::move(response.error()));
+        print_done("changed", options->name, fmt::format("the tags of queue {} are changed", options->name),
+                   global.json);
+        return 0;
+    });
+}
+
+Result<int> show_owner(Session& session, const std::string& queue, bool json) {
+    auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::QueueStatusRequest{}));
+    if (!status) return fail(std::move(status.error()));
+    if (!status->record.owner)
+        return fail(ErrorCode::not_supported, "the queue was created by a version without owners");
+    Result<std::optional<User>> owner = find_user(session, status->record.owner);
+    if (!owner) return fail(std::move(owner.error()));
+    print_owner(queue, *owner ? (*owner)->name : "", json);
+    return 0;
+}
+
+void add_queue_owner(CLI::App& group, Commands& commands) {
+    struct Options {
+        std::string queue;
+        std::string user;
+    };
+    auto options = std::make_shared<Options>();
+    CLI::App* command =
+        commands.add(group, "owner", "Show or change a queue's owner, whose share of memory and disk it uses",
+                     "  quern queue owner jobs             shows the owner: at first who created the queue\n"
+                     "  quern queue owner jobs team-a      makes team-a the owner\n");
+    command->add_option("name", options->queue, "the queue")->required();
+    command->add_option("user", options->user, "a user of the same account");
+    commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
+        Result<std::unique_ptr<Session>> session = Session::open(global);
+        if (!session) return fail(std::move(session.error()));
+        if (options->user.empty()) return show_owner(**session, options->queue, global.json);
+        Result<wire::Response> response =
+            (*session)->ask(on_queue(options->queue, wire::SetOwnerRequest{options->user}));
+        if (!response) return fail(std::move(response.error()));
+        print_done("changed", options->queue, fmt::format("queue {} now belongs to {}", options->queue, options->user),
+                   global.json);
+        return 0;
+    });
+}
+
+void add_queue_delete(CLI::App& group, Commands& commands) {
+    auto name = std::make_shared<std::string>();
+    CLI::App* command =
+        commands.add(group, "delete", "Delete a queue with all its messages", "  quern queue delete jobs\n");
+    command->add_option("name", *name, "the queue")->required();
+    commands.run(command, [name](const GlobalOptions& global) -> Result<int> {
+        Result<wire::Response> response = ask_cluster(global, on_queue(*name, wire::DeleteQueueRequest{}));
+        if (!response) return fail(std::move(response.error()));
+        print_done("deleted", *name, fmt::format("queue {} is deleted", *name), global.json);
+        return 0;
+    });
+}
+
+void add_queue_purge(CLI::App& group, Commands& commands) {
+    auto name = std::make_shared<std::string>();
+    CLI::App* command = commands.add(group, "purge", "Remove all messages sent until now; the queue stays",
+                                     "  quern queue purge jobs\n");
+    command->add_option("name", *name, "the queue")->required();
+    commands.run(command, [name](const GlobalOptions& global) -> Result<int> {
+        Result<std::unique_ptr<Session>> session = Session::open(global);
+        if (!session) return fail(std::move(session.error()));
+        auto purged = (*session)->ask_for<wire::PurgeResponse>(on_queue(*name, wire::PurgeRequest{}));
+        if (!purged) return fail(std::move(purged.error()));
+        if (global.json) {
+            fmt::print("{{\"purged\":{}}}\n", purged->purged);
+        } else {
+            fmt::print("purged {} messages from {}\n", grouped(purged->purged), *name);
+        }
+        return 0;
+    });
+}
+
+}  // namespace
+
+void add_queue_commands(CLI::App& app, Commands& commands) {
+    CLI::App* group = commands.add(app, "queue", "Create, list, show, change, delete and purge queues",
+                                   "  quern queue create jobs --visibility 5m\n"
+                                   "  quern queue list\n"
+                                   "  quern queue show jobs\n");
+    group->require_subcommand(1);
+    add_queue_create(*group, commands);
+    add_queue_list(*group, commands);
+    add_queue_show(*group, commands);
+    add_queue_set(*group, commands);
+    add_queue_tag(*group, commands);
+    add_queue_owner(*group, commands);
+    add_queue_delete(*group, commands);
+    add_queue_purge(*group, commands);
+    add_flow_commands(*group, commands);
+    add_policy_command(*group, commands);
+}
+
+}  // namespace quern::cli

@@ -1,0 +1,93 @@
+// quern redrive start|list|cancel
+#include <fmt/format.h>
+
+#include "system/cli/command.h"
+#include "system/cli/output.h"
+#include "system/cli/queue/queue_output.h"
+#include "system/cli/session.h"
+
+namespace quern::cli {
+
+namespace {
+
+struct RedriveOptions {
+    std::string queue;
+    queue::StartRedrive redrive;
+};
+
+Result<std::vector<queue::Redrive>> redrives_of(Session& session, const std::string& queue) {
+    auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::QueueStatusRequest{}));
+    if (!status) return fail(std::move(status.error()));
+    return std::move(status->transfers.redrives);
+}
+
+Result<int> start_redrive(Session& session, const RedriveOptions& options, bool json) {
+    const queue::StartRedrive& redrive = options.redrive;
+    if (const std::string& target = redrive.destination.empty() ? redrive.choice.source : redrive.destination;
+        !target.empty()) {
+        const auto found = redrives_of(session, target);
+        if (!found && found.error().code == ErrorCode::queue_does_not_exist) return fail(found.error());
+    }
+    auto started =
+        session.ask_for<wire::RedriveResponse>(on_queue(options.queue, wire::StartRedriveRequest{options.redrive}));
+    if (!started) return fail(std::move(started.error()));
+    if (json) fmt::print("{{\"redrive\":{}}}\n", started->id);
+    if (!json)
+        fmt::print("redrive {} has begun; `quern redrive list {}` shows how far it is\n", started->id, options.queue);
+    return 0;
+}
+
+Result<int> list_redrives(Session& session, const RedriveOptions& options, bool json) {
+    const auto all = redrives_of(session, options.queue);
+    if (!all) return fail(all.error());
+    print_redrives(*all, json);
+    return 0;
+}
+
+Result<int> cancel_redrive(Session& session, const RedriveOptions& options, bool json) {
+    const auto all = redrives_of(session, options.queue);
+    if (!all) return fail(all.error());
+    if (all->empty()) return fail(ErrorCode::not_found, "the queue has had no redrive");
+    const wire::CancelRedriveRequest cancel{all->back().id};
+    auto ended = session.ask_for<wire::RedriveResponse>(on_queue(options.queue, cancel));
+    if (!ended) return fail(std::move(ended.error()));
+    if (json) fmt::print("{{\"redrive\":{},\"moved\":{}}}\n", ended->id, ended->moved);
+    if (!json) fmt::print("redrive {} is cancelled; messages moved so far: {}\n", ended->id, grouped(ended->moved));
+    return 0;
+}
+
+}  // namespace
+
+void add_redrive_commands(CLI::App& app, Commands& commands) {
+    CLI::App* group = commands.add(app, "redrive", "Move dead letters back, or a queue's messages to another one",
+                                   "  quern redrive start failed\n  quern redrive list failed\n");
+    group->require_subcommand(1);
+    auto options = std::make_shared<RedriveOptions>();
+    const auto add = [&](const char* name, const char* description, const char* examples, auto* action) {
+        CLI::App* command = commands.add(*group, name, description, examples);
+        command->add_option("queue", options->queue, "the queue that holds the messages")->required();
+        commands.run(command, [options, action](const GlobalOptions& global) -> Result<int> {
+            Result<std::unique_ptr<Session>> session = Session::open(global);
+            if (!session) return fail(std::move(session.error()));
+            return action(**session, *options, global.json);
+        });
+        return command;
+    };
+    CLI::App* start = add("start", "Begin to move the messages that the queue has now",
+                          "  quern redrive start failed                  each goes back to where it came from\n"
+                          "  quern redrive start failed --to jobs --rate 100\n"
+                          "  quern redrive start failed --from jobs --error 'no such customer'\n",
+                          start_redrive);
+    start->add_option("--to", options->redrive.destination, "the queue that gets them all");
+    start->add_option("--from", options->redrive.choice.source, "takes only the dead letters of this queue");
+    start->add_option_function<std::string>(
+        "--error", [options](const std::string& text) { options->redrive.choice.error = text; },
+        "takes only dead letters whose last error is exactly this, as `quern peek --json` shows it; '': none");
+    start->add_option("--rate", options->redrive.per_second, "messages a second; default: as fast as it can")
+        ->check(CLI::Range(1u, 1'000'000u));
+    add("list", "Show the queue's last ten redrives", "  quern redrive list failed\n", list_redrives);
+    add("cancel", "End the redrive that runs; what has moved stays moved", "  quern redrive cancel failed\n",
+        cancel_redrive);
+}
+
+}  // namespace quern::cli

@@ -1,0 +1,138 @@
+// quern send QUEUE [BODY]
+#include <fmt/format.h>
+
+#include "system/cli/command.h"
+#include "system/cli/output.h"
+#include "system/cli/queue/line_sender.h"
+#include "system/cli/session.h"
+#include "system/metadata/validate.h"
+#include "system/queue/receipt.h"
+#include "system/wire/message_attributes.h"
+
+namespace quern::cli {
+
+namespace {
+
+struct SendOptions {
+    std::string queue;
+    std::string body;
+    std::string lines;
+    int64_t delay_ms = -1;
+    std::string group;
+    std::string deduplication_id;
+    unsigned priority = 0;
+    std::string sender;
+    std::vector<std::string> attributes;
+
+    queue::Label label() const { return {group, deduplication_id, static_cast<uint8_t>(priority), sender}; }
+};
+
+// Appends attributes of the type String, as a client of SQS would send them.
+Result<void> append_attributes(const std::vector<std::string>& pairs, std::string& content) {
+    wire::AttributeList all;
+    for (const std::string& pair : pairs) {
+        for (const auto& [name, value] : pairs_of({pair})) all.push_back({name, "String", value});
+    }
+    const Result<std::string> bytes = wire::encode_user_attributes(std::move(all));
+    if (!bytes) {
+        Error error = bytes.error();
+        error.detail.insert(0, "--attribute NAME=TEXT: ");
+        return fail(std::move(error));
+    }
+    content += *bytes;
+    return {};
+}
+
+Result<int> send_one(const GlobalOptions& global, const SendOptions& options, bool body_given) {
+    std::string body = options.body;
+    if (!body_given) {
+        Result<std::string> input = read_standard_input();
+        if (!input) return fail(std::move(input.error()));
+        body = std::move(*input);
+    }
+    Result<std::unique_ptr<Session>> session = Session::open(global);
+    if (!session) return fail(std::move(session.error()));
+    wire::SendRequest send;
+    const auto body_bytes = static_cast<uint32_t>(body.size());
+    if (Result<void> added = append_attributes(options.attributes, body); !added) return fail(added.error());
+    const uint32_t label_bytes = queue::append_label(options.label(), body);
+    send.entries.push_back({as_bytes(body), body_bytes, options.delay_ms, label_bytes});
+    Result<wire::Response> response = (*session)->ask(on_queue(options.queue, std::move(send)));
+    if (!response) return fail(std::move(response.error()));
+    const auto* answer = std::get_if<wire::SendResponse>(&response->body);
+    if (answer == nullptr || answer->results.size() != 1) {
+        return fail(ErrorCode::protocol_error, "the cluster's answer belongs to another operation");
+    }
+    const queue::SendResult& result = answer->results.front();
+    if (result.error != ErrorCode::ok) {
+        const char* why = result.error != ErrorCode::invalid_argument || label_bytes == 0 ? ""
+                          : result.limit >= 0 ? ": it has no such priority; see --priorities of `quern queue set`"
+                                              : ": only a FIFO queue takes a deduplication id";
+        return fail(Error(result.error, fmt::format("queue {} refused the message{}", options.queue, why), result.limit,
+                          result.actual));
+    }
+    const std::string id = queue::message_id_to_text({response->queue, result.seq});
+    fmt::print(fmt::runtime(global.json ? "{{\"id\":\"{}\"}}\n" : "{}\n"), id);
+    return 0;
+}
+
+Result<int> send_lines(const GlobalOptions& global, const SendOptions& options) {
+    Result<LineFile> lines = LineFile::open(options.lines);
+    if (!lines) return fail(std::move(lines.error()));
+    Result<std::unique_ptr<Session>> session = Session::open(global);
+    if (!session) return fail(std::move(session.error()));
+    (*session)->catch_interrupts();
+    LineSender sender(**session, options.queue, std::move(*lines), options.delay_ms, options.label());
+    Result<void> done = sender.run(!global.json);
+    if (!done) return fail(std::move(done.error()));
+    if (global.json) {
+        fmt::print("{{\"sent\":{}}}\n", sender.sent());
+    } else {
+        fmt::print("sent {} messages to {}\n", grouped(sender.sent()), options.queue);
+    }
+    return 0;
+}
+
+}  // namespace
+
+void add_send_command(CLI::App& app, Commands& commands) {
+    auto options = std::make_shared<SendOptions>();
+    CLI::App* command = commands.add(app, "send", "Send messages; they are safe once this returns 0",
+                                     "  quern send jobs 'resize cat.jpg'\n"
+                                     "  quern send jobs < picture.png        one message from stdin\n"
+                                     "  quern send jobs --lines todo.txt     a message for each line\n"
+                                     "  ls | quern send jobs --lines -\n"
+                                     "  quern send orders.fifo paid --group order-7 --deduplication-id payment-12\n");
+    command->add_option("queue", options->queue, "the queue")->required();
+    CLI::Option* body = command->add_option("body", options->body, "the message; else stdin is read");
+    CLI::Option* lines =
+        command
+            ->add_option("--lines", options->lines,
+                         "send each line as a message; - is stdin. FIFO: needs --content-deduplication of the queue")
+            ->type_name("FILE")
+            ->excludes(body);
+    add_duration(command, "--delay", options->delay_ms, "before it can be received");
+    const auto is_id = [](const std::string& id) {
+        return std::string(queue::is_label_id(id) ? "" : "1 to 128 letters, digits and punctuation marks");
+    };
+    command->add_option("--group", options->group, "FIFO: order holds within it; else: the tenant")->check(is_id);
+    command->add_option("--deduplication-id", options->deduplication_id, "FIFO: for five minutes it is stored once")
+        ->check(is_id)
+        ->excludes(lines);
+    command->add_option("--priority", options->priority, "higher ones go first; default 0")
+        ->check(CLI::Range(0u, limits::priority_levels_max - 1u));
+    command->add_option("--attribute", options->attributes, "NAME=TEXT, as clients of SQS send them; may be repeated")
+        ->allow_extra_args(false)
+        ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+        ->excludes(lines);
+    command->add_option("--sender", options->sender, "your account, if the queue is another's: ACCOUNT:NAME")
+        ->check([](const std::string& account) {
+            return std::string(metadata::validate_account(account) ? "" : "12 digits");
+        });
+    commands.run(command, [options, body](const GlobalOptions& global) -> Result<int> {
+        if (!options->lines.empty()) return send_lines(global, *options);
+        return send_one(global, *options, body->count() > 0);
+    });
+}
+
+}  // namespace quern::cli
