@@ -192,7 +192,12 @@ quern_room(model harness/model DEPS history hostile)
 quern_room(invariants harness/invariants DEPS history raft storage simworld)
 quern_room(plan harness/plan DEPS history hostile simfaults)
 quern_room(workload harness/workload DEPS plan invariants client http)
-quern_room(run harness/run DEPS checkers model invariants workload sim)
+quern_room(audit harness/audit DEPS checkers model invariants workload sim)
+quern_room(testbed harness/testbed DEPS audit)
+quern_room(settle harness/settle DEPS testbed)
+quern_room(scenarios harness/scenarios DEPS settle)
+quern_room(drills harness/drills DEPS scenarios)
+quern_room(run harness/run DEPS drills)
 quern_room(backups harness/backups DEPS sim backup)
 quern_room(campaign harness/campaign DEPS run os)
 quern_room(shrink harness/shrink DEPS campaign)
@@ -265,7 +270,7 @@ set(simulated_rooms base raft queue metadata storage wire link replica/peers rep
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/system/base/planted/planted_bugs.h
              ${CMAKE_SOURCE_DIR}/system/base/planted/planted_flow_bugs.h)
 foreach(room ${simulated_rooms})
-    # The files that have a bug count their steps, so that the length of a turn can be judged (harness/run/turn_steps.h).
+    # The files that have a bug count their steps, so that the length of a turn can be judged (harness/audit/turn_steps.h).
     # Hostile clients use the others, too, for checksums and encoding. A new bug changes the list, so cmake looks again.
     quern_sources(plain system/${room})
     set(counted "")

@@ -36,7 +36,7 @@
 #include <new>
 #include <span>
 
-#include "harness/run/poisoned_memory.h"
+#include "harness/testbed/poisoned_memory.h"
 
 extern "C" {
 void* __libc_malloc(size_t size);                      // NOLINT: glibc's names

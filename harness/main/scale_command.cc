@@ -8,8 +8,8 @@
 
 #include "harness/main/commands.h"
 #include "harness/main/fast_malloc.h"
-#include "harness/run/heap_use.h"
 #include "harness/run/scale_run.h"
+#include "harness/testbed/heap_use.h"
 #include "system/base/limits.h"
 
 namespace quern::harness {

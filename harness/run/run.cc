@@ -1,11 +1,11 @@
 #include "harness/run/run.h"
 
+#include "harness/drills/run_drill.h"
 #include "harness/model/group_judge.h"
-#include "harness/run/calm_watch.h"
-#include "harness/run/core.h"
-#include "harness/run/judging.h"
-#include "harness/run/run_drill.h"
 #include "harness/run/run_state.h"
+#include "harness/scenarios/calm_watch.h"
+#include "harness/settle/core.h"
+#include "harness/testbed/judging.h"
 
 namespace quern::harness {
 

@@ -21,18 +21,18 @@
 
 #include <memory>
 
-#include "harness/run/cluster_operator.h"
-#include "harness/run/fault_injector.h"
-#include "harness/run/feature_queues.h"
-#include "harness/run/hostile_run.h"
-#include "harness/run/hot_queue.h"
-#include "harness/run/library_run.h"
-#include "harness/run/listing_run.h"
-#include "harness/run/queue_operator.h"
-#include "harness/run/settling.h"
-#include "harness/run/supervisor.h"
-#include "harness/run/tours.h"
-#include "harness/run/world_watch.h"
+#include "harness/scenarios/cluster_operator.h"
+#include "harness/scenarios/feature_queues.h"
+#include "harness/scenarios/hostile_run.h"
+#include "harness/scenarios/hot_queue.h"
+#include "harness/scenarios/library_run.h"
+#include "harness/scenarios/listing_run.h"
+#include "harness/scenarios/queue_operator.h"
+#include "harness/scenarios/tours.h"
+#include "harness/settle/settling.h"
+#include "harness/testbed/fault_injector.h"
+#include "harness/testbed/supervisor.h"
+#include "harness/testbed/world_watch.h"
 #include "harness/workload/client_crew.h"
 
 namespace quern::harness {

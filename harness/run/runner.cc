@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "harness/run/poisoned_memory.h"
 #include "harness/run/run.h"
+#include "harness/testbed/poisoned_memory.h"
 
 namespace quern::harness {
 

@@ -5,8 +5,8 @@
 
 #include <string>
 
+#include "harness/audit/run_options.h"
 #include "harness/plan/run_plan.h"
-#include "harness/run/run_options.h"
 
 namespace quern::harness {
 

@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
-#include "harness/run/cluster_operator.h"
-#include "harness/run/judging.h"
-#include "harness/run/settling.h"
-#include "harness/run/world_watch.h"
+#include "harness/scenarios/cluster_operator.h"
+#include "harness/settle/settling.h"
+#include "harness/testbed/judging.h"
+#include "harness/testbed/world_watch.h"
 
 namespace quern::harness {
 

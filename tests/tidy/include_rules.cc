@@ -180,13 +180,6 @@ const std::vector<Room>& test_bed_rooms() {
           "harness/invariants/part_rules.h", "harness/invariants/message_ledger.h", "system/http/date.h",
           "system/wire/client_messages.h"},
          {}},
-        // Only this room sees all of a cluster.
-        {"harness/run",
-         {"system/base", "sim", "harness/history", "harness/checkers", "harness/model", "harness/invariants",
-          "harness/hostile", "harness/plan", "harness/workload"},
-         {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, QUERN_RAFT_TYPES, "system/replica/observer.h",
-          "system/storage/wal/wal_parse.h", "system/queue/group_state.h", "system/wire/command_codec.h"},
-         {"malloc.h"}},
         {"harness/campaign",
          {"system/base", "system/os", "harness/history", "harness/plan", "harness/run"},
          {},
@@ -202,7 +195,7 @@ const std::vector<Room>& test_bed_rooms() {
         {"harness/main",
          {"system/base", "harness/history", "harness/checkers", "harness/plan", "harness/run", "harness/campaign",
           "harness/shrink", "harness/explain", "harness/drawn", "harness/backups"},
-         {},
+         {"harness/testbed/heap_use.h", "harness/testbed/poisoned_memory.h"},
          {"nlohmann/", "CLI/", "posix"}},
         // Judges of stopped nodes must apply their logs first.
         {"harness/stopped",
@@ -217,6 +210,27 @@ const std::vector<Room>& test_bed_rooms() {
          {},
          {"nlohmann/", "CLI/", "posix"}},
     };
+    return table;
+}
+
+// Only these modules see a whole simulated cluster. Each may include the layers before it.
+const std::vector<Room>& run_layers() {
+    static const std::vector<Room> table = [] {
+        Room layer = {{},
+                      {"system/base", "sim", "harness/history", "harness/checkers", "harness/model",
+                       "harness/invariants", "harness/hostile", "harness/plan", "harness/workload"},
+                      {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, QUERN_RAFT_TYPES, "system/replica/observer.h",
+                       "system/storage/wal/wal_parse.h", "system/queue/group_state.h", "system/wire/command_codec.h"},
+                      {"malloc.h"}};
+        std::vector<Room> layers;
+        for (const char* folder : {"harness/audit", "harness/testbed", "harness/settle", "harness/scenarios",
+                                   "harness/drills", "harness/run"}) {
+            layer.folder = folder;
+            layers.push_back(layer);
+            layer.folders.emplace_back(folder);
+        }
+        return layers;
+    }();
     return table;
 }
 
@@ -257,7 +271,8 @@ bool any_begins(std::string_view path, const List& beginnings) {
 }
 
 const Room* room_of(std::string_view path) {
-    for (const std::vector<Room>* rooms : {&system_rooms(), &door_rooms(), &storage_role_rooms(), &test_bed_rooms()}) {
+    for (const std::vector<Room>* rooms :
+         {&system_rooms(), &door_rooms(), &storage_role_rooms(), &test_bed_rooms(), &run_layers()}) {
         for (const Room& room : *rooms) {
             if (below(path, room.folder)) return &room;
         }

@@ -86,6 +86,8 @@ TEST(IncludeRules, outer_rooms) {
     EXPECT_EQ(includes("harness/model/a.cc", "\"system/queue/group_state.h\""), 1u);
     EXPECT_EQ(includes("harness/model/a.cc", "\"system/queue/types.h\""), 0u);
     EXPECT_EQ(includes("harness/checkers/a.cc", "\"harness/run/run.h\""), 1u);
+    EXPECT_EQ(includes("harness/drills/a.cc", "\"harness/testbed/test_bed.h\""), 0u);
+    EXPECT_EQ(includes("harness/testbed/a.cc", "\"harness/drills/group_drills.h\""), 1u);
     EXPECT_EQ(includes("harness/a.cc", "\"system/base/error.h\""), 1u);  // no file lies outside its folders
     EXPECT_EQ(includes("sim/world/a.cc", "\"system/node/node.h\""), 1u);
     EXPECT_EQ(includes("sim/a.cc", "\"system/node/node.h\""), 0u);

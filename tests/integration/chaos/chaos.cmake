@@ -7,7 +7,7 @@ add_dependencies(test_chaos_links quern-chaos)
 
 # The nodes once more with planted bugs, as quern-sim-planted has them.
 file(GLOB sources CONFIGURE_DEPENDS system/daemon/*.cc harness/chaos/planted/*.cc)
-add_executable(quernd-planted ${sources} ${planted_objects} harness/run/turn_steps.cc
+add_executable(quernd-planted ${sources} ${planted_objects} harness/audit/turn_steps.cc
                system/os/clock.cc
                system/os/clock_offset.cc)
 quern_precompiled(quernd-planted tools)

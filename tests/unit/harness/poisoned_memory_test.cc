@@ -1,5 +1,5 @@
 // Tests that the simulator's allocator shows the use of freed memory.
-#include "harness/run/poisoned_memory.h"
+#include "harness/testbed/poisoned_memory.h"
 
 #include <gtest/gtest.h>
 

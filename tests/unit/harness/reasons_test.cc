@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/checkers/check_reasons.h"
-#include "harness/run/judging.h"
+#include "harness/testbed/judging.h"
 #include "tests/unit/harness/written_history.h"
 
 namespace quern::harness {

@@ -1,4 +1,4 @@
-#include "harness/run/state_trial.h"
+#include "harness/scenarios/state_trial.h"
 
 #include <gtest/gtest.h>
 

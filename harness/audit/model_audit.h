@@ -1,0 +1,43 @@
+// Lets a reference model judge each data group. The group's model gets every committed command once, when the first
+// replica that reaches it applies it.
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "harness/audit/audited_cluster.h"
+#include "harness/model/effects.h"
+
+namespace quern::harness {
+
+class GroupJudge;
+
+class ModelAudit {
+public:
+    // Both must outlive this object.
+    ModelAudit(AuditedCluster& cluster, Verdict& verdict);
+    ~ModelAudit();
+
+    // To be called when a replica has applied a command, and then when it has applied the whole entry at `index`.
+    void command_applied(NodeId self, GroupId group, LogIndex index, ClusterTime time, const queue::Command& command,
+                         const queue::Reply& reply);
+    void entry_applied(NodeId self, GroupId group, LogIndex index, const replica::QueueService& data);
+    // Returns null if the group has applied nothing yet.
+    const GroupJudge* judge(GroupId group) const;
+
+private:
+    struct Group {
+        std::unique_ptr<GroupJudge> judge;
+        NodeId feeder;  // the replica that feeds the judge in this entry
+        sim::SimTime fed_at;
+        bool entry_open = false;
+    };
+    void begin_entry(Group& group, NodeId feeder, LogIndex index, ClusterTime time);
+
+    AuditedCluster& cluster_;
+    Verdict& verdict_;
+    Effects effects_;
+    std::map<GroupId, Group> groups_;
+};
+
+}  // namespace quern::harness

@@ -1,0 +1,216 @@
+#include "harness/drills/run_drill.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "harness/plan/concerns.h"
+#include "harness/scenarios/hostile_run.h"
+#include "harness/settle/replica_difference.h"
+#include "harness/testbed/judging.h"
+
+namespace quern::harness {
+
+namespace {
+
+constexpr Duration phase_length = Duration::seconds(4);
+constexpr Duration slow_disk = Duration::milliseconds(60);  // per operation; L14 never calls 20 ms slow
+
+}  // namespace
+
+RunDrill::RunDrill(TestBed& bed, FaultInjector& faults, Supervisor& supervisor, ClientCrew& crew, Settling& settling)
+    : bed_(bed),
+      faults_(faults),
+      supervisor_(supervisor),
+      crew_(crew),
+      settling_(settling),
+      ground_(bed, supervisor, crew) {}
+
+bool RunDrill::perform() {
+    if (!prepare()) return bed_.clock().time_left();
+    switch (const auto drill = static_cast<Drill>(bed_.plan().drill)) {
+        case Drill::none: break;
+        case Drill::overload: overload(); break;
+        case Drill::hot_queue: hot_queue(); break;
+        case Drill::slow_node: slow_node(); break;
+        case Drill::churn: churn(); break;
+        case Drill::full_disks: full_disks(); break;
+        case Drill::hostile: hostile(); break;
+        case Drill::leader_dies: leader_dies(); break;
+        case Drill::grow_and_shrink: grow_and_shrink(); break;
+        case Drill::hard_moves: hard_moves(); break;
+        default: one_group(drill);
+    }
+    judged_ = judged_ || phases_tell(bed_.history());
+    return bed_.clock().time_left();
+}
+
+// Heals all machines, those outside the core as well.
+bool RunDrill::prepare() {
+    bed_.tell("phase", fmt::format("everything heals; drill {}", bed_.plan().drill));
+    faults_.heal_all();
+    supervisor_.keep_up(bed_.cluster().machines());
+    const LeaderWatch& leaders = settling_.leaders();
+    const sim::SimTime limit = bed_.now() + Duration::seconds(20);
+    while (!(leaders.led() && bed_.cluster().healthy()) && bed_.now() < limit && bed_.clock().time_left()) {
+        supervisor_.wait(Duration::milliseconds(100));
+    }
+    const bool good = leaders.led() && ground_.create_queues();
+    if (good || !bed_.clock().time_left()) return good;
+    bed_.found("L2", "queues could not be created, long after all faults");
+    return false;
+}
+
+void RunDrill::one_group(Drill drill) {
+    if (!bed_.cluster().healthy() || !ground_.send_one()) return;
+    // Waits until no leader finds another node better placed to lead.
+    supervisor_.wait(bed_.cluster().shape().ping_interval * 8);
+    const GroupDrill on{bed_, supervisor_, ground_, ground_.group_of_calm(), ground_.leader_and_followers()};
+    // A damaged disk may hold more damage than its node has found yet.
+    const auto damaged = [this](const sim::Machine* voter) { return faults_.damaged(*voter); };
+    if (on.voters.size() < 3) return;
+    if (drill == Drill::lost_head ? damaged(on.voters[1]) : std::ranges::any_of(on.voters, damaged)) return;
+    judged_ = perform_on(on, drill);
+    ground_.stop_loads();
+    settling_.await_answers();
+}
+
+bool RunDrill::perform_on(const GroupDrill& on, Drill drill) {
+    Administrator administrator(bed_, supervisor_, crew_);
+    const auto at_its_best = [this] { return all_is_well() && has_quick_hardware(bed_.plan()); };
+    switch (drill) {
+        case Drill::hand_over: return drill_hand_over(on, administrator);
+        case Drill::sleep: return drill_sleep(on);
+        case Drill::lost_head: return drill_lost_head(on);
+        case Drill::rotten_body: return drill_rotten_body(on, crew_.first());
+        case Drill::paths: return at_its_best() && drill_paths(on, administrator);
+        case Drill::doubt: return drill_doubt(on, crew_.first());
+        case Drill::stale_cache: return drill_stale_cache(on, administrator, crew_.first());
+        case Drill::thrift: return at_its_best() && drill_thrift(on);
+        case Drill::scattered_rot: return all_is_well() && drill_scattered_rot(on, faults_, crew_.first());
+        case Drill::lost_balancer: return at_its_best() && drill_lost_balancer(on, administrator);
+        case Drill::outage: return at_its_best() && drill_outage(on, administrator);
+        case Drill::late_answers: return at_its_best() && drill_late_answers(on, administrator);
+        case Drill::last_batch: return at_its_best() && drill_last_batch(on, faults_);
+        case Drill::succession: return at_its_best() && drill_succession(on, administrator);
+        case Drill::repetitions: return at_its_best() && drill_repetitions(on, administrator);
+        case Drill::snapshots: return at_its_best() && drill_snapshots(on, faults_, crew_.first());
+        default: QUERN_ASSERT_MSG(false, "a drill has no script"); return false;
+    }
+}
+
+// True if no disk is damaged, and every replica has caught up.
+bool RunDrill::all_is_well() const {
+    std::vector<sim::Machine*> storage = bed_.cluster().storage_machines();
+    std::erase_if(storage, [this](const sim::Machine* machine) { return !bed_.cluster().in_service(*machine); });
+    return std::ranges::none_of(storage, [this](const sim::Machine* machine) { return faults_.damaged(*machine); }) &&
+           replica_difference(bed_.cluster(), storage).empty();
+}
+
+void RunDrill::overload() {
+    SteadyLoad& steady = ground_.usual_load();
+    ground_.phase("before", phase_length);
+    SteadyLoad& burst = ground_.load(ground_.calm(), DrillGround::usual_interval / 10);
+    burst.start();
+    for (sim::Machine* machine : bed_.cluster().storage_machines()) machine->disk().set_stuck(true);
+    supervisor_.wait(Duration::seconds(3));
+    burst.stop();
+    for (sim::Machine* machine : bed_.cluster().storage_machines()) machine->disk().set_stuck(false);
+    supervisor_.wait(settling_.leaders().reach_time() + bed_.cluster().shape().election_timeout * 10);
+    ground_.phase("after", phase_length);
+    steady.stop();
+    settling_.await_answers();
+}
+
+// L13: other clients flood a queue, since a flood over one's own connection only hurts oneself.
+void RunDrill::hot_queue() {
+    if (ground_.clients(Who::all).size() < 2) return;
+    SteadyLoad& steady = ground_.usual_load(Who::first_half);
+    ground_.phase("calm", phase_length);
+    SteadyLoad& flood = ground_.load(ground_.other(), Duration::microseconds(400), 64, false, Who::second_half);
+    flood.start();
+    supervisor_.wait(Duration::milliseconds(300));
+    ground_.phase("hot", Duration::milliseconds(1'500), queue_name(ground_.other()));
+    flood.stop();
+    steady.stop();
+    settling_.await_answers();
+}
+
+void RunDrill::hostile() {
+    if (bed_.plan().attacks.empty()) return;
+    HostileRun attacks(bed_, faults_, supervisor_, crew_);
+    if (!attacks.prepare()) return;
+    SteadyLoad& steady = ground_.usual_load();
+    ground_.phase("unharmed", phase_length);
+    attacks.begin_at_once(phase_length);
+    ground_.phase("attacked", phase_length);
+    attacks.rest();
+    steady.stop();
+    attacks.evict();
+    settling_.await_answers();
+}
+
+void RunDrill::slow_node() {
+    // Clients would miss a machine that serves them as well.
+    if (bed_.plan().balancers == 0 || !bed_.cluster().healthy()) return;
+    SteadyLoad& steady = ground_.usual_load();
+    // Waits until no leader finds another node better placed to lead.
+    supervisor_.wait(bed_.cluster().shape().ping_interval * 8);
+    sim::Machine* victim = leading_nothing();
+    if (victim != nullptr) {
+        supervisor_.wait(DrillGround::warm_up);
+        ground_.phase("sound", phase_length);
+        constexpr const char* ways[] = {"has a slow disk", "stands still", "has slow links"};
+        const uint64_t way = draw(bed_.plan().seed, Concern::drill, 0, 2) % 3;
+        bed_.tell("drill", fmt::format("{} {}", victim->name(), ways[way]));
+        slow(*victim, true);
+        supervisor_.wait(DrillGround::warm_up);
+        ground_.phase("one_slow", phase_length);
+        slow(*victim, false);
+    }
+    steady.stop();
+    settling_.await_answers();
+}
+
+// Returns a replica of the loaded group that leads no group, after others have taken its leaderships over. Returns
+// null if they did not.
+sim::Machine* RunDrill::leading_nothing() {
+    const std::vector<sim::Machine*> replicas = ground_.replicas_of_calm();
+    if (replicas.size() < 3) return nullptr;  // the others have to be a majority
+    const uint64_t random = draw(bed_.plan().seed, Concern::drill, 0, 1);
+    sim::Machine* victim = replicas[bounded(random, replicas.size())];
+    const uint32_t groups = bed_.cluster().shape().data_groups;
+    for (int attempt = 0; attempt < 20 && bed_.clock().time_left(); ++attempt) {
+        replica::ReplicaHost* host = bed_.cluster().host_on(*victim);
+        if (host == nullptr) return nullptr;
+        bool leads = false;
+        for (uint32_t g = 0; g <= groups; ++g) {
+            if (bed_.cluster().leader_of(GroupId(g)) != host) continue;
+            leads = true;
+            replica::GroupReplica& group = *host->groups().at(GroupId(g));
+            for (const raft::PeerStatus& peer : group.peers()) {
+                if (peer.id != host->self() && peer.active && group.transfer_leadership(peer.id)) break;
+            }
+        }
+        if (!leads && settling_.leaders().led()) return victim;
+        supervisor_.wait(Duration::milliseconds(200));
+    }
+    return nullptr;
+}
+
+void RunDrill::slow(sim::Machine& machine, bool on) {
+    const uint64_t way = draw(bed_.plan().seed, Concern::drill, 0, 2) % 3;
+    if (way == 0) return machine.disk().set_slow_extra(on ? slow_disk : Duration::zero());
+    if (way == 1) return on ? machine.pause() : machine.resume();
+    sim::Fabric& fabric = bed_.world().fabric();
+    for (uint32_t i = 0; i < bed_.world().machine_count(); ++i) {
+        for (const auto& [from, to] : {std::pair{machine.index(), i}, std::pair{i, machine.index()}}) {
+            sim::LinkOptions options = fabric.link_options(from, to);
+            const Duration more = Duration::milliseconds(40);
+            options.latency.least = on ? options.latency.least + more : options.latency.least - more;
+            fabric.set_link(from, to, options);
+        }
+    }
+}
+
+}  // namespace quern::harness

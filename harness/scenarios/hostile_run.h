@@ -1,0 +1,57 @@
+// Owns the hostile clients of a run: creates their users and queues, starts their attacks, and deletes them in the
+// end.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "harness/scenarios/hostile_judge.h"
+#include "harness/testbed/administrator.h"
+#include "harness/workload/newcomers.h"
+
+namespace quern::harness {
+
+class HostileRun {
+public:
+    // All must outlive this object. The crew is prepared.
+    HostileRun(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor, ClientCrew& crew);
+
+    // Creates users and queues. There must be no faults yet. Returns false if that failed.
+    bool prepare();
+    // Starts each attack at its own time.
+    void begin();
+    // Starts all attacks now, each for that long.
+    void begin_at_once(Duration length);
+    // Lets no attack do anything new.
+    void rest();
+    // Lets an administrator delete the users and all that they made (H2). The cluster must be sound.
+    void evict();
+    void count(RunResult& result) const;
+
+private:
+    using Role = hostile::Role;
+    bool create_users();
+    bool prepare_newcomers();
+    void newcomer_refused(const Error& error);
+    void begin(const std::vector<hostile::Attack>& attacks);
+    void take_rights(const hostile::Attack& attack);
+    void take(Role role, std::vector<wire::Request> requests);
+    void break_links(const hostile::Attack& attack);
+    bool end_rights();
+    bool tempt();
+
+    TestBed& bed_;
+    Supervisor& supervisor_;
+    ClientCrew& crew_;
+    Administrator administrator_;
+    HostileJudge judge_;
+    hostile::Ground ground_;
+    std::vector<std::unique_ptr<hostile::Attacker>> attackers_;
+    std::optional<Newcomers> newcomers_;
+    bool links_broke_ = false;  // broken on purpose, so the outcome of what they carried is unknown
+    bool all_is_well_ = false;  // nothing is wrong except the attacks, so newcomers are judged
+    LifeGuard guard_;
+};
+
+}  // namespace quern::harness

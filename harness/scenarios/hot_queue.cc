@@ -1,0 +1,128 @@
+#include "harness/scenarios/hot_queue.h"
+
+#include "harness/plan/concerns.h"
+#include "harness/testbed/judging.h"
+#include "system/metadata/validate.h"
+
+namespace quern::harness {
+
+namespace {
+
+constexpr Duration spreads_within = Duration::seconds(30);
+constexpr Duration gathers_within = Duration::seconds(240);
+
+wire::Request on_hot_queue(wire::Operation operation) {
+    wire::Request request;
+    request.queue_name = HotClient::queue;
+    request.operation = std::move(operation);
+    return request;
+}
+
+bool allow_parts(Administrator& administrator, uint64_t partitions) {
+    wire::SetAttributesRequest change{{}, metadata::partitions_mask()};
+    change.attributes.partitions = partitions;
+    return administrator.ask(on_hot_queue(change)).has_value();
+}
+
+}  // namespace
+
+HotQueue::HotQueue(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor)
+    : bed_(bed),
+      faults_(faults),
+      supervisor_(supervisor),
+      rules_([&bed](std::string text) { bed.found("Q27", std::move(text)); }) {
+    for (uint32_t number = first_client; number < first_client + clients; ++number) {
+        clients_.push_back(std::make_unique<HotClient>(
+            bed.host().client_env(number),
+            client_options(bed.plan(), bed.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret),
+            draw(bed.plan().seed, Concern::hot_queue, number, 0), mood_, rules_));
+    }
+}
+
+bool HotQueue::prepare(Administrator& administrator) {
+    wire::CreateQueueRequest creation;
+    creation.attributes.partitions = HotClient::partitions;
+    return administrator.ask(on_hot_queue(creation)).has_value();
+}
+
+void HotQueue::start(Duration within) {
+    // Messages may be lost with their last copy, or expire when most clocks are wrong.
+    const CheckOptions options = check_options(bed_.plan(), faults_.faults());
+    mood_ = {true, true, true, true, !options.damage && options.started_wall_ms != 0};
+    const auto at_half_time = [this] {
+        mood_.purges = false;
+        clients_.back()->start();
+    };
+    bed_.world().scheduler().after(Duration::nanoseconds(within.ns / 2), sim::world_owner, sim::EventKind::user, 0,
+                                   guard_.wrap(at_half_time));
+    for (size_t i = 0; i + 1 < clients_.size(); ++i) clients_[i]->start();
+}
+
+bool HotQueue::await(Duration within, Callback<bool()> reached) {
+    for (const sim::SimTime limit = bed_.now() + within; !reached(); supervisor_.wait(Duration::milliseconds(250))) {
+        if (bed_.now() >= limit || !bed_.clock().time_left()) return false;
+    }
+    return true;
+}
+
+// Returns how many parts the newest catalogue has records of.
+size_t HotQueue::records() {
+    const metadata::Catalogue* newest = nullptr;
+    for (const sim::Machine* machine : bed_.cluster().storage_machines()) {
+        const replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
+        if (host == nullptr || (newest != nullptr && host->catalogue().version() <= newest->version())) continue;
+        newest = &host->catalogue();
+    }
+    if (newest == nullptr) return 0;
+    const auto is_part = [](const metadata::QueueRecord* record) { return record->whole_name() == HotClient::queue; };
+    return static_cast<size_t>(std::ranges::count_if(newest->queues_after({}, limits::queues_max), is_part));
+}
+
+// Returns what has not happened; nothing if all has.
+std::string HotQueue::spread_and_gather(Administrator& administrator) {
+    const RunPlan& plan = bed_.plan();
+    const auto quiet = [this] {
+        return std::ranges::all_of(clients_, [](const auto& one) { return one->calls_under_way() == 0; });
+    };
+    if (!await(gathers_within, quiet)) return "calls on the hot queue have not ended";
+    if (!allow_parts(administrator, HotClient::partitions)) return "the attributes of the hot queue cannot be set";
+    mood_.sends = mood_.receives = true;
+    const bool spread = await(spreads_within, [this] { return records() > 1; });
+    if (!spread && has_usual_limits(plan) && has_quick_hardware(plan)) return "the hot queue has got no further part";
+    const auto gathered = [this] { return records() == 1; };
+    mood_.receives = false;
+    supervisor_.wait(Duration::seconds(2));
+    if (plan.seed % 4 == 2) {
+        if (!allow_parts(administrator, 1)) return "the attributes of the hot queue cannot be set";
+        supervisor_.wait(Duration::seconds(5));  // the parts that close are not empty
+        mood_.sends = false;
+        supervisor_.wait(Duration::seconds(11));  // nor are they two rounds later, when the planner tries to end them
+        mood_.sends = mood_.receives = true;
+        if (!await(gathers_within, gathered)) return "the busy queue keeps more parts than it may have";
+    }
+    mood_.receives = true;
+    mood_.sends = false;
+    const auto empty = [&] {
+        const PartRules::Moment began = rules_.moment();
+        const std::optional<wire::Response> status = administrator.ask(on_hot_queue(wire::QueueStatusRequest{}));
+        if (!status) return false;
+        const uint64_t live = std::get<wire::QueueStatusResponse>(status->body).counters.live();
+        if (mood_.trusts_counts) rules_.counted(live, began);
+        return live == 0;
+    };
+    if (!await(gathers_within, empty)) return "the hot queue does not give up all its messages";
+    mood_.receives = false;
+    if (plan.seed % 2 == 0 && !await(gathers_within, gathered)) return "the idle queue keeps its parts";
+    return {};
+}
+
+void HotQueue::settle(Administrator& administrator) {
+    std::string left = spread_and_gather(administrator);
+    rest();
+    const bool gone =
+        administrator.delete_queues(HotClient::queue) && await(gathers_within, [this] { return records() == 0; });
+    if (left.empty() && !gone) left = "parts of the deleted queue are left";
+    if (!left.empty() && bed_.clock().time_left()) bed_.found("L34", "long after the heal " + left);
+}
+
+}  // namespace quern::harness

@@ -1,0 +1,47 @@
+// Owns a queue that is so busy that it gets parts, and its clients (workload/hot_client.h). The queue is theirs alone, so
+// the history of the other clients stays complete.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "harness/testbed/administrator.h"
+#include "harness/testbed/client_numbers.h"
+#include "harness/workload/hot_client.h"
+
+namespace quern::harness {
+
+class HotQueue {
+public:
+    static constexpr uint32_t first_client = client_numbers::first_of_hot_queue;
+    static constexpr uint32_t clients = 3;
+
+    // All must outlive this object.
+    HotQueue(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor);
+    // Creates the queue. Returns false if that failed.
+    bool prepare(Administrator& administrator);
+    // Lets the clients work. They purge only in the first half of this time, so that a later loss has no excuse.
+    // The last one begins only then, and so learns other parts first than the rest.
+    void start(Duration within);
+    void rest() { mood_.sends = mood_.receives = mood_.purges = mood_.meddles = false; }
+    // Without faults the queue must spread under load, give up all its messages, gather again, and leave nothing behind
+    // when it is deleted (L34). By the seed it gathers because it is idle, or because it may have only one part; or it is
+    // deleted first.
+    void settle(Administrator& administrator);
+
+private:
+    // Returns false if the time has passed first.
+    bool await(Duration within, Callback<bool()> reached);
+    size_t records();
+    std::string spread_and_gather(Administrator& administrator);
+
+    TestBed& bed_;
+    const FaultInjector& faults_;
+    Supervisor& supervisor_;
+    PartRules rules_;
+    HotClient::Mood mood_;
+    std::vector<std::unique_ptr<HotClient>> clients_;
+    LifeGuard guard_;
+};
+
+}  // namespace quern::harness

@@ -1,0 +1,124 @@
+#include "harness/scenarios/library_run.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "harness/testbed/footprint.h"
+#include "harness/testbed/judging.h"
+
+namespace quern::harness {
+
+namespace {
+
+wire::Request on_library_queue(wire::Operation operation) {
+    wire::Request request;
+    request.queue_name = LibraryClient::queue;
+    request.operation = std::move(operation);
+    return request;
+}
+
+LibraryClient::Judges make_judges(TestBed& bed, const FaultInjector& faults) {
+    const auto found = [&bed](const char* invariant, std::string text) { bed.found(invariant, std::move(text)); };
+    return {BeliefRules(found), found,
+            [&bed, &faults] {
+                const bool right = check_options(bed.plan(), faults.faults()).started_wall_ms != 0;
+                return ClusterTime{right ? bed.world().wall_now().ns / 1'000'000 : 0};
+            },
+            [&bed, &faults] {
+                const RunPlan& plan = bed.plan();
+                return undisturbed_before_drill(plan, faults.faults()) && has_quick_hardware(plan);
+            }};
+}
+
+}  // namespace
+
+LibraryRun::LibraryRun(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor)
+    : bed_(bed),
+      supervisor_(supervisor),
+      judges_(make_judges(bed, faults)),
+      watcher_([this](const AppliedCommand& applied) { on_command(applied); }) {
+    bed_.auditor().watch_commands(&watcher_);
+    const RunPlan& plan = bed.plan();
+    for (uint32_t number = first_client; number < first_client + plan.library_clients; ++number) {
+        clients_.push_back(std::make_unique<LibraryClient>(
+            bed.host().client_env(number),
+            client_options(plan, bed.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret),
+            draw(plan.seed, Concern::library, number, 0), judges_));
+    }
+}
+
+bool LibraryRun::prepare(Administrator& administrator) {
+    wire::CreateQueueRequest creation;  // of a queue that refuses some messages of a batch
+    creation.attributes.message_bytes_max = 1'024;
+    creation.attributes.queue_messages_max = 30;
+    const std::optional<wire::Response> made = administrator.ask(on_library_queue(creation));
+    if (made) queue_ = std::get<wire::QueueResponse>(made->body).record.id;
+    return made.has_value();
+}
+
+void LibraryRun::start() {
+    for (const auto& client : clients_) client->start();
+}
+
+void LibraryRun::finish() {
+    for (const auto& client : clients_) client->finish();
+}
+
+void LibraryRun::on_command(const AppliedCommand& applied) {
+    if (applied.command.queue != queue_) return;
+    const std::tuple here{applied.index, applied.node, applied.at_ns};
+    auto& newest = newest_[applied.group];
+    if (applied.index > std::get<LogIndex>(newest)) newest = here;
+    if (here == newest) judges_.rules.applied(applied.time, applied.command, applied.reply);
+}
+
+std::string LibraryRun::owed() const {
+    for (const auto& client : clients_) {
+        if (std::string what = client->owed(); !what.empty()) return what;
+    }
+    return "";
+}
+
+std::string LibraryRun::unfinished(Administrator& administrator) const {
+    if (std::string what = owed(); !what.empty()) return what;
+    const std::optional<wire::Response> status = administrator.ask(on_library_queue(wire::QueueStatusRequest{}));
+    if (!status) return "the status of the consumers' queue cannot be read";
+    const uint64_t live = std::get<wire::QueueStatusResponse>(status->body).counters.live();
+    return live == 0 ? "" : fmt::format("the consumers leave {} messages in their queue", live);
+}
+
+void LibraryRun::settle(Administrator& administrator) {
+    const Duration patience = Duration::milliseconds(bed_.plan().settle_ms);
+    sim::SimTime end = bed_.now() + patience;
+    std::string left = unfinished(administrator);
+    const auto sends_open = [this] {
+        size_t open = 0;
+        for (const auto& client : clients_) open += client->sends_open();
+        return open;
+    };
+    size_t open_before = sends_open();
+    while (!left.empty() && bed_.now() < end && bed_.clock().time_left()) {
+        supervisor_.wait(Duration::milliseconds(500));
+        left = unfinished(administrator);
+        // While other queues fill the memory, one batch after the other is refused until its time is over.
+        if (bed_.now() < end || sends_open() >= open_before || !is_memory_crowded(bed_.cluster())) continue;
+        end = bed_.now() + patience;
+        open_before = sends_open();
+    }
+    for (const auto& client : clients_) client->stop();
+    // Polls that take all places of their connection leave none for deletes, which are refused as promised. So messages
+    // may be left, but all callbacks must come once the polls have ended.
+    const size_t places = bed_.cluster().shape().tuning.requests_per_connection_max;
+    const auto fills = [places](const auto& client) { return client->polls_max() >= places; };
+    if (!left.empty() && std::ranges::any_of(clients_, fills)) {
+        supervisor_.run_until([this] { return owed().empty(); }, patience);
+        left = owed();
+    }
+    // A send whose producer gave up may still arrive.
+    const bool gone = administrator.delete_queues(LibraryClient::queue);
+    if (left.empty() && !gone) left = "the consumers' queue cannot be deleted";
+    if (!left.empty() && bed_.clock().time_left()) bed_.found("C4", "long after the heal " + left);
+}
+
+}  // namespace quern::harness

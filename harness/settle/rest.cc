@@ -1,0 +1,153 @@
+#include "harness/settle/rest.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "harness/settle/replica_difference.h"
+#include "harness/testbed/awaited_call.h"
+
+namespace quern::harness {
+
+namespace {
+
+constexpr Duration rest_within = Duration::seconds(60);
+
+// A leader that has room for only a few reads refuses some of the watches of a resting cluster, and balancers rightly
+// ask other replicas then. If they also close idle links within seconds, they have to connect again and again.
+bool balancers_redial(TestBed& bed) {
+    const Tuning& tuning = bed.cluster().shape().tuning;
+    return tuning.reads_pending_max < Tuning{}.reads_pending_max && tuning.idle_link_time < rest_within &&
+           bed.cluster().storage_machines().size() > tuning.linked_nodes_min;
+}
+
+// Counts what has been done so far, by the words that describe it. At rest no count grows.
+std::map<std::string, int64_t> work_done(TestBed& bed, const std::vector<sim::Machine*>& machines, bool with_writes) {
+    std::map<std::string, int64_t> done;
+    const bool redials = balancers_redial(bed);
+    for (sim::Machine* from : machines) {
+        const auto count = [from](const char* name) {
+            return static_cast<int64_t>(from->env().metrics.counter(name).value);
+        };
+        if (with_writes) done[from->name() + " writes batches"] = count("wal_batches_total");
+        const std::string connects = from->name() + " connects to ";
+        if (redials) done[connects + "others"] = -count("balancer_links_made_on_demand_total");
+        for (const sim::Machine* to : machines) {
+            done[connects + (redials ? "others" : to->name())] +=
+                static_cast<int64_t>(bed.world().fabric().streams_made(from->index(), to->index()));
+        }
+    }
+    return done;
+}
+
+// On a slow link the next ping leaves before the last one is answered. Replicas and balancers both ping.
+uint64_t lasting_pings(TestBed& bed, const sim::Machine& from) {
+    const sim::ClusterShape& shape = bed.cluster().shape();
+    node::Node& node = *bed.cluster().node_on(from);
+    std::vector<Duration> intervals;
+    if (node.host() != nullptr) intervals.push_back(shape.ping_interval);
+    if (node.balancer() != nullptr) intervals.push_back(shape.tuning.balancer_ping_interval);
+    const auto one_way = [&](const sim::Machine& one, const sim::Machine& other) {
+        return bed.world().fabric().link_options(one.index(), other.index()).latency.least;
+    };
+    uint64_t pings = 0;
+    for (const sim::Machine* to : bed.cluster().storage_machines()) {
+        const Duration round_trip = one_way(from, *to) + one_way(*to, from);
+        for (const Duration each : intervals) {
+            if (round_trip * 4 < each) continue;
+            pings += static_cast<uint64_t>((round_trip.ns + each.ns - 1) / each.ns);
+        }
+    }
+    return pings;
+}
+
+// A voter that has not heard of its removal stays in the joint configuration, and asks for votes until its copy is
+// erased. Returns what that adds to this kind of the host's work, which is a sum of masks.
+uint64_t work_of_cancelled_copies(TestBed& bed, const replica::ReplicaHost* host, std::string_view what) {
+    if (host == nullptr || what != "activities of a replica") return 0;
+    const auto bit_of = [](replica::Activity activity) { return uint64_t{1} << static_cast<unsigned>(activity); };
+    const uint64_t allowed = bit_of(replica::Activity::electing) | bit_of(replica::Activity::joint);
+    uint64_t sum = 0;
+    for (const auto& [group, replica] : host->groups()) {
+        OpenWork work;
+        if (is_cancelled_copy(bed.cluster(), *host, group)) replica->list_work(work);
+        if (work.amounts().contains(what)) sum += work.amounts().at(what) & allowed;
+    }
+    return sum;
+}
+
+// Returns the open work of all these nodes, by machine and kind.
+std::map<std::pair<std::string, std::string_view>, uint64_t> open_work(TestBed& bed,
+                                                                       const std::vector<sim::Machine*>& machines) {
+    std::map<std::pair<std::string, std::string_view>, uint64_t> all;
+    for (const sim::Machine* machine : machines) {
+        node::Node* node = bed.cluster().node_on(*machine);
+        OpenWork work;
+        if (node != nullptr && node->balancer() != nullptr) node->balancer()->list_work(work);
+        if (node != nullptr && node->host() != nullptr) node->host()->list_work(work);
+        for (const auto& [what, amount] : work.amounts()) {
+            const bool only_pings = what == "requests on links" && amount <= lasting_pings(bed, *machine);
+            const bool only_cancelled = amount == work_of_cancelled_copies(bed, node->host(), what);
+            if (!only_pings && !only_cancelled) all[{machine->name(), what}] = amount;
+        }
+    }
+    return all;
+}
+
+bool shows_reachable(const std::optional<wire::Response>& answer, const std::string& host) {
+    const auto* status = answer ? std::get_if<wire::ClusterStatusResponse>(&answer->body) : nullptr;
+    return status != nullptr && std::any_of(status->nodes.begin(), status->nodes.end(), [&host](const auto& node) {
+               return node.record.host == host && node.reachable;
+           });
+}
+
+}  // namespace
+
+void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines, bool leaders_may_move) {
+    // A link is given up after three pings without an answer, so a shorter rest would not show that this goes on.
+    const Duration length = std::max(Duration::seconds(2), bed.cluster().shape().ping_interval * 4);
+    const sim::SimTime limit = bed.now() + rest_within;
+    std::map<std::string, int64_t> now = work_done(bed, machines, !leaders_may_move);
+    while (bed.clock().time_left()) {
+        bed.clock().run_for(length);
+        const auto before = std::exchange(now, work_done(bed, machines, !leaders_may_move));
+        const auto grown =
+            std::ranges::find_if(now, [&](const auto& one) { return one.second > before.at(one.first); });
+        if (grown == now.end()) return;
+        if (bed.now() < limit) continue;
+        return bed.found("L20", "no client asks for anything, but there is no rest: " + grown->first);
+    }
+}
+
+// Pings and watches come and go. So each kind of work has to be gone once, not all at the same time.
+void check_work_ends(TestBed& bed, const std::vector<sim::Machine*>& machines) {
+    const sim::SimTime limit = bed.now() + rest_within;
+    auto left = open_work(bed, machines);
+    while (!left.empty() && bed.now() < limit && bed.clock().time_left()) {
+        bed.clock().run_for(Duration::milliseconds(37));  // no period of a node is a multiple of this
+        const auto now = open_work(bed, machines);
+        std::erase_if(left, [&now](const auto& work) { return !now.contains(work.first); });
+    }
+    if (left.empty() || !bed.clock().time_left()) return;
+    const auto& [machine, what] = left.begin()->first;
+    bed.found("L24", fmt::format("no client asks for anything, but {} never gets rid of its {} ({})", machine, what,
+                                 left.begin()->second));
+}
+
+void check_reach(TestBed& bed, client::Client& client, const std::vector<sim::Machine*>& machines) {
+    const std::vector<Endpoint> endpoints = bed.cluster().client_endpoints();
+    for (size_t i = 0; i < endpoints.size() && bed.clock().time_left(); ++i) {
+        if (std::count(machines.begin(), machines.end(), bed.world().find(endpoints[i].host)) == 0) continue;
+        wire::Request request;
+        request.operation = wire::ClusterStatusRequest{};
+        AwaitedCall call(client, std::move(request), {rest_within, i});
+        bed.clock().run_until([&call] { return call.answer().has_value(); }, rest_within);
+        for (const sim::Machine* node : machines) {
+            if (bed.cluster().host_on(*node) == nullptr || shows_reachable(call.answer(), node->name())) continue;
+            if (!bed.clock().time_left()) return;
+            bed.found("L20", fmt::format("long after the heal {} does not hear {}", endpoints[i].host, node->name()));
+        }
+    }
+}
+
+}  // namespace quern::harness

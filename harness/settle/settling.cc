@@ -1,0 +1,141 @@
+#include "harness/settle/settling.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "harness/settle/catalogue_check.h"
+#include "harness/settle/core.h"
+#include "harness/settle/leftovers.h"
+#include "harness/settle/replica_difference.h"
+#include "harness/settle/rest.h"
+#include "harness/testbed/disk_audit.h"
+#include "harness/testbed/footprint.h"
+
+namespace quern::harness {
+
+namespace {
+
+constexpr Duration converge_within = Duration::seconds(30);
+constexpr Duration answer_grace = Duration::seconds(5);
+constexpr Duration probe_timeout = Duration::seconds(20);
+constexpr uint32_t first_probe_ordinal = 1'000'000;
+constexpr Duration slice = Duration::milliseconds(100);
+
+// True if bytes are corrupted for good on links of a running storage node outside the core. Each bad frame ends a
+// connection, which is then made again.
+bool links_come_and_go(TestBed& bed, const std::vector<sim::Fault>& faults, const std::vector<sim::Machine*>& core) {
+    const int64_t heal_ns = Duration::milliseconds(bed.plan().chaos_ms).ns;
+    for (const sim::Machine* node : bed.cluster().storage_machines()) {
+        if (std::ranges::count(core, node) > 0 || bed.cluster().host_on(*node) == nullptr) continue;
+        for (const sim::Fault& fault : faults) {
+            if (fault.kind != sim::FaultKind::corrupt_bytes || fault.end().ns < heal_ns) continue;
+            if (std::ranges::count(fault.a, node->name()) + std::ranges::count(fault.b, node->name()) > 0) return true;
+        }
+    }
+    return false;
+}
+
+}  // namespace
+
+void Settling::await_answers() {
+    const RunPlan& plan = bed_.plan();
+    const Recorder& recorder = bed_.recorder();
+    const Duration answers =
+        Duration::milliseconds(plan.request_timeout_ms + plan.wait_ms_max) + answer_grace + Duration::seconds(20);
+    const sim::SimTime end = bed_.now() + answers;
+    while (recorder.open_count() > 0 && bed_.now() < end && bed_.clock().time_left()) {
+        supervisor_.run_until([&recorder] { return recorder.open_count() == 0; }, slice);
+    }
+    if (recorder.open_count() > 0 && bed_.clock().time_left()) {
+        bed_.found("L2", fmt::format("{} calls were never answered", recorder.open_count()));
+    }
+}
+
+void Settling::probe() {
+    uint32_t count = 0;
+    const bool crowded = is_memory_crowded(bed_.cluster());
+    const auto send = [&](WorkClient& client, std::optional<size_t> endpoint) {
+        PlannedOperation planned;
+        planned.kind = OpKind::send;
+        planned.ordinal = first_probe_ordinal + count;
+        planned.queue = count++ % static_cast<uint64_t>(bed_.plan().queues);
+        planned.bodies.emplace_back().size_bytes = 32;
+        auto judge = [this, crowded](const Operation& op) {
+            // Other judges know whether these are true.
+            const bool decided = op.error == ErrorCode::queue_does_not_exist || op.error == ErrorCode::access_denied ||
+                                 (op.error == ErrorCode::session_expired && op.outcome == OpOutcome::info);
+            // The client repeats such a send, so its last attempt may be under way at the deadline.
+            const bool no_room = (crowded || is_memory_crowded(bed_.cluster())) &&
+                                 (op.error == ErrorCode::insufficient_storage || op.error == ErrorCode::timed_out);
+            if (!op.ok() && !decided && !no_room)
+                bed_.found("L15", "a call failed that began after the heal: " + to_string(op));
+        };
+        client.ask(planned, judge, {probe_timeout, endpoint});
+    };
+    for (const auto& client : crew_.all()) send(*client, std::nullopt);
+    const std::vector<Endpoint> endpoints = bed_.cluster().client_endpoints();
+    for (sim::Machine* machine : supervisor_.core()) {
+        for (size_t i = 0; i < endpoints.size(); ++i) {
+            if (endpoints[i].host == machine->name() && !faults_.damaged(*machine)) send(crew_.first(), i);
+        }
+    }
+    await_answers();
+}
+
+void Settling::await_repairs() { check_repaired(bed_, storage_of(supervisor_.core(), bed_, faults_)); }
+
+void Settling::drain(int64_t queues) {
+    drain_ = std::make_unique<Drain>(bed_.host(), crew_.first(), queues);
+    drain_->start();
+    const Duration patience = Duration::milliseconds(bed_.plan().settle_ms);
+    sim::SimTime end = bed_.now() + patience;
+    while (!drain_->done() && bed_.now() < end && bed_.clock().time_left()) {
+        const uint64_t before = drain_->progress();
+        supervisor_.run_until([this] { return drain_->done(); }, slice);
+        if (drain_->progress() != before) end = bed_.now() + patience;
+    }
+    if (!drain_->done() && bed_.clock().time_left()) {
+        bed_.found("L3", "the queues could not be drained: " + drain_->state());
+    }
+    bed_.history().drained = drain_->done();
+}
+
+void Settling::converge() {
+    const std::vector<sim::Machine*>& core = supervisor_.core();
+    std::string difference;
+    const sim::SimTime limit = bed_.now() + converge_within;
+    do {
+        bed_.clock().run_for(Duration::milliseconds(200));
+        difference = replica_difference(bed_.cluster(), storage_of(core, bed_, faults_));
+    } while (!difference.empty() && bed_.now() < limit && bed_.clock().time_left());
+    if (!difference.empty() && bed_.clock().time_left()) {
+        bed_.found("L6", "replicas do not converge: " + difference);
+    }
+    if (!drain_->done() || !difference.empty()) return;
+    // A send that its client gave up may have arrived after its queue was drained.
+    const bool arrived = std::any_of(core.begin(), core.end(), [this](const sim::Machine* machine) {
+        const replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
+        return host != nullptr && host->messages() > 0;
+    });
+    if (arrived) drain(bed_.plan().queues);
+    // A queue that is half deleted cannot be drained, and keeps its messages until a janitor has come.
+    check_deletions(bed_, storage_of(core, bed_, faults_));
+    check_bodies(bed_, storage_of(core, bed_, faults_));
+    check_catalogues(bed_, storage_of(core, bed_, faults_));
+    if (bed_.clock().time_left()) check_given_back(bed_, core);
+    std::vector<sim::Machine*> running = storage_of(core, bed_, faults_);
+    for (sim::Machine* machine : bed_.cluster().balancer_machines()) {
+        if (std::find(core.begin(), core.end(), machine) != core.end()) running.push_back(machine);
+    }
+    check_rest(bed_, running, links_come_and_go(bed_, faults_.faults(), core));
+    check_work_ends(bed_, running);
+    for (sim::Machine* machine : storage_of(core, bed_, faults_)) {
+        if (!faults_.is_sound(*machine)) continue;
+        check_disk_is_known(bed_, *machine);
+        check_log_files(bed_, *machine);
+    }
+    check_reach(bed_, crew_.first().library(), running);
+}
+
+}  // namespace quern::harness

@@ -1,0 +1,142 @@
+#include "harness/testbed/judging.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "harness/checkers/check_reasons.h"
+#include "harness/model/group_judge.h"
+#include "harness/plan/drill.h"
+#include "harness/plan/node_limits.h"
+
+namespace quern::harness {
+
+namespace {
+
+bool damages_disk(const sim::Fault& fault) {
+    const bool only_delays = fault.kind >= sim::FaultKind::disk_full && fault.kind <= sim::FaultKind::disk_stuck;
+    return fault.kind >= sim::FaultKind::bit_rot && fault.kind < sim::FaultKind::disks_swapped && !only_delays;
+}
+
+bool is_of_clock(const sim::Fault& fault) {
+    return fault.kind == sim::FaultKind::clock_jump || fault.kind == sim::FaultKind::clock_freeze ||
+           fault.kind == sim::FaultKind::clock_drift;
+}
+
+// True if a majority of clocks is right, so that cluster time is right.
+bool most_clocks_are_right(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
+    std::set<std::string> wrong;
+    for (const sim::Fault& fault : faults) {
+        if (is_of_clock(fault)) wrong.insert(fault.a.begin(), fault.a.end());
+    }
+    // The clocks of group 0's voters count, and it may have as few as a data group.
+    return wrong.size() <= static_cast<size_t>((plan.founders > 0 ? plan.replication : plan.storage_nodes) - 1) / 2;
+}
+
+bool undisturbed(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
+    return undisturbed_before_drill(plan, faults) && plan.drill == 0;
+}
+
+// Returns how long a call may take without faults. On quick hardware that is shorter than any attempt of a client, so a
+// lost request or answer shows although the client asks again. On slow hardware the catalogue often changes while a
+// call is under way, and each time the call starts again after a pause.
+int64_t call_ms_max(const RunPlan& plan) { return has_quick_hardware(plan) ? 250 : Reasons{}.call_ms_max; }
+
+// Returns how long the sweep of one message takes, if each entry waits for a sync and an answer. With the usual limit
+// that is less than a millisecond, and counts as nothing.
+int64_t sweep_ms_per_message(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    const int64_t entry_us = static_cast<int64_t>(plan.sync_us + 2 * plan.latency_us);
+    return entry_us / 1'000 / static_cast<int64_t>(limits.tables.group.swept_per_entry_max);
+}
+
+// True if entries are so small and so few that the log cannot take a command of each caller within one attempt of a
+// balancer. Calls then stand in each other's way, and their repetitions add to it.
+bool has_narrow_log(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    const Tuning& tuning = limits.tuning;
+    const bool soon_busy = tuning.busy_entry_bytes < usual_tuning.busy_entry_bytes ||
+                           tuning.busy_entry_messages < usual_tuning.busy_entry_messages;
+    const size_t entries = soon_busy ? tuning.entries_at_once : tuning.entries_under_way_max;
+    const auto at_once = static_cast<int64_t>(tuning.entry_commands_target * entries);
+    const int64_t rounds = plan.clients * plan.hands / at_once;
+    return Duration::microseconds(rounds * (plan.sync_us + 2 * plan.latency_us)) > tuning.attempt_timeout;
+}
+
+Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, int64_t drill_ns) {
+    const auto has = [&faults](sim::FaultKind kind) {
+        return std::any_of(faults.begin(), faults.end(),
+                           [kind](const sim::Fault& fault) { return fault.kind == kind; });
+    };
+    // Each permission that a tour takes away makes other calls start again. That may outlast a hurried client.
+    const bool hurried = plan.tours != 0 && plan.request_timeout_ms < call_ms_max(plan);
+    const bool hindered = hurried || has_narrow_log(plan) || has_narrow_watch(plan);
+    return {.faults = hindered || !undisturbed(plan, faults),
+            .full_disks = has(sim::FaultKind::disk_full) || plan.disk_mib < RunPlan{}.disk_mib ||
+                          plan.drill == static_cast<int64_t>(Drill::full_disks) || hand_over_fills_disk(plan) ||
+                          has_little_memory(plan),
+            .corrupt_bytes = has(sim::FaultKind::corrupt_bytes),
+            .faults_from_ns = !hindered && undisturbed_before_drill(plan, faults) ? drill_ns : 0,
+            .call_ms_max = call_ms_max(plan),
+            .queues_wait_ms = plan.wait_ms_max};
+}
+
+}  // namespace
+
+bool has_little_memory(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    return limits.resources.message_memory_bytes != NodeResources{}.message_memory_bytes;
+}
+
+bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
+    return !throttles(plan.limits) && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 &&
+           plan.sessions_max == 0 && plan.member_changes == 0 && plan.queue_moves == 0 && plan.attacks.empty();
+}
+
+bool has_narrow_watch(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    constexpr int64_t slow_latency_us = 1'000;  // on faster links even a narrow watch keeps up
+    return plan.latency_us >= slow_latency_us &&
+           std::cmp_less(limits.tuning.changes_per_answer_max, plan.clients * plan.hands);
+}
+
+bool timers_may_be_late(const sim::Machine& machine, const std::vector<sim::Fault>& faults) {
+    return std::ranges::any_of(faults, [&machine](const sim::Fault& fault) {
+        return (fault.kind == sim::FaultKind::pause || is_of_clock(fault)) &&
+               std::ranges::count(fault.a, machine.name()) > 0;
+    });
+}
+
+CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
+    CheckOptions options;
+    // A cache that heard nothing for two seconds is not used any more. A read may have begun a little before that.
+    options.revocation_ms = 5'000;
+    options.sweep_ms_per_message = sweep_ms_per_message(plan);
+    options.damage = std::any_of(faults.begin(), faults.end(), damages_disk);
+    if (undisturbed(plan, faults) && !has_narrow_log(plan)) options.prompt_ms = 1'000;
+    options.deletions_told = plan.attacks.empty() && plan.library_clients == 0 && plan.tours == 0 &&
+                             plan.hot_queue == 0 && plan.features == 0;
+    if (most_clocks_are_right(plan, faults)) options.started_wall_ms = sim::world_epoch.ns / 1'000'000;
+    return options;
+}
+
+void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults, int64_t drill_ns) {
+    History& history = bed.history();
+    history.ended_ns = bed.now().ns;
+    check_history(history, check_options(bed.plan(), faults), bed.verdict());
+    check_reasons(history, reasons_of(bed.plan(), faults, drill_ns), bed.verdict());
+    const GroupId last_group = bed.cluster().last_group();
+    for (const Operation& op : history.operations) {
+        for (uint32_t g = 1; g <= last_group.value; ++g) {
+            if (const GroupJudge* judge = bed.auditor().judge(GroupId(g))) judge->check_refused(op);
+        }
+        if (!op.ok() || !op.at.index) continue;
+        if (const GroupJudge* judge = bed.auditor().judge(op.at.group)) judge->check_answer(op);
+    }
+}
+
+}  // namespace quern::harness

@@ -1,0 +1,39 @@
+// The workload host of a simulated run: a machine for each client, named c1, c2, …
+#pragma once
+
+#include <map>
+
+#include "harness/testbed/run_clock.h"
+#include "harness/workload/workload_host.h"
+#include "sim/world/world.h"
+
+namespace quern::harness {
+
+class SimWorkloadHost final : public WorkloadHost {
+public:
+    // Both must outlive this object.
+    SimWorkloadHost(sim::World& world, RunClock& clock) : world_(world), clock_(clock) {}
+
+    int64_t now_ns() const override { return world_.now().ns; }
+    Env& client_env(uint32_t number) override { return machine(number).env(); }
+    uint64_t at(int64_t at_ns, uint32_t client, uint64_t identity, Callback<void()> what) override;
+    void cancel(uint64_t id) override;
+    bool run_until(Callback<bool()> done, Duration within) override {
+        return clock_.run_until(std::move(done), within);
+    }
+    bool time_left() override { return clock_.time_left(); }
+    void note(uint64_t word) override { world_.scheduler().note(word); }
+    bool telling() const override { return world_.trace().enabled(); }
+    void tell(std::string_view who, std::string_view what, std::string_view text) override {
+        world_.trace().line(who, what, text);
+    }
+
+    sim::Machine& machine(uint32_t number);
+
+private:
+    sim::World& world_;
+    RunClock& clock_;
+    std::map<uint32_t, sim::Machine*> machines_;
+};
+
+}  // namespace quern::harness

@@ -1,0 +1,78 @@
+#include "harness/testbed/supervisor.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "harness/testbed/judging.h"
+
+namespace quern::harness {
+
+namespace {
+
+constexpr Duration restart_pause = Duration::seconds(1);
+
+}  // namespace
+
+void Supervisor::wait(Duration length) {
+    const sim::SimTime end = bed_.now() + length;
+    while (bed_.now() < end && bed_.clock().time_left()) {
+        run_until([] { return false; }, std::min(Duration::milliseconds(100), end - bed_.now()));
+    }
+}
+
+int64_t Supervisor::restarted_ns() const { return stopped_ns_ > 0 ? stopped_ns_ + restart_pause.ns : 0; }
+
+// A client that gives up and asks again hides that its balancer did not answer.
+void Supervisor::check_deadlines() {
+    static const std::string counter = "balancer_deadlines_missed_total";
+    const bool drill_may_pause = bed_.plan().balancers == 0 && bed_.plan().drill != 0 && !core_.empty();
+    for (sim::Machine* machine : bed_.cluster().machines()) {
+        const uint64_t missed = std::exchange(machine->env().metrics.counter(counter).value, 0);
+        if (missed == 0 || drill_may_pause || timers_may_be_late(*machine, faults_.faults())) continue;
+        bed_.found("L2", fmt::format("{} has not answered {} requests by their deadlines", machine->name(), missed));
+    }
+}
+
+void Supervisor::see_to_stopped() {
+    check_deadlines();
+    const auto& stops = bed_.cluster().fatal_stops();
+    for (; stops_seen_ < stops.size(); ++stops_seen_) {
+        restart_later(stops[stops_seen_].machine, stops[stops_seen_].error);
+        if (!core_.empty()) stopped_ns_ = bed_.now().ns;
+    }
+    const auto& failures = bed_.cluster().start_failures();
+    for (; failures_seen_ < failures.size(); ++failures_seen_) {
+        restart_later(failures[failures_seen_].machine, failures[failures_seen_].error);
+    }
+    check_stops();
+}
+
+void Supervisor::restart_later(const std::string& name, const Error& error) {
+    bed_.tell("stopped", fmt::format("{}: {}", name, error.to_string()));
+    sim::Machine& machine = *bed_.world().find(name);
+    const uint32_t life = machine.life();
+    auto restart = [this, &machine, life] {
+        if (machine.life() != life) return;
+        if (!core_.empty() && std::find(core_.begin(), core_.end(), &machine) == core_.end()) return;
+        if (machine.running()) machine.kill();
+        machine.start();
+    };
+    bed_.world().scheduler().after(restart_pause, sim::world_owner, sim::EventKind::user, machine.identity(),
+                                   std::move(restart));
+}
+
+void Supervisor::check_stops() {
+    if (!bed_.verdict().good()) return;
+    for (const auto* list : {&bed_.cluster().fatal_stops(), &bed_.cluster().start_failures()}) {
+        for (const auto& stop : *list) {
+            const bool cannot_format = stop.first && stop.error.code == ErrorCode::no_space;
+            const bool foreign = stop.error.code == ErrorCode::data_foreign && faults_.swaps_disk(stop.machine);
+            if (cannot_format || foreign || !faults_.disk_is_good(stop.machine)) continue;
+            return bed_.found(
+                "R10", fmt::format("{} stopped though its disk is good: {}", stop.machine, stop.error.to_string()));
+        }
+    }
+}
+
+}  // namespace quern::harness

@@ -1,0 +1,52 @@
+// Restarts nodes that ended by themselves or refused to start, as an init system does, while it lets time pass. A
+// node that stops although its disk is good breaks a promise (R10). So does a balancer that misses a deadline (L2).
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "harness/testbed/fault_injector.h"
+
+namespace quern::harness {
+
+class Supervisor {
+public:
+    // Both must outlive this object.
+    Supervisor(TestBed& bed, const FaultInjector& faults) : bed_(bed), faults_(faults) {}
+
+    // Lets time pass, and every 100 ms restarts nodes that have stopped. Returns early if the run is over.
+    void wait(Duration length);
+    // Runs until done() holds, at most for `within`, and then restarts nodes that have stopped.
+    template <typename Predicate>
+    void run_until(Predicate done, Duration within) {
+        bed_.clock().run_until(std::move(done), within);
+        see_to_stopped();
+        if (after_each_run_) after_each_run_();
+    }
+    // Has `look` called at the end of each run_until(), and so every 100 ms of a wait(). An empty one ends that.
+    void after_each_run(Callback<void()> look) { after_each_run_ = std::move(look); }
+
+    // Sets the core, when the faults are over: from now on only its machines are restarted.
+    void keep_up(std::vector<sim::Machine*> core) { core_ = std::move(core); }
+    // Returns the core; empty before keep_up().
+    const std::vector<sim::Machine*>& core() const { return core_; }
+    // Returns when the last node that stopped by itself since keep_up() was restarted; 0 if none has stopped.
+    int64_t restarted_ns() const;
+
+private:
+    void see_to_stopped();
+    void restart_later(const std::string& name, const Error& error);
+    void check_stops();
+    void check_deadlines();
+
+    TestBed& bed_;
+    const FaultInjector& faults_;
+    std::vector<sim::Machine*> core_;
+    Callback<void()> after_each_run_;
+    size_t stops_seen_ = 0;
+    size_t failures_seen_ = 0;
+    int64_t stopped_ns_ = 0;  // when a node last stopped by itself after the faults were over
+};
+
+}  // namespace quern::harness

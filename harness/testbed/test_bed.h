@@ -1,0 +1,51 @@
+// Owns what all other parts of a run work on: the simulated world with a cluster in it, the clock that ends the run,
+// and what records it (history, verdict, replica auditor).
+#pragma once
+
+#include <string>
+
+#include "harness/audit/replica_auditor.h"
+#include "harness/testbed/run_clock.h"
+#include "harness/testbed/sim_workload_host.h"
+#include "harness/workload/recorder.h"
+#include "sim/cluster.h"
+
+namespace quern::harness {
+
+class TestBed {
+public:
+    // Both must outlive this object. No event has run yet.
+    TestBed(const RunPlan& plan, RunOptions& options);
+    ~TestBed() { auditor_.stop(); }
+
+    const RunPlan& plan() const { return plan_; }
+    sim::World& world() { return world_; }
+    sim::SimTime now() const { return world_.now(); }
+    sim::Cluster& cluster() { return cluster_; }
+    RunClock& clock() { return clock_; }
+    SimWorkloadHost& host() { return host_; }
+    Recorder& recorder() { return recorder_; }
+    History& history() { return recorder_.history(); }
+    ReplicaAuditor& auditor() { return auditor_; }
+    Verdict& verdict() { return verdict_; }
+
+    // Adds a line to the story.
+    void tell(std::string_view what, const std::string& text);
+    // Adds a violation, also to the story.
+    void found(const char* invariant, std::string text);
+
+private:
+    const RunPlan& plan_;
+    Verdict verdict_;
+    sim::World world_;
+    RunClock clock_;
+    SimWorkloadHost host_;
+    Recorder recorder_;
+    ReplicaAuditor auditor_;
+    sim::Cluster cluster_;
+};
+
+// Limits all links between these machines; 0: no limit.
+void give_links_a_rate(TestBed& bed, const std::vector<sim::Machine*>& machines, uint64_t bytes_per_second);
+
+}  // namespace quern::harness
