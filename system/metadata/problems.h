@@ -19,7 +19,7 @@ struct ProblemKind {
 };
 // Returns all kinds, in the order of their codes.
 std::span<const ProblemKind> problem_kinds();
-// Returns the rules for Prometheus, as in docs/deploy/alerts.yml.
+// Returns the rules for Prometheus, as in system/packaging/alerts.yml.
 std::string alert_rules();
 
 struct GroupHealth {

@@ -16,7 +16,7 @@ import yaml
 import care_test
 from site_of_nodes import PROGRAMS, SOURCE, Site, address, fetch, until
 
-DEPLOY = SOURCE / "docs/deploy"
+DEPLOY = SOURCE / "system/packaging"
 RULES = yaml.safe_load((DEPLOY / "alerts.yml").read_text())["groups"][0]["rules"]
 RUNBOOKS = dict(re.findall(r"^## (\w+)\n(.*?)(?=^## |\Z)", (SOURCE / "docs/runbooks.md").read_text(), re.M | re.S))
 
@@ -221,7 +221,7 @@ class Files(unittest.TestCase):
         self.addCleanup(self.site.close)
 
     def test_rules_and_runbooks_follow_the_list_of_problems(self):
-        self.assertEqual(self.site.quern("alerts").stdout, (DEPLOY / "alerts.yml").read_text(), "run `quern alerts > docs/deploy/alerts.yml`")
+        self.assertEqual(self.site.quern("alerts").stdout, (DEPLOY / "alerts.yml").read_text(), "run `quern alerts > system/packaging/alerts.yml`")
         codes = [rule["labels"]["problem"] for rule in RULES]
         self.assertEqual(list(RUNBOOKS), codes)
         rehearsed = " ".join(dir(Often) + dir(Recovery) + dir(Seldom))

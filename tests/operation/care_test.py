@@ -185,7 +185,7 @@ class Tracing(SiteTest):
         send(f"00-{trace}-{span}-01")
         until(lambda: "spans.json" in node.log(), "the log says that spans are lost")
         self.assertEqual(site.counters("jobs")["ready"], 2)
-        collector = yaml.safe_load((SOURCE / "docs/deploy/collector.yml").read_text())
+        collector = yaml.safe_load((SOURCE / "system/packaging/collector.yml").read_text())
         self.assertEqual(collector["service"]["pipelines"]["traces"]["receivers"], list(collector["receivers"]))
 
 

@@ -176,7 +176,7 @@ class BareDebian(InDebian):
 
     def test_the_image_runs_as_its_own_user(self):
         buildah = ["buildah", "--root", self.folder / "images", "--runroot", self.folder / "run", "--storage-driver", "vfs"]
-        run(*buildah, "build", "--isolation", "chroot", "-t", "quern", "-f", SOURCE / "docs/deploy/Containerfile", self.packages / "image")
+        run(*buildah, "build", "--isolation", "chroot", "-t", "quern", "-f", SOURCE / "system/packaging/Containerfile", self.packages / "image")
         within = [*buildah, "run", "--isolation", "chroot", run(*buildah, "from", "quern").split()[-1], "--"]
         run(*within, "quern", "init", "--nodes", "h1", "--directory", "/var/lib/quern/cluster")
         self.assertIn("is valid", run(*within, "quernd", "--config", "/var/lib/quern/cluster/h1/node.toml", "--check"))

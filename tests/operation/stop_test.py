@@ -11,7 +11,7 @@ import yaml
 from site_of_nodes import PROGRAMS, SOURCE, SiteTest, fetch, until
 
 OPERATIONS = (SOURCE / "docs/OPERATIONS.md").read_text()
-MANIFESTS = {one["kind"] + "/" + one["metadata"]["name"]: one for one in yaml.safe_load_all((SOURCE / "docs/deploy/kubernetes.yaml").read_text())}
+MANIFESTS = {one["kind"] + "/" + one["metadata"]["name"]: one for one in yaml.safe_load_all((SOURCE / "system/packaging/kubernetes.yaml").read_text())}
 POD = MANIFESTS["StatefulSet/quern"]["spec"]["template"]
 CONTAINER = POD["spec"]["containers"][0]
 PRE_STOP = ["quern", *CONTAINER["lifecycle"]["preStop"]["exec"]["command"][1:]]
