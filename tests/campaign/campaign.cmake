@@ -1,4 +1,4 @@
-# What docs/campaigns tells machines to do, done. Slow builds leave it out: it is shards by the dozen, each with
+# What harness/deploy tells machines to do, done. Slow builds leave it out: it is shards by the dozen, each with
 # its canary.
 if(NOT QUERN_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Release)
     foreach(manifests slurm kubernetes)

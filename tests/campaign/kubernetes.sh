@@ -1,5 +1,5 @@
 #!/bin/bash
-# The manifests of docs/campaigns for Kubernetes: that they agree with each other, and that their commands, run
+# The manifests of harness/deploy for Kubernetes: that they agree with each other, and that their commands, run
 # for each index with /results elsewhere and fewer seeds, add up to the trace hash of a single run.
 #
 #     tests/campaign/kubernetes.sh QUERN_SIM
@@ -8,7 +8,7 @@
 set -u
 
 sim=$(realpath "${1:?the quern-sim to run}")
-docs=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../docs" && pwd)
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 python3 -c 'import yaml' 2>/dev/null || {
     echo 'skipped: it needs python3-yaml to read the manifests'
     exit 77
@@ -26,7 +26,7 @@ fail() {
 
 # FILE KIND PATH...: the value there; each item of a list ends with a zero byte.
 value() {
-    python3 - "$docs/campaigns/$1" "${@:2}" <<'PYTHON' || echo "there is no $*" >&2
+    python3 - "$root/harness/deploy/$1" "${@:2}" <<'PYTHON' || echo "there is no $*" >&2
 import sys, yaml
 for found in yaml.safe_load_all(open(sys.argv[1])):
     if found["kind"] == sys.argv[2]:
@@ -57,7 +57,7 @@ check_agreement() {
     same 'processors' "$(shard "${container[@]}" resources requests cpu)" "${BASH_REMATCH[1]}"
     same 'how often a shard is repeated' "$(shard spec backoffLimitPerIndex)" 0
     same 'the image' "$(merge "${container[@]}" image)" "$(shard "${container[@]}" image)"
-    grep -qF "docker build -t $(shard "${container[@]}" image) " "$docs/campaigns/Dockerfile" ||
+    grep -qF "docker build -t $(shard "${container[@]}" image) " "$root/harness/deploy/Dockerfile" ||
         fail 'the Dockerfile tells of another image'
     claim=$(value kubernetes.yaml PersistentVolumeClaim metadata name)
     same 'who may write' "$(value kubernetes.yaml PersistentVolumeClaim spec accessModes 0)" ReadWriteMany
@@ -67,7 +67,7 @@ check_agreement() {
         same "the volume of $job" "$($job "${container[@]}" volumeMounts 0 name)" \
             "$($job "${pod[@]}" volumes 0 name)"
         same "where $job has it" "$($job "${container[@]}" volumeMounts 0 mountPath)" /results
-        grep -qF "job/$($job metadata name)" "$docs/campaigns.md" || fail "campaigns.md lacks the name of $job"
+        grep -qF "job/$($job metadata name)" "$root/docs/campaigns.md" || fail "campaigns.md lacks the name of $job"
     done
 }
 

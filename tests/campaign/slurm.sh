@@ -1,12 +1,12 @@
 #!/bin/bash
-# The Slurm scripts of docs/campaigns, run as Slurm runs them: copied elsewhere, with little in the environment.
+# The Slurm scripts of harness/deploy, run as Slurm runs them: copied elsewhere, with little in the environment.
 # What they add up to has to be the trace hash of a single run.
 #
 #     tests/campaign/slurm.sh QUERN_SIM
 set -u
 
 sim=$(realpath "${1:?the quern-sim to run}")
-scripts=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../docs/campaigns" && pwd)
+scripts=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../harness/deploy" && pwd)
 work=$(mktemp -d) || exit 1
 trap 'rm -rf "$work"' EXIT
 array=4711

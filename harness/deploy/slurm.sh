@@ -3,7 +3,7 @@
 #SBATCH --cpus-per-task=2
 #SBATCH --mem=2G
 #SBATCH --time=04:00:00
-# One shard of a campaign: sbatch --array=0-63 docs/campaigns/slurm.sh [SEEDS]
+# One shard of a campaign: sbatch --array=0-63 harness/deploy/slurm.sh [SEEDS]
 # QUERN_SIM: the program, else it is on the PATH. QUERN_RESULTS: the folder of the parts, else one named after
 # the array. QUERN_SHARDS: of how many shards these are some; else the array has to be all of them.
 set -eu
