@@ -1,4 +1,4 @@
-// The files of system/console/page, packed with gzip. cmake/console.cmake puts them into the program.
+// The files of system/console/page, packed with gzip. system/cmake/console.cmake puts them into the program.
 #pragma once
 
 #include <string_view>

@@ -38,7 +38,7 @@ class Packed(unittest.TestCase):
 
     @classmethod
     def pack(cls, name, *options):
-        run(SOURCE / "cmake/package.sh", PROGRAMS.parent, cls.folder / name, *options)
+        run(SOURCE / "system/cmake/package.sh", PROGRAMS.parent, cls.folder / name, *options)
         return cls.folder / name
 
 
@@ -167,7 +167,7 @@ class BareDebian(InDebian):
 
     def test_the_checksums_are_signed_with_the_key_that_is_named(self):
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.folder / "key")
-        run("env", f"QUERN_SIGNING_KEY={self.folder}/key", SOURCE / "cmake/package.sh", PROGRAMS.parent, self.folder / "signed")
+        run("env", f"QUERN_SIGNING_KEY={self.folder}/key", SOURCE / "system/cmake/package.sh", PROGRAMS.parent, self.folder / "signed")
         (self.folder / "signers").write_text("team " + (self.folder / "key.pub").read_text())
         run("sh", "-ec", "ssh-keygen -Y verify -n quern -f ../signers -I team -s SHA256SUMS.sig <SHA256SUMS; sha256sum -c SHA256SUMS", cwd=self.folder / "signed")
 

@@ -11,7 +11,7 @@ foreach(file ${page_files})
     string(APPEND found "    if (name == \"${name}\") return {${symbol}, ${symbol}_end};\n")
 endforeach()
 file(CONFIGURE OUTPUT ${packed_folder}/page_files.cc @ONLY CONTENT [[
-// Made by cmake/console.cmake.
+// Made by system/cmake/console.cmake.
 #include "system/console/page_files.h"
 #define PACKED(symbol, file) \
     asm(".pushsection .rodata\n" #symbol ":\n.incbin \"" file "\"\n" #symbol "_end:\n.popsection"); \

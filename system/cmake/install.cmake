@@ -25,12 +25,12 @@ install(FILES system/sdk/client.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/quern 
 set(package_folder ${CMAKE_INSTALL_LIBDIR}/cmake/quern)
 install(EXPORT quern NAMESPACE quern:: FILE quern-targets.cmake DESTINATION ${package_folder} COMPONENT development)
 write_basic_package_version_file(${CMAKE_BINARY_DIR}/quern-config-version.cmake COMPATIBILITY SameMinorVersion)
-install(FILES cmake/quern-config.cmake ${CMAKE_BINARY_DIR}/quern-config-version.cmake
+install(FILES system/cmake/quern-config.cmake ${CMAKE_BINARY_DIR}/quern-config-version.cmake
         DESTINATION ${package_folder} COMPONENT development)
 # The folder of the .pc file is known to pkg-config, so the installed tree may be moved.
 file(RELATIVE_PATH up_from_pc /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 string(REGEX REPLACE "/$" "" up_from_pc ${up_from_pc})
-configure_file(cmake/quern.pc.in ${CMAKE_BINARY_DIR}/quern.pc @ONLY)
+configure_file(system/cmake/quern.pc.in ${CMAKE_BINARY_DIR}/quern.pc @ONLY)
 install(FILES ${CMAKE_BINARY_DIR}/quern.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
 
 install(FILES LICENSE README.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs)

@@ -30,7 +30,7 @@ function(quern_join_tests result name)
         list(REMOVE_ITEM joined ${sources})
         math(EXPR left "${left} - ${size}")
         set(piece ${CMAKE_BINARY_DIR}/joined/${name}_${number}.cc)
-        set(script ${CMAKE_SOURCE_DIR}/cmake/join_files.cmake)
+        set(script ${CMAKE_SOURCE_DIR}/system/cmake/join_files.cmake)
         add_custom_command(OUTPUT ${piece} DEPENDS ${sources} ${script} VERBATIM
                            COMMAND ${CMAKE_COMMAND} -DROOT=${CMAKE_SOURCE_DIR} "-DSOURCES=${sources}" -DOUTPUT=${piece}
                                    -P ${script})

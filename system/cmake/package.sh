@@ -1,14 +1,14 @@
 #!/bin/bash
-# Makes the packages of a build (cmake/package.cmake).
+# Makes the packages of a build (system/cmake/package.cmake).
 #
-#     cmake/package.sh BUILD FOLDER [OPTIONS OF CPACK...]
+#     system/cmake/package.sh BUILD FOLDER [OPTIONS OF CPACK...]
 #
 # If QUERN_SIGNING_KEY names a private key of OpenSSH, the list of checksums is signed with it.
 set -euo pipefail
 
 build=$1 out=$2 key=${QUERN_SIGNING_KEY:+$(realpath "$QUERN_SIGNING_KEY")}
 shift 2
-source=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+source=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$source" log -1 --format=%ct 2>/dev/null || stat -c %Y "$source/CMakeLists.txt")}
 export SOURCE_DATE_EPOCH
 umask 022
