@@ -109,7 +109,7 @@ function(quern_sources result path)
     set(${result} ${sources} PARENT_SCOPE)
 endfunction()
 
-# One library a room: every .cc below its folder. Arrows are those of docs/ARCHITECTURE.md.
+# One library a room: every .cc below its folder. Arrows are those of docs/internals/architecture.md.
 function(quern_room name path)
     cmake_parse_arguments(ARG "" "" "DEPS;LIBS;EXCEPT" ${ARGN})
     quern_sources(sources ${path} ${ARG_EXCEPT})
@@ -454,7 +454,7 @@ set_tests_properties(campaign.a_shard_without_canary_voids_it PROPERTIES PASS_RE
 include(system/cmake/drawn.cmake)
 include(tests/campaign/campaign.cmake)
 add_custom_target(hunt_planted_bugs USES_TERMINAL
-                  COMMAND quern-sim-planted hunt --jobs 1 --shrink 15 --into ${CMAKE_SOURCE_DIR}/docs/testing.md)
+                  COMMAND quern-sim-planted hunt --jobs 1 --shrink 15 --into ${CMAKE_SOURCE_DIR}/docs/testing/mutation.md)
 
 foreach(room base raft queue metadata wire)
     quern_tests(${room} tests/unit/${room} ROOMS ${room} LIBS rapidcheck)

@@ -1,4 +1,4 @@
-// Changes the members of a cluster of real nodes as docs/OPERATIONS.md tells an operator to, while clients work and
+// Changes the members of a cluster of real nodes as docs/operating/scaling.md tells an operator to, while clients work and
 // other faults strike. All that it knows of the cluster comes from the status that a client can ask for. Owned by a
 // round. Its calls let the loop run while they wait.
 #pragma once

@@ -1,4 +1,4 @@
-// What checkers found: violations of the invariants in docs/testing.md. Each has its invariant's name, one clear
+// What checkers found: violations of the invariants in docs/testing/invariants.md. Each has its invariant's name, one clear
 // sentence and, if it is known, the moment.
 #pragma once
 

@@ -29,7 +29,7 @@ public:
     void excuse_expiry() { has_expired_ = true; }
     // Exposed messages may have gone without a receipt: by a purge, or with their queue.
     void excuse_losses() { losses_excused_ = true; }
-    // A dead-letter queue may have been deleted after it has passed on a batch that its source still has (contract.md).
+    // A dead-letter queue may have been deleted after it has passed on a batch that its source still has (docs/concepts/guarantees.md).
     void excuse_copies() { copies_excused_ = true; }
 
     // The drain has found the body in the message of this id.

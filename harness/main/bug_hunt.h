@@ -50,7 +50,7 @@ std::vector<BugHuntResult> hunt_bugs(const BugHuntOptions& options);
 std::string hunt_to_text(const std::vector<BugHuntResult>& results);
 // Returns {"planted_bugs": [{name, room, caught, checker, seeds, cpu_seconds, …}]}.
 std::string hunt_to_json(const std::vector<BugHuntResult>& results);
-// Returns a table for docs/testing.md.
+// Returns a table for docs/testing/mutation.md.
 std::string hunt_to_markdown(const std::vector<BugHuntResult>& results);
 
 }  // namespace quern::harness

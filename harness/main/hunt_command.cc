@@ -26,7 +26,7 @@ HuntCommand::HuntCommand(CLI::App& app)
     add_hostile_option(*command_, options_.hostile);
     command_->add_option("--jobs", options_.jobs, "processes")->capture_default_str();
     command_->add_flag("--json", json_, "one JSON object; with --drawn, one for each bug");
-    command_->add_flag("--markdown", markdown_, "a table for docs/testing.md");
+    command_->add_flag("--markdown", markdown_, "a table for docs/testing/mutation.md");
     command_->add_option("--into", into_, "write the table between its marks in this file");
     command_->add_flag("--list", list_, "only tell which bugs there are");
 }

@@ -57,7 +57,7 @@ void add_merge_command(CLI::App& app, Command& chosen) {
     merge->footer(
         "Example: quern-sim run --seeds 1..20000 --shard 0/4 --out part0.jsonl   on each machine\n"
         "         quern-sim merge part*.jsonl\n"
-        "Exit status: 0 good, 1 violated or void, 2 not readable. docs/campaigns.md tells more.");
+        "Exit status: 0 good, 1 violated or void, 2 not readable. docs/testing/campaigns.md tells more.");
     merge->add_option("files", options->paths, "what --out wrote")->required();
     merge->add_option("--report", options->report, "write a page about the campaign there");
     merge->add_flag("--json", options->json, "one JSON object");

@@ -48,8 +48,9 @@ void print_result(const RunResult& result) {
     for (size_t i = 0; i < drill_count; ++i) {
         if (result.drills[i] == 0) continue;
         fmt::print("drill {}: {}\n", drill_name(static_cast<Drill>(i)),
-                   result.drills_judged[i] > 0 ? "judged"
-                                               : "NOT judged, since this run lacks what it needs (docs/testing.md)");
+                   result.drills_judged[i] > 0
+                       ? "judged"
+                       : "NOT judged, since this run lacks what it needs (docs/testing/scenarios.md)");
     }
     fmt::print("{} violations, {} operations, {:.3f} simulated seconds, {} events, trace hash {:016x}\n",
                result.violation_count, result.operation_count(), static_cast<double>(result.simulated_ns) / 1e9,

@@ -1,4 +1,4 @@
-// The reference model of one queue: docs/contract.md in the simplest code, with maps and scans. It shares nothing
+// The reference model of one queue: docs/concepts/guarantees.md in the simplest code, with maps and scans. It shares nothing
 // with system/queue but the types of commands and labels.
 #pragma once
 

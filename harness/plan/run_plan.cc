@@ -169,7 +169,7 @@ Result<RunPlan> RunPlan::parse(const std::string& text) {
             Result<sim::Fault> fault = sim::Fault::parse(rest);
             if (!fault) return bad(fault.error().detail);
             if (const std::string role = unknown_role(*fault); !role.empty())
-                return bad("there is no role " + role + "; see \"Write a plan\" in docs/HACKING.md");
+                return bad("there is no role " + role + "; see \"Write a plan\" in docs/testing/simulator.md");
             if (!fault_numbers.insert(fault->id).second) return bad("another fault has this number");
             plan.faults.faults.push_back(std::move(*fault));
         } else if (name == "aim") {

@@ -16,7 +16,7 @@ class HostileJudge final : public hostile::Audience {
 public:
     // The number of the first hostile client in the history. Honest clients have lower numbers.
     static constexpr uint32_t first_client = client_numbers::first_hostile;
-    // For this long after its revocation a permission may still work (docs/SECURITY.md), with some allowance for
+    // For this long after its revocation a permission may still work (docs/operating/security.md), with some allowance for
     // clocks.
     static constexpr Duration revocation_time = Duration::seconds(2) + Duration::seconds(1);
 

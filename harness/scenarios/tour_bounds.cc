@@ -1,4 +1,4 @@
-// The tour along the limits of docs/contract.md: what is at a limit is taken, and one more is refused. The numbers are
+// The tour along the limits of docs/concepts/guarantees.md: what is at a limit is taken, and one more is refused. The numbers are
 // written out, so that a wrong constant in the product shows.
 #include "harness/scenarios/tours.h"
 

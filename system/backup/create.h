@@ -1,4 +1,4 @@
-// Takes a backup of a running cluster (docs/backup.md).
+// Takes a backup of a running cluster (docs/operating/backup.md).
 #pragma once
 
 #include "system/backup/calls.h"

@@ -1,4 +1,4 @@
-// Brings a backup back: all of it into an empty cluster, or one queue's messages into any (docs/backup.md).
+// Brings a backup back: all of it into an empty cluster, or one queue's messages into any (docs/operating/backup.md).
 #pragma once
 
 #include "system/backup/contents.h"

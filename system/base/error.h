@@ -9,7 +9,7 @@
 
 namespace quern {
 
-// What is known about the effect of a request that was answered (contract.md, promise 5).
+// What is known about the effect of a request that was answered (docs/concepts/guarantees.md, promise 5).
 enum class Outcome : uint8_t {
     applied = 0,      // done and durable
     not_applied = 1,  // definitely not done, and never will be

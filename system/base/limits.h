@@ -1,5 +1,5 @@
 // Every bound of the product, with what happens there. A limit that is also a queue attribute's range
-// is stated in contract.md.
+// is stated in docs/concepts/guarantees.md.
 #pragma once
 
 #include <cstddef>

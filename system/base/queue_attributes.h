@@ -1,4 +1,4 @@
-// A queue's attributes (contract.md): shared by the catalogue, which keeps them, and the queue state
+// A queue's attributes (docs/concepts/guarantees.md): shared by the catalogue, which keeps them, and the queue state
 // machine, which obeys them.
 #pragma once
 

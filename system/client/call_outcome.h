@@ -1,4 +1,4 @@
-// Knows whether a call may have taken effect, from how its attempts ended, and so what its error may claim (contract.md
+// Knows whether a call may have taken effect, from how its attempts ended, and so what its error may claim (docs/concepts/guarantees.md
 // promise 5). balancer/routing/attempt_policy.h does the same for the attempts of a balancer. Pure.
 #pragma once
 

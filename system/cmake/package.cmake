@@ -1,5 +1,5 @@
 # The rules for the Debian packages quern and libquern-dev. package.sh makes them, and from them an archive and the files
-# of an image (docs/installing.md).
+# of an image (docs/operating/install.md).
 set(deploy ${CMAKE_SOURCE_DIR}/system/packaging)
 set(made ${CMAKE_BINARY_DIR}/made)
 set(QUERN_MAINTAINER "Quern maintainers <quern@example.org>" CACHE STRING "whom the Debian packages name")

@@ -1,4 +1,4 @@
-// The console's side of an HTTP port: the files of its page, sign-in, and requests as JSON (docs/console.md). It has no
+// The console's side of an HTTP port: the files of its page, sign-in, and requests as JSON (docs/operating/console.md). It has no
 // power of its own: each session is a native client with the visitor's key, so the cluster judges and logs its requests
 // like any others. `quernd` opens it on its admin port, and `quern console` on a loopback address.
 #pragma once

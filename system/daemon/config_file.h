@@ -1,4 +1,4 @@
-// Reads quernd's configuration, a TOML file (docs/CONFIGURATION.md). All nodes of a cluster must have the same
+// Reads quernd's configuration, a TOML file (docs/reference/configuration.md). All nodes of a cluster must have the same
 // cluster secret, and its first nodes the same [[nodes]] list.
 #pragma once
 

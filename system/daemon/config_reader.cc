@@ -128,8 +128,8 @@ void ConfigReader::complain(std::string_view field, std::string_view what) {
 
 std::string ConfigReader::unknown(std::string_view field, std::string_view place) const {
     const std::string_view meant = nearest_name(field, known_);
-    const std::string advice =
-        meant.empty() ? "CONFIGURATION.md lists them" : fmt::format("did you mean {}{}?", prefix_, meant);
+    const std::string advice = meant.empty() ? "docs/reference/configuration.md lists them"
+                                             : fmt::format("did you mean {}{}?", prefix_, meant);
     return fmt::format("{}: {}{} is no field; {}", place, prefix_, printable(field), advice);
 }
 

@@ -231,7 +231,7 @@ int run(int argc, char** argv) {
     CLI::App app{"quernd: one node of a Quern cluster, or one for each core"};
     app.set_version_flag("--version", std::string("quernd ") + program_version);
     CommandLine line;
-    app.add_option("--config", line.path, "TOML configuration file (docs/CONFIGURATION.md)")->required();
+    app.add_option("--config", line.path, "TOML configuration file (docs/reference/configuration.md)")->required();
     app.add_option("--set", line.set, "counts instead of the field in the file, and of the variable QUERND_FIELD")
         ->type_name("FIELD=VALUE");
     app.add_flag("--check", line.check, "read the configuration, say whether it is right, and stop");

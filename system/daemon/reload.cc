@@ -8,7 +8,7 @@ namespace quern::daemon {
 
 namespace {
 
-// Secrets are replaced in steps, without a stop (docs/OPERATIONS.md).
+// Secrets are replaced in steps, without a stop (docs/operating/security.md).
 void take_secrets(std::vector<std::vector<uint8_t>> secrets, node::Node& node, Log& log) {
     if (secrets == node.config().cluster_secrets) return;
     if (const Result<void> taken = node.replace_secrets(std::move(secrets)); !taken) {

@@ -18,7 +18,7 @@ Result<void> validate_region(std::string_view region);
 // Takes "ACCOUNT" and "REGION:ACCOUNT".
 Result<void> validate_account_in_region(std::string_view account);
 constexpr int64_t retention_ms_max = 14LL * 24 * 3600 * 1000;
-// Ranges of contract.md; the error names the attribute, the limit and the actual value.
+// Ranges of docs/concepts/guarantees.md; the error names the attribute, the limit and the actual value.
 Result<void> validate_attributes(const QueueAttributes& attributes);
 Result<void> validate_tags(const std::map<std::string, std::string>& tags);
 Result<void> validate_grant(const Grant& grant);

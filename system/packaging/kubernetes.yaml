@@ -1,4 +1,4 @@
-# Three nodes. docs/installing.md says how to make their secrets. Put your own registry before the image's name.
+# Three nodes. docs/operating/install.md says how to make their secrets. Put your own registry before the image's name.
 apiVersion: v1
 kind: Service
 metadata: {name: quern}

@@ -71,7 +71,7 @@ struct DropQueue {};
 // Lets time pass: due leases, delays and retention are swept. Proposed by the leader's driver.
 struct Tick {};
 
-// The next three move a queue between groups (docs/ARCHITECTURE.md, tests/models/queue_move). Each may come twice, or
+// The next three move a queue between groups (docs/internals/queues.md, tests/models/queue_move). Each may come twice, or
 // late.
 
 // Closes the queue for the move that began at `record_version`. It then answers queue_moving to everybody, and time

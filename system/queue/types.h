@@ -120,7 +120,7 @@ struct Transfers {
     bool operator==(const Transfers&) const = default;
 };
 
-// What a courier can do for a queue (docs/ARCHITECTURE.md, "Dead letters").
+// What a courier can do for a queue (docs/internals/queues.md, "Dead letters").
 struct TransferWork {
     // The batch under way, which must end before another begins.
     uint64_t batch = 0;  // 0: there is none

@@ -392,7 +392,7 @@ using ResponseBody = std::variant<OkResponse, SendResponse, ReceiveResponse, Del
 
 struct Response {
     Error error;  // code ok: the request was applied (or read) and `body` is the answer
-    // The position at which it happened (ARCHITECTURE.md, Shape); zero where there is none.
+    // The position at which it happened (docs/internals/architecture.md, Shape); zero where there is none.
     QueueId queue;
     GroupId group;
     LogIndex index;

@@ -67,7 +67,7 @@ check_agreement() {
         same "the volume of $job" "$($job "${container[@]}" volumeMounts 0 name)" \
             "$($job "${pod[@]}" volumes 0 name)"
         same "where $job has it" "$($job "${container[@]}" volumeMounts 0 mountPath)" /results
-        grep -qF "job/$($job metadata name)" "$root/docs/campaigns.md" || fail "campaigns.md lacks the name of $job"
+        grep -qF "job/$($job metadata name)" "$root/docs/testing/campaigns.md" || fail "docs/testing/campaigns.md lacks the name of $job"
     done
 }
 

@@ -1,4 +1,4 @@
-"""worker_story.py COMMAND...: a worker of docs/examples does what docs/consumers.md says of the recommended loop."""
+"""worker_story.py COMMAND...: a worker of docs/examples does what docs/clients/consumers.md says of the recommended loop."""
 import os
 import pathlib
 import subprocess

@@ -105,7 +105,7 @@ class Often(Watched):
     def test_metrics_are_well_formed_and_documented(self):
         self.site.quern("queue", "create", "listed")
         self.site.quern("send", "listed", "one")
-        documented = (SOURCE / "docs/monitoring.md").read_text()
+        documented = (SOURCE / "docs/reference/metrics.md").read_text()
         for node in self.site.nodes:
             for path in "/metrics", "/metrics/queues":
                 text = fetch(node.url() + path)[1]

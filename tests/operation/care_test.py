@@ -95,7 +95,7 @@ class Doctor(SiteTest):
         def wrong():
             done = site.quern("--json", "doctor", "--bundle", "bundle.json", check=False)
             checks = json.loads(done.stdout)["checks"]
-            self.assertEqual([check["code"] for check in checks], re.findall(r"^\| `(\w+)`", (SOURCE / "docs/production.md").read_text(), re.M))
+            self.assertEqual([check["code"] for check in checks], re.findall(r"^\| `(\w+)`", (SOURCE / "docs/operating/checklist.md").read_text(), re.M))
             self.assertEqual(done.returncode, int(not all(check["ok"] for check in checks)))
             return {check["code"] for check in checks if not check["ok"]} - {"sync_time", "descriptors"}  # these are the machine's
         until(lambda: wrong() == {"backup"}, "only the backup is missing", 20)

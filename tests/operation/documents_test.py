@@ -62,7 +62,7 @@ class Operations(Documents):
         site.environment.update(HOST1=address(1), HOST2=address(2), HOST7=address(7), HOST4=address(4), HOST5=address(5), PLACE=str(site.folder / "backups"),
                                 NEW=" ".join(f"{name}={value}" for name, value in new.start().environment.items() if name.startswith("QUERN_")))
         site.nodes += [type(site.nodes[0])(site.cluster / address(number)) for number in (4, 5, 7)]
-        for document in "docs/OPERATIONS.md", "docs/backup.md", "docs/production.md":
+        for document in "docs/operating/tls.md", "docs/operating/backup.md", "docs/operating/checklist.md":
             for block in blocks(document):
                 with self.subTest(block[1].splitlines()[0]):
                     self.perform(site, *block)

@@ -70,7 +70,7 @@ class Configuration(Fixture):
         self.config.write_text(text.replace("\nzone =", "\nzoen ="))
         self.refused(self.quernd("--check"), 2, "zoen is no field; did you mean zone?")
         self.config.write_text("favourite_colour = 1\n" + text)
-        self.refused(self.quernd("--check"), 2, "favourite_colour is no field; CONFIGURATION.md lists them")
+        self.refused(self.quernd("--check"), 2, "favourite_colour is no field; docs/reference/configuration.md lists them")
 
     def test_overrides_are_checked_like_the_file(self):
         self.refused(self.quernd("--check", QUERND_LOG_LEVLE="info"), 2, "QUERND_LOG_LEVLE: log_levle is no field; did you mean log_level?")
@@ -91,7 +91,7 @@ class Configuration(Fixture):
         self.assertIn('join = ["localhost:1", "localhost:2"]', everything)
         self.assertRegex(everything, r"replication = 3 +# default")
         self.assertNotIn((self.node.folder / "cluster.secret").read_text().strip(), everything)
-        documented = (SOURCE / "docs/CONFIGURATION.md").read_text()
+        documented = (SOURCE / "docs/reference/configuration.md").read_text()
         self.assertEqual([field for field in re.findall(r"^(\S+) =", everything, re.M) if f"| `{field}` |" not in documented], [])
 
     def test_sighup_takes_over_the_log_and_names_the_rest(self):

@@ -10,7 +10,7 @@ import yaml
 
 from site_of_nodes import PROGRAMS, SOURCE, SiteTest, fetch, until
 
-OPERATIONS = (SOURCE / "docs/OPERATIONS.md").read_text()
+OPERATIONS = (SOURCE / "docs/operating/upgrade.md").read_text()
 MANIFESTS = {one["kind"] + "/" + one["metadata"]["name"]: one for one in yaml.safe_load_all((SOURCE / "system/packaging/kubernetes.yaml").read_text())}
 POD = MANIFESTS["StatefulSet/quern"]["spec"]["template"]
 CONTAINER = POD["spec"]["containers"][0]
@@ -97,7 +97,7 @@ class Kubernetes(SiteTest):
         site = self.site_of(1)
         (site.folder / "tools/kubectl").write_text('#!/bin/sh\necho "$@" >>kubectl.log\n')
         (site.folder / "tools/kubectl").chmod(0o755)
-        script = re.search(r"## Kubernetes.*?```sh\n(.*?)```", (SOURCE / "docs/installing.md").read_text(), re.S)[1]
+        script = re.search(r"## Kubernetes.*?```sh\n(.*?)```", (SOURCE / "docs/operating/install.md").read_text(), re.S)[1]
         site.run("sh", "-ec", "mkdir own; cd own\n" + script)
         made = dict(re.findall(r"create secret generic (\S+) --from-file=(\S+)", (site.folder / "own/kubectl.log").read_text()))
         sources = next(volume for volume in POD["spec"]["volumes"] if volume["name"] == "configuration")["projected"]["sources"]

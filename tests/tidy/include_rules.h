@@ -1,4 +1,4 @@
-// Which room may include what (docs/ARCHITECTURE.md), as a table.
+// Which room may include what (docs/internals/architecture.md), as a table.
 #pragma once
 
 #include <string>

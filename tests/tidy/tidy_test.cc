@@ -1,4 +1,4 @@
-// Checks the whole tree against the rules of docs/STYLE.md and docs/ARCHITECTURE.md.
+// Checks the whole tree against the rules of docs/internals/style.md and docs/internals/architecture.md.
 #include <gtest/gtest.h>
 
 #include <algorithm>

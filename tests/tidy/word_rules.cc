@@ -56,7 +56,7 @@ const std::vector<WordRule>& rules() {
          {"sleep_for", "sleep_until", "usleep(", "nanosleep(", "sleep("},
          {},
          {"system/os/", "tests/integration/", "tests/conformance/", "tests/unit/os/", "docs/examples/"}},
-        {"one word for one idea: docs/GLOSSARY.md has it",
+        {"one word for one idea: docs/concepts/glossary.md has it",
          {"asleep",  "asleep_", "bury",   "detour",  "Detour",  "drowsy",  "Grave",      "Graveyard",
           "mend",    "mended",  "mutant", "Mutant",  "mutants", "office",  "Scene",      "sleepy",
           "Trouble", "via",     "via_",   "Witness", "told_",   "pass_on", "doubt_links"},

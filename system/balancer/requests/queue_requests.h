@@ -2,7 +2,7 @@
 // notified:
 //   create:  catalogue → group gets the record (if it cannot be reached now, the first use sends it)
 //   delete:  catalogue (hides the queue) → group drops the messages → catalogue forgets the record;
-//            ok only after the drop, which is the fence (contract.md promise 6)
+//            ok only after the drop, which is the fence (docs/concepts/guarantees.md promise 6)
 //   set:     catalogue → group gets the attributes, and refuses older ones from then on
 #pragma once
 

@@ -1,5 +1,5 @@
 // What to do after each attempt of one request, and what its final error may honestly say (faults.md
-// Q13, S120; contract.md promise 5). Pure.
+// Q13, S120; docs/concepts/guarantees.md promise 5). Pure.
 //
 // The rules:
 //  - An answer of the group's state machine is final: with a token it stands for all attempts. session_expired

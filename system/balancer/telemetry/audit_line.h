@@ -1,5 +1,5 @@
 // The text of a line of the audit log, a JSON object. Its fields are documented in
-// docs/OPERATIONS.md.
+// docs/operating/security.md.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// What each metric means. A test compares this list with what a node shows, and with docs/monitoring.md.
+// What each metric means. A test compares this list with what a node shows, and with docs/reference/metrics.md.
 #include "system/base/telemetry/metrics.h"
 
 namespace quern {

@@ -1,4 +1,4 @@
-// Where a node writes the spans of traces (docs/monitoring.md, "Tracing").
+// Where a node writes the spans of traces (docs/operating/monitoring.md, "Tracing").
 #pragma once
 
 #include <string>

@@ -101,7 +101,7 @@ std::string configuration_of(const FolderRequest& request, const Shared& shared,
     // On Debian a machine's own name stands for 127.0.1.1, where no other machine could reach it.
     const std::string any = is_loopback(host) ? host : host.find(':') != std::string::npos ? "::" : "0.0.0.0";
     const std::string admin = request.open_admin || is_loopback(host) ? any : "127.0.0.1";
-    std::string text = "# See CONFIGURATION.md. Relative paths begin at the folder of this file.\n";
+    std::string text = "# See docs/reference/configuration.md. Relative paths begin at the folder of this file.\n";
     const auto field = [&text](std::string_view name, const std::string& value) {
         text += fmt::format("{} = \"{}\"\n", name, value);
     };

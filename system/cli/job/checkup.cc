@@ -125,14 +125,14 @@ std::vector<Check> check_up(const wire::ClusterStatusResponse& status, ClusterTi
          "its log names them at each start; `chmod o=` them, and restart", cluster.of_nodes([](const Report& r) {
              return r.files_exposed == 0 ? "" : "has files that are open to all users of its machine";
          })},
-        {"tls", "connections are encrypted, or stay on this machine", "add [tls] to all nodes (docs/OPERATIONS.md)",
+        {"tls", "connections are encrypted, or stay on this machine", "add [tls] to all nodes (docs/operating/tls.md)",
          encrypted || is_local ? Found{} : Found{"Messages cross the network in clear."}},
         {"certificates", "no certificate ends within 14 days", "renew it; see docs/runbooks.md",
          cluster.problems({"certificate_ends"})},
         {"secrets", "all nodes have the same secrets", "finish the step of their replacement on all nodes",
          cluster.secrets()},
         {"versions", "all nodes run one version, at its level", "see `quern upgrade check`", cluster.versions()},
-        {"backup", "the last backup is recent", "run `quern backup create` from a timer (docs/backup.md)",
+        {"backup", "the last backup is recent", "run `quern backup create` from a timer (docs/operating/backup.md)",
          cluster.backup()},
         {"damage", "no damage is known", "see docs/runbooks.md", cluster.problems({"data_damaged"})},
         {"scrub", "the disks are searched for damage", "see its log, and `scrub_interval_ms`",

@@ -1,4 +1,4 @@
-// The checks of `quern doctor`, which are the lines of docs/production.md. Pure.
+// The checks of `quern doctor`, which are the lines of docs/operating/checklist.md. Pure.
 #pragma once
 
 #include "system/wire/client_messages.h"

@@ -1,4 +1,4 @@
-# Three nodes, Prometheus and Grafana on one machine, for a trial (docs/monitoring.md).
+# Three nodes, Prometheus and Grafana on one machine, for a trial (docs/operating/monitoring.md).
 #
 #   ./quern package --image && buildah push localhost/quern docker-daemon:localhost/quern:latest
 #   docker compose run --rm init      once

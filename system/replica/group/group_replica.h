@@ -2,7 +2,7 @@
 // their completions back to the core.
 //
 // All groups of a node share one turn of the loop. An input marks its group dirty. At the end of the turn the host's
-// flush collects the outputs of all dirty groups into one WAL write and a few frames to each peer (ARCHITECTURE.md).
+// flush collects the outputs of all dirty groups into one WAL write and a few frames to each peer (docs/internals/architecture.md).
 #pragma once
 
 #include <memory>

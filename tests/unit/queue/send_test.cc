@@ -176,7 +176,7 @@ TEST(DropOldest, one_large_message_does_not_make_a_million_small_ones_go_at_once
     a.queue_bytes_max = 1000;
     a.overflow = Overflow::drop_oldest;
     GroupFixture f(a);
-    ASSERT_EQ(GroupBounds{}.removals_per_entry_max, 32'768u) << "docs/contract.md names this number";
+    ASSERT_EQ(GroupBounds{}.removals_per_entry_max, 32'768u) << "docs/concepts/guarantees.md names this number";
     ASSERT_EQ(GroupBounds{}.removals_per_message_min, 4u) << "logs that were written already depend on it";
     f.send_many(2 * GroupBounds{}.removals_per_entry_max + 1000, 0);
     f.send(1000);
