@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "system/base/large_variant.h"
 #include "system/base/state_bounds.h"
 #include "system/metadata/command.h"
 
@@ -25,7 +26,7 @@ struct UserRemoved {
 };
 struct Change {
     CatalogueVersion version;
-    std::variant<QueueRecord, QueueRemoved, UserRecord, UserRemoved, NodeRecord, GroupRecord> record;
+    LargeVariant<QueueRecord, QueueRemoved, UserRecord, UserRemoved, NodeRecord, GroupRecord> record;
 };
 
 // All names that lost their queue after `since` and up to `until`.

@@ -4,6 +4,7 @@
 #include <optional>
 #include <variant>
 
+#include "system/base/large_variant.h"
 #include "system/base/result.h"
 #include "system/base/session/token.h"
 #include "system/metadata/types.h"
@@ -252,7 +253,7 @@ struct Tick {};
 struct Command {
     Token token;
     UserId principal;
-    std::variant<Bootstrap, CreateQueue, DeleteQueue, ForgetQueue, SetQueueAttributes, TagQueue, CreateUser, DeleteUser,
+    LargeVariant<Bootstrap, CreateQueue, DeleteQueue, ForgetQueue, SetQueueAttributes, TagQueue, CreateUser, DeleteUser,
                  AddAccessKey, RemoveAccessKey, AddGrant, RemoveGrant, UpdateNode, Tick, SetUserShare, ResealAccessKey,
                  SetQueueOwner, Join, SetNodeState, SetTarget, SettleGroup, ForgetReplica, SetCluster, MoveQueue,
                  DecideMove, ForgetCopy, CreateGroup, EndGroup, AddPart, ClosePart, EndPart, ChangeUpkeep, RestoreUser,
@@ -270,7 +271,7 @@ uint32_t level_needed(const Command& command);
 // stale_catalogue is not remembered, nor a creation that has to wait: the command may come again with its token.
 // The record after the command where there is one (for a deleted queue: as it was, state deleting).
 struct Reply {
-    std::variant<std::monostate, QueueRecord, UserRecord, NodeRecord, Error> result;
+    LargeVariant<std::monostate, QueueRecord, UserRecord, NodeRecord, Error> result;
     CatalogueVersion version;  // of the catalogue after the command
     bool repeated = false;
 };

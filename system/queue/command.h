@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "system/base/body_ref.h"
+#include "system/base/large_variant.h"
 #include "system/base/result.h"
 #include "system/queue/types.h"
 
@@ -150,7 +151,7 @@ struct Command {
     CatalogueVersion record_version;
     UserId principal;  // who asked, for audit (Q19)
     Token token;
-    std::variant<Send, Receive, Delete, ChangeVisibility, Purge, EnsureQueue, DropQueue, Tick, SealQueue, AdoptQueue,
+    LargeVariant<Send, Receive, Delete, ChangeVisibility, Purge, EnsureQueue, DropQueue, Tick, SealQueue, AdoptQueue,
                  DropCopy, BeginTransfer, AdmitTransfer, EndTransfer, StartRedrive, CancelRedrive, HoldCut,
                  RestoreMessages>
         operation;
@@ -211,7 +212,7 @@ struct Done {};  // the other commands without a token
 
 // What applying one command yielded. An Error here is definite: nothing was changed.
 struct Reply {
-    std::variant<SendReply, ReceiveReply, DeleteReply, ChangeVisibilityReply, PurgeReply, Done, Error, BeginReply,
+    LargeVariant<SendReply, ReceiveReply, DeleteReply, ChangeVisibilityReply, PurgeReply, Done, Error, BeginReply,
                  AdmitReply, RedriveReply>
         result;
     bool repeated = false;  // the token was seen before; this is the first application's result

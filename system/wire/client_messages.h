@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "system/base/large_variant.h"
 #include "system/base/result.h"
 #include "system/base/session/token.h"
 #include "system/metadata/command.h"
@@ -187,7 +188,7 @@ struct CutRequest {
 };
 
 using Operation =
-    std::variant<SendRequest, ReceiveRequest, DeleteRequest, ChangeVisibilityRequest, PurgeRequest, PeekRequest,
+    LargeVariant<SendRequest, ReceiveRequest, DeleteRequest, ChangeVisibilityRequest, PurgeRequest, PeekRequest,
                  QueueStatusRequest, CreateQueueRequest, DeleteQueueRequest, SetAttributesRequest, ListQueuesRequest,
                  CreateUserRequest, DeleteUserRequest, ListUsersRequest, GrantRequest, ClusterStatusRequest,
                  TransferLeaderRequest, AddKeyRequest, RemoveKeyRequest, SetShareRequest, SetOwnerRequest,
@@ -385,7 +386,7 @@ struct CutResponse {
     uint64_t number = 0;
 };
 
-using ResponseBody = std::variant<OkResponse, SendResponse, ReceiveResponse, DeleteResponse, ChangeVisibilityResponse,
+using ResponseBody = LargeVariant<OkResponse, SendResponse, ReceiveResponse, DeleteResponse, ChangeVisibilityResponse,
                                   PurgeResponse, PeekResponse, QueueStatusResponse, QueueResponse, ListQueuesResponse,
                                   CreateUserResponse, ListUsersResponse, ClusterStatusResponse, QueueImageResponse,
                                   PartsResponse, ExplainResponse, RedriveResponse, TransferResponse, CutResponse>;

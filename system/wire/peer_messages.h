@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "system/base/large_variant.h"
 #include "system/base/room.h"
 #include "system/io/clock.h"
 #include "system/metadata/catalogue.h"
@@ -175,7 +176,7 @@ struct Meet {
 struct CallCouriers {
     std::vector<QueueId> queues;
 };
-using Query = std::variant<FindQueue, FindQueueById, FindUser, Watch, ListQueues, ListUsers, ListDeleting, GroupStatus,
+using Query = LargeVariant<FindQueue, FindQueueById, FindUser, Watch, ListQueues, ListUsers, ListDeleting, GroupStatus,
                            Change, TransferLeader, Meet, CallCouriers>;
 
 struct QueueAnswer {
@@ -238,7 +239,7 @@ struct QueryReply {
     CatalogueVersion policy_version;
     ClusterId cluster;
     ClusterTime time;
-    std::variant<std::monostate, QueueAnswer, UserAnswer, WatchAnswer, QueueListAnswer, UserListAnswer,
+    LargeVariant<std::monostate, QueueAnswer, UserAnswer, WatchAnswer, QueueListAnswer, UserListAnswer,
                  GroupStatusAnswer, ChangeAnswer, MeetAnswer>
         answer;
     uint32_t level = metadata::fixed_level;  // the cluster's
