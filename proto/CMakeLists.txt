@@ -1,7 +1,7 @@
-# Generated headers go into the build tree, for system/wire's .cc files alone.
+# Generated headers go into the build tree. Only system/wire includes them.
 find_program(FLATC flatc REQUIRED)
-set(QUERN_PROTO_DIR ${CMAKE_BINARY_DIR}/generated/proto)
-file(GLOB schemas CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/proto/*.fbs)
+set(QUERN_PROTO_DIR ${PROJECT_BINARY_DIR}/generated/proto)
+file(GLOB schemas CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/proto/*.fbs)
 foreach(schema ${schemas})
     get_filename_component(name ${schema} NAME_WE)
     list(APPEND generated ${QUERN_PROTO_DIR}/${name}_generated.h)
@@ -14,5 +14,3 @@ add_custom_command(
     COMMENT "flatc proto/*.fbs"
     VERBATIM)
 add_custom_target(quern_proto DEPENDS ${generated})
-add_dependencies(quern_wire quern_proto)
-target_include_directories(quern_wire SYSTEM PRIVATE ${CMAKE_BINARY_DIR}/generated)

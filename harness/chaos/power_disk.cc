@@ -11,7 +11,7 @@ namespace quern::harness::chaos {
 namespace {
 
 constexpr int looks_max = 250;
-constexpr Duration between_looks = Duration::milliseconds(20);
+constexpr Duration between_mount_checks = Duration::milliseconds(20);
 
 }  // namespace
 
@@ -30,7 +30,7 @@ Result<std::unique_ptr<Disk>> PowerDisk::make(os::OsEnv& os, const std::string& 
     for (int look = 0; look < looks_max && disk->process_->running(); ++look) {
         std::error_code none;
         if (std::filesystem::exists(disk->control(), none)) return std::unique_ptr<Disk>(std::move(disk));
-        os.run_until([] { return false; }, clock.now() + between_looks);
+        os.run_until([] { return false; }, clock.now() + between_mount_checks);
     }
     return fail(ErrorCode::not_supported, "FUSE file systems cannot be mounted");
 }

@@ -1,5 +1,5 @@
 // Draws bugs and builds `quern-sim-drawn`, the simulator with all of them behind switches. The tree itself stays as it
-// is: the folder `drawn` of the build gets one changed copy of each room that has a bug (system/cmake/drawn.cmake).
+// is: the folder `drawn` of the build gets one changed copy of each room that has a bug (harness/drawn.cmake).
 #pragma once
 
 #include "harness/drawn/drawn_bug.h"

@@ -1,4 +1,4 @@
-// The scripts and style sheets of pages. They are files in this folder, which the build embeds (system/cmake/embed.cmake).
+// The scripts and style sheets of pages. They are files in this folder, which the build embeds (harness/embed.cmake).
 #pragma once
 
 namespace quern::harness {

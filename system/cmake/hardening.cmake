@@ -8,17 +8,12 @@ if(NOT QUERN_PROFILE)
 endif()
 if(NOT QUERN_PROFILE AND NOT QUERN_SANITIZE)
     set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+endif()
+if(PROJECT_IS_TOP_LEVEL AND NOT QUERN_PROFILE AND NOT QUERN_SANITIZE)
     add_compile_options(-fPIE -fstack-protector-strong -fstack-clash-protection
                         $<$<CONFIG:Release>:-U_FORTIFY_SOURCE> $<$<CONFIG:Release>:-D_FORTIFY_SOURCE=3>)
     if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
         add_compile_options(-fcf-protection)
     endif()
     add_link_options(-pie -Wl,-z,relro,-z,now)
-    if(CMAKE_BUILD_TYPE STREQUAL Release)  # others are not fortified
-        foreach(program quern quernd)
-            add_test(NAME hardening.${program}
-                     COMMAND ${CMAKE_SOURCE_DIR}/tests/hardening/hardened.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${program}
-                             ${CMAKE_BINARY_DIR}/compile_commands.json)
-        endforeach()
-    endif()
 endif()

@@ -1,6 +1,5 @@
 # Link-time optimisation, for the two programs whose speed matters most (docs/adr/0006). Objects of rooms carry both
 # machine code and the compiler's own form, so all other programs link as quickly as without it.
-option(QUERN_LTO "optimise quernd and quern-sim as a whole when they are linked" ON)
 if(QUERN_LTO AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL Release
    AND NOT QUERN_SANITIZE AND NOT QUERN_PROFILE)
     # With the usual limits, g++ stops inlining long before it has come to all small functions of so large a program.

@@ -1,23 +1,14 @@
 #!/bin/bash
 # The same seeds must give the same trace hash however the simulator was built and started.
 #
-#     tests/determinism/compare.sh [--in-ci] [--seeds A..B] QUERN_SIM [PRESET...]
+#     tests/determinism/compare.sh [--seeds A..B] QUERN_SIM [PRESET...]
 #
 # Runs QUERN_SIM as it is, without address space randomisation and with other bytes in fresh memory,
 # then builds quern-sim in build/PRESET (CMakePresets.json) and runs that; `other` stands for
-# clang-asan, or asan where there is no clang. A difference is told with its first seed. --in-ci: only
-# with CI set in the environment, else it exits with 77, which ctest takes for skipped.
+# clang-asan, or asan where there is no clang. A difference is told with its first seed.
 set -u
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-skipped=77
-if [ "${1:-}" = --in-ci ]; then
-    shift
-    [ -n "${CI:-}" ] || {
-        echo 'skipped: it builds the simulator again with other compilers and options; set CI=1 to have it'
-        exit $skipped
-    }
-fi
 seeds=1..10
 [ "${1:-}" = --seeds ] && seeds=$2 && shift 2
 reference=${1:?the quern-sim to compare with}

@@ -1,10 +1,12 @@
-# In the normal run: this build against itself, started in other ways, and in valgrind; with CI set in the
-# environment, against other builds as well. By hand, `ninja determinism`: against all of them.
+# The same seeds give the same trace however the simulator is started, and in the full tier also in valgrind and when
+# another compiler builds it. By hand, `ninja determinism` compares all presets.
 set(compare ${CMAKE_CURRENT_LIST_DIR}/compare.sh)
 if(NOT QUERN_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Release)
     add_test(NAME determinism.other_starts
              COMMAND ${compare} --seeds 1..3 $<TARGET_FILE:quern-sim>)
     set_tests_properties(determinism.other_starts PROPERTIES TIMEOUT 120)
+endif()
+if(QUERN_FULL_TESTS AND NOT QUERN_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Release)
     # Seeds that take valgrind some seconds each; together they meet most kinds of faults: crashes with
     # torn writes (3), rotten disks (10), failing writes and syncs (13), short reads and a stuck disk (14),
     # links that clog (19), slow and corrupting links (23).
@@ -17,8 +19,8 @@ if(NOT QUERN_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Release)
     endforeach()
     # Builds the simulator once more: by the other compiler, with -O0 and sanitizers.
     add_test(NAME determinism.other_build
-             COMMAND ${compare} --in-ci --seeds 1..10 $<TARGET_FILE:quern-sim> other)
-    set_tests_properties(determinism.other_build PROPERTIES TIMEOUT 2400 RUN_SERIAL TRUE SKIP_RETURN_CODE 77)
+             COMMAND ${compare} --seeds 1..10 $<TARGET_FILE:quern-sim> other)
+    set_tests_properties(determinism.other_build PROPERTIES TIMEOUT 3600 RUN_SERIAL TRUE)
 endif()
 add_custom_target(determinism
                   COMMAND ${compare} --seeds 1..40 $<TARGET_FILE:quern-sim>

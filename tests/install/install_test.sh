@@ -10,17 +10,8 @@ build=${1:?the folder that was built}
 compiler=${2:?a C++ compiler}
 project=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 scratch=$(mktemp -d "$build/install_test.XXXXXX")
-cluster=
 unset "${!QUERN_@}" # the cluster is found by its files alone
-
-finish() {
-    if [ -n "$cluster" ]; then
-        kill "$cluster" 2>/dev/null || true
-        wait "$cluster" || true
-    fi
-    rm -rf "$scratch"
-}
-trap finish EXIT
+trap 'rm -rf "$scratch"' EXIT
 
 die() {
     echo "$*"
@@ -53,24 +44,5 @@ for example in worker subscriber; do
         die "the $example of docs/examples failed"
 done
 
-# Ends by itself, should nobody be left who ends it.
 cd "$scratch"
-for _ in 1 2 3 4 5; do
-    port=$((12000 + RANDOM % 700 * 10))
-    timeout --kill-after=20 200 prefix/bin/quern dev --data quern-data --port $port >dev.log 2>&1 &
-    cluster=$!
-    for ((waited = 0; waited < 900; ++waited)); do
-        grep -q "Ctrl-C stops it" dev.log && break 2
-        kill -0 "$cluster" 2>/dev/null || break
-        sleep 0.1
-    done
-    grep -q address_in_use dev.log || die "no cluster: $(cat dev.log)"
-done
-grep -q "Ctrl-C stops it" dev.log || die "no cluster: $(cat dev.log)"
-
-seq -f 'line %g' 300 >lines
-timeout 60 project/producer jobs <lines || die "the producer failed"
-timeout 60 "$consumer" jobs >received || die "the consumer failed"
-sort lines >expected
-sort received | diff expected - || die "what was received is not what was sent"
-echo "sent and received $(wc -l <received) messages"
+"$project/send_and_receive.sh" prefix/bin/quern project/producer "$consumer"

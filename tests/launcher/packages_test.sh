@@ -19,12 +19,12 @@ EOF
 cat >tools/cmake <<'EOF'
 #!/bin/bash
 echo configured >>calls
-touch checkout/build/release/build.ninja
+touch checkout/build/dev/build.ninja
 EOF
 cat >tools/ninja <<'EOF'
 #!/bin/bash
-mkdir -p checkout/build/release/bin
-ln -sf /bin/true checkout/build/release/bin/quern
+mkdir -p checkout/build/dev/bin
+ln -sf /bin/true checkout/build/dev/bin/quern
 EOF
 chmod +x tools/*
 export PATH=$folder/tools:$PATH

@@ -1,15 +1,15 @@
 # Models of protocols (README.md). They link to nothing of the product, and are optimised in every configuration, since
 # their tests are searches.
 file(GLOB model_search_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/search/*.cc)
-add_library(quern_model_search STATIC ${model_search_sources})
+add_library(quern_model_search STATIC)
 target_compile_options(quern_model_search PUBLIC -O2)
 target_link_libraries(quern_model_search PUBLIC fmt::fmt)
-quern_unity(quern_model_search)
+quern_unity(quern_model_search ${model_search_sources})
 foreach(model membership queue_move)
     file(GLOB model_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/${model}/*.cc)
-    add_executable(model_${model} ${model_sources})
+    add_executable(model_${model})
     target_link_libraries(model_${model} PRIVATE quern_model_search)
-    quern_unity(model_${model})
+    quern_unity(model_${model} ${model_sources})
 endforeach()
 
 # `arguments` is a command line as one string.

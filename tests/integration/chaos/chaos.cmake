@@ -1,30 +1,8 @@
-# Real nodes under faults. In the normal run: what each fault does, short rounds, and rounds that have to be
-# found wanting. With CI set in the environment when the tests run: twenty rounds of 30 s with everything that
-# the machine allows. By hand, `ninja chaos`: the same, one after the other.
-quern_tests(chaos_links ${CMAKE_CURRENT_LIST_DIR} ROOMS chaos TIMEOUT 120)
+# Real nodes under faults: what each fault does, short rounds, rounds with planted bugs, and twenty rounds of 30 s.
+quern_tests_need(quernd-planted)
+quern_tests(chaos_links tests/integration/chaos EXCEPT clock MODULES chaos TIMEOUT 120)
 target_compile_definitions(test_chaos_links PRIVATE QUERN_CHAOS_PROGRAM="$<TARGET_FILE:quern-chaos>")
 add_dependencies(test_chaos_links quern-chaos)
-
-# The nodes once more with planted bugs, as quern-sim-planted has them.
-file(GLOB sources CONFIGURE_DEPENDS system/daemon/*.cc harness/chaos/planted/*.cc)
-add_executable(quernd-planted ${sources} ${planted_objects} harness/audit/turn_steps.cc
-               system/os/clock.cc
-               system/os/clock_offset.cc)
-quern_precompiled(quernd-planted tools)
-quern_unity(quernd-planted)
-target_compile_definitions(quernd-planted PRIVATE QUERN_PLANTED_BUGS QUERN_CLOCK_OFFSET)
-target_link_libraries(quernd-planted PRIVATE quern_node quern_client quern_os)
-quern_allocator(quernd-planted)
-
-# Power loss, where FUSE's library is.
-find_path(FUSE3_HEADERS fuse3/fuse.h)
-find_library(FUSE3_LIBRARY fuse3)
-if(FUSE3_HEADERS AND FUSE3_LIBRARY)
-    add_executable(quern-chaos-disk ${CMAKE_SOURCE_DIR}/harness/chaos/disk/quern_chaos_disk.cc)
-    target_compile_definitions(quern-chaos-disk PRIVATE _FILE_OFFSET_BITS=64)
-    target_link_libraries(quern-chaos-disk PRIVATE quern_chaos ${FUSE3_LIBRARY})
-    add_dependencies(quern-chaos quern-chaos-disk)
-endif()
 
 add_test(NAME chaos.short_rounds_are_good
          COMMAND quern-chaos run --rounds 2 --seconds 8 --faults kill,pause,cut,cut_one_way,power_loss)
@@ -82,5 +60,4 @@ set_tests_properties(chaos.short_rounds_are_good chaos.a_planted_bug_is_found
 # The first one to start, as nothing lasts longer.
 add_test(NAME chaos.twenty_rounds
          COMMAND ${CMAKE_CURRENT_LIST_DIR}/twenty_rounds.sh $<TARGET_FILE:quern-chaos>)
-set_tests_properties(chaos.twenty_rounds PROPERTIES TIMEOUT 1200 LABELS chaos COST 1000 SKIP_RETURN_CODE 77)
-add_custom_target(chaos COMMAND quern-chaos run --rounds 20 --seconds 30 USES_TERMINAL)
+set_tests_properties(chaos.twenty_rounds PROPERTIES TIMEOUT 1200 LABELS chaos COST 1000)

@@ -3,16 +3,10 @@
 # Every fault that the machine allows has to strike in each five; what it does not allow is said.
 #
 #     tests/integration/chaos/twenty_rounds.sh QUERN_CHAOS [ARGUMENTS...]
-#
-# Only with CI set in the environment; else status 77, which ctest takes for skipped.
 set -u
 
 program=${1:?the quern-chaos to run}
 shift
-if [ -z "${CI+set}" ]; then
-    echo "skipped: CI is not set in the environment"
-    exit 77
-fi
 told=$(mktemp -d) || exit 1
 declare -A rounds
 trap 'kill "${rounds[@]}" 2>/dev/null; rm -rf "$told"; exit 1' INT TERM

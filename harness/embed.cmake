@@ -3,7 +3,7 @@
 # and makes it again when the file changes. A header beside the file declares the name.
 if(CMAKE_SCRIPT_MODE_FILE)  # as the build calls it
     file(READ "${FILE}" text)
-    file(WRITE "${SOURCE}" "// Made from ${FILE} by system/cmake/embed.cmake.
+    file(WRITE "${SOURCE}" "// Made from ${FILE} by harness/embed.cmake.
 namespace ${SPACE} {
 extern const char* const ${NAME};
 const char* const ${NAME} = R\"embedded(${text})embedded\";
@@ -20,8 +20,8 @@ function(quern_embed target space)
         add_custom_command(
             OUTPUT ${source}
             COMMAND ${CMAKE_COMMAND} -DFILE=${file} -DSOURCE=${source} -DSPACE=${space} -DNAME=${name}
-                    -P ${CMAKE_SOURCE_DIR}/system/cmake/embed.cmake
-            DEPENDS ${CMAKE_SOURCE_DIR}/${file} ${CMAKE_SOURCE_DIR}/system/cmake/embed.cmake
+                    -P ${CMAKE_SOURCE_DIR}/harness/embed.cmake
+            DEPENDS ${CMAKE_SOURCE_DIR}/${file} ${CMAKE_SOURCE_DIR}/harness/embed.cmake
             WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
             COMMENT "Embedding ${file}"
             VERBATIM)

@@ -1,0 +1,53 @@
+# The simulator once more, its nodes and clients built with the planted bugs (system/base/planted/planted_bug.h). Their modules
+# are compiled again, and these objects come before the modules' libraries.
+set(simulated_modules base raft queue metadata storage wire link replica/peers replica/group replica/service
+                    replica/transfer replica/host balancer client sqs door node)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/system/base/planted/planted_bugs.h)
+foreach(module ${simulated_modules})
+    # The files that have a bug count their steps, so that the length of a turn can be checked (harness/audit/turn_steps.h).
+    # Hostile clients use the others, too, for checksums and encoding. A new bug changes the list, so cmake looks again.
+    quern_sources(plain system/${module})
+    set(counted "")
+    foreach(source ${plain})
+        file(STRINGS ${source} bugs REGEX "PLANTED\\(" LIMIT_COUNT 1)
+        if(bugs)
+            list(APPEND counted ${source})
+            list(REMOVE_ITEM plain ${source})
+        endif()
+    endforeach()
+    foreach(part counted plain)
+        if(NOT ${part})
+            continue()
+        endif()
+        string(REPLACE "/" "_" target quern_planted_${module}_${part})
+        add_library(${target} OBJECT EXCLUDE_FROM_ALL)
+        quern_precompiled(${target} product)
+        quern_unity(${target} ${${part}})
+        target_compile_definitions(${target} PRIVATE QUERN_PLANTED_BUGS)
+        target_include_directories(${target} SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/generated)
+        target_link_libraries(${target} PRIVATE fmt::fmt)
+        add_dependencies(${target} quern_proto)
+        if(part STREQUAL "counted")
+            target_compile_options(${target} PRIVATE -fsanitize-coverage=trace-pc)
+        endif()
+        list(APPEND planted_${part} $<TARGET_OBJECTS:${target}>)
+    endforeach()
+endforeach()
+# Of a header's function the linker takes the first copy, which shall be one that counts.
+set(planted_objects ${planted_counted} ${planted_plain})
+add_executable(quern-sim-planted ${planted_switch} ${planted_objects})
+target_compile_definitions(quern-sim-planted PRIVATE QUERN_PLANTED_BUGS)
+target_link_libraries(quern-sim-planted PRIVATE quern_sim_main)
+add_custom_target(hunt_planted_bugs USES_TERMINAL
+                  COMMAND quern-sim-planted hunt --jobs 1 --shrink 15 --into ${PROJECT_SOURCE_DIR}/docs/testing/mutation.md)
+
+# The server once more, with the same objects.
+quern_sources(daemon system/daemon)
+quern_sources(switch harness/chaos/planted)
+add_executable(quernd-planted ${planted_objects} audit/turn_steps.cc ${adjustable_clock})
+quern_unity(quernd-planted ${daemon} ${switch})
+quern_precompiled(quernd-planted product)
+target_compile_options(quernd-planted PRIVATE ${tools_options})
+target_compile_definitions(quernd-planted PRIVATE QUERN_PLANTED_BUGS QUERN_CLOCK_OFFSET)
+target_link_libraries(quernd-planted PRIVATE quern_node quern_client quern_os)
+quern_allocator(quernd-planted)

@@ -1,0 +1,30 @@
+# Finds the libraries of the product. Those of tests and benchmarks are found in their folders.
+find_package(Threads REQUIRED)
+find_package(fmt REQUIRED)
+find_package(OpenSSL REQUIRED)
+find_package(spdlog REQUIRED)
+find_library(QUERN_XXHASH xxhash REQUIRED)
+
+# Libraries that are used through their headers alone. `package` is Debian's name.
+function(quern_require_header header package)
+    string(MAKE_C_IDENTIFIER QUERN_INCLUDE_${package} folder)
+    find_path(${folder} ${header})
+    if(NOT ${folder})
+        message(FATAL_ERROR "<${header}> was not found: install ${package}, or add its prefix to CMAKE_PREFIX_PATH")
+    endif()
+    include_directories(SYSTEM ${${folder}})
+endfunction()
+
+quern_require_header(asio.hpp libasio-dev)
+quern_require_header(flatbuffers/flatbuffers.h libflatbuffers-dev)
+quern_require_header(rapidjson/reader.h rapidjson-dev)
+quern_require_header(tl/expected.hpp libexpected-dev)
+quern_require_header(toml++/toml.h libtomlplusplus-dev)
+quern_require_header(xxhash.h libxxhash-dev)
+if(PROJECT_IS_TOP_LEVEL)  # the client needs none of these
+    quern_require_header(CLI/CLI.hpp libcli11-dev)
+    quern_require_header(curl/curl.h libcurl4-openssl-dev)
+    quern_require_header(nlohmann/json.hpp nlohmann-json3-dev)
+    include(${CMAKE_CURRENT_LIST_DIR}/allocator.cmake)
+    include(${CMAKE_CURRENT_LIST_DIR}/llhttp.cmake)
+endif()

@@ -1,0 +1,68 @@
+#!/bin/bash
+# What each command of `./quern` installs, builds and runs. Its tools are stand-ins that note how they were called.
+set -eu
+
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+cd "$folder"
+mkdir -p tools checkout/tests/{launcher,lint,unit/raft} checkout/build/dev/bin
+cp "$root/quern" checkout
+echo 'print("flake8")' >checkout/tests/lint/lint.py
+for tool in tools/{apt-get,cmake,dpkg-query,ninja} checkout/tests/launcher/run_tests.sh \
+    checkout/build/dev/bin/{quern,test_raft}; do
+    printf '#!/bin/bash\necho "%s $*" >>"%s/calls"\n' "${tool##*/}" "$folder" >"$tool"
+    chmod +x "$tool"
+done
+printf '#!/bin/sh\necho 0\n' >tools/id
+printf '#!/bin/sh\necho 15\n' >tools/c++
+printf '#!/bin/sh\necho system/raft/core.cc\n' >tools/git
+chmod +x tools/*
+export PATH=$folder/tools:$PATH
+unset CXX
+
+fail() {
+    printf '%s\n%s\n' "$1" "$(cat calls)"
+    exit 1
+}
+run() {
+    : >calls
+    checkout/quern "$@" 2>said
+}
+did() { grep -qE -- "$1" calls || fail "missing: $1"; }
+did_not() { ! grep -qE -- "$1" calls || fail "unexpected: $1"; }
+
+run dev --nodes 1
+did '^cmake .*--preset dev -DBUILD_TESTING=OFF -DQUERN_WERROR=OFF'
+did '^quern dev --nodes 1$'
+did_not '^apt-get install .*(gtest|rapidcheck|benchmark)'
+grep -qx system/raft/core.cc checkout/build/dev/edited_files || fail "the edited file is not noted"
+
+run test -R raft
+did '^cmake .*--preset dev -DBUILD_TESTING=ON'
+did '^apt-get install .*python3-boto3'
+did '^apt-get install .*flake8'
+did '^run_tests.sh .*/build/dev .* -R raft$'
+did_not '^apt-get install .*(chromium|prometheus|awscli|valgrind|libclang-rt)'
+! grep -q core.cc checkout/build/dev/edited_files || fail "a tier does not build the batches of CI"
+
+run test raft --gtest_filter=A
+did '^ninja .* -j [0-9]+ test_raft$'
+did '^test_raft .*--gtest_filter=A$'
+
+if run test rafts; then fail "an unknown module is accepted"; fi
+grep -q 'those with unit tests are: raft$' said || fail "$(cat said)"
+
+run test --full
+did '^cmake .*--preset release -DBUILD_TESTING=ON'
+did '^apt-get install .*chromium'
+did '^run_tests.sh .*/build/release .*-j2$'
+did_not '^apt-get install .*debootstrap'
+
+run test -R clients --full
+did '^run_tests.sh .*/build/release .* -R clients$'
+if run test --full raft; then fail "a word that ctest ignores is accepted"; fi
+
+run test --slow -R Systemd
+did '^apt-get install .*debootstrap'
+did '^run_tests.sh .*/build/release .* -C slow -L slow -R Systemd$'
