@@ -9,14 +9,14 @@
 #include "system/base/limits.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
+#include "system/wire/client_operations.h"
 
 namespace quern::balancer {
 
 namespace {
 
 bool hands_out_messages(const wire::Operation& operation) {
-    return std::holds_alternative<wire::ReceiveRequest>(operation) ||
-           std::holds_alternative<wire::PeekRequest>(operation);
+    return wire::operation_info(operation).has_any(wire::trait::bodies_out);
 }
 
 // Returns by how much the counted memory may differ from what is held, so that small changes are not counted one by
@@ -28,23 +28,14 @@ constexpr size_t session_bytes = 8 * 1024;
 
 // Says whether answering the operation only adds to what the balancer holds for the client.
 Budget::Need need_of(const wire::Operation& operation) {
-    const bool more = hands_out_messages(operation) || std::holds_alternative<wire::SendRequest>(operation);
+    const bool more = wire::operation_info(operation).has_any(wire::trait::bodies_in | wire::trait::bodies_out);
     return more ? Budget::Need::more : Budget::Need::less;
-}
-
-bool concerns_messages(const wire::Operation& operation) {
-    return hands_out_messages(operation) || std::holds_alternative<wire::SendRequest>(operation) ||
-           std::holds_alternative<wire::DeleteRequest>(operation) ||
-           std::holds_alternative<wire::ChangeVisibilityRequest>(operation);
 }
 
 // Such requests are rationed, so a bulk of data must not count as them.
 bool asks_catalogue(const wire::Operation& operation) {
-    static_assert(std::variant_size_v<wire::Operation> == 33, "does the new operation ask the catalogue?");
     if (const auto* cut = std::get_if<wire::CutRequest>(&operation)) return cut->group == metadata_group;
-    return !concerns_messages(operation) && !std::holds_alternative<wire::PurgeRequest>(operation) &&
-           !std::holds_alternative<wire::QueueStatusRequest>(operation) &&
-           !std::holds_alternative<wire::RestoreMessagesRequest>(operation);
+    return !wire::operation_info(operation).has_any(wire::trait::unthrottled);
 }
 
 }  // namespace

@@ -1,7 +1,9 @@
+#include "system/wire/client_operations.h"
+
+#include <algorithm>
 #include <array>
 
 #include "system/base/planted/planted_bug.h"
-#include "system/wire/client_messages.h"
 
 namespace quern::wire {
 
@@ -9,63 +11,95 @@ namespace {
 
 using metadata::Action;
 
-struct OperationInfo {
-    std::string_view name;
-    Action action;
-    bool mutates;
+namespace operation_table {
+
+using namespace trait;
+
+struct Row {
+    size_t index;  // of the request type in Operation
+    OperationInfo info;
 };
 
-// In the order of Operation's alternatives.
-constexpr std::array<OperationInfo, std::variant_size_v<Operation>> table{{
-    {"send", Action::send, true},
-    {"receive", Action::receive, true},
-    {"delete", Action::delete_message, true},
-    {"change_visibility", Action::change_visibility, true},
-    {"purge", Action::purge, true},
-    {"peek", Action::peek, false},
-    {"queue_status", Action::get_attributes, false},
-    {"create_queue", Action::create_queue, true},
-    {"delete_queue", Action::delete_queue, true},
-    {"set_attributes", Action::set_attributes, true},
-    {"list_queues", Action::list_queues, false},
-    {"create_user", Action::administer, true},
-    {"delete_user", Action::administer, true},
-    {"list_users", Action::administer, false},
-    {"grant", Action::administer, true},
-    {"cluster_status", Action::observe, false},
-    {"transfer_leader", Action::administer, false},
-    {"add_key", Action::administer, true},
-    {"remove_key", Action::administer, true},
-    {"set_share", Action::administer, true},
-    {"set_owner", Action::administer, true},
-    {"set_node_state", Action::administer, true},
-    {"set_cluster", Action::administer, true},
-    {"move_queue", Action::administer, true},
-    {"tag_queue", Action::set_attributes, true},
-    {"explain", Action::get_attributes, false},
-    {"start_redrive", Action::receive, true},
-    {"cancel_redrive", Action::receive, true},
-    {"upkeep", Action::administer, true},
-    {"restore_user", Action::administer, true},
-    {"restore_queue", Action::administer, true},
-    {"restore_messages", Action::administer, true},
-    {"cut", Action::administer, false},
-}};
-static_assert(std::is_same_v<std::variant_alternative_t<0, Operation>, SendRequest>);
-static_assert(std::is_same_v<std::variant_alternative_t<9, Operation>, SetAttributesRequest>);
-static_assert(std::is_same_v<std::variant_alternative_t<20, Operation>, SetOwnerRequest>);
+template <typename T, typename... Types>
+constexpr size_t index_in(const std::variant<Types...>*) {
+    constexpr std::array matches{std::is_same_v<T, Types>...};
+    return static_cast<size_t>(std::ranges::find(matches, true) - matches.begin());
+}
+
+constexpr const Operation* operations = nullptr;  // only its type is used
+
+template <typename T>
+constexpr Row row(std::string_view name, Action action, Handler handler, uint8_t traits) {
+    return {index_in<T>(operations), {name, action, handler, traits}};
+}
+
+// One row for each alternative of Operation, in any order.
+constexpr Row rows[] = {
+    row<SendRequest>("send", Action::send, Handler::data,
+                     mutating | partitioned | per_message | bodies_in | unthrottled),
+    row<ReceiveRequest>("receive", Action::receive, Handler::data,
+                        mutating | partitioned | per_message | bodies_out | unthrottled),
+    row<DeleteRequest>("delete", Action::delete_message, Handler::data,
+                       mutating | partitioned | per_message | unthrottled),
+    row<ChangeVisibilityRequest>("change_visibility", Action::change_visibility, Handler::data,
+                                 mutating | partitioned | per_message | unthrottled),
+    row<PurgeRequest>("purge", Action::purge, Handler::data, mutating | partitioned | unthrottled),
+    row<PeekRequest>("peek", Action::peek, Handler::data, partitioned | bodies_out | unthrottled),
+    row<QueueStatusRequest>("queue_status", Action::get_attributes, Handler::data, partitioned | unthrottled),
+    row<CreateQueueRequest>("create_queue", Action::create_queue, Handler::queue, mutating),
+    row<DeleteQueueRequest>("delete_queue", Action::delete_queue, Handler::queue, mutating),
+    row<SetAttributesRequest>("set_attributes", Action::set_attributes, Handler::queue, mutating),
+    row<ListQueuesRequest>("list_queues", Action::list_queues, Handler::queue, none),
+    row<CreateUserRequest>("create_user", Action::administer, Handler::user, mutating),
+    row<DeleteUserRequest>("delete_user", Action::administer, Handler::user, mutating),
+    row<ListUsersRequest>("list_users", Action::administer, Handler::user, none),
+    row<GrantRequest>("grant", Action::administer, Handler::user, mutating),
+    row<ClusterStatusRequest>("cluster_status", Action::observe, Handler::cluster, none),
+    row<TransferLeaderRequest>("transfer_leader", Action::administer, Handler::cluster, none),
+    row<AddKeyRequest>("add_key", Action::administer, Handler::user, mutating),
+    row<RemoveKeyRequest>("remove_key", Action::administer, Handler::user, mutating),
+    row<SetShareRequest>("set_share", Action::administer, Handler::user, mutating),
+    row<SetOwnerRequest>("set_owner", Action::administer, Handler::queue, mutating),
+    row<SetNodeStateRequest>("set_node_state", Action::administer, Handler::cluster, mutating),
+    row<SetClusterRequest>("set_cluster", Action::administer, Handler::cluster, mutating),
+    row<MoveQueueRequest>("move_queue", Action::administer, Handler::move, mutating),
+    row<TagQueueRequest>("tag_queue", Action::set_attributes, Handler::queue, mutating),
+    row<ExplainRequest>("explain", Action::get_attributes, Handler::data, none),
+    row<StartRedriveRequest>("start_redrive", Action::receive, Handler::data, mutating),
+    row<CancelRedriveRequest>("cancel_redrive", Action::receive, Handler::data, mutating),
+    row<UpkeepRequest>("upkeep", Action::administer, Handler::upkeep, mutating),
+    row<RestoreUserRequest>("restore_user", Action::administer, Handler::upkeep, mutating),
+    row<RestoreQueueRequest>("restore_queue", Action::administer, Handler::queue, mutating),
+    row<RestoreMessagesRequest>("restore_messages", Action::administer, Handler::data, mutating | unthrottled),
+    row<CutRequest>("cut", Action::administer, Handler::upkeep, none),
+};
+
+template <typename T>
+constexpr OperationInfo info_of() {
+    constexpr const Row* found = std::ranges::find(rows, index_in<T>(operations), &Row::index);
+    static_assert(found != std::end(rows), "this operation needs a row");
+    return found->info;
+}
+
+template <typename... Types>
+constexpr std::array<OperationInfo, sizeof...(Types)> in_variant_order(const std::variant<Types...>*) {
+    static_assert(std::size(rows) <= sizeof...(Types), "a row is a duplicate, or its type is not in Operation");
+    return {info_of<Types>()...};
+}
+
+constexpr auto by_index = in_variant_order(operations);
+
+}  // namespace operation_table
 
 }  // namespace
 
-std::string_view operation_name(const Operation& operation) { return table[operation.index()].name; }
+const OperationInfo& operation_info(const Operation& operation) { return operation_table::by_index[operation.index()]; }
+std::string_view operation_name(const Operation& operation) { return operation_info(operation).name; }
 metadata::Action required_action(const Operation& operation) {
     if (PLANTED(anybody_may_grant) && std::holds_alternative<GrantRequest>(operation)) return Action::list_queues;
-    return table[operation.index()].action;
+    return operation_info(operation).action;
 }
-bool goes_to_parts(const Operation& operation) {
-    static_assert(std::variant_size_v<Operation> == 33, "does the new operation go to the parts of a queue?");
-    return operation.index() <= Operation(QueueStatusRequest{}).index();
-}
+bool goes_to_parts(const Operation& operation) { return operation_info(operation).has_any(trait::partitioned); }
 bool has_labels(const SendRequest& send) {
     return std::ranges::any_of(send.entries, [](const queue::SendEntry& entry) { return entry.label_bytes != 0; });
 }
@@ -76,7 +110,7 @@ bool needs_ordered_level(const Operation& operation) {
 }
 bool mutates(const Operation& operation) {
     const auto* receive = std::get_if<ReceiveRequest>(&operation);
-    return table[operation.index()].mutates && (receive == nullptr || !receive->question);
+    return operation_info(operation).has_any(trait::mutating) && (receive == nullptr || !receive->question);
 }
 
 }  // namespace quern::wire

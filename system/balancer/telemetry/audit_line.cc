@@ -2,6 +2,7 @@
 
 #include "system/base/telemetry/log.h"
 #include "system/metadata/validate.h"
+#include "system/wire/client_operations.h"
 
 namespace quern::balancer {
 
@@ -158,10 +159,7 @@ bool is_change(const wire::Operation& operation) {
     // Whoever reads a cut gets all messages and users.
     const auto* cut = std::get_if<wire::CutRequest>(&operation);
     if (cut != nullptr) return cut->step == wire::CutRequest::Step::begin || cut->step == wire::CutRequest::Step::read;
-    const bool on_messages = std::holds_alternative<wire::SendRequest>(operation) ||
-                             std::holds_alternative<wire::ReceiveRequest>(operation) ||
-                             std::holds_alternative<wire::DeleteRequest>(operation) ||
-                             std::holds_alternative<wire::ChangeVisibilityRequest>(operation);
+    const bool on_messages = wire::operation_info(operation).has_any(wire::trait::per_message);
     return (wire::mutates(operation) && !on_messages) || std::holds_alternative<wire::TransferLeaderRequest>(operation);
 }
 

@@ -1,12 +1,20 @@
 #include "system/balancer/telemetry/request_meter.h"
 
+#include <algorithm>
+
 namespace quern::balancer {
 
 namespace {
 
-// The first four are the first alternatives of wire::Operation.
+// Operations that have their own label, by wire::operation_name(), and the label of all others.
 constexpr std::string_view kind_names[] = {"send", "receive", "delete", "change_visibility", "other"};
 constexpr std::string_view result_names[] = {"ok", "refused", "failed", "unknown"};
+
+// Returns the index in `kind_names`.
+size_t kind_of(const wire::Operation& operation) {
+    const auto* other = std::end(kind_names) - 1;
+    return static_cast<size_t>(std::find(kind_names, other, wire::operation_name(operation)) - kind_names);
+}
 
 // Returns the place in `result_names`. A request has failed if the cluster is to blame.
 size_t result_of(ErrorCode code) {
@@ -32,7 +40,7 @@ RequestMeter::RequestMeter(Metrics& metrics) : metrics_(metrics) {
 void RequestMeter::count(const wire::Operation* operation, ErrorCode code, Duration took) {
     // The client follows these referrals by itself, and its next attempt counts.
     if (code == ErrorCode::stale_catalogue || code == ErrorCode::parts_changed) return;
-    const Kind& kind = operation == nullptr ? kinds_.back() : kinds_[std::min(operation->index(), kinds_.size() - 1)];
+    const Kind& kind = operation == nullptr ? kinds_.back() : kinds_[kind_of(*operation)];
     kind.results[result_of(code)]->add();
     if (code != ErrorCode::ok) return metrics_.counter(labelled("errors_total", "code", error_name(code))).add();
     if (kind.times != nullptr) kind.times->record(took);
