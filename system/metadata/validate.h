@@ -34,8 +34,11 @@ Error level_too_low(uint32_t needed);
 struct AttributeInfo {
     std::string_view name;  // snake_case, as in the CLI: "visibility_ms"
     uint32_t bit;
+    uint32_t level;  // the feature level that introduced it
     int64_t minimum;
     int64_t maximum;
+    int64_t (*get)(const QueueAttributes&);
+    void (*set)(QueueAttributes&, int64_t);
 };
 const std::vector<AttributeInfo>& attribute_table();
 uint32_t attribute_mask_all();
@@ -46,8 +49,12 @@ inline bool has_size_limit(const QueueAttributes& attributes) {
 // Returns `base` with the attributes of `mask` taken from `changes`.
 QueueAttributes merge_attributes(const QueueAttributes& base, const QueueAttributes& changes, uint32_t mask);
 // Reads or writes one attribute as an integer by its table row.
-int64_t attribute_value(const QueueAttributes& attributes, const AttributeInfo& info);
-void set_attribute_value(QueueAttributes& attributes, const AttributeInfo& info, int64_t value);
+inline int64_t attribute_value(const QueueAttributes& attributes, const AttributeInfo& info) {
+    return info.get(attributes);
+}
+inline void set_attribute_value(QueueAttributes& attributes, const AttributeInfo& info, int64_t value) {
+    info.set(attributes, value);
+}
 // Says in what `asked` differs, with both values: "visibility_ms is 30000, not 1000; delay_ms is 0, not 5".
 std::string describe_difference(const QueueAttributes& existing, const QueueAttributes& asked);
 

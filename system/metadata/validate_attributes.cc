@@ -13,57 +13,69 @@ constexpr int64_t day_ms = 24LL * 3600 * 1000;
 // "Uncapped", but far from where adding it to a cluster time would overflow.
 constexpr int64_t delay_ms_max = 100 * 365 * day_ms;
 
-enum Bit : uint32_t {
-    message_bytes_max_bit = 1u << 0,
-    queue_messages_max_bit = 1u << 1,
-    queue_bytes_max_bit = 1u << 2,
-    overflow_bit = 1u << 3,
-    visibility_ms_bit = 1u << 4,
-    delay_ms_bit = 1u << 5,
-    retention_ms_bit = 1u << 6,
-    receive_wait_ms_bit = 1u << 7,
-    leased_messages_max_bit = 1u << 8,
-    partitions_bit = 1u << 9,
-    content_deduplication_bit = 1u << 10,
-    group_deduplication_bit = 1u << 11,
-    priority_levels_bit = 1u << 12,
-    paused_bit = 1u << 13,
-    receives_max_bit = 1u << 14,
+template <auto field>
+int64_t get_field(const QueueAttributes& attributes) {
+    return static_cast<int64_t>(attributes.*field);
+}
+
+// A value that does not fit the field stays recognisably invalid instead of being cut.
+template <auto field>
+void set_field(QueueAttributes& attributes, int64_t value) {
+    using Field = std::remove_reference_t<decltype(attributes.*field)>;
+    const auto count = static_cast<uint64_t>(value);
+    if constexpr (std::is_same_v<Field, Overflow>) {
+        attributes.*field = static_cast<Overflow>(count <= 1 ? count : 0xff);
+    } else if constexpr (sizeof(Field) < sizeof(value)) {
+        attributes.*field = static_cast<Field>(std::min<uint64_t>(count, std::numeric_limits<Field>::max()));
+    } else {
+        attributes.*field = static_cast<Field>(value);
+    }
+}
+
+template <auto field>
+constexpr AttributeInfo attribute_row(std::string_view name, unsigned bit_number, uint32_t level, int64_t minimum,
+                                      int64_t maximum) {
+    return {name, 1u << bit_number, level, minimum, maximum, get_field<field>, set_field<field>};
+}
+
+// Bit numbers are part of the wire and log formats: never change or reuse one.
+constexpr AttributeInfo attribute_rows[] = {
+    attribute_row<&QueueAttributes::message_bytes_max>("message_bytes_max", 0, fixed_level,
+                                                       limits::message_bytes_min_of_max, limits::message_bytes_max),
+    attribute_row<&QueueAttributes::queue_messages_max>("queue_messages_max", 1, fixed_level, 0, INT64_MAX),
+    attribute_row<&QueueAttributes::queue_bytes_max>("queue_bytes_max", 2, fixed_level, 0, INT64_MAX),
+    attribute_row<&QueueAttributes::overflow>("overflow", 3, fixed_level, 0, 1),
+    attribute_row<&QueueAttributes::visibility_ms>("visibility_ms", 4, fixed_level, 0, day_ms / 2),
+    attribute_row<&QueueAttributes::delay_ms>("delay_ms", 5, fixed_level, 0, delay_ms_max),
+    attribute_row<&QueueAttributes::retention_ms>("retention_ms", 6, fixed_level, 60'000, retention_ms_max),
+    attribute_row<&QueueAttributes::receive_wait_ms>("receive_wait_ms", 7, fixed_level, 0,
+                                                     limits::receive_wait_attribute_ms_max),
+    attribute_row<&QueueAttributes::leased_messages_max>("leased_messages_max", 8, fixed_level, 1, 1'000'000'000),
+    attribute_row<&QueueAttributes::partitions>("partitions", 9, mobile_level, 1, limits::parts_max),
+    attribute_row<&QueueAttributes::content_deduplication>("content_deduplication", 10, ordered_level, 0, 1),
+    attribute_row<&QueueAttributes::group_deduplication>("group_deduplication", 11, ordered_level, 0, 1),
+    attribute_row<&QueueAttributes::priority_levels>("priority_levels", 12, ordered_level, 1,
+                                                     limits::priority_levels_max),
+    attribute_row<&QueueAttributes::paused>("paused", 13, ordered_level, 0, sends_paused | receives_paused),
+    attribute_row<&QueueAttributes::receives_max>("receives_max", 14, ordered_level, 0, 1000),
 };
 
-// Converts a number. One that does not fit stays recognisably invalid instead of being cut.
-template <typename Small>
-Small saturated(uint64_t value) {
-    return static_cast<Small>(std::min<uint64_t>(value, std::numeric_limits<Small>::max()));
+constexpr uint32_t attributes_added_at(uint32_t level) {
+    uint32_t mask = 0;
+    for (const AttributeInfo& info : attribute_rows) mask |= info.level == level ? info.bit : 0;
+    return mask;
 }
 
 std::string text_of(const QueueAttributes& attributes, const AttributeInfo& info) {
     const int64_t value = attribute_value(attributes, info);
-    if (info.bit != overflow_bit) return std::to_string(value);
+    if (info.name != "overflow") return std::to_string(value);
     return value == 0 ? "reject" : "drop_oldest";
 }
 
 }  // namespace
 
 const std::vector<AttributeInfo>& attribute_table() {
-    static const std::vector<AttributeInfo> table = {
-        {"message_bytes_max", message_bytes_max_bit, static_cast<int64_t>(limits::message_bytes_min_of_max),
-         static_cast<int64_t>(limits::message_bytes_max)},
-        {"queue_messages_max", queue_messages_max_bit, 0, INT64_MAX},
-        {"queue_bytes_max", queue_bytes_max_bit, 0, INT64_MAX},
-        {"overflow", overflow_bit, 0, 1},
-        {"visibility_ms", visibility_ms_bit, 0, day_ms / 2},
-        {"delay_ms", delay_ms_bit, 0, delay_ms_max},
-        {"retention_ms", retention_ms_bit, 60'000, retention_ms_max},
-        {"receive_wait_ms", receive_wait_ms_bit, 0, limits::receive_wait_attribute_ms_max},
-        {"leased_messages_max", leased_messages_max_bit, 1, 1'000'000'000},
-        {"partitions", partitions_bit, 1, static_cast<int64_t>(limits::parts_max)},
-        {"content_deduplication", content_deduplication_bit, 0, 1},
-        {"group_deduplication", group_deduplication_bit, 0, 1},
-        {"priority_levels", priority_levels_bit, 1, limits::priority_levels_max},
-        {"paused", paused_bit, 0, sends_paused | receives_paused},
-        {"receives_max", receives_max_bit, 0, 1000},
-    };
+    static const std::vector<AttributeInfo> table(std::begin(attribute_rows), std::end(attribute_rows));
     return table;
 }
 
@@ -73,7 +85,7 @@ uint32_t attribute_mask_all() {
     return mask;
 }
 
-uint32_t partitions_mask() { return partitions_bit; }
+uint32_t partitions_mask() { return attribute_bit("partitions"); }
 
 uint32_t attribute_bit(std::string_view name) {
     const auto found = std::ranges::find(attribute_table(), name, &AttributeInfo::name);
@@ -81,53 +93,7 @@ uint32_t attribute_bit(std::string_view name) {
     return found->bit;
 }
 
-uint32_t ordered_mask() {
-    return content_deduplication_bit | group_deduplication_bit | priority_levels_bit | paused_bit | receives_max_bit |
-           policies_mask;
-}
-
-int64_t attribute_value(const QueueAttributes& attributes, const AttributeInfo& info) {
-    switch (info.bit) {
-        case message_bytes_max_bit: return static_cast<int64_t>(attributes.message_bytes_max);
-        case queue_messages_max_bit: return static_cast<int64_t>(attributes.queue_messages_max);
-        case queue_bytes_max_bit: return static_cast<int64_t>(attributes.queue_bytes_max);
-        case overflow_bit: return static_cast<int64_t>(attributes.overflow);
-        case visibility_ms_bit: return attributes.visibility_ms;
-        case delay_ms_bit: return attributes.delay_ms;
-        case retention_ms_bit: return attributes.retention_ms;
-        case receive_wait_ms_bit: return attributes.receive_wait_ms;
-        case leased_messages_max_bit: return static_cast<int64_t>(attributes.leased_messages_max);
-        case partitions_bit: return static_cast<int64_t>(attributes.partitions);
-        case content_deduplication_bit: return attributes.content_deduplication;
-        case group_deduplication_bit: return attributes.group_deduplication;
-        case priority_levels_bit: return attributes.priority_levels;
-        case paused_bit: return attributes.paused;
-        case receives_max_bit: return attributes.receives_max;
-        default: QUERN_UNREACHABLE();
-    }
-}
-
-void set_attribute_value(QueueAttributes& attributes, const AttributeInfo& info, int64_t value) {
-    const auto count = static_cast<uint64_t>(value);
-    switch (info.bit) {
-        case message_bytes_max_bit: attributes.message_bytes_max = count; return;
-        case queue_messages_max_bit: attributes.queue_messages_max = count; return;
-        case queue_bytes_max_bit: attributes.queue_bytes_max = count; return;
-        case overflow_bit: attributes.overflow = static_cast<Overflow>(count <= 1 ? count : 0xff); return;
-        case visibility_ms_bit: attributes.visibility_ms = value; return;
-        case delay_ms_bit: attributes.delay_ms = value; return;
-        case retention_ms_bit: attributes.retention_ms = value; return;
-        case receive_wait_ms_bit: attributes.receive_wait_ms = value; return;
-        case leased_messages_max_bit: attributes.leased_messages_max = count; return;
-        case partitions_bit: attributes.partitions = count; return;
-        case content_deduplication_bit: attributes.content_deduplication = saturated<uint8_t>(count); return;
-        case group_deduplication_bit: attributes.group_deduplication = saturated<uint8_t>(count); return;
-        case priority_levels_bit: attributes.priority_levels = saturated<uint8_t>(count); return;
-        case paused_bit: attributes.paused = saturated<uint8_t>(count); return;
-        case receives_max_bit: attributes.receives_max = saturated<uint16_t>(count); return;
-        default: QUERN_UNREACHABLE();
-    }
-}
+uint32_t ordered_mask() { return attributes_added_at(ordered_level) | policies_mask; }
 
 Result<void> validate_attributes(const QueueAttributes& attributes) {
     for (const AttributeInfo& info : attribute_table()) {
