@@ -1,16 +1,10 @@
 #include "system/metadata/byte_codec.h"
 
-#include <array>
-
 namespace quern::metadata {
 
 ByteWriter::ByteWriter(size_t chunk_bytes) : chunk_bytes_(chunk_bytes) { QUERN_ASSERT(chunk_bytes > 0); }
 
-void ByteWriter::number(uint64_t value, int bytes) {
-    std::array<uint8_t, sizeof value> digits;
-    for (size_t i = 0; i < digits.size(); ++i) digits[i] = static_cast<uint8_t>(value >> (8 * i));
-    pending_.insert(pending_.end(), digits.begin(), digits.begin() + bytes);
-}
+void ByteWriter::raw(ByteSpan bytes) { pending_.insert(pending_.end(), bytes.begin(), bytes.end()); }
 
 void ByteWriter::text(std::string_view value) {
     QUERN_ASSERT(value.size() <= UINT16_MAX);

@@ -8,6 +8,7 @@
 
 #include "system/base/byte_reader.h"
 #include "system/base/checksum.h"
+#include "system/base/integer_writer.h"
 
 namespace quern::metadata {
 
@@ -20,19 +21,14 @@ constexpr uint16_t mobile_catalogue_format_version = 6;
 constexpr uint16_t elastic_catalogue_format_version = 5;
 constexpr uint16_t fixed_catalogue_format_version = 4;
 
-class ByteWriter {
+class ByteWriter : public IntegerWriter<ByteWriter> {
 public:
     explicit ByteWriter(size_t chunk_bytes);
 
-    void u8(uint8_t value) { number(value, 1); }
-    void u16(uint16_t value) { number(value, 2); }
-    void u32(uint32_t value) { number(value, 4); }
-    void u64(uint64_t value) { number(value, 8); }
-    void i64(int64_t value) { number(static_cast<uint64_t>(value), 8); }
     // Writes a u16 length and the bytes, at most 65,535.
     void text(std::string_view value);
     // Bytes as they are, without a length.
-    void raw(ByteSpan bytes) { pending_.insert(pending_.end(), bytes.begin(), bytes.end()); }
+    void raw(ByteSpan bytes);
     // Cuts off full chunks, for take(); called after each record.
     void cut();
     // Returns the bytes that were written and not cut into a chunk yet.
@@ -46,7 +42,6 @@ public:
     std::vector<Buffer> finish() &&;
 
 private:
-    void number(uint64_t value, int bytes);
     void emit(size_t keep_below_bytes);
 
     size_t chunk_bytes_;

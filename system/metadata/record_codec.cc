@@ -1,5 +1,6 @@
 #include "system/metadata/record_codec.h"
 
+#include "system/base/attribute_bytes.h"
 #include "system/base/limits.h"
 
 namespace quern::metadata {
@@ -38,20 +39,6 @@ Nodes read_nodes(RecordReader& reader) {
     Nodes nodes(reader.count(limits::nodes_max));
     for (NodeId& node : nodes) node = NodeId(reader.u32());
     return nodes;
-}
-
-QueueAttributes read_attributes(RecordReader& reader) {
-    QueueAttributes attributes;
-    attributes.message_bytes_max = reader.u64();
-    attributes.queue_messages_max = reader.u64();
-    attributes.queue_bytes_max = reader.u64();
-    attributes.overflow = static_cast<Overflow>(reader.below(2));
-    attributes.visibility_ms = reader.i64();
-    attributes.delay_ms = reader.i64();
-    attributes.retention_ms = reader.i64();
-    attributes.receive_wait_ms = reader.i64();
-    attributes.leased_messages_max = reader.u64();
-    return attributes;
 }
 
 void write_parts(ByteWriter& writer, const QueueRecord& record) {
@@ -158,24 +145,12 @@ Error read_error(RecordReader& reader) {
 
 }  // namespace
 
-void write_attributes(ByteWriter& writer, const QueueAttributes& attributes) {
-    writer.u64(attributes.message_bytes_max);
-    writer.u64(attributes.queue_messages_max);
-    writer.u64(attributes.queue_bytes_max);
-    writer.u8(static_cast<uint8_t>(attributes.overflow));
-    writer.i64(attributes.visibility_ms);
-    writer.i64(attributes.delay_ms);
-    writer.i64(attributes.retention_ms);
-    writer.i64(attributes.receive_wait_ms);
-    writer.u64(attributes.leased_messages_max);
-}
-
 void write_record(ByteWriter& writer, const QueueRecord& record) {
     writer.u64(record.id.value);
     writer.text(record.name.account);
     writer.text(record.name.name);
     writer.u32(record.group.value);
-    write_attributes(writer, record.attributes);
+    write_basic_attributes(writer, record.attributes);
     writer.u64(record.tags.size());
     for (const auto& [key, value] : record.tags) {
         writer.text(key);
@@ -203,7 +178,8 @@ QueueRecord read_queue(RecordReader& reader) {
     record.name.account = reader.short_text(limits::region_bytes_max + 1 + 12);
     record.name.name = reader.short_text(limits::queue_name_bytes_max + part_suffix_bytes_max);
     record.group = GroupId(reader.u32());
-    record.attributes = read_attributes(reader);
+    record.attributes = read_basic_attributes(reader);
+    if (record.attributes.overflow > Overflow::drop_oldest) reader.reject();
     const uint64_t tags = reader.count(limits::tags_max);
     std::string previous;
     for (uint64_t i = 0; i < tags && reader.ok(); ++i) {

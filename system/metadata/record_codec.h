@@ -12,7 +12,6 @@ void write_record(ByteWriter& writer, const QueueRecord& record);
 void write_record(ByteWriter& writer, const UserRecord& record);
 void write_record(ByteWriter& writer, const NodeRecord& record);
 void write_record(ByteWriter& writer, const GroupRecord& record);
-void write_attributes(ByteWriter& writer, const QueueAttributes& attributes);
 void write_reply(ByteWriter& writer, const Reply& reply);
 
 QueueRecord read_queue(RecordReader& reader);

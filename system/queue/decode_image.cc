@@ -1,6 +1,7 @@
 // Reading a snapshot: bytes from a disk or a peer, so everything is checked.
 #include <algorithm>
 
+#include "system/base/attribute_bytes.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/queue/encoding.h"
 #include "system/queue/extras_codec.h"
@@ -69,20 +70,6 @@ private:
     std::string head_;
     std::string body_;
 };
-
-Attributes read_attributes(ByteReader& in) {
-    Attributes a;
-    a.message_bytes_max = in.u64();
-    a.queue_messages_max = in.u64();
-    a.queue_bytes_max = in.u64();
-    a.overflow = static_cast<Overflow>(in.u8());
-    a.visibility_ms = in.i64();
-    a.delay_ms = in.i64();
-    a.retention_ms = in.i64();
-    a.receive_wait_ms = in.i64();
-    a.leased_messages_max = in.u64();
-    return a;
-}
 
 Counters read_counters(ByteReader& in) {
     Counters c;
@@ -194,7 +181,7 @@ bool Decoder::queue(ByteReader& in) {
     auto* data = new QueueData;
     QueueImage image{QueueId{in.u64()}, Shared<QueueData>(data)};
     data->version = CatalogueVersion{in.u64()};
-    data->attributes = read_attributes(in);
+    data->attributes = read_basic_attributes(in);
     data->counters = read_counters(in);
     if (MessageSeq{in.u64()} != data->next_seq()) return false;
     if (version_ > 2) {

@@ -2,20 +2,20 @@
 #pragma once
 
 #include <cstdint>
-#include <cstring>
 #include <string>
 
 #include "system/base/byte_reader.h"
+#include "system/base/integer_writer.h"
 
 namespace quern::queue {
 
-class ByteWriter {
+class ByteWriter : public IntegerWriter<ByteWriter> {
 public:
     explicit ByteWriter(std::string& out) : out_(out) {}
-    void u8(uint8_t v) { out_.push_back(static_cast<char>(v)); }
-    void u32(uint32_t v) { fixed(v); }
-    void u64(uint64_t v) { fixed(v); }
-    void i64(int64_t v) { u64(static_cast<uint64_t>(v)); }
+    void raw(ByteSpan bytes) {
+        if (bytes.size() == 1) return out_.push_back(static_cast<char>(bytes[0]));  // inlined, unlike append()
+        out_.append(as_text(bytes));
+    }
     // Writes 7 bits a byte, low ones first, with the top bit set on all bytes but the last.
     void varint(uint64_t v) {
         for (; v >= 0x80; v >>= 7) u8(static_cast<uint8_t>(v | 0x80));
@@ -27,12 +27,6 @@ public:
     }
 
 private:
-    template <typename T>
-    void fixed(T v) {
-        char raw[sizeof(T)];
-        std::memcpy(raw, &v, sizeof(T));
-        out_.append(raw, sizeof(T));
-    }
     std::string& out_;
 };
 

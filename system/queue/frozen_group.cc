@@ -1,4 +1,5 @@
 // Writing a snapshot item by item.
+#include "system/base/attribute_bytes.h"
 #include "system/queue/encoding.h"
 #include "system/queue/extras_codec.h"
 #include "system/queue/group_image.h"
@@ -7,18 +8,6 @@
 namespace quern::queue {
 
 namespace {
-
-void write_attributes(ByteWriter& out, const Attributes& a) {
-    out.u64(a.message_bytes_max);
-    out.u64(a.queue_messages_max);
-    out.u64(a.queue_bytes_max);
-    out.u8(static_cast<uint8_t>(a.overflow));
-    out.i64(a.visibility_ms);
-    out.i64(a.delay_ms);
-    out.i64(a.retention_ms);
-    out.i64(a.receive_wait_ms);
-    out.u64(a.leased_messages_max);
-}
 
 void write_counters(ByteWriter& out, const Counters& c) {
     for (uint64_t v :
@@ -205,7 +194,7 @@ void FrozenState::write_queue(ByteWriter out) {
         open(ItemKind::queue);
         out.u64(image.id.value);
         out.u64(image.data->version.value);
-        write_attributes(out, image.data->attributes);
+        write_basic_attributes(out, image.data->attributes);
         write_counters(out, image.data->counters);
         out.u64(image.data->next_seq().value);
         out.u64(image.data->owner.value);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "system/base/byte_reader.h"
+#include "system/base/integer_writer.h"
 
 namespace quern::storage {
 
@@ -30,11 +31,8 @@ inline bool all_zero(ByteSpan bytes) {
 }
 
 // Appends integers to a growing run of bytes.
-class ByteWriter {
+class ByteWriter : public IntegerWriter<ByteWriter> {
 public:
-    void u8(uint8_t v) { put(v); }
-    void u32(uint32_t v) { put(v); }
-    void u64(uint64_t v) { put(v); }
     void raw(ByteSpan bytes) {
         if (!bytes.empty()) std::memcpy(more(bytes.size()), bytes.data(), bytes.size());
     }
@@ -63,10 +61,6 @@ private:
         if (bytes > block_.size() - size_) reserve(std::max(size_ + bytes, 2 * block_.size()));
         size_ += bytes;
         return block_.data() + size_ - bytes;
-    }
-    template <typename T>
-    void put(T v) {
-        store_le(more(sizeof(T)), v);
     }
     MutableBuffer block_;
     size_t size_ = 0;

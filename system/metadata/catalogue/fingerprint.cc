@@ -1,5 +1,6 @@
 #include "system/metadata/catalogue/fingerprint.h"
 
+#include "system/base/attribute_bytes.h"
 #include "system/metadata/record_codec.h"
 
 namespace quern::metadata {
@@ -111,7 +112,7 @@ struct AddAsked {
     }
     void add(const QueueAttributes& attributes) const {
         ByteWriter writer(1024);
-        write_attributes(writer, attributes);
+        write_basic_attributes(writer, attributes);
         hash.add(writer.pending());
         if (attributes.partitions != 1) hash.add(attributes.partitions);
         if (!attributes.has_rules()) return;
