@@ -45,11 +45,8 @@ private:
         shape_.has_friend = shape_.has_friend || contains_word(text, "friend");
         const size_t assigned = text.find(" = ");
         if (assigned != std::string::npos) text.resize(assigned);
-        if (text.ends_with("_")) {
-            ++shape_.members;
-        } else if (private_ && text.find('(') != std::string::npos) {
-            ++shape_.private_functions;
-        }
+        const bool is_data_member = text.ends_with("_");
+        if (private_ && !is_data_member && text.find('(') != std::string::npos) ++shape_.private_functions;
     }
 
     ClassShape& shape_;

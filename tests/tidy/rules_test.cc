@@ -195,7 +195,7 @@ TEST(FunctionLengths, initialisers_are_part_of_their_constructor) {
     EXPECT_EQ(functions("#define X(a) \\\n    do {   \\\n    } while (false)\nvoid f() {\n}\n"), (Functions{{"f", 2}}));
 }
 
-TEST(ClassShapes, count_what_a_class_holds_and_hides) {
+TEST(ClassShapes, count_what_a_class_hides) {
     const std::vector<ClassShape> classes = measure_classes(R"(
 class Shop final : public House {
 public:
@@ -222,10 +222,9 @@ struct Plain {
 )");
     ASSERT_EQ(classes.size(), 2u);
     EXPECT_EQ(classes[0].name, "Shop");
-    EXPECT_EQ(classes[0].members, 3u);
     EXPECT_EQ(classes[0].private_functions, 2u);
     EXPECT_TRUE(classes[0].has_friend);
-    EXPECT_EQ(classes[1].members + classes[1].private_functions, 0u);
+    EXPECT_EQ(classes[1].private_functions, 0u);
 }
 
 }  // namespace

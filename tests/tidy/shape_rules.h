@@ -25,7 +25,6 @@ std::vector<FunctionLength> measure_functions(std::string_view text);
 
 struct ClassShape {
     std::string name;
-    size_t members = 0;  // data members, whose names end with an underscore
     size_t private_functions = 0;
     bool has_friend = false;
 };

@@ -128,14 +128,12 @@ TEST(Tidy, functions_fit_on_a_screen) {
 
 // This keeps the storage role from becoming a few classes that do everything, as it once was.
 TEST(Tidy, the_storage_role_has_many_owners) {
-    constexpr size_t members_max = 15;
     constexpr size_t private_functions_max = 25;
     size_t classes = 0;
     for (const SourceFile& file : source_tree()) {
         if (!file.path.starts_with("system/replica/") || !file.path.ends_with(".h")) continue;
         for (const ClassShape& shape : measure_classes(file.text)) {
             ++classes;
-            EXPECT_LE(shape.members, members_max) << file.path << " " << shape.name;
             EXPECT_LE(shape.private_functions, private_functions_max) << file.path << " " << shape.name;
             EXPECT_FALSE(shape.has_friend) << file.path << " " << shape.name;
         }

@@ -33,8 +33,10 @@ ReplicaHost::ReplicaHost(Env& env, HostOptions options, Callback<void(const Erro
       leadership_(*this, options_, groups_, links_),
       snapshots_(env, links_, options_.self, options_.heartbeat_interval * 4 + env.tuning.snapshot_resend_pause),
       membership_(*this, options_, groups_, links_, snapshots_, [this] { port_.nodes_changed(); }),
-      reporter_(*this, options_, groups_, links_, membership_),
-      requests_(*this, options_, groups_, turn_, links_, snapshots_, membership_, reporter_),
+      scrubber_(*this, groups_, options_.scrub),
+      reporter_(*this, options_, groups_, links_, membership_, scrubber_),
+      couriers_(env, options_.self, groups_, membership_.calls()),
+      requests_(*this, options_, groups_, turn_, links_, snapshots_, membership_, reporter_, couriers_),
       port_(env, options_, membership_.view(), requests_,
             {.on_began = [this](NodeId node) { links_.session_began(node); },
              .on_ended = [this](NodeId node) { links_.session_ended(node); }}),
@@ -66,7 +68,7 @@ void ReplicaHost::opened(std::unique_ptr<storage::NodeStorage> storage, Callback
     groups_.start(std::move(recovered), guard_.wrap([this, ready = std::move(ready)](Result<void> started) mutable {
         if (started) {
             membership_.start();
-            reporter_.start_scrub();
+            scrubber_.start();
             every_ping();
         }
         ready(std::move(started));

@@ -6,14 +6,15 @@
 //
 // It only puts its parts together; each of them says what it does:
 //   links        who can be reached, and what leaves for peers       peers/peer_links.h
-//   groups       state machines and replicas                         host/hosted_groups.h
-//   turn         one write of the log for all of them                host/turn.h
+//   groups       state machines and replicas                         host/registry/hosted_groups.h
+//   turn         one write of the log for all of them                host/registry/turn.h
 //   leadership   which groups this node should lead                  host/leadership.h
-//   membership   which nodes there are, and which groups are here    host/membership.h
+//   membership   which nodes there are, and which groups are here    host/membership/membership.h
 //   port         peers and balancers that come to this node          host/peer_port.h
 //   requests     what they ask, and who answers it                   host/peer_service.h
-//   reporter     how the node is, for people                         host/reporter.h
+//   reporter     how the node is, for people                         host/monitor/reporter.h
 //   scrubber     looks for damage on the disk                        host/scrubber.h
+//   couriers     finds dead-letter and redrive workers for queues    host/registry/courier_calls.h
 //   snapshots    between nodes                                       transfer/snapshot_exchange.h
 #pragma once
 
@@ -25,9 +26,11 @@
 #include "system/replica/host/membership/membership.h"
 #include "system/replica/host/peer_port.h"
 #include "system/replica/host/peer_service.h"
+#include "system/replica/host/registry/courier_calls.h"
 #include "system/replica/host/registry/hosted_groups.h"
 #include "system/replica/host/registry/options.h"
 #include "system/replica/host/registry/turn.h"
+#include "system/replica/host/scrubber.h"
 #include "system/replica/transfer/snapshot_exchange.h"
 
 namespace quern::replica {
@@ -107,7 +110,7 @@ private:
     storage::NodeStorage& storage() override { return *storage_; }
     Outbox& outbox() override { return links_.outbox(); }
     void mark_dirty(GroupReplica& group) override { turn_.mark_dirty(group); }
-    void call_couriers() override { requests_.couriers().call_soon(); }
+    void call_couriers() override { couriers_.call_soon(); }
     void send_snapshot(GroupReplica& group, NodeId peer) override { snapshots_.send(group, peer); }
     std::vector<NodeId> peer_nodes() const override { return links_.nodes(); }
     void ask_peer(NodeId peer, const wire::RepairRequest& request,
@@ -136,7 +139,9 @@ private:
     Leadership leadership_;
     SnapshotExchange snapshots_;
     Membership membership_;
+    Scrubber scrubber_;
     Reporter reporter_;
+    CourierCalls couriers_;
     PeerService requests_;
     PeerPort port_;
     OwnedTimer ping_timer_;

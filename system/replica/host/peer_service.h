@@ -21,7 +21,7 @@ class PeerService final : public PeerRequests {
 public:
     // All arguments outlive this object. The first request may come once the node's storage is open.
     PeerService(GroupHost& host, const HostOptions& options, HostedGroups& groups, Turn& turn, PeerLinks& links,
-                SnapshotExchange& snapshots, Membership& membership, Reporter& reporter)
+                SnapshotExchange& snapshots, Membership& membership, Reporter& reporter, CourierCalls& couriers)
         : host_(host),
           options_(options),
           groups_(groups),
@@ -30,9 +30,9 @@ public:
           snapshots_(snapshots),
           membership_(membership),
           reporter_(reporter),
+          couriers_(couriers),
           repairs_(snapshots, host.env().tuning.loaded_bytes_max),
-          routes_(host.env(), links),
-          couriers_(host.env(), options.self, groups, membership.calls()) {}
+          routes_(host.env(), links) {}
 
     uint64_t forward(const wire::Forward& request, Responder done) override;
     uint64_t relay(wire::Relay relay, Callback<void(Result<wire::Frame>)> done) override;
@@ -44,7 +44,6 @@ public:
     void snapshot_chunk(wire::SnapshotChunk chunk, SnapshotExchange::Answer done) override;
     void repair(const wire::RepairRequest& request, RepairServer::Answer done) override;
 
-    CourierCalls& couriers() { return couriers_; }
     void list_work(OpenWork& work) const { routes_.list_work(work); }
 
 private:
@@ -62,9 +61,9 @@ private:
     SnapshotExchange& snapshots_;
     Membership& membership_;
     Reporter& reporter_;
+    CourierCalls& couriers_;
     RepairServer repairs_;
     RequestRoutes routes_;
-    CourierCalls couriers_;
     LifeGuard guard_;
 };
 

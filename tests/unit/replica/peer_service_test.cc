@@ -15,9 +15,11 @@ struct PeerServiceTest : NodeParts {
         ASSERT_TRUE(parts->ready.has_value());
         snapshots.emplace(env, parts->links, NodeId(1), Duration::seconds(1));
         membership.emplace(*parts, parts->options, parts->groups, parts->links, *snapshots, [] {});
-        reporter.emplace(*parts, parts->options, parts->groups, parts->links, *membership);
+        scrubber.emplace(*parts, parts->groups, parts->options.scrub);
+        reporter.emplace(*parts, parts->options, parts->groups, parts->links, *membership, *scrubber);
+        couriers.emplace(env, parts->options.self, parts->groups, membership->calls());
         service.emplace(*parts, parts->options, parts->groups, parts->turn, parts->links, *snapshots, *membership,
-                        *reporter);
+                        *reporter, *couriers);
     }
     Room told(const Room& own) {
         parts->rooms[NodeId(1)] = own;
@@ -33,7 +35,9 @@ struct PeerServiceTest : NodeParts {
 
     std::optional<SnapshotExchange> snapshots;
     std::optional<Membership> membership;
+    std::optional<Scrubber> scrubber;
     std::optional<Reporter> reporter;
+    std::optional<CourierCalls> couriers;
     std::optional<PeerService> service;
 };
 

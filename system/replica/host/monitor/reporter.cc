@@ -10,15 +10,15 @@
 namespace quern::replica {
 
 Reporter::Reporter(GroupHost& host, const HostOptions& options, HostedGroups& groups, PeerLinks& links,
-                   Membership& membership)
+                   Membership& membership, const Scrubber& scrubber)
     : host_(host),
       options_(options),
       groups_(groups),
       links_(links),
       view_(membership.view()),
+      scrubber_(scrubber),
       names_(host.env(), groups, membership.calls()),
       queues_(groups, names_),
-      scrubber_(host, groups, options.scrub),
       begun_(host.env().clock.now()),
       measured_(begun_) {
     host.env().metrics.counter("leader_changes_total");

@@ -14,9 +14,8 @@ class Reporter {
 public:
     // All arguments outlive this object.
     Reporter(GroupHost& host, const HostOptions& options, HostedGroups& groups, PeerLinks& links,
-             Membership& membership);
+             Membership& membership, const Scrubber& scrubber);
 
-    void start_scrub() { scrubber_.start(); }
     void measure();
     metadata::HealthReport report(const metadata::Look& look);
     // Returns what this node knows of the cluster without asking anybody.
@@ -44,9 +43,9 @@ private:
     HostedGroups& groups_;
     PeerLinks& links_;
     const ClusterView& view_;
+    const Scrubber& scrubber_;
     QueueNames names_;
     QueueWatch queues_;
-    Scrubber scrubber_;
     NodeHistory history_;
     const Instant begun_;
     Instant measured_;
