@@ -1,9 +1,6 @@
 # cmake -DPROGRAM=… -DLIST=system/base/planted/planted_bugs.h -P no_planted_bugs.cmake
 # Fails if the program holds the name of a planted bug, or the switch that turns them on.
 file(READ ${LIST} list)
-string(REPLACE planted_bugs.h planted_flow_bugs.h further ${LIST})
-file(READ ${further} more)
-string(APPEND list "${more}")
 string(REGEX MATCHALL "X\\([a-z_]+" names "${list}")
 list(TRANSFORM names REPLACE "X\\(" "")
 list(LENGTH names count)

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <regex>
 #include <set>
 
 #include "tests/tidy/include_rules.h"
@@ -21,6 +22,9 @@ constexpr size_t file_lines_max = 500;
 // a lower number or leave the list, and nothing is added.
 const std::map<std::string, size_t> long_functions = {};
 const std::map<std::string, size_t> long_files = {};
+
+// The one file without a length limit. It is a single table, and a test below keeps code out of it.
+const std::string planted_bug_list = "system/base/planted/planted_bugs.h";
 
 void report(const std::vector<std::string>& complaints) {
     for (const std::string& complaint : complaints) ADD_FAILURE() << complaint;
@@ -144,11 +148,21 @@ TEST(Tidy, the_storage_role_has_many_owners) {
 TEST(Tidy, files_hold_one_idea) {
     std::map<std::string, size_t> found;
     for (const SourceFile& file : source_tree()) {
-        if (!file.is_code()) continue;
+        if (!file.is_code() || file.path == planted_bug_list) continue;
         const size_t lines = split_lines(file.text).size();
         if (lines > file_lines_max) found[file.path] = lines;
     }
     check_ratchet(found, long_files, file_lines_max);
+}
+
+TEST(Tidy, the_planted_bug_list_holds_only_rows) {
+    const auto list = std::ranges::find(source_tree(), planted_bug_list, &SourceFile::path);
+    ASSERT_NE(list, source_tree().end());
+    std::string code = strip_comments_and_literals(list->text);
+    std::erase_if(code, [](char c) { return c == ' ' || c == '\n' || c == '\\'; });
+    // The pattern for names is the one that no_planted_bugs.cmake reads.
+    const std::regex row(R"(X\([a-z_]+,"",""\))");
+    EXPECT_EQ(std::regex_replace(code, row, ""), "#pragmaonce#defineQUERN_PLANTED_BUG_LIST(X)");
 }
 
 }  // namespace
