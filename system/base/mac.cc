@@ -34,7 +34,9 @@ Digest sha256_of(ByteSpan first, ByteSpan second) {
 
 Digest sha256_digest(ByteSpan message) { return sha256_of(message, {}); }
 
-// RFC 2104.
+// RFC 2104. EVP_MAC (OpenSSL 3.0, inputs of 12 and 135 bytes) takes 2.1 to 3 times as long with a context per call, and
+// 1.1 to 1.3 times with one context that is rekeyed. It wins (0.6 to 0.7 times) only with a context kept for each key,
+// which would save 0.2 microseconds per SQS request.
 Digest hmac_sha256(ByteSpan key, ByteSpan message) {
     constexpr size_t hash_block_bytes = 64;
     std::array<uint8_t, hash_block_bytes> inner{};
@@ -88,6 +90,8 @@ struct SipState {
 
 }  // namespace
 
+// Runs for every receipt that is issued or checked. On a receipt's 24 bytes EVP_MAC (OpenSSL 3.0) takes 1.7 times as
+// long even with a reused context, and 2.7 to 3.7 times with a context per call.
 Tag128 siphash128(const Key& key, ByteSpan message) {
     const uint64_t k0 = load64(key.data());
     const uint64_t k1 = load64(key.data() + 8);

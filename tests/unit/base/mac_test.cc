@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <numeric>
+
 #include <fmt/format.h>
 
 namespace quern {
@@ -27,6 +29,19 @@ TEST(HmacSha256, KnownVectors) {
 // Python: hmac.new(b"", b"", "sha256").hexdigest()
 TEST(HmacSha256, EmptyKeyAndMessage) {
     EXPECT_EQ(hex(hmac_sha256({}, {})), "b613679a0814d9ec772f95d778c35fc5ff1697c493715653c6c712144292c5ad");
+}
+
+// Key and message are the bytes 0, 1, 2, … The tags are from `openssl mac SIPHASH`, read as little-endian numbers.
+TEST(SipHash128, KnownVectors) {
+    Key bytes;
+    std::iota(bytes.begin(), bytes.end(), uint8_t{0});
+    const auto tag_of = [&](size_t size) {
+        const Tag128 tag = siphash128(bytes, ByteSpan(bytes).first(size));
+        return fmt::format("{:016x}{:016x}", tag.high, tag.low);
+    };
+    EXPECT_EQ(tag_of(0), "930255c71472f66de6a825ba047f81a3");
+    EXPECT_EQ(tag_of(15), "d9c3cf970fec087e11a8b03399e99354");
+    EXPECT_EQ(tag_of(24), "ad32618a178a2a88d850bd78ae79b42d");
 }
 
 }  // namespace
