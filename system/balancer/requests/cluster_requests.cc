@@ -12,17 +12,35 @@ namespace {
 
 // Asks all nodes at once, and answers with what came back within a second. If the look has a prefix, the catalogue is
 // asked first which queues that means.
+//
+// The result must describe the cluster, not this balancer's view of it, because a client's next request may go to
+// another balancer. So it waits for the first copy of the catalogue, and retries a node whose link is down.
 class ClusterStatus final : public CatalogueQuery {
 public:
     using CatalogueQuery::CatalogueQuery;
     ~ClusterStatus() override {
+        context_.catalogue.cancel(refreshing_);
         for (const auto& [node, call] : calls_) context_.upstreams.cancel(call);
     }
 
     void start() override { PLANTED(anybody_sees_the_cluster) ? permitted() : authorise(Target::none); }
 
 private:
+    // Leaves time to respond with what is known if the wait is in vain.
+    Instant wait_deadline() const {
+        const Instant now = context_.env.clock.now();
+        return now + std::min(context_.env.tuning.node_answer_patience, (arrived_.deadline - now) / 2);
+    }
+
     void permitted() override {
+        if (!context_.catalogue.cache().groups().empty()) return collect();
+        refreshing_ = context_.catalogue.refresh(identity_.tenant, wait_deadline(), [this](Result<void>) {
+            refreshing_ = {};
+            collect();
+        });
+    }
+
+    void collect() {
         const metadata::Look* asked = std::get<wire::ClusterStatusRequest>(arrived_.request.operation).look.get();
         if (asked == nullptr) return ask_nodes();
         if (asked->prefix.size() > limits::queue_name_bytes_max || asked->account.size() > limits::queue_name_bytes_max)
@@ -52,11 +70,21 @@ private:
         const Instant deadline =
             std::min(arrived_.deadline, context_.env.clock.now() + context_.env.tuning.node_answer_patience);
         for (const NodeId node : context_.upstreams.nodes()) {
-            calls_[node] =
-                context_.upstreams.ask({node}, wire::GroupStatus{false, look_}, deadline,
-                                       [this, node](Result<wire::QueryReply> reply) { said(node, std::move(reply)); });
+            calls_[node] = context_.upstreams.ask({node}, wire::GroupStatus{false, look_}, deadline,
+                                                  [this, node, deadline](Result<wire::QueryReply> reply) {
+                                                      const ErrorCode code = reply ? ErrorCode::ok : reply.error().code;
+                                                      const bool link_down = code == ErrorCode::connection_refused ||
+                                                                             code == ErrorCode::connection_reset;
+                                                      link_down ? retry(node, deadline) : said(node, std::move(reply));
+                                                  });
         }
         if (calls_.empty()) answer();
+    }
+
+    void retry(NodeId node, Instant deadline) {
+        calls_[node] = context_.upstreams.reconnect_and_ask(
+            node, wire::GroupStatus{false, look_}, std::min(deadline, wait_deadline()),
+            [this, node](Result<wire::QueryReply> reply) { said(node, std::move(reply)); });
     }
 
     void said(NodeId node, Result<wire::QueryReply> reply) {
@@ -88,6 +116,7 @@ private:
     }
 
     std::map<NodeId, Upstreams::RequestId> calls_;
+    CatalogueClient::Waiter refreshing_;
     NodeReports reports_;
     std::shared_ptr<metadata::Look> look_;      // null: the status alone is wanted
     std::vector<metadata::QueueRecord> named_;  // the queues of the look's prefix

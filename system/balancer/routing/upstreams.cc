@@ -86,6 +86,7 @@ void Upstreams::need(NodeId id) {
     if (node.link != nullptr) return;
     env_.metrics.counter("balancer_links_made_on_demand_total").add();
     dial_anew(node);
+    node.first_attempt = true;
     node.dialling = std::make_unique<OwnedTimer>(env_.timers);
     node.dialling->start(node.needed + env_.tuning.node_answer_patience, [this, &node] { end_dialling(node); });
 }
@@ -93,6 +94,7 @@ void Upstreams::need(NodeId id) {
 // Sends what has waited. On a link that is not up, each request is refused at once.
 void Upstreams::end_dialling(Node& node) {
     node.dialling.reset();
+    node.first_attempt = false;
     for (Callback<void()>& send : std::exchange(node.waiting, {})) send();
 }
 
@@ -150,7 +152,7 @@ bool Upstreams::connected(NodeId node) const {
     if (is_local(node)) return true;
     auto found = nodes_.find(node);
     if (found == nodes_.end()) return false;
-    return found->second.link == nullptr || found->second.dialling != nullptr || found->second.link->up();
+    return found->second.link == nullptr || found->second.first_attempt || found->second.link->up();
 }
 
 bool Upstreams::suspect(NodeId node) const {
@@ -294,6 +296,15 @@ Upstreams::RequestId Upstreams::ask(const Route& route, const wire::Query& query
     return call;
 }
 
+Upstreams::RequestId Upstreams::reconnect_and_ask(NodeId node, const wire::Query& query, Instant deadline,
+                                                  QueryDone done) {
+    if (is_local(node)) return ask({node}, query, deadline, std::move(done));
+    const RequestId call = add({node}, std::move(done));
+    pending_.at(call).reconnects = true;
+    send(call, {node, wire::FrameKind::query}, wire::encode(query), deadline);
+    return call;
+}
+
 // Sends the request to its node, or to the relay, which may be the storage of this process. The message takes the place
 // of the request's body.
 void Upstreams::send(RequestId call, wire::Relay request, wire::Encoded message, Instant deadline) {
@@ -316,7 +327,12 @@ void Upstreams::send(RequestId call, wire::Relay request, wire::Encoded message,
     }
     Node& node = found->second;
     if (links_by_need()) need(pending.node);
-    if (node.dialling == nullptr) return send_on_link(call, kind, std::move(message), deadline, request.user);
+    if (pending.reconnects && !node.link->up()) {
+        if (node.dialling == nullptr) node.dialling = std::make_unique<OwnedTimer>(env_.timers);
+        node.link->dial_now();
+    } else if (!node.first_attempt) {
+        return send_on_link(call, kind, std::move(message), deadline, request.user);
+    }
     node.dialling->start_by(deadline, [this, &node] { end_dialling(node); });
     node.waiting.push_back([this, call, kind, message = std::move(message), deadline, user = request.user]() mutable {
         if (pending_.contains(call)) send_on_link(call, kind, std::move(message), deadline, user);

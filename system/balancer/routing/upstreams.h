@@ -74,6 +74,9 @@ public:
     // much under way on the link, or at the relay.
     RequestId ask(const Route& route, const wire::Forward& request, Instant deadline, ForwardDone done);
     RequestId ask(const Route& route, const wire::Query& query, Instant deadline, QueryDone done);
+    // Like ask(), but if the link is down, reconnects without the usual backoff and waits for that attempt. Other
+    // requests to the node still fail at once.
+    RequestId reconnect_and_ask(NodeId node, const wire::Query& query, Instant deadline, QueryDone done);
     // Cancels a request: `done` does not run. The node is notified that nobody waits for the answer.
     void cancel(RequestId call);
 
@@ -97,6 +100,7 @@ private:
         std::unique_ptr<OwnedTimer> dialling;
         uint64_t link_number = 0;  // of all links ever made
         NodeHealth health;
+        bool first_attempt = false;  // `dialling` is for a link made on demand, so every request waits for it
     };
     struct Pending {
         NodeId node;               // the node that got it from here: the relay, if there is one
@@ -106,6 +110,7 @@ private:
         Instant deadline;  // of local requests only; links keep their own
         std::variant<ForwardDone, QueryDone> done;
         bool relayed = false;  // if it takes long, that says nothing about the node
+        bool reconnects = false;
     };
 
     void on_link_up(link::Link& link, const wire::HelloReply& server) override;

@@ -46,6 +46,31 @@ public:
         return world_.now() - last_start;
     }
 
+    // Kills a storage node, and restarts it when the others' reconnect backoff is at its longest.
+    void restart_one() {
+        ASSERT_TRUE(cluster_.wait_healthy(patience));
+        cluster_.storage_machines()[0]->kill();
+        world_.run_for(Duration::milliseconds(2000 + static_cast<int64_t>(prng_.below(1000))));
+        cluster_.storage_machines()[0]->start();
+    }
+
+    // Polls the balancer at `first` until it reports a healthy cluster. Returns the hosts whose balancers then do not.
+    std::vector<std::string> dissenters(size_t first) {
+        const std::vector<Endpoint> endpoints = cluster_.client_endpoints();
+        std::deque<DirectClient> clients;
+        DirectClient& poller =
+            clients.emplace_back(world_, fmt::format("c{}", ++client_count_), endpoints[first % endpoints.size()]);
+        for (const SimTime begun = world_.now(); !hears_healthy(poller); world_.run_for(Duration::milliseconds(5))) {
+            if (world_.now() - begun > patience) return {"never healthy"};
+        }
+        std::vector<std::string> hosts;
+        for (const Endpoint& endpoint : endpoints) {
+            DirectClient& client = clients.emplace_back(world_, fmt::format("c{}", ++client_count_), endpoint);
+            if (!client.connect() || !hears_healthy(client)) hosts.push_back(endpoint.host);
+        }
+        return hosts;
+    }
+
 private:
     static constexpr Duration patience = Duration::seconds(10);
 
@@ -76,6 +101,21 @@ TEST(Start, of_all_processes_together_takes_less_than_a_second) {
 // The first ones have dialled in vain so often that they make long pauses.
 TEST(Start, of_processes_far_apart_takes_less_than_a_second_after_the_last) {
     expect_healthy_within(1000, Duration::seconds(3));
+}
+
+// Each command picks a balancer at random. One that is between two connection attempts must not call a node silent.
+TEST(Start, once_one_balancer_reports_a_restarted_node_healthy_all_do) {
+    for (uint64_t seed = 1; seed <= 30; ++seed) {
+        StartingCluster cluster(seed);
+        cluster.restart_one();
+        EXPECT_EQ(cluster.dissenters(seed / 2), std::vector<std::string>{}) << "seed " << seed;
+    }
+}
+
+// A balancer may accept a login before it has read the catalogue.
+TEST(Start, once_one_balancer_reports_a_new_cluster_healthy_all_do) {
+    for (uint64_t seed = 1; seed <= 60; ++seed)
+        EXPECT_EQ(StartingCluster(seed).dissenters(seed / 2), std::vector<std::string>{}) << "seed " << seed;
 }
 
 // It waited for two election timeouts, one for the catalogue and one for the data groups.
