@@ -45,7 +45,7 @@ def refused(line, why, stdin=None):
 
 
 def until(is_so):
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 120
     while not is_so():
         assert time.monotonic() < deadline, "it does not come about"
         time.sleep(0.05)

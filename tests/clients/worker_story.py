@@ -9,7 +9,8 @@ from command_line import answer, counters, expect, kill_leader_of, quern, until
 
 os.chdir(os.environ["HOME"])
 quern("queue create failed")
-quern("queue create jobs --visibility 2s --dead-letter-queue failed --max-receives 2")
+# The lease must outlast an election on a slow machine.
+quern("queue create jobs --visibility 5s --dead-letter-queue failed --max-receives 2")
 worker = subprocess.Popen([*sys.argv[1:], "jobs"], stdout=subprocess.PIPE, text=True)
 try:
     # The work fails while its file is missing. The pauses after it take one and two seconds.
@@ -27,7 +28,7 @@ try:
     quern("send jobs slow")
     with open("slow", "w") as pipe:
         kill_leader_of("jobs")
-        expect(quern("receive jobs --wait 3s"), "")
+        expect(quern("receive jobs --wait 6s"), "")
         quern("send jobs later")
         worker.terminate()
         time.sleep(0.2)

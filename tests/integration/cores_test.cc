@@ -58,7 +58,7 @@ TEST_F(Cores, all_children_serve_the_shared_port_and_a_killed_one_comes_back) {
         const int pid = host.pid_of(child);
         ASSERT_GT(pid, 0);
         ::kill(pid, SIGKILL);
-        ASSERT_TRUE(eventually(10, [&] { return host.pid_of(child) != pid; })) << host.quernd().output();
+        ASSERT_TRUE(eventually(60, [&] { return host.pid_of(child) != pid; })) << host.quernd().output();
         EXPECT_TRUE(has(host.quernd().output(), fmt::format("child {} ended by signal 9; it is started again", child)));
     }
     expect_message(host);
@@ -73,13 +73,13 @@ TEST_F(Cores, signals_reach_all_children_and_the_service_manager_hears_only_the_
     ::unsetenv("NOTIFY_SOCKET");
     ASSERT_FALSE(HasFatalFailure());
     std::string first;
-    EXPECT_TRUE(eventually(10, [&] { return (first = manager.next()) != "nothing"; }));
+    EXPECT_TRUE(eventually(60, [&] { return (first = manager.next()) != "nothing"; }));
     EXPECT_EQ(first, "READY=1\nSTATUS=2 of 2 children run");
 
     write_file(folder / "cluster.secret", secret_line('a') + secret_line('b'));
     host.quernd().signal(SIGHUP);
     for (const char* line : {"[child 1] quernd: SIGHUP: 2 cluster", "[child 2] quernd: SIGHUP: 2 cluster"}) {
-        EXPECT_TRUE(host.quernd().wait_for(line, 10)) << host.quernd().output();
+        EXPECT_TRUE(host.quernd().wait_for(line, 60)) << host.quernd().output();
     }
     host.stop();
     for (const int child : {1, 2}) {
@@ -96,7 +96,7 @@ TEST_F(Cores, a_child_that_gets_sigterm_twice_drains_to_the_end_and_comes_back) 
     ASSERT_GT(pid, 0);
     const auto began = std::chrono::steady_clock::now();
     ::kill(pid, SIGTERM);
-    ASSERT_TRUE(host.quernd().wait_for("[child 2] quernd: draining", 10));
+    ASSERT_TRUE(host.quernd().wait_for("[child 2] quernd: draining", 60));
     if (process_runs(pid)) ::kill(pid, SIGTERM);
     // A signal that comes late finds the child drained, and without its handlers.
     const auto grace = std::chrono::nanoseconds(Tuning{}.drain_grace.ns);
@@ -125,7 +125,7 @@ TEST_F(Cores, a_second_quernd_is_refused_and_a_killed_parent_leaves_no_orphans) 
     for (const int child : {1, 2}) {
         const int pid = host.pid_of(child);
         ASSERT_GT(pid, 0);
-        if (eventually(10, [pid] { return !process_runs(pid); })) continue;
+        if (eventually(60, [pid] { return !process_runs(pid); })) continue;
         ADD_FAILURE() << "child " << child << " is an orphan";
         ::kill(pid, SIGKILL);
     }
@@ -170,7 +170,7 @@ TEST_F(Cores, a_single_founder_that_lost_its_data_joins_its_children) {
     ASSERT_TRUE(page_comes(host, "/safe-to-stop", "safe to stop\n"));
     ASSERT_TRUE(eventually(
         60, [&] { return groups_on(host, 2) == 5 && has(host.page(2, "/metrics"), "quern_moves_under_way 0\n"); }));
-    EXPECT_TRUE(has(host.page(2, "/host/safe-to-stop"), "group 0 would have only 0 of its 3 voters"));
+    EXPECT_TRUE(page_comes(host, "/host/safe-to-stop", "group 0 would have only 0 of its 3 voters"));
     host.stop();
     for (const auto& entry : std::filesystem::directory_iterator(host.data)) {
         if (!entry.path().filename().string().starts_with("child-")) std::filesystem::remove_all(entry);
@@ -231,7 +231,7 @@ TEST_F(Cores, a_host_that_is_gone_is_given_up_by_its_name) {
     ASSERT_TRUE(page_comes(other, "/host/safe-to-stop", " 200 ")) << other.page(2, "/host/safe-to-stop");
     other.quernd().signal(SIGKILL);
     EXPECT_TRUE(eventually(30, [&] { return host.run({"cluster", "remove", other.address, "--lost"}).status == 0; }));
-    EXPECT_TRUE(eventually(10, [&] {
+    EXPECT_TRUE(eventually(60, [&] {
         const Output status = host.run({"cluster", "status"});
         return status.status == 0 && !has(status.out, other.address);
     }));

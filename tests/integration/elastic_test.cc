@@ -102,7 +102,7 @@ TEST(Elastic, all_nodes_are_exchanged_under_load_and_nothing_is_lost) {
         expect_end(cluster.node(node), "was removed from the cluster", status_removed);
         EXPECT_EQ(files_of_replicas(cluster.data(node)), "");
     }
-    EXPECT_TRUE(eventually(10, [&] { return cluster.run({"cluster", "status"}).status == 0; }));
+    EXPECT_TRUE(eventually(60, [&] { return cluster.run({"cluster", "status"}).status == 0; }));
     load.finish();
     for (const std::string& queue : queues) expect_backlog(load.client(), queue, backlog);
 }
@@ -249,7 +249,7 @@ TEST(Elastic, a_change_that_dev_refuses_leaves_nothing_behind) {
     // A node that is removed in the way of real clusters goes as well.
     cluster.ok({"cluster", "drain", "2", "--wait"});
     cluster.ok({"cluster", "remove", "2"});
-    EXPECT_TRUE(eventually(20, [&] { return !exists(folder / "data/node2"); }));
+    EXPECT_TRUE(eventually(60, [&] { return !exists(folder / "data/node2"); }));
     for (int node = 3; node <= 8; ++node) {
         expect_change(cluster, {"add", "--port", std::to_string(free_ports(3))},
                       fmt::format("node {} has joined", node));

@@ -1,9 +1,9 @@
 // Tests `quern receive --exec`: a command may take longer than a lease, and its work is not done again.
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <unistd.h>
 
 #include "tests/integration/dev_cluster.h"
+#include "tests/integration/plain_cluster.h"
 
 namespace quern::tests {
 namespace {
@@ -12,6 +12,17 @@ std::vector<std::string> asking(const DevCluster& cluster, std::vector<std::stri
     arguments.insert(arguments.end(), {"--endpoint", "127.0.0.1:" + std::to_string(cluster.port()), "--secret-file",
                                        cluster.directory() + "/admin.secret"});
     return arguments;
+}
+
+// Returns shell code that waits until the file exists, so that a command cannot end before the test has acted.
+std::string until_exists(const std::string& file) {
+    return "for i in $(seq 2400); do [ -e " + file + " ] && break; sleep 0.05; done";
+}
+
+bool queue_shows(const DevCluster& cluster, const std::string& queue, const std::string& part) {
+    return eventually(60, [&] {
+        return cluster.ok({"queue", "show", queue, "--json"}).find(part) != std::string::npos;
+    });
 }
 
 void slow_commands(const DevCluster& cluster, const TemporaryFolder& folder) {
@@ -23,10 +34,7 @@ void slow_commands(const DevCluster& cluster, const TemporaryFolder& folder) {
             std::make_unique<Program>(asking(cluster, {"receive", "jobs", "--follow", "--exec", work}), folder / name));
     }
     const std::string begun = folder / "begun";
-    for (int i = 0; i < 200; ++i) {
-        if (cluster.ok({"queue", "show", "jobs", "--json"}).find("\"deleted\":1") != std::string::npos) break;
-        ::usleep(100'000);
-    }
+    EXPECT_TRUE(queue_shows(cluster, "jobs", "\"deleted\":1"));
     EXPECT_EQ(read_file(begun), "one");
     for (const auto& worker : workers) {
         worker->signal(SIGTERM);
@@ -39,11 +47,12 @@ void slow_commands(const DevCluster& cluster, const TemporaryFolder& folder) {
 void stopped_while_it_works(const DevCluster& cluster, const TemporaryFolder& folder) {
     cluster.ok({"send", "jobs", "two"});
     const std::string began = folder / "began";
-    Program worker(asking(cluster, {"receive", "jobs", "--follow", "--exec", "cat; echo; sleep 4; echo finished"}),
-                   began);
-    ASSERT_TRUE(worker.wait_for("two", 10));
+    const std::string work = "cat; echo; " + until_exists(folder / "two.go") + "; sleep 4; echo finished";
+    Program worker(asking(cluster, {"receive", "jobs", "--follow", "--exec", work}), began);
+    ASSERT_TRUE(worker.wait_for("two", 60));
     worker.signal(SIGTERM);
-    EXPECT_EQ(worker.wait(10), 0) << worker.output();
+    write_file(folder / "two.go", "");
+    EXPECT_EQ(worker.wait(60), 0) << worker.output();
     EXPECT_NE(worker.output().find("finished"), std::string::npos) << worker.output();
     const std::string shown = cluster.ok({"queue", "show", "jobs", "--json"});
     EXPECT_NE(shown.find("\"deleted\":2"), std::string::npos) << shown;
@@ -53,13 +62,14 @@ void stopped_while_it_works(const DevCluster& cluster, const TemporaryFolder& fo
 void prefetched(const DevCluster& cluster, const TemporaryFolder& folder) {
     cluster.ok({"queue", "create", "ahead"});
     for (const char* body : {"0", "0", "2", "left"}) cluster.ok({"send", "ahead", body});
-    const char* work = "read t; echo began $t; sleep $t";
+    const std::string work = "read t; echo began $t; [ $t = 0 ] || " + until_exists(folder / "ahead.go") + "; sleep $t";
     Program worker(asking(cluster, {"receive", "ahead", "--follow", "--prefetch", "9", "--exec", work}),
                    folder / "ahead");
-    ASSERT_TRUE(worker.wait_for("began 2", 10));
+    ASSERT_TRUE(worker.wait_for("began 2", 60));
     const auto shown = [&] { return cluster.ok({"queue", "show", "ahead", "--json"}); };
-    EXPECT_NE(shown().find("\"leased\":2"), std::string::npos) << shown();
+    EXPECT_TRUE(queue_shows(cluster, "ahead", "\"leased\":2")) << shown();
     worker.signal(SIGTERM);
+    write_file(folder / "ahead.go", "");
     EXPECT_EQ(worker.wait(10), 0) << worker.output();
     for (const char* count : {"\"ready\":1", "\"deleted\":3"})
         EXPECT_NE(shown().find(count), std::string::npos) << shown();
@@ -69,17 +79,19 @@ void prefetched(const DevCluster& cluster, const TemporaryFolder& folder) {
     EXPECT_NE(shown().find("\"ready\":1"), std::string::npos) << shown();
     Program failing(asking(cluster, {"receive", "ahead", "--follow", "--prefetch", "9", "--exec", "echo ran; exit 1"}),
                     folder / "failing");
-    ASSERT_TRUE(failing.wait_for("comes back when its lease ends", 10)) << failing.output();
+    ASSERT_TRUE(failing.wait_for("comes back when its lease ends", 60)) << failing.output();
     EXPECT_NE(shown().find("\"deleted\":3"), std::string::npos) << shown();
 }
 
 // A purge removes the message, so its lease cannot be extended.
 void lost_lease(const DevCluster& cluster, const TemporaryFolder& folder) {
     cluster.ok({"send", "jobs", "three"});
-    Program worker(asking(cluster, {"receive", "jobs", "--exec", "cat; sleep 6"}), folder / "lost");
-    ASSERT_TRUE(worker.wait_for("three", 10));
+    const std::string work = "cat; " + until_exists(folder / "three.go") + "; sleep 6";
+    Program worker(asking(cluster, {"receive", "jobs", "--exec", work}), folder / "lost");
+    ASSERT_TRUE(worker.wait_for("three", 60));
     cluster.ok({"queue", "purge", "jobs"});
-    EXPECT_EQ(worker.wait(10), 1);
+    write_file(folder / "three.go", "");
+    EXPECT_EQ(worker.wait(60), 1);
     EXPECT_NE(worker.output().find("was lost before its command was done"), std::string::npos) << worker.output();
 }
 
@@ -106,11 +118,12 @@ void unusable_command(const DevCluster& cluster) {
 
 void interrupted_command(const DevCluster& cluster, const TemporaryFolder& folder) {
     cluster.ok({"send", "jobs", "six"});
-    Program worker(
-        asking(cluster, {"receive", "jobs", "--follow", "--visibility", "5m", "--exec", "cat; sleep 1.5; exit 3"}),
-        folder / "interrupted");
-    ASSERT_TRUE(worker.wait_for("six", 10));
+    const std::string work = "cat; " + until_exists(folder / "six.go") + "; sleep 1.5; exit 3";
+    Program worker(asking(cluster, {"receive", "jobs", "--follow", "--visibility", "5m", "--exec", work}),
+                   folder / "interrupted");
+    ASSERT_TRUE(worker.wait_for("six", 60));
     worker.signal(SIGINT);
+    write_file(folder / "six.go", "");
     EXPECT_EQ(worker.wait(10), 1);
     EXPECT_NE(worker.output().find("it is back in the queue"), std::string::npos) << worker.output();
     EXPECT_EQ(cluster.ok({"receive", "jobs", "--wait", "5s", "--exec", "cat"}), "six");

@@ -1,11 +1,10 @@
 // Stops a cluster and starts it again; and starts nodes that must refuse to start.
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <filesystem>
-#include <thread>
 
 #include "tests/integration/dev_cluster.h"
+#include "tests/integration/plain_cluster.h"
 
 namespace quern::tests {
 namespace {
@@ -15,25 +14,24 @@ TEST(Restart, finds_all_messages_and_refuses_what_does_not_fit) {
     DevCluster cluster(folder / "data", 3);
     ASSERT_NO_FATAL_FAILURE(cluster.start());
     // The groups are healthy now, but the balancer of this node may still be about to read the catalogue.
-    std::string ready = talk_to(cluster.port() + 6, "GET /ready HTTP/1.0\r\n\r\n", 5);
-    for (int tries = 0; tries < 20 && ready.find("\nbalancer: ") != std::string::npos; ++tries) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(100));
-        ready = talk_to(cluster.port() + 6, "GET /ready HTTP/1.0\r\n\r\n", 5);
-    }
-    EXPECT_TRUE(ready.starts_with("HTTP/1.1 200 OK\r\n")) << ready;
-    const std::string metrics = talk_to(cluster.port() + 6, "GET /metrics HTTP/1.0\r\n\r\n", 5);
-    EXPECT_NE(metrics.find("\nquern_groups_without_leader 0\n"), std::string::npos) << metrics;
+    std::string page;
+    const auto fetch = [&](const std::string& path) {
+        return page = talk_to(cluster.port() + 6, "GET " + path + " HTTP/1.0\r\n\r\n", 5);
+    };
+    EXPECT_TRUE(eventually(60, [&] { return fetch("/ready").starts_with("HTTP/1.1 200 OK\r\n"); })) << page;
+    EXPECT_TRUE(eventually(60, [&] {
+        return fetch("/metrics").find("\nquern_groups_without_leader 0\n") != std::string::npos;
+    })) << page;
     cluster.ok({"queue", "create", "jobs"});
     // Commands that waited until the cluster was founded are not logged as refused. A line may reach the file a
     // little later than the answer reaches its client.
     std::string audit;
-    for (int tries = 0; tries < 50 && audit.find("create_queue") == std::string::npos; ++tries) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    EXPECT_TRUE(eventually(60, [&] {
         audit.clear();
         for (const char* node : {"/node1", "/node2", "/node3"})
             audit += read_file(cluster.directory() + node + ".audit");
-    }
-    EXPECT_NE(audit.find("\"operation\":\"create_queue\""), std::string::npos) << audit;
+        return audit.find("\"operation\":\"create_queue\"") != std::string::npos;
+    })) << audit;
     EXPECT_EQ(audit.find("\"operation\":\"login\""), std::string::npos) << audit;
     cluster.ok({"send", "jobs", "--lines", "-"}, "one\ntwo\nthree\n");
     // After the restart, messages that were received are still leased, and deleted ones are gone.

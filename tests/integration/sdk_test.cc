@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <future>
 #include <map>
 #include <mutex>
@@ -78,21 +79,24 @@ TEST(Sdk, threads_share_a_client_and_what_they_hold_stays_leased) {
 
     constexpr int producers = 4;
     constexpr int messages_each = 100;
+    std::atomic<int> producing = producers;
     std::mutex mutex;
     std::map<std::string, int> received;
     std::vector<std::thread> threads;
     for (int producer = 0; producer < producers; ++producer) {
-        threads.emplace_back([&client, producer] {
+        threads.emplace_back([&client, &producing, producer] {
             for (int i = 0; i < messages_each; ++i) {
                 const auto sent = client.send("jobs", std::to_string(producer) + "/" + std::to_string(i));
                 EXPECT_TRUE(sent) << sent.error().text;
             }
+            --producing;
         });
         threads.emplace_back([&] {
             for (bool some = true; some;) {
+                const bool all_sent = producing == 0;
                 const auto messages = client.receive("jobs", 7, std::chrono::seconds(4));
                 ASSERT_TRUE(messages) << messages.error().text;
-                some = !messages->empty();
+                some = !all_sent || !messages->empty();
                 for (const quern::Message& message : *messages) {
                     EXPECT_TRUE(client.done(message));
                     const std::lock_guard lock(mutex);

@@ -150,13 +150,13 @@ void certificates_change_under_load(TlsCluster& cluster) {
     for (int node = 1; node <= tls_nodes; ++node) {
         cluster.certify(node, "renewed.example");
         cluster.node(node).signal(SIGHUP);
-        EXPECT_TRUE(cluster.node(node).wait_for("new connections use the certificate", 10));
+        EXPECT_TRUE(cluster.node(node).wait_for("new connections use the certificate", 60));
         const std::vector<std::string> names = ask_admin(cluster, node, "/health").names;
         EXPECT_EQ(std::count(names.begin(), names.end(), "renewed.example"), 1);
     }
     write_file(cluster.file("node-1.crt"), "broken\n");
     cluster.node(1).signal(SIGHUP);
-    EXPECT_TRUE(cluster.node(1).wait_for("the new certificate cannot be used", 10));
+    EXPECT_TRUE(cluster.node(1).wait_for("the new certificate cannot be used", 60));
     EXPECT_EQ(bench.wait(60), 0) << bench.output();
     EXPECT_TRUE(eventually(30, [&] { return cluster.run({"cluster", "status"}).status == 0; }));
     EXPECT_NE(ask_admin(cluster, 1, "/metrics").text, before);

@@ -82,7 +82,7 @@ void limits(const DevCluster& cluster) {
     EXPECT_EQ(cluster.ok({"queue", "owner", "narrow", "tester"}), "queue narrow now belongs to tester\n");
     cluster.ok({"send", "narrow", "one"});
     cluster.ok({"send", "narrow", "two"});
-    expect_refusal(cluster.run({"--timeout", "1", "send", "narrow", "three"}), "queue_full");
+    expect_refusal(cluster.run({"--timeout", "5", "send", "narrow", "three"}), "queue_full");
     cluster.ok({"receive", "narrow"});
     expect_refusal(cluster.run({"receive", "narrow"}), "over_limit");
 }

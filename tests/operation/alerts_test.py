@@ -100,7 +100,7 @@ class Often(Watched):
         queries.append(yaml.safe_load((DEPLOY / "keda.yml").read_text())["spec"]["triggers"][0]["metadata"]["query"])
         self.assertGreater(len(queries), 15)
         for query in queries:
-            until(lambda: self.query(query.replace("$__rate_interval", "1m")), f"{query} has data", 20)
+            until(lambda: self.query(query.replace("$__rate_interval", "1m")), f"{query} has data")
 
     def test_metrics_are_well_formed_and_documented(self):
         self.site.quern("queue", "create", "listed")

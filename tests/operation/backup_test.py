@@ -93,9 +93,11 @@ class UnderLoad(Backups):
         old.begin("quern", "send", "jobs.fifo", "--group", "one", "--lines", "-", stdin=numbers.stdout)
         old.begin("sh", "-c", "while quern receive jobs.fifo --max 20 --delete; do :; done")
         end_load = old.begin_load("other")
+        until(lambda: old.counters("jobs.fifo")["deleted"] > 0, "the consumer runs")
+        samples = [(time.time(), old.counters("jobs.fifo"), time.time())]
+        time.sleep(0.1)  # samples within 50 ms of the cut are not used
         backup = old.begin("quern", "--json", "backup", "create", "backups", stdout=subprocess.PIPE)
-        samples = []
-        while backup.poll() is None or len(samples) < 2:
+        while backup.poll() is None:
             samples.append((time.time(), old.counters("jobs.fifo"), time.time()))
         made = json.loads(backup.communicate()[0])
         samples.append((time.time() + 1, old.counters("jobs.fifo"), time.time() + 1))
@@ -129,6 +131,7 @@ class BadInput(Backups):
         self.refused(old.quern("backup", "create", "elsewhere", check=False), 1, "another backup is being taken")
         slow.send_signal(signal.SIGINT)
         self.assertIn("interrupted", slow.communicate(timeout=20)[1])
+        until(lambda: "for a backup" not in old.quern("disk").stdout, "the first backup has ended")
         slow = old.begin("env", "--default-signal=HUP", "quern", "backup", "create", place, "--rate", "64KiB/s")
         until(lambda: "for a backup" in old.quern("disk").stdout, "the second backup runs")
         slow.send_signal(signal.SIGHUP)
@@ -155,7 +158,7 @@ class BadInput(Backups):
             file.write_bytes(good)
         page.unlink()
         self.refused(self.restore(new, place, old, check=False), 1, "is missing")
-        self.assertEqual(new.json("cluster", "status")["queues"], 0)
+        self.assertEqual(json.loads(new.until_ok("--json", "cluster", "status"))["queues"], 0)
 
         second = old.json("backup", "create", place)
         self.assertTrue(page.stat().st_size <= second["bytes_written"] < second["bytes"] / 2, second)

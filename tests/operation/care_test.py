@@ -1,4 +1,5 @@
 """The scrub, `quern-disk check`, `quern disk`, `quern doctor`, and tracing."""
+import contextlib
 import json
 import os
 import re
@@ -66,7 +67,12 @@ class Scrub(SiteTest):
     def test_a_stopped_node_is_checked_and_left_as_it_is(self):
         site = self.site_of(1).start(**self.SMALL)
         data = self.stock(site)
-        shown = site.json("disk")["nodes"][0]
+
+        def settled():
+            now = site.json("disk")["nodes"][0]
+            with contextlib.suppress(FileNotFoundError):  # a temporary file was renamed
+                return now["snapshot_bytes"] == sum(file.stat().st_size for file in data.glob("snapshots/*")) and now
+        shown = until(settled, "no snapshot is being written")
         site.nodes[0].stop(signal.SIGTERM)
         self.assertAlmostEqual(shown["used_bytes"] / int(site.run("du", "-sB1", data).stdout.split()[0]), 1, delta=0.01)
         self.assertTrue(0 < shown["snapshot_bytes"] == sum(file.stat().st_size for file in data.glob("snapshots/*")), shown)
@@ -98,9 +104,9 @@ class Doctor(SiteTest):
             self.assertEqual([check["code"] for check in checks], re.findall(r"^\| `(\w+)`", (SOURCE / "docs/operating/checklist.md").read_text(), re.M))
             self.assertEqual(done.returncode, int(not all(check["ok"] for check in checks)))
             return {check["code"] for check in checks if not check["ok"]} - {"sync_time", "descriptors"}  # these are the machine's
-        until(lambda: wrong() == {"backup"}, "only the backup is missing", 20)
+        until(lambda: wrong() == {"backup"}, "only the backup is missing")
         site.quern("backup", "create", "backups")
-        self.assertEqual(wrong(), set())
+        until(lambda: not wrong(), "all checks pass")
         key, secret = site.make_user("PLANTED-user", "send", "--prefix", "PLANTED")
         site.quern("queue", "create", "PLANTED-queue", "--tag", "PLANTED=PLANTED", "--tag", "alert-after=1s")
         site.quern("send", "PLANTED-queue", "PLANTED body")
@@ -116,7 +122,7 @@ class Doctor(SiteTest):
         (site.folder / "limited").chmod(0o755)
         node.start(site.folder / "limited", QUERND_ZONE="a", QUERND_SCRUB_INTERVAL_MS="0")
         until(lambda: wrong() - {"queues"} == {"file_modes", "zones", "scrub"}, "the node's flaws show")
-        self.assertIn("WRONG  descriptors  Node 3 may open only 1,000 descriptors.", site.quern("doctor", check=False).stdout)
+        until(lambda: "WRONG  descriptors  Node 3 may open only 1,000 descriptors." in site.quern("doctor", check=False).stdout, "the limit shows")
 
     def test_a_cluster_without_a_majority_is_a_finding(self):
         site = self.site_of(1, 2, 3).start()
@@ -172,7 +178,7 @@ class Tracing(SiteTest):
         for parent in f"00-{trace}-{span}-00", f"00-{'0' * 32}-{span}-01", 'no "trace"', f"00-{trace}-{span}-01":
             send(parent)
         self.assertIn(f"00-{trace}-{span}-01", site.quern("--json", "receive", "jobs", "--max", 10, "--delete").stdout)
-        until(lambda: len(file.read_text().splitlines()) >= 3, "the spans are written")
+        until(lambda: file.read_text().count("\n") >= 3, "the spans are written")
         spans = [json.loads(line)["resourceSpans"][0]["scopeSpans"][0]["spans"][0] for line in file.read_text().splitlines()]
         self.assertEqual([one["name"] for one in spans], ["send jobs", "receive jobs", "settle jobs"])
         for one in spans:

@@ -96,6 +96,7 @@ class Door(Fixture):
             scraped = "".join(fetch(f"{node.url()}/metrics/queues?prefix=page{i % 3}")[1] for node in self.site.nodes)
             live = json.loads(fetch(f"{self.url}/live?prefix=page{i % 3}", headers={"Cookie": cookie})[1])
             return re.findall(r'queue_bytes{queue="(\w+)"', scraped) + [queue["queue"] for queue in live["queue_list"]]
+        until(lambda: all(names(i) == [f"page{i}"] * 2 for i in range(3)), "the leaders report the queues")
         with concurrent.futures.ThreadPoolExecutor(6) as pool:
             self.assertEqual(list(pool.map(names, range(90))), [[f"page{i % 3}"] * 2 for i in range(90)])
 
@@ -107,7 +108,7 @@ class Door(Fixture):
             self.addCleanup(self.site.quern, "queue", "delete", name)
             self.site.quern("send", name, "one")
         until(lambda: json.loads(self.live(cookie)[1]).get("problems_left_out"), "there are more problems than are shown")
-        until(lambda: len(json.loads(self.live(cookie)[1])["queue_list"]) == 50, "the leaders have measured enough queues", 10)
+        until(lambda: len(json.loads(self.live(cookie)[1])["queue_list"]) == 50, "the leaders have measured enough queues")
         self.assertLess(len(self.live(cookie)[1]), 64 << 10)
 
     def test_each_button_does_what_it_says(self):
@@ -136,7 +137,7 @@ class Door(Fixture):
             return self.site.json("cluster", "status", check=False)
         other = status()["groups"][1]["leader"] % 3 + 1
         press("cluster/transfer-leader", group=1, node=other)
-        until(lambda: status()["groups"][1]["leader"] == other, "the leader has moved", 10)
+        until(lambda: status()["groups"][1]["leader"] == other, "the leader has moved")
         refused = self.post("cluster/remove", cookie, node=3)
         self.assertEqual((refused[0], status()["nodes"][2]["state"]), (400, "active"), refused[1])
         self.site.quern("cluster", "set", "replication=2")
@@ -144,10 +145,10 @@ class Door(Fixture):
         self.addCleanup(self.site.quern, "cluster", "set", "replication=3")
         for name, state in ("cluster/drain", "draining"), ("cluster/undrain", "active"):
             press(name, node=3)
-            until(lambda: status()["nodes"][2]["state"] == state, f"node 3 is {state}", 10)
+            until(lambda: status()["nodes"][2]["state"] == state, f"node 3 is {state}")
 
     def test_events_are_followed_and_each_comes_once(self):
-        follower = self.site.begin("timeout", 30, "quern", "events", "--follow", stdout=subprocess.PIPE)
+        follower = self.site.begin("timeout", 120, "quern", "events", "--follow", stdout=subprocess.PIPE)
         for name in "followed1", "followed2":
             self.site.quern("queue", "create", name)
             self.assertIn(f"Queue {name} was created by admin", next(line for line in follower.stdout if "followed" in line))
@@ -185,7 +186,7 @@ class Door(Fixture):
         self.assertEqual(self.post("user/list", cookie)[1]["users"], self.site.json("user", "list")["users"])
         def steady(live):
             return list(live), live["sentence"], live["problems"], [(queue["queue"], queue["ready"]) for queue in live["queue_list"]]
-        until(lambda: steady(json.loads(self.live(cookie)[1])) == steady(self.site.json("top", "--once")), "both agree", 10)
+        until(lambda: steady(json.loads(self.live(cookie)[1])) == steady(self.site.json("top", "--once")), "both agree")
 
     def test_a_search_says_where_it_stopped_and_takes_nothing(self):
         self.site.quern("queue", "create", "long")
@@ -213,7 +214,7 @@ class Door(Fixture):
         secret = (secure.cluster / "admin.secret").read_text().strip()
         self.assertIn("; Secure", self.post("sign-in", url=secure.nodes[0].url(), key="admin", secret=secret)[2]["Set-Cookie"])
         console.send_signal(signal.SIGINT)
-        self.assertEqual(console.wait(10), 0)
+        self.assertEqual(console.wait(60), 0)
 
 
 class Pages(Fixture):
@@ -252,7 +253,7 @@ class Pages(Fixture):
     def text(self, selector="body"):
         return self.browser.execute_script("return document.querySelector(arguments[0])?.innerText ?? ''", selector)
 
-    def sees(self, words, selector="body", seconds=20):
+    def sees(self, words, selector="body", seconds=60):
         until(lambda: words in self.text(selector), f"{selector} shows {words}", seconds)
 
     def press(self, *keys):

@@ -71,8 +71,8 @@ class Operations(Documents):
 class Readme(Documents):
     @staticmethod
     def free_ports():
-        """Returns the first of 30, below those that the kernel hands out."""
-        for first in range(12000, 14000, 30):
+        """Returns the first of 30, below those that the kernel hands out and those of the other tests."""
+        for first in range(11000, 11970, 30):
             sockets = [socket.socket() for _ in range(30)]
             taken = any(one.connect_ex(("127.0.0.1", first + i)) == 0 for i, one in enumerate(sockets))
             for one in sockets:

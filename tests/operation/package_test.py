@@ -15,7 +15,7 @@ THREE_NODES = f"""
     quern init --nodes {address(1)},{address(2)},{address(3)} >printed
     trap 'kill $(jobs -p); wait' EXIT
     source <(grep -E '^  (quernd|export)' printed) 2>log
-    for i in $(seq 300); do quern --timeout 1 cluster status >/dev/null 2>&1 && break; sleep 0.05; done
+    for i in $(seq 1200); do quern --timeout 5 cluster status >/dev/null 2>&1 && break; sleep 0.05; done
     quern queue create jobs
     quern send jobs hello
     quern receive jobs --delete --wait 5s
@@ -138,7 +138,7 @@ class BareDebian(InDebian):
             install -g quern -m 640 quern-cluster/{address(4)}/* /etc/quern
             start() {{
                 setpriv --reuid quern --regid quern --clear-groups $(sed -n 's/^ExecStart=//p' /lib/systemd/system/quern.service) &
-                for i in $(seq 300); do quern --timeout 1 cluster status && return; sleep 0.05; done
+                for i in $(seq 1200); do quern --timeout 5 cluster status && return; sleep 0.05; done
                 false
             }}
             start

@@ -46,6 +46,15 @@ def until(reached, what, seconds=60):
     return result
 
 
+def has_exited(pid):
+    """A dying process loses its command line before its last thread releases the ports and the data directory's lock."""
+    try:
+        status = pathlib.Path(f"/proc/{pid}/status").read_text()
+    except OSError:
+        return True
+    return "\nState:\tZ" in status and "\nThreads:\t1\n" in status
+
+
 def fetch(url, data=None, headers={}):
     """Returns status, body and headers."""
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=ssl._create_unverified_context()))
@@ -80,12 +89,12 @@ class Node:
             # The shell ends at once, so nobody has to wait for the node.
             subprocess.run(["sh", "-c", '"$@" & echo $! >"$0"', self.folder / "pid", program or PROGRAMS / "quernd", "--config", self.folder / "node.toml"],
                            stdout=log, stderr=log, check=True, env={"QUERN_CLOCK_OFFSET_FILE": str(self.folder / "clock"), **variables})
-        until(self.pid, "the node runs", 10)
+        until(self.pid, "the node runs")
 
     def stop(self, number=signal.SIGKILL):
         if pid := self.pid():
             os.kill(pid, number)
-            until(lambda: not self.pid(), "the node has ended")
+            until(lambda: has_exited(pid), "the node has ended")
 
     def set_clock(self, ms):
         with open(os.open(self.folder / "clock", os.O_WRONLY | os.O_CREAT), "wb") as file:
@@ -136,7 +145,16 @@ class Site:
         return self
 
     def await_health(self):
-        until(lambda: self.quern("--timeout", 2, "cluster", "status", check=False).returncode == 0, "the cluster is healthy")
+        self.until_ok("--timeout", 5, "cluster", "status")
+        for node in self.nodes:
+            until(lambda: fetch(node.url() + "/ready")[0] == 200, f"{node.host} is ready")
+
+    def until_ok(self, *words, seconds=60):
+        """Retries a command that fails while the cluster is unhealthy, as it is during any election. Returns its output."""
+        deadline = time.monotonic() + seconds
+        while (done := self.quern(*words, check=time.monotonic() > deadline)).returncode != 0:
+            time.sleep(0.1)
+        return done.stdout
 
     def close(self):
         for process in self.background:

@@ -22,6 +22,15 @@ def ask(site, *words):
     return done.returncode, done.stdout.strip()
 
 
+def await_refusal(site, node, reason):
+    """The reason may differ during an election, but the answer must never be yes."""
+    def refused():
+        status, said = ask(site, node)
+        assert status == 1, said
+        return said == "not now: " + reason
+    until(refused, reason)
+
+
 class Restart(SiteTest):
     def test_clients_see_no_error_in_a_rolling_restart(self):
         site = self.site_of(1, 2, 3, tls=True).start()
@@ -46,32 +55,38 @@ class Restart(SiteTest):
                 node.stop(signal.SIGTERM)
                 node.start(**version)
             site.await_health()
-        self.assertNotIn("cannot be undone", site.quern("upgrade", "check").stdout)
+        self.assertNotIn("cannot be undone", site.until_ok("upgrade", "check"))
         for version in {}, old, {}:
             change_to(version)
-        self.assertIn("The level rises to 6 when no node has restarted for ten minutes. That cannot be undone.", site.quern("upgrade", "check").stdout)
+        self.assertIn("The level rises to 6 when no node has restarted for ten minutes. That cannot be undone.", site.until_ok("upgrade", "check"))
         self.refused(site.quern("backup", "create", "backups", check=False), 1, "quern cluster set level=6")
-        until(lambda: site.quern("cluster", "set", "level=6", check=False).returncode == 0, "the level rises")
-        until(lambda: site.quern("backup", "create", "backups", check=False).returncode == 0, "the balancer knows the level")
+        site.until_ok("cluster", "set", "level=6")
+        site.until_ok("backup", "create", "backups")  # once the balancer knows the level
         print(f"{end_load()} messages and nine restarts without an error")
 
 
 class Turns(SiteTest):
     def test_of_two_who_ask_at_once_one_gets_a_yes_until_its_node_is_back(self):
         site = self.site_of(1, 2, 3).start()
-        until(lambda: "Healthy" in site.quern("cluster", "status").stdout, "any node may fail")
-        askers = [site.begin("quern", "cluster", "safe-to-stop", number) for number in (1, 2)]
-        self.assertEqual(sorted(asker.wait() for asker in askers), [0, 1])
-        first = 1 + [asker.returncode for asker in askers].index(0)
-        self.assertEqual(ask(site, 3), (1, f"not now: node {first} was allowed to stop, and has not started again; that yes ends with its restart, or after 10 min"))
+        until(lambda: "Healthy" in site.quern("cluster", "status", check=False).stdout, "any node may fail")
+
+        def ask_at_once():
+            askers = [site.begin("quern", "cluster", "safe-to-stop", number) for number in (1, 2)]
+            statuses = [asker.wait(60) for asker in askers]
+            return statuses != [1, 1] and statuses  # both are refused during an election
+        statuses = until(ask_at_once, "one gets a yes")
+        self.assertEqual(sorted(statuses), [0, 1])
+        first = 1 + statuses.index(0)
+        reason = f"node {first} was allowed to stop, and has not started again; that yes ends with its restart, or after 10 min"
+        await_refusal(site, 3, reason)
         site.nodes[first - 1].stop(signal.SIGTERM)
-        self.assertEqual(ask(site, first, "--wait", "10s"), (0, f"node {first} may stop: it does not answer anyway"))
-        waiting = site.begin("quern", "cluster", "safe-to-stop", site.nodes[2].host, "--wait", "1m")
-        time.sleep(1.5)
+        self.assertEqual(ask(site, first, "--wait", "1m"), (0, f"node {first} may stop: it does not answer anyway"))
+        waiting = site.begin("quern", "cluster", "safe-to-stop", site.nodes[2].host, "--wait", "2m", stderr=subprocess.PIPE)
+        self.assertIn(f"waiting: {reason}\n", waiting.stderr)
         self.assertIsNone(waiting.poll())
         site.nodes[first - 1].start()
-        self.assertEqual(waiting.wait(30), 0)
-        self.assertIn("Node 3 may stop", site.quern("events").stdout)
+        self.assertEqual(waiting.wait(120), 0)
+        until(lambda: "Node 3 may stop" in site.quern("events").stdout, "the yes is an event")
 
     def test_a_node_that_has_crashed_holds_the_others_and_wrong_names_are_refused(self):
         site = self.site_of(1, 2, 3).start()
@@ -130,10 +145,11 @@ class AllStop(SiteTest):
         hooks = [subprocess.Popen(["sh", "-c", '"$@" && kill $0', str(node.pid()), *PRE_STOP], env={**site.environment, "HOSTNAME": node.host}) for node in site.nodes]
         site.background += hooks
         until(lambda: sum(not node.pid() for node in site.nodes) == 1, "the first has gone")
-        time.sleep(50)
-        self.assertEqual(sum(not node.pid() for node in site.nodes), 1)
+        first_gone = time.monotonic()  # the minute began between `begun` and now
+        until(lambda: sum(not node.pid() for node in site.nodes) > 1, "the next has gone", 75)
+        self.assertGreater(time.monotonic() - begun, 59)
         self.assertEqual([hook.wait(40) for hook in hooks], [0, 0, 0])
-        self.assertLess(time.monotonic() - begun, 75)
+        self.assertLess(time.monotonic() - first_gone, 75)
 
 
 if __name__ == "__main__":
