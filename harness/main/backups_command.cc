@@ -58,10 +58,12 @@ int run_backups(const BackupsOptions& options) {
 void add_backups_command(CLI::App& app, Command& chosen) {
     const auto options = std::make_shared<BackupsOptions>();
     CLI::App* command =
-        app.add_subcommand("backups", "Back clusters up under faults, restore them, and judge what comes back");
-    command->footer("Example: quern-sim backups --count 2000\nExit status: 0 good, 1 violated, 2 wrong command line.");
+        app.add_subcommand("backups", "Back up clusters under faults, restore them and check the result");
+    command->footer("Example: quern-sim backups --count 2000\nExit status: 0 passed, 1 violation, 2 usage error.");
     command->add_option("--first", options->first, "the first seed")->check(CLI::PositiveNumber)->capture_default_str();
-    command->add_option("--count", options->count, "how many seeds")->check(CLI::PositiveNumber)->capture_default_str();
+    command->add_option("--count", options->count, "number of seeds")
+        ->check(CLI::PositiveNumber)
+        ->capture_default_str();
     command->add_option("--bug", options->bug, "plant this bug, and stop at the first violation");
     command->callback([options, &chosen] { chosen = [options] { return run_backups(*options); }; });
 }

@@ -50,7 +50,7 @@ Canary run_canary(uint64_t first_seed) {
     } else if (status == 0) {
         canary.words = fmt::format("VOID: the planted bug {} was not caught in seeds {}", bug, seeds);
     } else {
-        canary.words = fmt::format("VOID: {} cannot run; build it, or say --no-canary", planted_program());
+        canary.words = fmt::format("VOID: {} cannot run; build it, or pass --no-canary", planted_program());
     }
     return canary;
 }

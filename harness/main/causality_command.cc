@@ -32,19 +32,19 @@ void add_causality_command(CLI::App& app, Command& chosen) {
     CLI::App* command = app.add_subcommand("causality", "When did a seed's violation become inevitable?");
     command->footer(
         "Example: quern-sim causality 42 --tries 50\n"
-        "Forks the run at instants before the violation, each fork with new randomness from\n"
-        "there on, and counts in how many the same is violated. Exit status: 0, or 2 if the\n"
-        "plan violates nothing.");
+        "Forks the run at points before the violation, continues each fork with new randomness,\n"
+        "and counts how many reach the same violation. Exit status: 0, or 2 if the plan\n"
+        "violates nothing.");
     add_plan_options(*command, a->source);
     command->add_option("--forks", a->options.forks, "instants")->capture_default_str()->check(CLI::Range(1, 1'000));
-    command->add_option("--tries", a->options.tries, "forks at each")
+    command->add_option("--tries", a->options.tries, "forks at each point")
         ->capture_default_str()
         ->check(CLI::Range(1, 100'000));
-    command->add_option("--jobs", a->options.jobs, "forks side by side")->capture_default_str();
-    command->add_option("--invariant", a->options.invariant, "which violation; else the first");
+    command->add_option("--jobs", a->options.jobs, "forks to run in parallel")->capture_default_str();
+    command->add_option("--invariant", a->options.invariant, "which violation; default: the first");
     command->add_option("--try-seconds", a->options.try_seconds,
-                        "a fork that takes longer violates nothing; else from the time the run takes");
-    command->add_flag("--json", a->json, "one JSON object");
+                        "a fork that takes longer counts as passing; default: derived from the run's duration");
+    command->add_flag("--json", a->json, "print one JSON object");
     command->callback([a, &chosen] { chosen = [a] { return causality(*a); }; });
 }
 

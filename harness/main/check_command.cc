@@ -51,10 +51,10 @@ int check_file(const std::string& path) {
 
 void add_check_command(CLI::App& app, Command& chosen) {
     auto path = std::make_shared<std::string>();
-    CLI::App* check = app.add_subcommand("check", "Judge a history, wherever it is from");
+    CLI::App* check = app.add_subcommand("check", "Check a history from any source");
     check->footer(
         "Example: quern-sim check history.jsonl\n"
-        "The format: docs/formats/history.md. Exit status: 0 good, 1 violated, 2 not readable.");
+        "Format: docs/formats/history.md. Exit status: 0 passed, 1 violation, 2 unreadable.");
     check->add_option("file", *path, "JSON lines; - for standard input")->required();
     check->callback([path, &chosen] { chosen = [path] { return check_file(*path); }; });
 }

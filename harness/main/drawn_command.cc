@@ -31,8 +31,8 @@ int complain(const Error& error) {
 Result<std::vector<size_t>> numbers_of(const std::vector<DrawnBug>& bugs, const std::vector<std::string>& names) {
     for (const std::string& name : names) {
         if (std::any_of(bugs.begin(), bugs.end(), [&](const DrawnBug& bug) { return bug.name == name; })) continue;
-        return fail(ErrorCode::invalid_argument,
-                    "the latest draw has no bug " + name + "; draw again with quern-sim hunt --drawn N");
+        return fail(ErrorCode::invalid_argument, "the current set of mutants has no bug " + name +
+                                                     "; generate a new set with quern-sim hunt --drawn N");
     }
     std::vector<size_t> numbers;
     for (size_t number = 0; number < bugs.size(); ++number) {
@@ -61,19 +61,21 @@ uint64_t try_seeds(DrawnHunt& hunt, const BugHuntOptions& options, int64_t time_
 }  // namespace
 
 DrawnCommand::DrawnCommand(CLI::App& hunt) {
-    const char* const group = "Drawn bugs";
+    const char* const group = "Mutation testing";
     CLI::Option* drawn =
-        hunt.add_option("--drawn", draw_.count, "hunt so many bugs that rules make in the source, not the planted ones")
+        hunt.add_option("--drawn", draw_.count, "test this many random source mutants instead of the planted bugs")
             ->check(CLI::Range(size_t{1}, drawn_bugs_max));
     drawn->group(group);
     for (CLI::Option* option :
-         {hunt.add_option("--draw-seed", draw_.seed, "another number draws other bugs")->capture_default_str(),
-          hunt.add_option("--rooms", draw_.rooms, "folders below system/; all if not given")->delimiter(','),
-          hunt.add_option("--company", company_max_, "so many bugs may share a run; 1 is exact, and slow")
+         {hunt.add_option("--draw-seed", draw_.seed, "a different number selects different mutants")
+              ->capture_default_str(),
+          hunt.add_option("--rooms", draw_.rooms, "modules below system/; default: all")->delimiter(','),
+          hunt.add_option("--company", company_max_, "how many mutants may share a run; 1 is exact but slow")
               ->check(CLI::Range(size_t{1}, drawn_bugs_max))
               ->capture_default_str(),
-          hunt.add_option("--expect", expected_per_cent_, "fail if fewer of a hundred that matter are caught"),
-          hunt.add_option("--time-limit", time_limit_s_, "begin no seed after so many seconds")}) {
+          hunt.add_option("--expect", expected_per_cent_,
+                          "fail if less than this percentage of the relevant mutants is caught"),
+          hunt.add_option("--time-limit", time_limit_s_, "start no new seed after this many seconds")}) {
         option->needs(drawn)->group(group);
     }
 }

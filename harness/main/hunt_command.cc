@@ -12,23 +12,26 @@
 namespace quern::harness {
 
 HuntCommand::HuntCommand(CLI::App& app)
-    : command_(app.add_subcommand("hunt", "Hunt planted or drawn bugs: which are caught, how fast")->alias("mutants")),
+    : command_(app.add_subcommand("hunt", "Measure which planted bugs or mutants are caught, and how fast")
+                   ->alias("mutants")),
       drawn_(*command_) {
     command_->footer(
         "Example: quern-sim hunt --bugs ack_before_sync,commit_of_old_term --jobs 2\n         quern-sim hunt --drawn "
         "600 --jobs 2");
-    command_->add_option("--bugs", names_, "which; all if not given")->delimiter(',');
-    command_->add_option("--campaigns", options_.campaigns, "for each bug")->capture_default_str();
-    command_->add_option("--seeds-max", options_.seeds_max, "of a campaign; 1000, or 600 with --drawn");
-    command_->add_option("--first-seed", options_.first_seed, "of the first campaign")->capture_default_str();
+    command_->add_option("--bugs", names_, "planted bugs to test; default: all")->delimiter(',');
+    command_->add_option("--campaigns", options_.campaigns, "campaigns per bug")->capture_default_str();
+    command_->add_option("--seeds-max", options_.seeds_max,
+                         "maximum seeds per campaign; default 1000, or 600 with --drawn");
+    command_->add_option("--first-seed", options_.first_seed, "first seed of the first campaign")
+        ->capture_default_str();
     command_->add_option("--shrink", options_.shrink_seconds,
-                         "look for the smallest plan of a failing seed, so many seconds for each bug");
+                         "shrink the plan of a failing seed, for this many seconds per bug");
     add_hostile_option(*command_, options_.hostile);
     command_->add_option("--jobs", options_.jobs, "processes")->capture_default_str();
-    command_->add_flag("--json", json_, "one JSON object; with --drawn, one for each bug");
-    command_->add_flag("--markdown", markdown_, "a table for docs/testing/mutation.md");
-    command_->add_option("--into", into_, "write the table between its marks in this file");
-    command_->add_flag("--list", list_, "only tell which bugs there are");
+    command_->add_flag("--json", json_, "print one JSON object; with --drawn, one per bug");
+    command_->add_flag("--markdown", markdown_, "print a table for docs/testing/mutation.md");
+    command_->add_option("--into", into_, "write the table between its markers in this file");
+    command_->add_flag("--list", list_, "only list the bugs");
 }
 
 bool HuntCommand::parsed() const { return command_->parsed(); }

@@ -53,14 +53,14 @@ void add_merge_command(CLI::App& app, Command& chosen) {
         bool json = false;
     };
     auto options = std::make_shared<Options>();
-    CLI::App* merge = app.add_subcommand("merge", "Put the parts of a campaign together");
+    CLI::App* merge = app.add_subcommand("merge", "Merge the shards of a campaign");
     merge->footer(
         "Example: quern-sim run --seeds 1..20000 --shard 0/4 --out part0.jsonl   on each machine\n"
         "         quern-sim merge part*.jsonl\n"
-        "Exit status: 0 good, 1 violated or void, 2 not readable. docs/testing/campaigns.md tells more.");
-    merge->add_option("files", options->paths, "what --out wrote")->required();
-    merge->add_option("--report", options->report, "write a page about the campaign there");
-    merge->add_flag("--json", options->json, "one JSON object");
+        "Exit status: 0 passed, 1 violation or void, 2 unreadable. See docs/testing/campaigns.md.");
+    merge->add_option("files", options->paths, "files written by --out")->required();
+    merge->add_option("--report", options->report, "write a campaign report to this file");
+    merge->add_flag("--json", options->json, "print one JSON object");
     merge->callback([options, &chosen] {
         chosen = [options] { return merge_files(options->paths, options->report, options->json); };
     });

@@ -34,7 +34,7 @@ bool write_between_marks(const std::string& path, const std::string& name, const
     const size_t begin = whole.find(begins);
     const size_t end = whole.find("<!-- " + name + " end -->", begin);
     if (end == std::string::npos) {
-        std::fprintf(stderr, "%s lacks the marks between which the table of %s goes\n", path.c_str(), name.c_str());
+        std::fprintf(stderr, "%s lacks the markers for the table of %s\n", path.c_str(), name.c_str());
         return false;
     }
     const size_t from = begin + begins.size();
@@ -46,16 +46,16 @@ void add_shape_option(CLI::App& command, PlanKind& kind) {
                                                 {"members", PlanKind::members}, {"moves", PlanKind::moves},
                                                 {"parts", PlanKind::parts},     {"features", PlanKind::features}};
     command
-        .add_option("--shape", kind,
-                    "what seeds draw: everything (swarm), faults for a cluster of three (small), nodes that come "
-                    "and go (members), queues that move (moves), a hot queue (parts), or FIFO queues and dead letters "
-                    "(features)")
+        .add_option(
+            "--shape", kind,
+            "what seeds generate: everything (swarm), faults in a three-node cluster (small), membership changes "
+            "(members), queue moves (moves), a hot queue (parts), or FIFO queues and dead letters (features)")
         ->transform(CLI::CheckedTransformer(kinds))
         ->default_str("swarm");
 }
 
 void add_hostile_option(CLI::App& command, uint32_t& per_cent) {
-    command.add_option("--hostile", per_cent, "of a hundred seeds, so many have hostile clients")
+    command.add_option("--hostile", per_cent, "percentage of seeds with hostile clients")
         ->check(CLI::Range(0, 100))
         ->capture_default_str();
 }
@@ -63,12 +63,12 @@ void add_hostile_option(CLI::App& command, uint32_t& per_cent) {
 void add_plan_options(CLI::App& command, PlanSource& source) {
     command.add_option("seed", source.seed, "which");
     command.add_option("--plan", source.file,
-                       "a plan from a file, as `plan` prints it; a seed replaces the plan's own");
-    command.add_flag("--no-faults", source.no_faults, "leave out all faults");
-    command.add_option("--aim", source.aims, "with a fault that waits for a state, KIND@STATE; several times")
+                       "read a plan from a file, as `plan` prints it; a seed overrides the plan's own");
+    command.add_flag("--no-faults", source.no_faults, "inject no faults");
+    command.add_option("--aim", source.aims, "add a fault that triggers in a given state, KIND@STATE; may be repeated")
         ->allow_extra_args(false);
     command.add_option("--weigh", source.weights,
-                       "drawn with these weights, NAME=PER_CENT,…, as a steered campaign named them");
+                       "generate the plan with these weights, NAME=PER_CENT,…, as a steered campaign reports them");
     add_shape_option(command, source.kind);
     add_hostile_option(command, source.hostile);
 }
@@ -110,7 +110,7 @@ std::optional<RunPlan> find_plan(const PlanSource& source) {
         return std::nullopt;
     }
     if (!source.weights.empty() && !source.file.empty()) {
-        std::fprintf(stderr, "--weigh goes with a seed, not with --plan: a plan is drawn already\n");
+        std::fprintf(stderr, "--weigh needs a seed and cannot be used with --plan, which is already generated\n");
         return std::nullopt;
     }
     std::optional<RunPlan> plan = plan_of(source);

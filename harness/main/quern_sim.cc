@@ -74,7 +74,7 @@ int RunCommand::run() {
     }
     // Each shard would be steered by its own results alone.
     if (campaign.steer && (campaign.shards > 1 || !campaign.faults)) {
-        std::fprintf(stderr, "--steer goes neither with --shard nor with --no-faults\n");
+        std::fprintf(stderr, "--steer cannot be combined with --shard or --no-faults\n");
         return exit_usage;
     }
     if (verify_all) campaign.verify_per_cent = 100;
@@ -97,7 +97,7 @@ int RunCommand::run() {
     const CanaryState state = ask_canary();
     if (file.is_open()) file << end_line(state, result.wall_ns) << std::endl;
     if (!out.empty() && !file) {
-        std::fprintf(stderr, "%s could not be written to its end\n", out.c_str());
+        std::fprintf(stderr, "%s could not be written completely\n", out.c_str());
         return exit_failed;
     }
     return result.good() && state != CanaryState::missed ? 0 : exit_failed;
@@ -107,20 +107,19 @@ CLI::App* add_run_command(CLI::App& app, RunCommand& running, bool& no_canary) {
     CampaignOptions& campaign = running.campaign;
     CLI::App* run = app.add_subcommand("run", "Run many seeds, report violations");
     run->footer("Example: quern-sim run --seeds 1..500 --jobs 2");
-    run->add_option("--seeds", running.seeds, "which, A..B")->capture_default_str();
+    run->add_option("--seeds", running.seeds, "range of seeds, A..B")->capture_default_str();
     run->add_option("--jobs", campaign.jobs, "processes")->capture_default_str();
-    run->add_option("--time-limit", campaign.time_limit_s, "begin no seed after so many seconds");
-    run->add_option("--seed-limit", campaign.seed_limit_s, "a seed that takes more seconds has failed")
+    run->add_option("--time-limit", campaign.time_limit_s, "start no new seed after this many seconds");
+    run->add_option("--seed-limit", campaign.seed_limit_s, "fail a seed that takes longer than this many seconds")
         ->capture_default_str();
-    run->add_option("--shard", running.shard, "one of N equal parts of the seeds, I/N with I from 0");
-    run->add_option("--out", running.out, "write the runs' results there, for quern-sim merge");
-    run->add_flag("--steer", campaign.steer,
-                  "aim and weigh the seeds towards what faults have met least, epoch after epoch");
-    run->add_option("--report", running.page, "write a page about the campaign there");
-    run->add_flag("--json", running.json, "one JSON object");
-    run->add_flag("--verify-all", running.verify_all, "run each seed twice and compare; without it 5 % of them");
-    run->add_flag("--stop-at-first", campaign.stop_at_first, "end with the first seed that fails");
-    run->add_flag("--no-canary", no_canary, "do not ask for a planted bug to be caught as well");
+    run->add_option("--shard", running.shard, "run one of N equal shards of the seeds, I/N with I from 0");
+    run->add_option("--out", running.out, "write the results to this file, for quern-sim merge");
+    run->add_flag("--steer", campaign.steer, "steer each epoch's seeds towards the states that faults have hit least");
+    run->add_option("--report", running.page, "write a campaign report to this file");
+    run->add_flag("--json", running.json, "print one JSON object");
+    run->add_flag("--verify-all", running.verify_all, "run every seed twice and compare; default: 5 % of them");
+    run->add_flag("--stop-at-first", campaign.stop_at_first, "stop at the first seed that fails");
+    run->add_flag("--no-canary", no_canary, "skip the check that a planted bug is caught");
     return run;
 }
 
@@ -132,7 +131,7 @@ int main(int argc, char** argv) {
     bool no_faults = false;
     bool no_canary = false;
     CLI::App* run = add_run_command(app, running, no_canary);
-    run->add_flag("--no-faults", no_faults, "leave out all faults");
+    run->add_flag("--no-faults", no_faults, "inject no faults");
     add_shape_option(*run, campaign.kind);
     add_hostile_option(*run, campaign.hostile);
 
@@ -153,7 +152,7 @@ int main(int argc, char** argv) {
     std::string bug;
     for (const char* command : {"run", "replay", "shrink", "view", "causality"}) {
         app.get_subcommand(command)->add_option("--bug", bug,
-                                                "with this bug (quern-sim-planted and quern-sim-drawn only)");
+                                                "enable this bug (quern-sim-planted and quern-sim-drawn only)");
     }
     HuntCommand hunt(app);
     try {

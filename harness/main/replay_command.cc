@@ -105,7 +105,7 @@ int replay(const ReplayArguments& a) {
     RunOptions options;
     options.verbose = a.verbose;
     if (!set_until(a.until, options)) {
-        std::fprintf(stderr, "--until: give seconds, #EVENT or words of the story\n");
+        std::fprintf(stderr, "--until: give seconds, #EVENT or text from the trace\n");
         return exit_usage;
     }
     std::unique_ptr<Follow> follow;
@@ -137,19 +137,19 @@ int replay(const ReplayArguments& a) {
 
 void add_replay_command(CLI::App& app, Command& chosen) {
     auto a = std::make_shared<ReplayArguments>();
-    CLI::App* replay_app = app.add_subcommand("replay", "Tell the story of one run, a line an event");
+    CLI::App* replay_app = app.add_subcommand("replay", "Print the trace of one run, one line per event");
     replay_app->footer("Example: quern-sim replay 42 --until 3.5");
     add_plan_options(*replay_app, a->source);
     replay_app->add_option("--until", a->until,
-                           "stop there and show every node's state: simulated seconds, #EVENT, or words of "
-                           "the story");
+                           "stop here and show every node's state: simulated seconds, #EVENT, or text from the trace");
     replay_app->add_flag("--state", a->state, "show every node's state at the end");
-    replay_app->add_option("--follow", a->follow, "one message alone: QUEUE/NUMBER, or a content's hash");
-    replay_app->add_option("--follow-request", a->follow_request, "one request alone: c3#17");
-    replay_app->add_option("--diff", a->diff, "the first event that differs from the run of this seed or plan file");
-    replay_app->add_flag("--verbose", a->verbose, "with the nodes' own words and disk operations");
-    replay_app->add_flag("--quiet", a->quiet, "the result alone");
-    replay_app->add_option("--history", a->history_file, "write what clients saw, as JSON lines");
+    replay_app->add_option("--follow", a->follow, "show only one message: QUEUE/NUMBER, or a content hash");
+    replay_app->add_option("--follow-request", a->follow_request, "show only one request, such as c3#17");
+    replay_app->add_option("--diff", a->diff,
+                           "show the first event that differs from the run of this seed or plan file");
+    replay_app->add_flag("--verbose", a->verbose, "include node logs and disk operations");
+    replay_app->add_flag("--quiet", a->quiet, "print only the result");
+    replay_app->add_option("--history", a->history_file, "write the client history as JSON lines");
     replay_app->callback([a, &chosen] { chosen = [a] { return replay(*a); }; });
 }
 

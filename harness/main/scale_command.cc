@@ -78,16 +78,16 @@ void add_scale_command(CLI::App& app, Command& chosen) {
     CLI::App* scale = app.add_subcommand("scale", "Grow a large cluster, and measure what it costs when idle");
     scale->footer(
         "Example: quern-sim scale --nodes 100\n"
-        "Exit status: 0 good, 1 violated, 2 wrong command line.");
-    scale->add_option("--nodes", shape->nodes, "storage nodes; three found the cluster, the others join")
+        "Exit status: 0 passed, 1 violation, 2 usage error.");
+    scale->add_option("--nodes", shape->nodes, "storage nodes; three form the cluster and the others join")
         ->check(CLI::Range(size_t{scale_founders} + 1, size_t{1000}))  // the balancers' numbers begin behind
         ->capture_default_str();
     scale->add_option("--groups", shape->groups, "data groups, each with a queue; default: two for each node")
         ->check(CLI::Range(size_t{scale_groups_min} + 1, limits::groups_max - 1));
-    scale->add_option("--queues", shape->queues, "further idle queues; 0 saves the third run")
+    scale->add_option("--queues", shape->queues, "additional idle queues; 0 skips the third run")
         ->check(CLI::Range(size_t{0}, limits::queues_max / 2 - limits::groups_max))  // one user owns them all
         ->capture_default_str();
-    scale->add_option("--seed", shape->seed, "of the runs")->check(CLI::PositiveNumber)->capture_default_str();
+    scale->add_option("--seed", shape->seed, "seed of the runs")->check(CLI::PositiveNumber)->capture_default_str();
     scale->callback([shape, &chosen] { chosen = [shape] { return measure_at_scale(*shape); }; });
 }
 

@@ -57,10 +57,10 @@ void add_shrink_command(CLI::App& app, Command& chosen) {
     CLI::App* shrink = app.add_subcommand("shrink", "Find the smallest plan that fails like a seed");
     shrink->footer("Example: quern-sim shrink 42 -o tests/seeds/plans/lost_vote.plan");
     add_plan_options(*shrink, a->source);
-    shrink->add_option("-o,--output", a->out_file, "where the small plan goes; else to stdout");
-    shrink->add_option("--invariant", a->invariant, "the violation to keep; else the first");
-    shrink->add_option("--seconds", a->seconds, "at most so long")->capture_default_str();
-    shrink->add_option("--jobs", a->jobs, "runs side by side")->capture_default_str();
+    shrink->add_option("-o,--output", a->out_file, "output file for the shrunk plan; default: stdout");
+    shrink->add_option("--invariant", a->invariant, "the violation to preserve; default: the first");
+    shrink->add_option("--seconds", a->seconds, "time limit")->capture_default_str();
+    shrink->add_option("--jobs", a->jobs, "runs in parallel")->capture_default_str();
     shrink->callback([a, &chosen] { chosen = [a] { return shrink_command(*a); }; });
 }
 

@@ -29,10 +29,10 @@ int view(const ViewArguments& a) {
 
 void add_view_command(CLI::App& app, Command& chosen) {
     auto a = std::make_shared<ViewArguments>();
-    CLI::App* command = app.add_subcommand("view", "Write a run as an HTML page to look at");
+    CLI::App* command = app.add_subcommand("view", "Write a run as an interactive HTML page");
     command->footer("Example: quern-sim view 42 -o run.html");
     add_plan_options(*command, a->source);
-    command->add_option("-o,--output", a->out_file, "the page")->capture_default_str();
+    command->add_option("-o,--output", a->out_file, "output file")->capture_default_str();
     command->callback([a, &chosen] { chosen = [a] { return view(*a); }; });
 }
 

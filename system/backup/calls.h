@@ -46,7 +46,7 @@ template <typename Body>
 Result<Body> body_of(Result<wire::Response> response) {
     if (!response) return fail(std::move(response.error()));
     if (Body* body = std::get_if<Body>(&response->body)) return std::move(*body);
-    return fail(ErrorCode::protocol_error, "the cluster's answer belongs to another operation");
+    return fail(ErrorCode::protocol_error, "the cluster's response is for a different operation");
 }
 
 }  // namespace quern::backup

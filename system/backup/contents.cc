@@ -13,7 +13,7 @@ Result<Contents> Contents::open(Store& store, ClusterTime cut) {
     }
     Result<metadata::Catalogue> catalogue = metadata::Catalogue::restore(pieces);
     if (!catalogue || catalogue->settings().upkeep.cut != manifest->cut)
-        return damaged(store, "its catalogue is not that of its cut");
+        return damaged(store, "its catalogue does not match its backup point");
     return Contents(store, std::move(*manifest), std::move(*catalogue));
 }
 
@@ -39,14 +39,14 @@ Result<void> Contents::visit(const Visit& visit, const metadata::QueueRecord* on
                    std::exchange(last[record->id], message.id.seq) < message.id.seq;
         };
         if (!messages || !std::ranges::all_of(*messages, fits))
-            return damaged(*store_, data_name(page.sha256) + " does not fit the rest");
+            return damaged(*store_, data_name(page.sha256) + " is inconsistent with the rest of the backup");
         count += messages->size();
         if (only != nullptr)
             std::erase_if(*messages, [only](const auto& one) { return !only->has_part(one.id.queue); });
         if (Result<void> visited = visit(*messages); !visited) return visited;
     }
     if (only == nullptr && count != manifest_.messages)
-        return damaged(*store_, "it has another number of messages than it says");
+        return damaged(*store_, "its message count does not match its manifest");
     return {};
 }
 

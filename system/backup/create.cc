@@ -87,7 +87,8 @@ Result<void> Copy::copy_catalogue() {
     catalogue_ = std::move(*catalogue);
     for (const metadata::GroupRecord& group : catalogue_.groups()) {
         if (catalogue_.queue_count(group.id) > 0 && std::ranges::count(cut_.groups(), group.id) == 0)
-            return fail(ErrorCode::not_found, fmt::format("group {} was made just before the cut", group.id.value));
+            return fail(ErrorCode::not_found,
+                        fmt::format("group {} was created just before the backup point", group.id.value));
     }
     created_.manifest.queues = catalogue_.queue_count();
     created_.manifest.users = catalogue_.user_count();
@@ -116,7 +117,7 @@ Result<bool> Copy::has_arrived(const queue::SavedMessage& message) {
 // A group may still have queues that are deleted, or copies of those that have moved. The catalogue says which count.
 Result<void> Copy::copy_page(GroupId group, ByteSpan page) {
     std::optional<std::vector<queue::SavedMessage>> messages = queue::decode_page(page);
-    if (!messages) return fail(ErrorCode::protocol_error, "the cluster has sent a page that cannot be read");
+    if (!messages) return fail(ErrorCode::protocol_error, "the cluster sent an unreadable page");
     std::string bytes;
     Manifest::Page listed;
     for (queue::SavedMessage& message : *messages) {
@@ -154,12 +155,12 @@ Result<wire::CutResponse> Copy::read_past_damage(const Reading& reading) {
     if (counts) {
         const metadata::QueueName name{record->name.account, std::string(record->whole_name())};
         if (!options_.on_damaged) {
-            return fail(Error(ErrorCode::corrupt,
-                              fmt::format("no replica that is up can read message {} of queue {}; start the nodes that "
-                                          "are down, or leave such messages out with --skip-damaged",
-                                          queue::message_id_to_text(id), name.name))
-                            .with_outcome(Outcome::not_applied)
-                            .with_advice());
+            return fail(
+                Error(ErrorCode::corrupt, fmt::format("no running replica can read message {} of queue {}; start the "
+                                                      "nodes that are down, or skip such messages with --skip-damaged",
+                                                      queue::message_id_to_text(id), name.name))
+                    .with_outcome(Outcome::not_applied)
+                    .with_advice());
         }
         ++created_.manifest.left_out;
         options_.on_damaged(name, id);
@@ -200,7 +201,7 @@ Result<Manifest> begin_manifest(ClusterId cluster, Store& store) {
     if (!last && last.error().code != ErrorCode::not_found) return last;
     if (last && last->cluster != cluster) {
         return fail(ErrorCode::already_exists,
-                    store.place() + " has the backups of another cluster; take another place");
+                    store.place() + " contains backups of another cluster; choose another location");
     }
     return Manifest{cluster, {}, last ? last->cut : ClusterTime{}};
 }
@@ -227,7 +228,8 @@ Result<Created> create(Calls& calls, Store& store, const CreateOptions& options)
     }
     const Manifest& manifest = created.manifest;
     if (manifest.cut <= manifest.previous)
-        return fail(ErrorCode::invalid_argument, store.place() + " has a backup that is later than the cluster's time");
+        return fail(ErrorCode::invalid_argument,
+                    store.place() + " contains a backup dated later than the cluster's current time");
     const std::string text = to_json(manifest);
     Result<void> published = store.publish(manifest_name(manifest.cut), text);
     if (published) published = store.publish(latest_manifest, text);

@@ -60,7 +60,7 @@ Result<void> Cut::take(Duration lead) {
     for (const GroupStep round : {GroupStep::begin, GroupStep::keep}) {
         const Result<size_t> reached = tell_groups(round);
         if (!reached) return fail(reached.error());
-        if (*reached > 0) return fail(ErrorCode::not_found, "the cut came before all groups had heard of it");
+        if (*reached > 0) return fail(ErrorCode::not_found, "the backup point passed before all groups were notified");
     }
     calls_.wait(std::max(Duration::zero(), due_ - calls_.now()));
     // A group fixes its state only when it gets a later entry.
@@ -75,7 +75,7 @@ Result<void> Cut::take(Duration lead) {
         if (!first) return fail(first.error());
         if (first->reached) return {};
     }
-    return fail(ErrorCode::not_found, "the time of a group does not pass the cut");
+    return fail(ErrorCode::not_found, "a group's time did not reach the backup point");
 }
 
 Result<void> Cut::keep() {

@@ -88,9 +88,9 @@ Result<Manifest> parse_manifest(std::string_view text) {
         if (sha256_text(json.dump()) != checksum) return fail(ErrorCode::corrupt, "its manifest fails its checksum");
         if (json.at("format") != manifest_format)
             return fail(ErrorCode::data_version_unknown,
-                        "the backup was made by a later version; read it with that one");
+                        "the backup was made by a newer version of Quern; use that version to read it");
         Manifest manifest = manifest_in(json);
-        if (!is_sound(manifest)) return fail(ErrorCode::corrupt, "its manifest makes no sense");
+        if (!is_sound(manifest)) return fail(ErrorCode::corrupt, "its manifest is invalid");
         return manifest;
     } catch (const std::exception&) {
         return fail(ErrorCode::corrupt, "its manifest cannot be read");
@@ -111,7 +111,8 @@ Result<Manifest> get_manifest(Store& store, ClusterTime cut) {
                     fmt::format("there is no such backup in {}: {} is missing", store.place(), name));
     if (!text) return fail(text.error());
     Result<Manifest> manifest = parse_manifest(*text);
-    if (manifest && cut.ms != 0 && manifest->cut != cut) return damaged(store, name + " is that of another cut");
+    if (manifest && cut.ms != 0 && manifest->cut != cut)
+        return damaged(store, name + " belongs to another backup point");
     if (!manifest && manifest.error().code == ErrorCode::corrupt) {
         return damaged(store, manifest.error().detail +
                                   (cut.ms == 0 ? "; copy the last file of manifests/ over manifest.json" : ""));

@@ -81,9 +81,9 @@ Result<std::vector<wire::Request>> Restore::user_requests() {
                 metadata::unseal_secret(*options_.old_keys, key.id, key.secret_sealed.span());
             if (!secret) {
                 return fail(Error(ErrorCode::invalid_argument,
-                                  "this is not the secret that the old cluster had at the cut: it does not open the "
-                                  "key of user " +
-                                      user->name + "; give that one, or --without-users")
+                                  "this is not the old cluster's secret from the time of the backup: it cannot decrypt "
+                                  "the key of user " +
+                                      user->name + "; supply that secret, or pass --without-users")
                                 .with_advice());
             }
             key.secret_sealed = Buffer::copy_of(*secret);
@@ -193,7 +193,7 @@ Result<Restored> Restore::run() {
     if (done) return restored_;
     Error error = done.error();
     if (error.code != ErrorCode::not_found)
-        error.detail += "; the restore is not complete, and the same command goes on with it";
+        error.detail += "; the restore is incomplete; run the same command again to resume it";
     return fail(std::move(error).with_advice());
 }
 

@@ -28,18 +28,18 @@ Result<void> check_target(const wire::QueueStatusResponse& target, const metadat
                 .with_advice());
     };
     if (metadata::is_fifo_name(target.record.name.name) != metadata::is_fifo_name(source.name.name))
-        return refuse("is of another kind; both must be FIFO queues, or neither");
+        return refuse("is of a different type; both must be FIFO queues, or neither");
     if (has.priority_levels < source.attributes.priority_levels)
-        return refuse("has fewer priority levels than the queue had");
+        return refuse("has fewer priority levels than the backed-up queue");
     if (usage.messages == 0)
         return refuse(
-            "would get nothing, since the queue was empty at this cut; choose another with `quern backup list` and "
+            "would get nothing because the queue is empty in this backup; choose another with `quern backup list` and "
             "--cut");
     if (largest_bytes > has.message_bytes_max)
-        return refuse(fmt::format("takes no message of {} bytes, as the largest one has", largest_bytes));
+        return refuse(fmt::format("does not accept messages of {} bytes, the size of the largest one", largest_bytes));
     if ((has.queue_messages_max != 0 && target.counters.live() + usage.messages > has.queue_messages_max) ||
         (has.queue_bytes_max != 0 && target.counters.live_bytes + usage.bytes > has.queue_bytes_max)) {
-        return refuse(fmt::format("has no room for {} more messages of {} bytes", usage.messages, usage.bytes));
+        return refuse(fmt::format("has no room for {} more messages totalling {} bytes", usage.messages, usage.bytes));
     }
     return {};
 }
@@ -88,7 +88,7 @@ Result<SentAgain> send_again(Calls& calls, const Contents& contents, const metad
             if (!answer) return fail(answer.error());
             on_progress(sent += std::ranges::count(answer->results, ErrorCode::ok, &queue::SendResult::error));
             for (const queue::SendResult& result : answer->results) {
-                if (result.error != ErrorCode::ok) return fail(result.error, "the queue has refused a message");
+                if (result.error != ErrorCode::ok) return fail(result.error, "the queue rejected a message");
             }
             return {};
         },

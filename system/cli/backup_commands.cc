@@ -82,13 +82,12 @@ Result<int> create_backup(const Work& work) {
     options.on_progress = work.shown_in(progress);
     options.on_setback = [&progress](const Error& why) {
         progress.clear();
-        fmt::print(stderr, "quern: {}; taking another cut\n", why.detail);
+        fmt::print(stderr, "quern: {}; retrying with a new backup point\n", why.detail);
     };
     if (work.options.skip_damaged) {
         options.on_damaged = [&progress](const metadata::QueueName& name, queue::MessageId id) {
             progress.clear();
-            fmt::print(stderr, "quern: message {} of queue {} is damaged, and is left out\n",
-                       queue::message_id_to_text(id),
+            fmt::print(stderr, "quern: skipping damaged message {} of queue {}\n", queue::message_id_to_text(id),
                        name.account == metadata::default_account ? name.name : name.in_full());
         };
     }
@@ -106,7 +105,7 @@ Result<int> list_backups(const Work& work) {
     for (ClusterTime cut; list.empty() || cut.ms != 0;) {
         const Result<backup::Manifest> manifest = backup::get_manifest(work.store, cut);
         if (!manifest && !list.empty()) {
-            fmt::print(stderr, "quern: {}; the names of the files in manifests/ are the cuts of earlier backups\n",
+            fmt::print(stderr, "quern: {}; the file names in manifests/ are the --cut values of earlier backups\n",
                        manifest.error().detail);
             break;
         }
@@ -128,7 +127,7 @@ Result<int> verify_backup(const Work& work) {
     progress.clear();
     if (!read) return fail(read.error());
     return print_result(work, contents->manifest(), {{"sound", true}},
-                        "the backup is sound: " + summary_of(contents->manifest()));
+                        "the backup is intact: " + summary_of(contents->manifest()));
 }
 
 Result<int> restore_backup(const Work& work) {
@@ -136,7 +135,8 @@ Result<int> restore_backup(const Work& work) {
     if (!work.options.without_users) {
         if (work.options.old_secret_file.empty())
             return fail(Error(ErrorCode::invalid_argument,
-                              "users need --old-secret-file, the old cluster's cluster.secret; or say --without-users")
+                              "restoring users requires --old-secret-file (the old cluster's cluster.secret); or pass "
+                              "--without-users")
                             .with_advice());
         auto secrets = os::read_cluster_secrets(work.options.old_secret_file);
         if (!secrets) return fail(secrets.error());
@@ -154,19 +154,20 @@ Result<int> restore_backup(const Work& work) {
     std::string text =
         fmt::format("restored {}, and {}", summary_of(contents->manifest()), counted_text(users, "user"));
     if (!restored->users_kept.empty())
-        text += fmt::format("\nthese users were here already, and keep their keys: {}",
-                            fmt::join(restored->users_kept, ", "));
+        text +=
+            fmt::format("\nthese users already existed and keep their keys: {}", fmt::join(restored->users_kept, ", "));
     if (restored->queues_made_younger > 0) {
         text += fmt::format(
-            "\nin {} the retention would end messages soon, so they count as sent that much later as the "
-            "restore is after the cut",
+            "\n"
+            "messages in {} were about to expire; their send times were advanced by the backup's age",
             counted_text(restored->queues_made_younger, "queue"));
     }
     if (!restored->queues_kept_longer.empty()) {
-        text += fmt::format("\nthe restore took so long that these queues have got a longer retention: {}",
+        text += fmt::format("\nthe restore took so long that the retention of these queues was extended: {}",
                             fmt::join(restored->queues_kept_longer, ", "));
     }
-    if (users > 0) text += "\nkeys and grants that were taken back after the cut work again; see `quern user list`";
+    if (users > 0)
+        text += "\nkeys and grants that were revoked after the backup are valid again; see `quern user list`";
     return print_result(work, contents->manifest(),
                         {{"users", users},
                          {"users_kept", restored->users_kept},
@@ -182,7 +183,7 @@ Result<int> send_from_backup(const Work& work) {
         contents->catalogue().find_queue(metadata::resolve_queue_name(work.options.queue, metadata::default_account));
     if (queue == nullptr) {
         return fail(Error(ErrorCode::not_found, "the backup has no queue " + printable(work.options.queue) +
-                                                    "; one of another account is written ACCOUNT:NAME")
+                                                    "; for a queue of another account, write ACCOUNT:NAME")
                         .with_advice());
     }
     Progress progress("messages", 0, !work.global.json);
@@ -193,7 +194,7 @@ Result<int> send_from_backup(const Work& work) {
     std::string text = fmt::format("sent {} to {}, as of {}", counted_text(sent->messages, "message"),
                                    work.options.target, time_text(contents->manifest().cut));
     if (sent->dead_letters > 0)
-        text += "\ndead letters among them no longer know their queue and last error, so a redrive needs --to";
+        text += "\ndead letters among them lost their source queue and last error, so a redrive needs --to";
     return print_result(work, contents->manifest(), {{"sent", sent->messages}, {"dead_letters", sent->dead_letters}},
                         text);
 }
@@ -230,67 +231,68 @@ Result<int> run_backup_command(const GlobalOptions& global, const BackupOptions&
 
 void add_backup_commands(CLI::App& app, Commands& commands) {
     CLI::App* group =
-        commands.add(app, "backup", "Back a running cluster up, and bring it back",
+        commands.add(app, "backup", "Back up a running cluster, or restore a backup",
                      "  quern backup create /mnt/backups/quern\n  quern backup verify s3://backups/quern\n");
     group->require_subcommand(1);
     const auto options = std::make_shared<BackupOptions>();
     const auto add = [&](const char* name, const char* description, const char* examples, bool needs_cluster,
                          Result<int> (*action)(const Work&)) {
         CLI::App* command = commands.add(*group, name, description, examples);
-        command->add_option("place", options->place, "a folder, or s3://BUCKET/PATH")
+        command->add_option("place", options->place, "a directory, or s3://BUCKET/PATH")
             ->required()
             ->check([](const std::string& place) {
                 return !place.empty() && (place.starts_with("s3://") || place.find(':') >= place.find('/'))
                            ? ""
-                           : "it must be a folder, or s3://BUCKET/PATH";
+                           : "must be a directory, or s3://BUCKET/PATH";
             });
         if (action != create_backup && action != list_backups)
-            command->add_option("--cut", options->cut, "an earlier backup, as `quern backup list` names it")
+            command->add_option("--cut", options->cut, "use an earlier backup, as numbered by `quern backup list`")
                 ->check([](const std::string& text) {
                     return !text.empty() && text.find_first_not_of("0123456789") == text.npos
                                ? ""
-                               : "it must be a number from the first column of `quern backup list`";
+                               : "must be a number from the first column of `quern backup list`";
                 });
         commands.run(command, [=](const GlobalOptions& global) {
             return run_backup_command(global, *options, needs_cluster, action);
         });
         return command;
     };
-    CLI::App* command = add("create", "Save all queues, messages and users as they are at one moment",
+    CLI::App* command = add("create", "Save a point-in-time copy of all queues, messages and users",
                             "  quern backup create /mnt/backups/quern --rate 100MiB/s\n  quern backup create "
                             "s3://backups/quern --every 1h\n",
                             true, create_backup);
-    command->add_option("--rate", options->rate, "read at most so much a second")
+    command->add_option("--rate", options->rate, "maximum read rate")
         ->type_name("SIZE")
         ->check([](const std::string& text) {
             const int64_t rate = rate_of(text).value_or(1);
-            return rate == 0 || rate >= 64 * 1024 ? "" : "it must have a unit such as 100MiB/s, and be 64KiB/s or more";
+            return rate == 0 || rate >= 64 * 1024 ? "" : "must have a unit, such as 100MiB/s, and be at least 64KiB/s";
         });
     add_duration(
         command, "--every", options->every_ms,
-        "when the next one is due (as last time, at first 24h; 0: never); twice that is the problem backup_old")
+        "expected backup interval; backup_old is raised after twice this (default: unchanged, initially 24h; 0: never)")
         ->check([](const std::string& text) {
-            return parse_duration_ms(text).value_or(0) <= 366LL * 24 * 3600 * 1000 ? "" : "it must be within a year";
+            return parse_duration_ms(text).value_or(0) <= 366LL * 24 * 3600 * 1000 ? "" : "must be at most one year";
         });
-    command->add_flag("--skip-damaged", options->skip_damaged,
-                      "name the messages that no replica can read, and leave them out");
-    add("list", "List the backups in a place, the latest first", "  quern backup list /mnt/backups/quern\n", false,
+    command->add_flag("--skip-damaged", options->skip_damaged, "report and skip messages that no replica can read");
+    add("list", "List the backups in a location, newest first", "  quern backup list /mnt/backups/quern\n", false,
         list_backups);
-    add("verify", "Read a whole backup and check it; this needs no cluster",
-        "  quern backup verify /mnt/backups/quern\n", false, verify_backup);
+    add("verify", "Read and verify a whole backup; no cluster is needed", "  quern backup verify /mnt/backups/quern\n",
+        false, verify_backup);
     command =
-        add("restore", "Bring a backup into a cluster without queues, of any size",
+        add("restore", "Restore a backup into a cluster of any size that has no queues",
             "  quern backup restore /mnt/backups/quern --old-secret-file old/cluster.secret\n", true, restore_backup);
-    command->add_flag("--without-users", options->without_users, "leave the users out; you own all queues then")
+    command
+        ->add_flag("--without-users", options->without_users,
+                   "do not restore users; you become the owner of all queues")
         ->excludes(command
                        ->add_option("--old-secret-file", options->old_secret_file,
-                                    "the old cluster's secret, which opens those of its users")
+                                    "the old cluster's secret, needed to decrypt its users' secrets")
                        ->type_name("FILE"));
-    command = add("send", "Send the messages of one queue of a backup to a queue of this cluster",
-                  "  quern backup send /mnt/backups/quern orders --to orders   after a purge by mistake\n", true,
+    command = add("send", "Send the messages of one backed-up queue to a queue in this cluster",
+                  "  quern backup send /mnt/backups/quern orders --to orders   after an accidental purge\n", true,
                   send_from_backup);
-    command->add_option("queue", options->queue, "its name in the backup")->required();
-    command->add_option("--to", options->target, "the queue that gets them; it must exist")->required();
+    command->add_option("queue", options->queue, "the queue's name in the backup")->required();
+    command->add_option("--to", options->target, "the destination queue; it must exist")->required();
 }
 
 }  // namespace quern::cli

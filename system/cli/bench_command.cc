@@ -21,50 +21,50 @@ static void check_options_apply(const CLI::App& command, const std::string& oper
 
 void add_bench_command(CLI::App& app, Commands& commands) {
     auto options = std::make_shared<BenchOptions>();
-    CLI::App* command = commands.add(app, "bench", "Measure a cluster under load, on a queue of its own",
+    CLI::App* command = commands.add(app, "bench", "Benchmark a cluster, using a separate queue",
                                      "  quern bench\n"
                                      "  quern bench --operation send --in-flight 1 --size 1KiB\n"
                                      "  quern bench --operation cycle --in-flight 64 --seconds 30 --verify --json\n"
                                      "  quern bench --operation create --queues 10000\n");
-    command
-        ->add_option("--operation", options->operation, "what is measured: send, receive, cycle; or create, of queues")
+    command->add_option("--operation", options->operation, "what to measure: send, receive, cycle, or create (queues)")
         ->check(CLI::IsMember({"send", "receive", "cycle", "create"}))
         ->capture_default_str();
-    command->add_option("--in-flight", options->in_flight, "requests under way at a time, 1 to 4096")
+    command->add_option("--in-flight", options->in_flight, "concurrent requests, 1 to 4096")
         ->check(CLI::Range(1, 4096))
         ->capture_default_str();
-    add_bytes(command, "--size", options->size_bytes, "of a body, up to 1MiB; default 1KiB");
-    command->add_option("--producers", options->producers, "clients that send, 1 to 256")
+    add_bytes(command, "--size", options->size_bytes, "message body size, up to 1MiB; default 1KiB");
+    command->add_option("--producers", options->producers, "number of sending clients, 1 to 256")
         ->check(CLI::Range(1, 256))
         ->capture_default_str();
-    command->add_option("--consumers", options->consumers, "clients that receive, 1 to 256")
+    command->add_option("--consumers", options->consumers, "number of receiving clients, 1 to 256")
         ->check(CLI::Range(1, 256))
         ->capture_default_str();
-    command
-        ->add_option("--rate", options->sends_per_second, "sends a second, evenly spaced; default: as many as can be")
+    command->add_option("--rate", options->sends_per_second, "sends per second, evenly spaced; default: unlimited")
         ->check(CLI::PositiveNumber);
-    command->add_option("--seconds", options->seconds, "to measure, after a second of warming up")
+    command->add_option("--seconds", options->seconds, "how long to measure, after a one-second warm-up")
         ->check(CLI::Range(1, 86'400))
         ->capture_default_str();
-    command->add_option("--batch", options->batch, "messages in a send, 1 to 1000")
+    command->add_option("--batch", options->batch, "messages per send, 1 to 1000")
         ->check(CLI::Range(1, 1000))
         ->capture_default_str();
-    command->add_option("--receive-batch", options->receive_batch, "at most in a receive, 1 to 1000")
+    command->add_option("--receive-batch", options->receive_batch, "maximum messages per receive, 1 to 1000")
         ->check(CLI::Range(1, 1000))
         ->capture_default_str();
-    command->add_option("--queues", options->queues, "how many `create` makes; they are not deleted")
+    command->add_option("--queues", options->queues, "number of queues for `create`; they are not deleted afterwards")
         ->check(CLI::Range(size_t{1}, limits::queues_max))
         ->capture_default_str();
     command
-        ->add_option("--partitions", options->partitions, "parts that the queue may get; at most one comes in a minute")
+        ->add_option("--partitions", options->partitions,
+                     "maximum partitions of the queue; at most one is added per minute")
         ->check(CLI::Range(size_t{1}, limits::parts_max))
         ->capture_default_str();
-    command->add_option("--groups", options->groups, "use a FIFO queue, and send to so many message groups in turn")
+    command
+        ->add_option("--groups", options->groups, "use a FIFO queue and send round-robin to this many message groups")
         ->check(CLI::Range(1, 100'000'000));
-    command->add_option("--backlog", options->backlog, "messages that wait in the queue throughout a cycle")
+    command->add_option("--backlog", options->backlog, "messages to keep waiting in the queue during a cycle")
         ->check(CLI::Range(0, 100'000'000));
     command->add_flag("--verify", options->verify,
-                      "then receive all that was acked; fail if a message is missing or came twice");
+                      "afterwards, receive all acknowledged messages; fail if any is missing or duplicated");
     command->parse_complete_callback([options, command] { check_options_apply(*command, options->operation); });
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);

@@ -81,7 +81,7 @@ Result<int> run_queue_bench(Session& session, const BenchOptions& options, const
     }
     fmt::print("create: {} queues in {:.1f} s, {} in flight\n", grouped(options.queues), *seconds, options.in_flight);
     fmt::print("  rate     {} queues/s\n", grouped(static_cast<uint64_t>(rate)));
-    fmt::print("  they stay; `quern queue list --prefix {}` names them\n", prefix);
+    fmt::print("  the queues were kept; `quern queue list --prefix {}` lists them\n", prefix);
     return 0;
 }
 

@@ -183,7 +183,7 @@ Result<int> run_bench(Session& session, const BenchOptions& options, const Globa
     Bench bench(session, options, std::move(load), !global.json);
     Result<int> status = bench.run(global.json);
     if (bench.lost() > 0) {
-        fmt::print(stderr, "quern: the queue {} stays, for a look at what is missing\n", queue);
+        fmt::print(stderr, "quern: queue {} was kept so that you can investigate what is missing\n", queue);
     } else {
         (void)session.ask(on_queue(queue, wire::DeleteQueueRequest{}));
     }

@@ -20,9 +20,9 @@ Result<int> serve_console(const GlobalOptions& global, uint16_t port) {
     LocalConsole console(session.env(), {"127.0.0.1", port}, client_options(*target, global.timeout()));
     const Result<std::string> link = console.start();
     if (!link) return fail(link.error());
-    fmt::print(
-        fmt::runtime(global.json ? "{{\"link\":\"{}\"}}\n" : "{}\nThis link signs in once. Ctrl-C ends the console.\n"),
-        *link);
+    fmt::print(fmt::runtime(global.json ? "{{\"link\":\"{}\"}}\n"
+                                        : "{}\nThis sign-in link works once. Press Ctrl-C to stop the console.\n"),
+               *link);
     std::fflush(stdout);
     session.catch_interrupts();
     while (!session.interrupted()) {
@@ -39,7 +39,7 @@ void add_console_command(CLI::App& app, Commands& commands) {
     CLI::App* command =
         commands.add(app, "console", "Open the web console on this machine, for any cluster that you can reach",
                      "  quern console\n  quern console --port 7700\n");
-    command->add_option("--port", *port, "at 127.0.0.1; default: any that is free");
+    command->add_option("--port", *port, "port on 127.0.0.1; default: any free port");
     commands.run(command, [port](const GlobalOptions& global) { return serve_console(global, *port); });
 }
 

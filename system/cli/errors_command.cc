@@ -93,7 +93,7 @@ void print_in_full(const Found& found) {
 Result<int> show_errors(const std::string& asked, bool json) {
     const Found found = find_errors(asked);
     if (found.own.empty() && found.of_sqs.empty()) {
-        return fail(ErrorCode::not_found, "no error has the code " + printable(asked) + "; `quern errors` lists them");
+        return fail(ErrorCode::not_found, "unknown error code " + printable(asked) + "; `quern errors` lists them");
     }
     if (json) {
         print_as_json(found);
@@ -109,9 +109,9 @@ Result<int> show_errors(const std::string& asked, bool json) {
 
 void add_errors_command(CLI::App& app, Commands& commands) {
     auto code = std::make_shared<std::string>();
-    CLI::App* command = commands.add(app, "errors", "Show what an error means for a request, and what to do",
+    CLI::App* command = commands.add(app, "errors", "Explain an error code and what to do about it",
                                      "  quern errors\n  quern errors queue_full\n  quern errors OverLimit\n");
-    command->add_option("code", *code, "of Quern, as in the header X-Quern-Error, or of SQS; default: all");
+    command->add_option("code", *code, "a Quern code (as in the X-Quern-Error header) or an SQS code; default: all");
     commands.run(command, [code](const GlobalOptions& global) { return show_errors(*code, global.json); });
 }
 

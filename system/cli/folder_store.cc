@@ -24,7 +24,7 @@ public:
         if (::stat(path.c_str(), &facts) != 0 && errno == ENOENT)
             return fail(ErrorCode::not_found, path + " is missing");
         if (::access(path.c_str(), R_OK) != 0) return cannot("read " + path);
-        if (!S_ISREG(facts.st_mode)) return fail(ErrorCode::corrupt, path + " is no file");
+        if (!S_ISREG(facts.st_mode)) return fail(ErrorCode::corrupt, path + " is not a file");
         return read_whole_file(path);
     }
 

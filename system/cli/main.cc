@@ -19,16 +19,15 @@ constexpr const char* footer =
     "  quern dev                                 a cluster of three nodes on this machine\n"
     "  quern queue create jobs                   in another terminal\n"
     "  quern send jobs 'hello'\n"
-    "  quern receive jobs --delete\n"
-    "\n"
+    "  quern receive jobs --delete\n\n"
     "Without --endpoint, --key and --secret-file a command uses QUERN_ENDPOINTS (separated by\n"
     "commas), QUERN_KEY and QUERN_SECRET_FILE, or what `quern dev` wrote to ./quern-data, or\n"
-    "/etc/quern/client.toml. --authority, --certificate and --certificate-key have\n"
+    "/etc/quern/client.toml. --authority, --certificate and --certificate-key default to\n"
     "QUERN_AUTHORITY, QUERN_CERTIFICATE, QUERN_CERTIFICATE_KEY.\n"
-    "Exit status: 0 done, 1 failed, 2 wrong command line.";
+    "Exit status: 0 success, 1 failure, 2 usage error.";
 
 void add_global_options(CLI::App& app, GlobalOptions& options) {
-    app.add_option("--endpoint", options.endpoints, "where a balancer listens; may be repeated")
+    app.add_option("--endpoint", options.endpoints, "address of a balancer; may be repeated")
         ->type_name("HOST:PORT")
         ->expected(1)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
@@ -37,21 +36,21 @@ void add_global_options(CLI::App& app, GlobalOptions& options) {
             return endpoint ? std::string() : endpoint.error().detail;
         });
     app.add_flag("--only-endpoints", options.only_endpoints,
-                 "never go on with other balancers that the cluster names; or QUERN_ONLY_ENDPOINTS=1");
+                 "never fail over to other balancers that the cluster advertises; or QUERN_ONLY_ENDPOINTS=1");
     app.add_option("--key", options.key_id, "access key id");
-    app.add_option("--secret-file", options.secret_file, "file with the key's secret")->type_name("FILE");
+    app.add_option("--secret-file", options.secret_file, "file containing the key's secret")->type_name("FILE");
     app.add_option("--authority", options.authority,
-                   "speak TLS with servers whose certificate this authority has signed; \"system\": those "
-                   "that this machine trusts")
+                   "use TLS and trust this CA certificate; \"system\": the CAs that this machine trusts")
         ->type_name("FILE");
-    app.add_option("--certificate", options.certificate, "certificate to show, for clusters that ask for one")
+    app.add_option("--certificate", options.certificate, "client certificate, for clusters that require one")
         ->type_name("FILE");
-    app.add_option("--certificate-key", options.certificate_key, "its key, unless it is in the same file")
+    app.add_option("--certificate-key", options.certificate_key,
+                   "the certificate's private key, if it is in a separate file")
         ->type_name("FILE");
-    app.add_option("--timeout", options.timeout_seconds, "seconds to wait for an answer")
+    app.add_option("--timeout", options.timeout_seconds, "seconds to wait for a response")
         ->check(CLI::Range(0.1, 3600.0))
         ->capture_default_str();
-    app.add_flag("--json", options.json, "answers and errors as JSON, for scripts");
+    app.add_flag("--json", options.json, "print results and errors as JSON, for scripts");
 }
 
 bool wants_json(int argc, char** argv) {
@@ -109,7 +108,7 @@ int complain(const CLI::App& app, const CLI::ParseError& error, bool json) {
     const std::string known = commands_below(command);
     if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::RequiredError) && !unknown.empty() &&
         !known.empty()) {
-        message = "there is no command '" + printable(unknown.front()) + "'; there are " + known;
+        message = "unknown command '" + printable(unknown.front()) + "'; available commands: " + known;
     }
     if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError)) {
         const std::string advice = advice_on_quotes(command, unknown);

@@ -89,7 +89,7 @@ void add_manual_commands(CLI::App& app, Commands& commands) {
     };
     commands.run(commands.add(app, "manual", "Print the manual page", "  quern manual | man -l -\n"),
                  printing(print_manual));
-    commands.run(commands.add(app, "completion", "Print the completion for bash", "  source <(quern completion)\n"),
+    commands.run(commands.add(app, "completion", "Print the bash completion script", "  source <(quern completion)\n"),
                  printing(print_completion));
 }
 

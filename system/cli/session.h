@@ -80,7 +80,7 @@ Result<Body> Session::ask_for(wire::Request request) {
     Result<wire::Response> response = ask(std::move(request));
     if (!response) return fail(std::move(response.error()));
     if (Body* body = std::get_if<Body>(&response->body)) return std::move(*body);
-    return fail(ErrorCode::protocol_error, "the cluster's answer belongs to another operation");
+    return fail(ErrorCode::protocol_error, "the cluster's response is for a different operation");
 }
 
 }  // namespace quern::cli

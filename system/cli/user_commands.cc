@@ -45,14 +45,15 @@ Result<int> create_user(GlobalOptions global, wire::CreateUserRequest create, co
     if (create.key_id.empty()) {
         print_new_user(create.name, *created, global.json);
     } else if (created->key_id == create.key_id) {
-        print_done("created", create.name,
-                   fmt::format("created user {0} with key {1}; it may do nothing until `quern user grant {0} ...`",
-                               create.name, create.key_id),
-                   global.json);
+        print_done(
+            "created", create.name,
+            fmt::format("created user {0} with key {1}; it has no permissions until you run `quern user grant {0} ...`",
+                        create.name, create.key_id),
+            global.json);
     } else {
         const std::string why = fmt::format(
-            "the balancer is too old to take over a key, and has drawn one; upgrade it, `quern user delete {}`, and "
-            "try again",
+            "the balancer is too old to import a key and generated one instead; upgrade it, run `quern user delete "
+            "{}`, and try again",
             create.name);
         return fail(Error(ErrorCode::not_supported, why).with_outcome(Outcome::unknown).with_advice());
     }
@@ -63,7 +64,7 @@ void add_user_create(CLI::App& group, Commands& commands) {
     auto options = std::make_shared<wire::CreateUserRequest>();
     auto secret_file = std::make_shared<std::string>();
     CLI::App* command =
-        commands.add(group, "create", "Create a user; shows its key and, once, its secret",
+        commands.add(group, "create", "Create a user and show its key; the secret is shown only once",
                      "  quern user create worker\n"
                      "  (umask 077; quern user create worker --json | jq -r .secret > worker.secret)\n"
                      "  quern user create billing --access-key AKIAIOSFODNN7EXAMPLE --secret-file billing.secret\n");
@@ -73,9 +74,9 @@ void add_user_create(CLI::App& group, Commands& commands) {
         command
             ->add_option(
                 "--secret-file", *secret_file,
-                "the secret of --access-key. To log in with a file, too: quern --secret-file YOURS user create ...")
+                "the secret for --access-key. To also log in with a file: quern --secret-file YOURS user create ...")
             ->type_name("FILE");
-    command->add_option("--access-key", options->key_id, "take over this key instead of drawing one")->needs(file);
+    command->add_option("--access-key", options->key_id, "import this key instead of generating one")->needs(file);
     commands.run(command, [options, secret_file](const GlobalOptions& global) {
         return create_user(global, *options, *secret_file);
     });
@@ -83,7 +84,7 @@ void add_user_create(CLI::App& group, Commands& commands) {
 
 void add_user_list(CLI::App& group, Commands& commands) {
     CLI::App* command =
-        commands.add(group, "list", "List users, their keys and what they may do", "  quern user list\n");
+        commands.add(group, "list", "List users, their keys and their permissions", "  quern user list\n");
     commands.run(command, [](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
@@ -115,11 +116,11 @@ struct GrantOptions {
 
 void add_who_and_what(CLI::App* command, GrantOptions& options) {
     command->add_option("user", options.user, "the user")->required();
-    command->add_option("actions", options.actions, "all, or of: " + all_action_names())
+    command->add_option("actions", options.actions, "all, or any of: " + all_action_names())
         ->required()
         ->check([](const std::string& name) -> std::string {
             if (name == "all" || metadata::action_from(name) != metadata::Action::count) return {};
-            return "'" + name + "' is no action; use all, or of: " + all_action_names();
+            return "'" + name + "' is not an action; use all, or any of: " + all_action_names();
         });
 }
 
@@ -134,15 +135,15 @@ std::string missing_queue_text(Session& session, const std::string& user_name, c
 
 void add_user_grant(CLI::App& group, Commands& commands) {
     auto options = std::make_shared<GrantOptions>();
-    CLI::App* command =
-        commands.add(group, "grant", "Allow or deny actions on queues",
-                     "  quern user grant worker receive delete_message --queue jobs\n"
-                     "  quern user grant worker all --prefix jobs-    all that can be done with queues\n"
-                     "  quern user grant operator all administer      users and the cluster, too\n"
-                     "  quern user grant worker purge --deny    beats every allow\n");
+    CLI::App* command = commands.add(group, "grant", "Allow or deny actions on queues",
+                                     "  quern user grant worker receive delete_message --queue jobs\n"
+                                     "  quern user grant worker all --prefix jobs-    every queue action\n"
+                                     "  quern user grant operator all administer      users and the cluster, too\n"
+                                     "  quern user grant worker purge --deny    overrides any allow\n");
     add_who_and_what(command, *options);
-    CLI::Option* prefix = command->add_option("--prefix", options->prefix, "queues whose names begin so; default: all");
-    command->add_option("--queue", options->queue, "this queue alone")->excludes(prefix);
+    CLI::Option* prefix =
+        command->add_option("--prefix", options->prefix, "queues whose names start with this prefix; default: all");
+    command->add_option("--queue", options->queue, "only this queue")->excludes(prefix);
     command->add_flag("--deny", options->deny, "deny");
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         // "all" makes nobody an administrator. But denying "all" on all queues includes the right to administer.
@@ -160,15 +161,15 @@ void add_user_grant(CLI::App& group, Commands& commands) {
 
 void add_user_revoke(CLI::App& group, Commands& commands) {
     auto options = std::make_shared<GrantOptions>();
-    CLI::App* command = commands.add(group, "revoke", "Take permissions back; says what the user still has",
-                                     "  quern user revoke worker all                  whatever queues it was for\n"
-                                     "  quern user revoke worker send --prefix jobs   of that one grant\n"
-                                     "  quern user revoke worker purge --deny         takes a denial back\n");
+    CLI::App* command = commands.add(group, "revoke", "Revoke permissions and show those that remain",
+                                     "  quern user revoke worker all                  on all queues\n"
+                                     "  quern user revoke worker send --prefix jobs   from that grant only\n"
+                                     "  quern user revoke worker purge --deny         removes a denial\n");
     add_who_and_what(command, *options);
-    CLI::Option* prefix = command->add_option("--prefix", options->prefix,
-                                              "only what was granted with this prefix; default: with any or none");
-    command->add_option("--queue", options->queue, "only what was granted for this queue alone")->excludes(prefix);
-    command->add_flag("--deny", options->deny, "the denial, not the allowance");
+    CLI::Option* prefix =
+        command->add_option("--prefix", options->prefix, "only grants with this prefix; default: all grants");
+    command->add_option("--queue", options->queue, "only grants for exactly this queue")->excludes(prefix);
+    command->add_flag("--deny", options->deny, "revoke a deny rule instead of an allow rule");
     commands.run(command, [options, prefix](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
@@ -184,8 +185,9 @@ void add_user_revoke(CLI::App& group, Commands& commands) {
 
 void add_user_delete(CLI::App& group, Commands& commands) {
     auto name = std::make_shared<std::string>();
-    CLI::App* command = commands.add(group, "delete", "Delete a user and its keys; says which queues it leaves",
-                                     "  quern user delete worker\n");
+    CLI::App* command =
+        commands.add(group, "delete", "Delete a user and its keys, and list the queues it leaves behind",
+                     "  quern user delete worker\n");
     command->add_option("name", *name, "the user")->required();
     commands.run(command, [name](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
@@ -204,9 +206,10 @@ void add_user_delete(CLI::App& group, Commands& commands) {
 
 void add_user_new_key(CLI::App& group, Commands& commands) {
     auto name = std::make_shared<std::string>();
-    CLI::App* command = commands.add(group, "add-key", "Give a user a second key; shows it and, once, its secret",
-                                     "  quern user add-key worker       then let the user's programs use the new key,\n"
-                                     "  quern user remove-key worker QKOLDKEY...       and remove the old one\n");
+    CLI::App* command =
+        commands.add(group, "add-key", "Add a second key to a user; the secret is shown only once",
+                     "  quern user add-key worker       then switch the user's programs to the new key,\n"
+                     "  quern user remove-key worker QKOLDKEY...       and remove the old one\n");
     command->add_option("name", *name, "the user")->required();
     commands.run(command, [name](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
@@ -222,7 +225,7 @@ void add_user_new_key(CLI::App& group, Commands& commands) {
 
 void add_user_remove_key(CLI::App& group, Commands& commands) {
     auto options = std::make_shared<wire::RemoveKeyRequest>();
-    CLI::App* command = commands.add(group, "remove-key", "Take a key from a user; connections with it end",
+    CLI::App* command = commands.add(group, "remove-key", "Remove a user's key and close the connections that use it",
                                      "  quern user remove-key worker QKOLDKEY...\n");
     command->add_option("name", options->user, "the user")->required();
     command->add_option("key", options->key_id, "the key, as `quern user list` shows it")->required();
@@ -231,9 +234,9 @@ void add_user_remove_key(CLI::App& group, Commands& commands) {
         if (!session) return fail(std::move(session.error()));
         const Result<size_t> left = remove_key(**session, *options);
         if (!left) return fail(left.error());
-        const std::string none = *left > 0 ? "" : ", and no other; `quern user add-key` gives it one";
+        const std::string none = *left > 0 ? "" : "; it has no keys left, so add one with `quern user add-key`";
         print_done("removed", options->key_id,
-                   fmt::format("user {} has no key {} any more{}", options->user, options->key_id, none), global.json);
+                   fmt::format("user {} no longer has key {}{}", options->user, options->key_id, none), global.json);
         return 0;
     });
 }
@@ -241,7 +244,7 @@ void add_user_remove_key(CLI::App& group, Commands& commands) {
 void add_user_share(CLI::App& group, Commands& commands) {
     auto options = std::make_shared<wire::SetShareRequest>();
     CLI::App* command =
-        commands.add(group, "share", "Limit how much of what all users share one may use",
+        commands.add(group, "share", "Limit a user's share of the cluster's resources",
                      "  quern user share reports 10     at most a tenth of the memory, connections and\n"
                      "                                  waiting receives that a node has for clients\n");
     command->add_option("name", options->user, "the user")->required();
@@ -250,7 +253,7 @@ void add_user_share(CLI::App& group, Commands& commands) {
         ->check(CLI::Range(1, 100));
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         return change(global, *options, "changed", options->user, [&](Session&) {
-            return fmt::format("user {} may use {} % of what all users share", options->user, options->share);
+            return fmt::format("user {} may use {} % of shared resources", options->user, options->share);
         });
     });
 }
@@ -258,7 +261,7 @@ void add_user_share(CLI::App& group, Commands& commands) {
 }  // namespace
 
 void add_user_commands(CLI::App& app, Commands& commands) {
-    CLI::App* group = commands.add(app, "user", "Create and delete users, say what they may do",
+    CLI::App* group = commands.add(app, "user", "Manage users, their keys and their permissions",
                                    "  quern user create worker\n"
                                    "  quern user grant worker send receive --queue jobs\n"
                                    "  quern user list\n");

@@ -86,8 +86,7 @@ void print_deleted(const std::string& name, const Result<std::vector<std::string
                fmt::join(queues.begin(), queues.begin() + static_cast<ptrdiff_t>(shown), " "),
                shown < queues.size() ? " ..." : "");
     fmt::print(stderr,
-               "`quern queue owner QUEUE USER` gives one to somebody else, `quern queue list --ownerless` "
-               "lists them.\n");
+               "`quern queue owner QUEUE USER` reassigns a queue; `quern queue list --ownerless` lists them.\n");
 }
 
 void print_new_key(const std::string& name, const wire::CreateUserResponse& created, bool json) {
@@ -96,13 +95,13 @@ void print_new_key(const std::string& name, const wire::CreateUserResponse& crea
         return;
     }
     fmt::print("key     {}\nsecret  {}\n", created.key_id, created.secret);
-    fmt::print(stderr, "The secret is shown this once. Keep it in a file for --secret-file.\n");
+    fmt::print(stderr, "The secret is shown only once. Save it in a file for --secret-file.\n");
 }
 
 void print_new_user(const std::string& name, const wire::CreateUserResponse& created, bool json) {
     print_new_key(name, created, json);
     if (json) return;
-    fmt::print(stderr, "The user may do nothing until `quern user grant {} ...`.\n", name);
+    fmt::print(stderr, "The user has no permissions until you run `quern user grant {} ...`.\n", name);
 }
 
 void print_users(const wire::ListUsersResponse& list, bool json) {

@@ -33,7 +33,7 @@ Result<void> ask_to_revoke(Session& session, const std::string& name, const meta
 // Adds to an error what was revoked before it, so that nobody reads it as "nothing was revoked".
 Error half_done(Error error, const std::vector<metadata::Grant>& revoked) {
     if (revoked.empty()) return error;
-    error.detail += "; revoked before that: " + grants_text(revoked);
+    error.detail += "; already revoked: " + grants_text(revoked);
     error.outcome = Outcome::unknown;
     return error;
 }

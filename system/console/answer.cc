@@ -27,7 +27,8 @@ int status_of(const Error& error) {
 
 Answer::~Answer() {
     if (reply_ == nullptr) return;
-    refuse(Error(ErrorCode::cancelled, "a session ended while the request was under way; look whether it was done"));
+    refuse(
+        Error(ErrorCode::cancelled, "a session ended while the request was in flight; check whether it was applied"));
 }
 
 void Answer::give(http::Response response) {

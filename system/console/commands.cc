@@ -35,7 +35,7 @@ public:
         return otherwise;
     }
     NodeId node() { return NodeId(static_cast<uint32_t>(number("node", UINT32_MAX))); }
-    Failure failure() const { return fail(Error(ErrorCode::invalid_argument, wrong + " has the wrong form")); }
+    Failure failure() const { return fail(Error(ErrorCode::invalid_argument, wrong + " is malformed")); }
 
     std::string wrong;
 
@@ -219,7 +219,7 @@ Result<Command> parse_command(std::string_view name, std::string_view arguments)
         if (!given.wrong.empty()) return given.failure();
         return command;
     }
-    return fail(ErrorCode::not_found, "there is no command " + printable(name));
+    return fail(ErrorCode::not_found, "unknown command " + printable(name));
 }
 
 Result<SignIn> parse_sign_in(std::string_view arguments) {

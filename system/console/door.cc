@@ -59,7 +59,7 @@ std::string Door::make_link(std::string key_id, std::string secret) {
 http::Response Door::file(std::string_view path) const {
     const std::string_view name = path == "/" ? "index.html" : path.substr(1);
     const std::string_view packed = packed_file(name);
-    if (packed.empty()) return http::plain(404, "There are /, /metrics, /health and /ready.");
+    if (packed.empty()) return http::plain(404, "Available paths: /, /metrics, /health and /ready.");
     const std::string_view type = name.ends_with(".js")    ? "text/javascript; charset=utf-8"
                                   : name.ends_with(".css") ? "text/css; charset=utf-8"
                                                            : "text/html; charset=utf-8";
@@ -75,9 +75,9 @@ void Door::answer(http::Request request, const http::Visitor& visitor, http::Rep
         return answer.give(http::plain(405, "Paths below /api/ take POST, and all others GET."));
     if (!is_command && request.path != "/live") return answer.give(file(request.path));
     if (!visitor.encrypted && !is_loopback(visitor.from.host)) {
-        return answer.refuse(
-            ErrorCode::access_denied,
-            "without TLS the console works only on the node's own machine; run `quern console` on yours");
+        return answer.refuse(ErrorCode::access_denied,
+                             "without TLS the console works only on the node's own machine; run `quern console` on "
+                             "your machine instead");
     }
     if (http::may_be_rebound(request, visitor))
         return answer.refuse(ErrorCode::access_denied, "without TLS, open the console as localhost or by its address");
@@ -90,8 +90,7 @@ void Door::answer(http::Request request, const http::Visitor& visitor, http::Rep
         return answer.give(with_cookie(cookie_name(request), "", visitor.encrypted));
     }
     Session* session = sessions_.find(cookie_of(request));
-    if (session == nullptr)
-        return answer.refuse(ErrorCode::unauthenticated, "you are signed out, and nothing was done");
+    if (session == nullptr) return answer.refuse(ErrorCode::unauthenticated, "you are signed out; nothing was changed");
     answer_session(request, *session, std::move(answer));
 }
 
@@ -102,7 +101,7 @@ void Door::sign_in(const http::Request& request, const http::Visitor& visitor, A
     const Digest link = sha256_digest(as_bytes(asked->link));
     if (!asked->link.empty()) {
         if (!links_.contains(link))
-            return answer.refuse(ErrorCode::unauthenticated, "this link was used already; sign in with a key");
+            return answer.refuse(ErrorCode::unauthenticated, "this link was already used; sign in with a key");
         login = links_.at(link);
     }
     if (login.key_id.empty() || login.secret.empty() ||
@@ -114,7 +113,7 @@ void Door::sign_in(const http::Request& request, const http::Visitor& visitor, A
         if (!word) return answer.refuse(word.error());
         if (!by_link || links_.erase(link) == 1) return answer.give(with_cookie(name, *word, encrypted));
         sessions_.sign_out(*word);
-        answer.refuse(ErrorCode::unauthenticated, "this link was used already; sign in with a key");
+        answer.refuse(ErrorCode::unauthenticated, "this link was already used; sign in with a key");
     };
     sessions_.sign_in(std::move(login), visitor.from, std::move(tried));
 }
@@ -141,7 +140,7 @@ void Door::answer_session(const http::Request& request, Session& session, Answer
 void Door::answer_live(std::string_view query, Session& session, Answer answer) {
     const std::optional<http::Fields> fields = http::parse_fields(query);
     if (!fields)
-        return answer.refuse(ErrorCode::invalid_argument, "the query has a wrong percent sign, or too many fields");
+        return answer.refuse(ErrorCode::invalid_argument, "the query has invalid percent-encoding or too many fields");
     metadata::Look look;
     look.span = http::find_field(*fields, "span") == "hour" ? metadata::Span::hour : metadata::Span::five_minutes;
     look.prefix = http::find_field(*fields, "queue").value_or("");

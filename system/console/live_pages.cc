@@ -22,7 +22,8 @@ void LivePages::answer(metadata::Look look, Session& session, Answer answer) {
     const auto found = pages_.find(key);
     if (found != pages_.end() && !found->second.text.empty()) return answer.give_json(found->second.text);
     if (const auto waiting = found == pages_.end() ? nullptr : found->second.waiting.lock()) {
-        if (waiting->size() >= waiting_max) return answer.refuse(ErrorCode::overloaded, "too many wait for this page");
+        if (waiting->size() >= waiting_max)
+            return answer.refuse(ErrorCode::overloaded, "too many requests are waiting for this page");
         return waiting->push_back(std::move(answer));
     }
     const auto waiting = std::make_shared<Waiting>();
@@ -37,7 +38,8 @@ void LivePages::answer(metadata::Look look, Session& session, Answer answer) {
         if (const auto page = pages_.find(key); page != pages_.end()) page->second = {page->second.asked, text, {}};
         // The others must not take a refusal of the one who asked for their own.
         const Error error =
-            Error(ErrorCode::unavailable, response ? "the cluster's version has no console" : response.error().detail)
+            Error(ErrorCode::unavailable,
+                  response ? "the cluster's version does not support the console" : response.error().detail)
                 .with_advice();
         for (Answer& one : std::exchange(*waiting, {})) is_whole ? one.give_json(text) : one.refuse(error);
     };

@@ -40,7 +40,7 @@ void Session::check_user(Callback<void(Result<void>)> done) {
         if (!response) return done(fail(std::move(response.error())));
         const auto* list = std::get_if<wire::ListUsersResponse>(&response->body);
         if (list == nullptr || list->users.size() != 1)
-            return done(fail(ErrorCode::unsupported_operation, "the cluster's version has no console"));
+            return done(fail(ErrorCode::unsupported_operation, "the cluster's version does not support the console"));
         user_ = list->users.front();
         checked_ = asked;
         done({});
@@ -70,8 +70,8 @@ bool Sessions::may_try(const std::string& address) {
 void Sessions::sign_in(Login login, const Endpoint& from, Callback<void(Result<std::string>)> done) {
     std::string address = neighbourhood(from.host);
     if (!may_try(address))
-        return done(fail(
-            Error(ErrorCode::overloaded, "too many attempts to sign in have failed; wait a minute").with_advice()));
+        return done(
+            fail(Error(ErrorCode::overloaded, "too many failed sign-in attempts; wait a minute").with_advice()));
     client::Options options;
     options.key_id = std::move(login.key_id);
     options.secret = std::move(login.secret);

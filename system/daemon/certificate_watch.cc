@@ -20,7 +20,7 @@ Result<os::CertificateFacts> check_certificate(const DaemonConfig& config) {
     if (!facts->trusted) {
         return fail(
             ErrorCode::certificate_refused,
-            fmt::format("the certificate in {} is signed by no authority in tls.authority, so no node would take it",
+            fmt::format("the certificate in {} is not signed by a CA in tls.authority, so no node would accept it",
                         config.tls->certificate));
     }
     const std::string wanted = node::certificate_name(config.node);
@@ -28,12 +28,13 @@ Result<os::CertificateFacts> check_certificate(const DaemonConfig& config) {
     if (!config.node.self && !config.node.certificate) {
         return fail(
             ErrorCode::certificate_refused,
-            fmt::format("the certificate in {} names no node of this cluster; `quern certificate node` makes one",
-                        config.tls->certificate));
+            fmt::format(
+                "the certificate in {} is not for a node of this cluster; create one with `quern certificate node`",
+                config.tls->certificate));
     }
     return fail(
         ErrorCode::certificate_refused,
-        fmt::format("the certificate in {} does not name {}, as other nodes want it of node {}",
+        fmt::format("the certificate in {} does not name {}, which other nodes require of node {}",
                     config.tls->certificate, wanted, std::max(config.node.self, config.node.certificate).value));
 }
 
@@ -65,11 +66,11 @@ void CertificateWatch::look() {
     const int64_t days = (expires_ - now) / (24 * 3600);
     if (expires_ <= now) {
         env_.log.write(LogLevel::error, {"quernd", "certificate_expired"},
-                       "the certificate has expired, and nobody new can connect; replace it in " +
+                       "the certificate has expired, so new connections fail; replace it in " +
                            config_.tls->certificate + " and send SIGHUP");
     } else if (days < warning_days) {
         env_.log.write(LogLevel::warning, {"quernd", "certificate_ends"},
-                       fmt::format("the certificate ends in {} days, at {}; replace it in {} and send SIGHUP", days,
+                       fmt::format("the certificate expires in {} days, at {}; replace it in {} and send SIGHUP", days,
                                    os::date_text(expires_), config_.tls->certificate));
     }
     timer_.start(env_.clock.now() + day, [this] { look(); });

@@ -57,7 +57,7 @@ Result<void> check_none_left_out(const DaemonConfig& config, uint32_t count) {
                        "cluster remove --lost` has removed its node",
                        directory);
         return fail(Error(ErrorCode::invalid_argument,
-                          fmt::format("{}: cores comes to {}, and that would abandon {}", config.file, count, what))
+                          fmt::format("{}: cores resolves to {}, which would abandon {}", config.file, count, what))
                         .with_advice());
     }
     return {};

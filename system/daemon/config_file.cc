@@ -106,7 +106,7 @@ void read_place(ConfigReader& reader, bool joins, node::Config& config) {
 // Reads the address of a port that only some roles have.
 Endpoint port_of_role(ConfigReader& reader, std::string_view field, bool needed) {
     if (needed) return reader.endpoint(field);
-    if (reader.has(field)) reader.complain(field, "is of no use for this role; remove it");
+    if (reader.has(field)) reader.complain(field, "does not apply to this role; remove it");
     return {};
 }
 
@@ -159,7 +159,7 @@ Result<std::vector<metadata::NodeRecord>> parse_nodes(const std::string& path, C
     if (!top.has("nodes") && top.has("join")) return nodes;
     if (list == nullptr) {
         return fail(ErrorCode::invalid_argument,
-                    path + ": [[nodes]] is missing; a node that is added to a running cluster has `join` instead");
+                    path + ": [[nodes]] is missing; to add this node to a running cluster, set `join` instead");
     }
     for (const toml::node& item : *list) {
         const toml::table* entry = item.as_table();

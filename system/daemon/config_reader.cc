@@ -53,7 +53,7 @@ std::string ConfigReader::text(std::string_view field, std::optional<std::string
         value = given->value;
     } else if (const toml::node* node = table_.get(field)) {
         value = node->value_exact<std::string>();
-        if (!value) complain(field, "must be a text in quotes");
+        if (!value) complain(field, "must be a quoted string");
     }
     if (!value) complain(field, "is missing");
     note(field, in_quotes(value.value_or("")));
@@ -128,9 +128,9 @@ void ConfigReader::complain(std::string_view field, std::string_view what) {
 
 std::string ConfigReader::unknown(std::string_view field, std::string_view place) const {
     const std::string_view meant = nearest_name(field, known_);
-    const std::string advice = meant.empty() ? "docs/reference/configuration.md lists them"
+    const std::string advice = meant.empty() ? "docs/reference/configuration.md lists the fields"
                                              : fmt::format("did you mean {}{}?", prefix_, meant);
-    return fmt::format("{}: {}{} is no field; {}", place, prefix_, printable(field), advice);
+    return fmt::format("{}: {}{} is not a known field; {}", place, prefix_, printable(field), advice);
 }
 
 Result<void> ConfigReader::finish() {

@@ -43,12 +43,13 @@ std::string conflict_with_list(const node::Config& config, uint32_t count) {
     const metadata::NodeRecord* own = listed_record(config);
     if (own == nullptr) return {};
     if (own->peer_port != config.peer_at.port) {
-        return fmt::format("`peer` must have the port that [[nodes]] names for this node, {}", own->peer_port);
+        return fmt::format("`peer` must use the port that [[nodes]] lists for this node, {}", own->peer_port);
     }
     const PortRange peers{"peer", own->peer_port, own->peer_port + count - 1};
     for (const metadata::NodeRecord& other : config.nodes) {
         if (&other == own || other.host != own->host || !peers.meets({"", other.peer_port, other.peer_port})) continue;
-        return fmt::format("`peer` takes {}, and node {} of [[nodes]] has one of them", peers.text(), other.id.value);
+        return fmt::format("`peer` uses {}, which overlaps the port of node {} in [[nodes]]", peers.text(),
+                           other.id.value);
     }
     return {};
 }
@@ -58,12 +59,12 @@ std::string port_conflict(const node::Config& config, uint32_t count) {
     for (auto range = ranges.begin(); range != ranges.end(); ++range) {
         if (range->first == 0) return fmt::format("`{}` needs a fixed port", range->field);
         if (range->last > UINT16_MAX) {
-            return fmt::format("`{}` takes {}, but the last port is {}", range->field, range->text(), UINT16_MAX);
+            return fmt::format("`{}` uses {}, but the highest port is {}", range->field, range->text(), UINT16_MAX);
         }
         const auto met = std::find_if(ranges.begin(), range, [&](const PortRange& one) { return one.meets(*range); });
         if (met == range) continue;
-        return fmt::format("`{}` takes {} and `{}` takes {}; move them apart", met->field, met->text(), range->field,
-                           range->text());
+        return fmt::format("`{}` uses {} and `{}` uses {}; they must not overlap", met->field, met->text(),
+                           range->field, range->text());
     }
     return conflict_with_list(config, count);
 }

@@ -48,8 +48,8 @@ Result<void> check_encryption(const DaemonConfig& config, bool unencrypted) {
     if (address.empty()) return {};
     return fail(ErrorCode::invalid_argument,
                 fmt::format("other machines can connect to {}, but TLS is not set up. Either create certificates "
-                            "(`quern certificate --help`) and name them under [tls], or, if nobody else can reach the "
-                            "network between nodes and clients, set unencrypted = true",
+                            "(`quern certificate --help`) and set them under [tls], or, if the network between nodes "
+                            "and clients is private and trusted, set unencrypted = true",
                             address));
 }
 

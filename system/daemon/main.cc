@@ -39,13 +39,13 @@ uint64_t raise_limits(Log& log) {
     const Result<uint64_t> descriptors = os::raise_descriptor_limit();
     if (!descriptors) {
         log.write(LogLevel::warning, {"quernd", "descriptors_not_raised"},
-                  "the limit of open descriptors stays as it is: " + descriptors.error().to_string());
+                  "cannot raise the open file limit: " + descriptors.error().to_string());
         return 0;
     }
     const bool few = *descriptors < enough;
     log.write(few ? LogLevel::warning : LogLevel::info, {"quernd", "descriptors"},
               fmt::format("up to {} open descriptors (LimitNOFILE, ulimit -n){}", *descriptors,
-                          few ? fmt::format(": {} connections of clients at most; {} are enough for all",
+                          few ? fmt::format(": at most {} client connections; a limit of {} allows the maximum",
                                             *descriptors / 2, enough)
                               : ""));
     return *descriptors;
@@ -61,7 +61,7 @@ int64_t count_exposed(const DaemonConfig& config, Log& log) {
         struct stat facts {};
         if (::stat(path.c_str(), &facts) != 0 || (facts.st_mode & forbidden) == 0 || S_ISCHR(facts.st_mode)) continue;
         log.write(LogLevel::warning, {"quernd", "file_exposed"},
-                  path + " is open to all users of this machine; `chmod o=` closes it");
+                  path + " is accessible to all users of this machine; fix it with `chmod o=`");
         ++count;
     }
     return count;
@@ -167,7 +167,7 @@ int serve_as_child(const DaemonConfig& config, const os::CertificateFacts& certi
 int print_check(const DaemonConfig& config, const os::CertificateFacts& certificate, uint32_t count) {
     fmt::print("{} is valid\nits cluster secrets are {}\n", config.file, secrets_text(config.node));
     if (config.tls) fmt::print("its certificate is valid until {}\n", os::date_text(certificate.expires));
-    if (config.cores != 1) fmt::print("on this machine cores comes to {}\n", count);
+    if (config.cores != 1) fmt::print("on this machine cores resolves to {}\n", count);
     return 0;
 }
 
@@ -228,16 +228,16 @@ int start(const CommandLine& line, const Supervision& supervision) {
 }  // namespace
 
 int run(int argc, char** argv) {
-    CLI::App app{"quernd: one node of a Quern cluster, or one for each core"};
+    CLI::App app{"quernd: runs one node of a Quern cluster, or one per core"};
     app.set_version_flag("--version", std::string("quernd ") + program_version);
     CommandLine line;
     app.add_option("--config", line.path, "TOML configuration file (docs/reference/configuration.md)")->required();
-    app.add_option("--set", line.set, "counts instead of the field in the file, and of the variable QUERND_FIELD")
+    app.add_option("--set", line.set, "override a field of the file and the variable QUERND_FIELD")
         ->type_name("FIELD=VALUE");
-    app.add_flag("--check", line.check, "read the configuration, say whether it is right, and stop");
-    app.add_flag("--print", line.print, "show each value that counts and where it comes from, and stop")
-        ->excludes("--check");
-    app.add_option("--console-files", line.console_files, "serve the console's page from here, while you work on it")
+    app.add_flag("--check", line.check, "validate the configuration and exit");
+    app.add_flag("--print", line.print, "show each effective value and its source, and exit")->excludes("--check");
+    app.add_option("--console-files", line.console_files,
+                   "serve the console's files from this directory, for development")
         ->type_name("DIR");
     // Only a parent gives these options, so the help leaves them out.
     Supervision supervision;

@@ -62,7 +62,7 @@ public:
             return static_cast<uint32_t>(std::ranges::count(children_, status, &Child::last_status));
         };
         if (stopping_) return ended_with(0) + ended_with(status_removed) == count ? 0 : status_failed;
-        say(LogLevel::error, "no_child_left", "no child is left; the lines of each say why");
+        say(LogLevel::error, "no_child_left", "no child process is left; see each child's log lines for the reason");
         if (ended_with(status_removed) == count) return status_removed;
         return ended_with(status_usage) == count ? status_usage : status_failed;
     }
@@ -108,7 +108,7 @@ private:
         if (env_.clock.now() >= child.began + steady_life) child.backoff.reset();
         const Duration pause = child.backoff.next(env_.entropy.next());
         say(LogLevel::warning, "child_restarts",
-            fmt::format("child {} {}; it is started again in {} ms", child.number, why, pause.to_milliseconds()));
+            fmt::format("child {} {}; restarting it in {} ms", child.number, why, pause.to_milliseconds()));
         child.pause.start(env_.clock.now() + pause, [this, &child] { start(child); });
     }
 
@@ -132,7 +132,7 @@ private:
             child.last_status = how.status;
             const bool removed = how.status == status_removed;
             say(removed ? LogLevel::warning : LogLevel::error, "child_given_up",
-                fmt::format("child {} is not started again: {}", child.number,
+                fmt::format("child {} will not be restarted: {}", child.number,
                             removed ? "its node was removed" : "it would fail in the same way"));
         }
         report();
@@ -145,7 +145,7 @@ private:
         }
         if (stopping_ || std::ranges::any_of(children_, &Child::awaited)) return;
         const auto ready = std::ranges::count_if(children_, &Child::ready);
-        const std::string status = fmt::format("{} of {} children run", ready, children_.size());
+        const std::string status = fmt::format("{} of {} children are running", ready, children_.size());
         say(LogLevel::info, "children", status);
         (void)(ready > 0 ? notifier_.ready(status) : notifier_.send("STATUS=" + status));
     }
@@ -225,7 +225,7 @@ Result<int> run_parent(const DaemonConfig& config, uint32_t count) {
     }
     std::error_code error;
     const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", error);
-    if (error) return fail(ErrorCode::io_failed, "/proc/self/exe does not say where quernd is: " + error.message());
+    if (error) return fail(ErrorCode::io_failed, "cannot locate quernd through /proc/self/exe: " + error.message());
     return Parent(**opened, config, program.string()).run(count);
 }
 

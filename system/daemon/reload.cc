@@ -38,7 +38,7 @@ void reload(const DaemonConfig& started_with, node::Node& node, os::ProcessLog& 
     take_secrets(std::move(fresh->node.cluster_secrets), node, log);
     if (const Result<void> used = trace.use(fresh->trace_file); !used)
         log.write(LogLevel::error, {"quernd", "trace_file_refused"},
-                  "SIGHUP: tracing stays as it was: " + used.error().to_string());
+                  "SIGHUP: tracing is unchanged: " + used.error().to_string());
     std::set<std::string> changed = changed_fields(started_with.settings, fresh->settings);
     for (const char* taken : {"log_level", "log_format", "secret_file", "trace_file"}) changed.erase(taken);
     if (changed.empty()) return;

@@ -23,8 +23,8 @@ inline Result<void> check_room_to_join(const DaemonConfig& config) {
     const uint64_t available = space(data, error).available;
     if (error || available >= needed) return {};
     return fail(
-        Error(ErrorCode::no_space, fmt::format("this node does not join: it needs {} in {}, and {} to get replicas, "
-                                               "but {} are free; free some space, or set `data` to another disk",
+        Error(ErrorCode::no_space, fmt::format("this node cannot join: it needs {} in {}, and {} to receive replicas, "
+                                               "but only {} are free; free some space, or set `data` to another disk",
                                                size_text(needed), config.data_directory,
                                                size_text(needed + node.storage.soft_free_bytes), size_text(available)))
             .with_advice());

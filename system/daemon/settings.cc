@@ -50,13 +50,13 @@ Result<Overrides> find_overrides(const std::vector<std::string>& options, const 
     for (const std::string& option : options) {
         const size_t equals = option.find('=');
         if (equals == std::string::npos)
-            return fail(ErrorCode::invalid_argument, "--set needs FIELD=VALUE, but has " + printable(option));
+            return fail(ErrorCode::invalid_argument, "--set needs FIELD=VALUE, but got " + printable(option));
         overrides[option.substr(0, equals)] = {option.substr(equals + 1), "--set"};
     }
     for (const auto& [field, given] : overrides) {
         if (field != "tls" && field != "nodes" && !field.starts_with("nodes.")) continue;
         return fail(ErrorCode::invalid_argument,
-                    fmt::format("{}: {} is no plain field; write it into the file", given.source, printable(field)));
+                    fmt::format("{}: {} is not a simple field; set it in the file", given.source, printable(field)));
     }
     return overrides;
 }

@@ -32,8 +32,8 @@ int Supervision::failed(const Error& error, Phase phase, const DaemonConfig& con
     if (!is_child()) return complain(error, status == status_removed ? status_removed : status_failed);
     if (status == status_hopeless && child == 1) {
         complain(error, status);
-        fmt::print(stderr, "[{}] quernd: if you empty {}, keep the folders child-*: they hold other nodes\n", speaker(),
-                   config.data_directory);
+        fmt::print(stderr, "[{}] quernd: if you empty {}, keep the child-* directories: they hold other nodes\n",
+                   speaker(), config.data_directory);
         return status;
     }
     if (status != status_removed) return complain(error, status);
@@ -43,9 +43,9 @@ int Supervision::failed(const Error& error, Phase phase, const DaemonConfig& con
 
 int Supervision::was_removed(const DaemonConfig& config) const {
     // The data directory of the first child has those of the others in it.
-    const std::string text =
-        fmt::format("its node was removed from the cluster; for a new one, delete all in {}{} and restart quernd",
-                    config.data_directory, child == 1 ? " except the folders child-*," : "");
+    const std::string text = fmt::format(
+        "its node was removed from the cluster; to start a new one, delete everything in {}{} and restart quernd",
+        config.data_directory, child == 1 ? " except the child-* directories," : "");
     return complain(Error(ErrorCode::data_foreign, text).with_advice(), status_removed);
 }
 

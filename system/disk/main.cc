@@ -15,10 +15,10 @@ namespace {
 
 constexpr const char* usage =
     "Usage: quern-disk check DIR\n"
-    "Reads all files of the stopped node whose data directory is DIR, and says what is damaged. It changes no data.\n"
-    "Run it as the node's user: it takes the directory's lock, and so needs to be allowed to write there.\n"
-    "With several cores, each folder child-N is a node of its own.\n"
-    "Exit status: 0 sound, 1 damaged or not readable, 2 wrong command line.\n";
+    "Reads all files in DIR, the data directory of a stopped node, and reports any damage. It changes no data.\n"
+    "Run it as the node's user: it locks the directory, which needs write access.\n"
+    "With several cores, each child-N directory is a separate node.\n"
+    "Exit status: 0 intact, 1 damaged or unreadable, 2 usage error.\n";
 
 int complain(const std::string& text) {
     fmt::print(stderr, "quern-disk: {}\n", text);
@@ -30,20 +30,20 @@ int check(const std::string& directory) {
     if (!std::filesystem::exists(directory + "/LOCK", error) &&
         !std::filesystem::exists(directory + "/superblock", error))
         return complain(directory +
-                        (error ? " cannot be read: " + error.message() : " is no data directory of a node"));
+                        (error ? " cannot be read: " + error.message() : " is not a node's data directory"));
     os::OsOptions options;
     options.data_directory = directory;
     options.log_level = LogLevel::error;
     const Result<std::unique_ptr<os::OsEnv>> os = os::OsEnv::open(options);
     if (!os) {
         const bool runs = os.error().code == ErrorCode::already_exists;
-        return complain(os.error().detail + (runs ? "; stop the node first, or leave the check to its scrub" : ""));
+        return complain(os.error().detail + (runs ? "; stop the node first, or rely on its background scrub" : ""));
     }
     const Result<Findings> found = check_directory(**os);
     if (!found) {
         const bool is_lost = found.error().code == ErrorCode::corrupt;
         return complain(found.error().detail +
-                        (is_lost ? "; the node cannot start on this disk, so give it an empty one" : ""));
+                        (is_lost ? "; the node cannot start from this disk, so give it an empty one" : ""));
     }
     for (const std::string& note : found->notes) fmt::print("note: {}\n", note);
     for (const std::string& damage : found->damage) fmt::print("damage: {}\n", damage);
@@ -51,7 +51,7 @@ int check(const std::string& directory) {
                counted_text(found->messages, "message"), counted_text(found->files, "file"), size_text(found->bytes),
                found->damage.empty()
                    ? "all is sound"
-                   : "start the node, and it repairs this from its peers, with its next scrub at the latest");
+                   : "start the node; it will repair this from its peers, at the latest during its next scrub");
     return found->damage.empty() ? 0 : 1;
 }
 

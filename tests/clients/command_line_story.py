@@ -87,7 +87,7 @@ def redrives():
     expect(answer("redrive cancel failed")["redrive"], slow)
     until(lambda: latest()["state"] == "cancelled")
     moved = latest()["moved"]
-    says(quern("redrive start failed"), "has begun")
+    says(quern("redrive start failed"), "has started")
     until(lambda: latest()["state"] == "completed")
     says(quern("redrive list failed"), "its source")
     numbers = [str(number) for number in range(10)]
@@ -101,7 +101,7 @@ def beside_sqs():
     sent = sqs.send_message(QueueUrl=url, MessageBody="m", MessageAttributes={
         "b": {"DataType": "Binary", "BinaryValue": b"\0"}, "n": {"DataType": "Number", "StringValue": "1"}})
     expect(reasons(f"shared {sent['MessageId']}"), ["ready", "nobody_asks"])
-    refused("queue explain shared nonsense", "no message id")
+    refused("queue explain shared nonsense", "not a Quern or SQS message id")
     expect(answer("receive shared --delete")["attributes"],
            {"b": {"type": "Binary", "value": "AA=="}, "n": {"type": "Number", "value": "1"}})
     quern("send shared --attribute z=1 --attribute a=b=c body=m")
@@ -152,7 +152,7 @@ def errors():
     says(quern("errors"), paused["meaning"])
     says(quern("errors queue_paused"), paused["next_step"])
     says(quern("errors EmptyBatchRequest"), "status 400")
-    says(quern("errors OverLimit"), "queue_full: The queue holds")
+    says(quern("errors OverLimit"), "queue_full: The queue has reached")
     expect([one["code"] for one in answer("errors QueueDoesNotExist")["errors"]], ["queue_does_not_exist"])
     refused("errors nonsense", "`quern errors` lists them")
 

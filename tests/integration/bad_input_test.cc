@@ -90,12 +90,12 @@ void nothing_there(const DevCluster& cluster) {
     EXPECT_EQ(cluster.run({"peek", "slow", "--json"}).err, "");
     cluster.ok({"send", "slow", "x"});
     EXPECT_EQ(cluster.run({"peek", "slow"}).err, "");
-    expect_failure(cluster.run({"peek", "slow", "--part", "1"}), {"has no part 1"});
+    expect_failure(cluster.run({"peek", "slow", "--part", "1"}), {"has no partition 1"});
     expect_failure(cluster.run({"queue", "sources", "nope"}), {"there is no queue nope"});
     expect_failure(cluster.run({"cluster", "set", "level=7"}), {"levels up to 6"});
     cluster.ok({"receive", "slow"});
     EXPECT_EQ(cluster.run({"receive", "slow"}).err,
-              "quern: no message in slow to receive now; `quern queue explain slow` says why\n");
+              "quern: no message is available in slow; `quern queue explain slow` says why\n");
 }
 
 void keys_and_permissions(const DevCluster& cluster, const TemporaryFolder& folder) {
@@ -191,7 +191,8 @@ TEST(BadInput, a_wrong_command_line_is_told_how_to_be_right) {
     const Output words = run_quern({"send", "jobs", "hello", "big", "world"});
     EXPECT_NE(words.err.find("needs quotes: quern send jobs 'hello big world'"), std::string::npos) << words.err;
     const Output command = run_quern({"queue", "ls"});
-    EXPECT_NE(command.err.find("no command 'ls'; there are create, list, show, set, tag, owner, delete, purge"),
+    EXPECT_NE(command.err.find(
+                  "unknown command 'ls'; available commands: create, list, show, set, tag, owner, delete, purge"),
               std::string::npos)
         << command.err;
 }
@@ -208,7 +209,7 @@ TEST(BadInput, nobody_there_is_told_at_once) {
     EXPECT_NE(malformed.err.find("host:port"), std::string::npos) << malformed.err;
     const Output unknown = run_quern({"frobnicate"});
     EXPECT_EQ(unknown.status, 2);
-    EXPECT_NE(unknown.err.find("no command 'frobnicate'"), std::string::npos) << unknown.err;
+    EXPECT_NE(unknown.err.find("unknown command 'frobnicate'"), std::string::npos) << unknown.err;
     expect_failure(run_quern({"queue", "list", "--secret-file", folder / "none"}), {"not_found"});
     ASSERT_EQ(::chmod((folder / "secret").c_str(), 0644), 0);
     expect_failure(run_quern({"queue", "list", "--secret-file", folder / "secret"}),

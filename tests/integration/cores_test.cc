@@ -59,7 +59,7 @@ TEST_F(Cores, all_children_serve_the_shared_port_and_a_killed_one_comes_back) {
         ASSERT_GT(pid, 0);
         ::kill(pid, SIGKILL);
         ASSERT_TRUE(eventually(60, [&] { return host.pid_of(child) != pid; })) << host.quernd().output();
-        EXPECT_TRUE(has(host.quernd().output(), fmt::format("child {} ended by signal 9; it is started again", child)));
+        EXPECT_TRUE(has(host.quernd().output(), fmt::format("child {} ended by signal 9; restarting it", child)));
     }
     expect_message(host);
     EXPECT_TRUE(eventually(30, [&] { return host.run({"cluster", "status"}).status == 0; }));
@@ -74,7 +74,7 @@ TEST_F(Cores, signals_reach_all_children_and_the_service_manager_hears_only_the_
     ASSERT_FALSE(HasFatalFailure());
     std::string first;
     EXPECT_TRUE(eventually(60, [&] { return (first = manager.next()) != "nothing"; }));
-    EXPECT_EQ(first, "READY=1\nSTATUS=2 of 2 children run");
+    EXPECT_EQ(first, "READY=1\nSTATUS=2 of 2 children are running");
 
     write_file(folder / "cluster.secret", secret_line('a') + secret_line('b'));
     host.quernd().signal(SIGHUP);
@@ -101,8 +101,7 @@ TEST_F(Cores, a_child_that_gets_sigterm_twice_drains_to_the_end_and_comes_back) 
     // A signal that comes late finds the child drained, and without its handlers.
     const auto grace = std::chrono::nanoseconds(Tuning{}.drain_grace.ns);
     const bool late = std::chrono::steady_clock::now() - began >= grace;
-    ASSERT_TRUE(
-        host.quernd().wait_for(late ? "it is started again" : "child 2 exited with status 0; it is started again", 20));
+    ASSERT_TRUE(host.quernd().wait_for(late ? "restarting it" : "child 2 exited with status 0; restarting it", 20));
     EXPECT_GE(std::chrono::steady_clock::now() - began, grace);
 }
 
@@ -138,7 +137,7 @@ TEST_F(Cores, children_that_the_cluster_refuses_are_not_started_again) {
     write_file(folder / other.secret, secret_line('b'));
     EXPECT_EQ(other.start(2).wait(30), 1);
     EXPECT_TRUE(has(other.quernd().output(), "[child 2] quernd: unauthenticated"));
-    EXPECT_FALSE(has(other.quernd().output(), "it is started again"));
+    EXPECT_FALSE(has(other.quernd().output(), "restarting it"));
 }
 
 TEST_F(Cores, are_raised_with_the_data_kept_and_lowered_only_after_a_removal) {
@@ -154,9 +153,9 @@ TEST_F(Cores, are_raised_with_the_data_kept_and_lowered_only_after_a_removal) {
     ASSERT_NO_FATAL_FAILURE(host.start_and_wait(2));
     host.ok({"cluster", "drain", "2", "--wait"});
     host.ok({"cluster", "remove", "2"});
-    EXPECT_TRUE(host.quernd().wait_for("child 2 is not started again: its node was removed", 30));
+    EXPECT_TRUE(host.quernd().wait_for("child 2 will not be restarted: its node was removed", 30));
     host.stop();
-    EXPECT_TRUE(host.start(2).wait_for("1 of 2 children run", 30)) << host.quernd().output();
+    EXPECT_TRUE(host.start(2).wait_for("1 of 2 children are running", 30)) << host.quernd().output();
     host.stop();
     ASSERT_NO_FATAL_FAILURE(host.start_and_wait(1));
     expect_message(host);

@@ -226,12 +226,12 @@ TEST(Elastic, dev_grows_and_shrinks_under_load_and_starts_again_without_its_foun
 TEST(Elastic, a_change_that_dev_refuses_leaves_nothing_behind) {
     const TemporaryFolder folder;
     DevCluster cluster(folder / "data", 1);
-    expect_one_sentence(change(cluster, {"add"}), "no `quern dev` runs");
+    expect_one_sentence(change(cluster, {"add"}), "`quern dev` is not running");
     EXPECT_FALSE(exists(cluster.directory()));
     ASSERT_NO_FATAL_FAILURE(cluster.start());
     const std::string record = read_file(folder / "data/dev.toml");
     expect_one_sentence(change(cluster, {"remove", "1"}), "the only active one");
-    expect_one_sentence(change(cluster, {"remove", "2"}), "runs no node 2");
+    expect_one_sentence(change(cluster, {"remove", "2"}), "has no node 2");
     expect_one_sentence(change(cluster, {"add", "--port", std::to_string(cluster.port() + 2)}), "belongs to node 1");
     {
         const PortHolder holder(cluster.port() + 4);
@@ -256,7 +256,7 @@ TEST(Elastic, a_change_that_dev_refuses_leaves_nothing_behind) {
     }
     expect_one_sentence(change(cluster, {"add"}), "at most 7 nodes");
     cluster.stop();
-    expect_one_sentence(change(cluster, {"remove", "3"}), "no `quern dev` runs");
+    expect_one_sentence(change(cluster, {"remove", "3"}), "`quern dev` is not running");
 }
 
 }  // namespace

@@ -79,7 +79,7 @@ void prefetched(const DevCluster& cluster, const TemporaryFolder& folder) {
     EXPECT_NE(shown().find("\"ready\":1"), std::string::npos) << shown();
     Program failing(asking(cluster, {"receive", "ahead", "--follow", "--prefetch", "9", "--exec", "echo ran; exit 1"}),
                     folder / "failing");
-    ASSERT_TRUE(failing.wait_for("comes back when its lease ends", 60)) << failing.output();
+    ASSERT_TRUE(failing.wait_for("returns to the queue when its lease expires", 60)) << failing.output();
     EXPECT_NE(shown().find("\"deleted\":3"), std::string::npos) << shown();
 }
 
@@ -92,7 +92,7 @@ void lost_lease(const DevCluster& cluster, const TemporaryFolder& folder) {
     cluster.ok({"queue", "purge", "jobs"});
     write_file(folder / "three.go", "");
     EXPECT_EQ(worker.wait(60), 1);
-    EXPECT_NE(worker.output().find("was lost before its command was done"), std::string::npos) << worker.output();
+    EXPECT_NE(worker.output().find("was lost before its command finished"), std::string::npos) << worker.output();
 }
 
 void failed_command(const DevCluster& cluster) {

@@ -106,7 +106,7 @@ void keys(const DevCluster& cluster) {
     const std::string key = made.substr(begin, made.find('"', begin) - begin);
     expect_refusal(cluster.run({"user", "remove-key", "reader", "NOPE"}),
                    "reader has no key NOPE; its keys are " + key);
-    EXPECT_NE(cluster.ok({"user", "remove-key", "reader", key}).find("and no other"), std::string::npos);
+    EXPECT_NE(cluster.ok({"user", "remove-key", "reader", key}).find("it has no keys left"), std::string::npos);
     expect_refusal(cluster.run({"user", "remove-key", "reader", key}), "reader has no key");
 }
 

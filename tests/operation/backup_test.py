@@ -136,7 +136,7 @@ class BadInput(Backups):
         until(lambda: "for a backup" in old.quern("disk").stdout, "the second backup runs")
         slow.send_signal(signal.SIGHUP)
         self.assertEqual(slow.wait(20), 1)
-        self.refused(old.quern("backup", "create", "s3:/bucket", check=False), 2, "a folder, or s3://")
+        self.refused(old.quern("backup", "create", "s3:/bucket", check=False), 2, "a directory, or s3://")
         self.refused(old.quern("backup", "create", "not/mounted", check=False), 1, "No such file or directory")
         self.refused(old.quern("backup", "verify", place, "--cut", "2026-12-31T03:00:02Z", check=False), 2, "the first column")
         self.assertFalse((place / "manifest.json").exists())
@@ -145,9 +145,9 @@ class BadInput(Backups):
         self.assertEqual({oct(path.stat().st_mode & 0o77) for path in [place, *place.rglob("*")]}, {"0o0"})
 
         self.refused(self.restore(old, place, old, check=False), 1, "the cluster is not empty: it has 1 queue")
-        self.refused(self.restore(new, place, new, check=False), 1, "this is not the secret that the old cluster had")
+        self.refused(self.restore(new, place, new, check=False), 1, "this is not the old cluster's secret")
         self.refused(new.quern("backup", "restore", place, check=False), 1, "--without-users")
-        self.refused(new.quern("backup", "create", place, check=False), 1, "has the backups of another cluster")
+        self.refused(new.quern("backup", "create", place, check=False), 1, "contains backups of another cluster")
         page = max((path for path in place.rglob("data/*/*")), key=lambda path: path.stat().st_size)
         for file, sentence in (page, "fails its checksum"), (place / "manifest.json", "copy the last file of manifests/"):
             good = file.read_bytes()
@@ -202,10 +202,10 @@ class Damage(Backups):
             for number in *lost, 700 + index, 700 + (index + 1) % 3:
                 spoil(node.folder.glob("data/bodies/*"), b"%020d" % number)
         old.start()
-        self.refused(old.quern("backup", "create", "backups", check=False), 1, "of queue jobs; start the nodes that are down, or leave such messages out with --skip-damaged")
+        self.refused(old.quern("backup", "create", "backups", check=False), 1, "of queue jobs; start the nodes that are down, or skip such messages with --skip-damaged")
         self.assertFalse((old.folder / "backups/manifest.json").exists())
         done = old.quern("backup", "create", "backups", "--skip-damaged")
-        self.assertEqual(len(set(re.findall(r"message (\S+) of queue jobs is damaged, and is left out", done.stderr))), len(lost))
+        self.assertEqual(len(set(re.findall(r"skipping damaged message (\S+) of queue jobs", done.stderr))), len(lost))
         self.assertIn("(without 4 damaged messages)", self.restore(new, old.folder / "backups", old).stdout)
         self.assertEqual(self.drain(new, "jobs"), [number for number in range(1, 1501) if number not in lost] + [0] * 25)
         self.assertEqual(self.drain(new, "other"), list(range(1, 11)))

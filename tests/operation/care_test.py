@@ -90,7 +90,7 @@ class Scrub(SiteTest):
         self.assertIn("damage: the log of group 1 lacks 1 of its entries", damage())
         next(data.glob("snapshots/g000001*")).unlink()
         self.assertIn("the snapshot's file is missing", damage())
-        self.refused(site.run("quern-disk", "check", site.folder / "nowhere", check=False), 1, "is no data directory")
+        self.refused(site.run("quern-disk", "check", site.folder / "nowhere", check=False), 1, "is not a node's data directory")
         self.assertFalse((site.folder / "nowhere").exists())
 
 

@@ -295,7 +295,7 @@ class Pages(Fixture):
         self.assertEqual(nameless + self.browser.execute_script(AUDIT) + self.browser.execute_async_script(AXE), [], name)
 
     def test_every_page_can_be_read_light_and_dark_wide_and_narrow(self):
-        pages = {"": "no consumer", "queues/orders": "Why it is where it is", "dead": "Sort out", "dead/invoices-dead": "fit into", "cluster": "safe to stop", "users": "viewer"}
+        pages = {"": "no consumer", "queues/orders": "Why it is where it is", "dead": "Review", "dead/invoices-dead": "fit into", "cluster": "safe to stop", "users": "viewer"}
         for place, words in pages.items():
             self.visit(place, words)
             for theme, width in ("light", 1400), ("dark", 1400), ("light", 390), ("dark", 390):
@@ -355,9 +355,9 @@ class Pages(Fixture):
         self.use("Send")
         self.sees("2 ever sent")
         self.use("Settings")
-        self.tab_to("Most messages")
+        self.tab_to("Max messages")
         self.press("500")
-        self.sees("Most messages: 0 → 500.", "dialog")
+        self.sees("Max messages: 0 → 500.", "dialog")
         self.audit("dialog")
         self.press(Keys.ENTER)
         self.sees("queue messages max\t500")
@@ -388,7 +388,7 @@ class Pages(Fixture):
         self.visit("users", "viewer")
         self.use("Create a user")
         self.press("aaron", Keys.ENTER)
-        self.sees("shown this once", "dialog")
+        self.sees("shown only once", "dialog")
         secret = self.text("dialog .cmd:last-child pre")
         self.press(Keys.ESCAPE)
         until(lambda: secret not in self.browser.page_source, "the secret is gone")
@@ -421,7 +421,7 @@ class Pages(Fixture):
         self.site.nodes[1].stop()
         self.sees("Node 2 is down. Nothing is lost; another failure would stop the queues.", "h1", seconds=3)
         self.audit("down-overview")
-        self.visit("cluster", "Stop no node now")
+        self.visit("cluster", "Do not stop any node now")
         self.audit("down-cluster")
         self.site.nodes[2].stop()
         self.visit("", "All queues stand still: groups 0, 1, 2, 3, 4 have no majority without nodes 2, 3.")

@@ -38,12 +38,12 @@ class Init(Fixture):
     def test_mistakes_leave_nothing_behind(self):
         before = {path: path.is_file() and path.read_bytes() for path in self.site.folder.rglob("*")}
         for words, sentence in [
-                (["--nodes", "a,b"], "exists already"),
-                (["--nodes", f"new,{self.node.host}", "--join", "a"], "exists already"),
+                (["--nodes", "a,b"], "already exists"),
+                (["--nodes", f"new,{self.node.host}", "--join", "a"], "already exists"),
                 (["--nodes", "a", "--join", "b", "--directory", "x"], "cannot read x/cluster.id"),
-                (["--nodes", "a,a", "--directory", "x"], "named twice"),
+                (["--nodes", "a,a", "--directory", "x"], "listed twice"),
                 (["--nodes", "a:7400", "--directory", "x"], "without a port"),
-                (["--nodes", "..", "--directory", "x"], "no name or address"),
+                (["--nodes", "..", "--directory", "x"], "not a host name or address"),
                 (["--nodes", "a,b", "--zones", "z", "--directory", "x"], "one zone for each host"),
                 (["--nodes", "cluster.id", "--directory", "x"], "cluster.id"),
                 ([], "--nodes")]:
@@ -62,24 +62,24 @@ class Configuration(Fixture):
     def test_the_nearest_field_is_named_with_the_line(self):
         text = self.config.read_text()
         self.config.write_text("\n\nlog_levle = 'debug'\n" + text)
-        self.refused(self.quernd("--check"), 2, "node.toml:3: log_levle is no field; did you mean log_level?")
+        self.refused(self.quernd("--check"), 2, "node.toml:3: log_levle is not a known field; did you mean log_level?")
         self.config.write_text(text.replace("\ndata =", "\ndate ="))
-        self.refused(self.quernd("--check"), 2, "date is no field; did you mean data?")
+        self.refused(self.quernd("--check"), 2, "date is not a known field; did you mean data?")
         self.config.write_text(text.replace("peer_port", "peerport", 1))
         self.refused(self.quernd("--check"), 2, "did you mean nodes.peer_port?")
         self.config.write_text(text.replace("\nzone =", "\nzoen ="))
-        self.refused(self.quernd("--check"), 2, "zoen is no field; did you mean zone?")
+        self.refused(self.quernd("--check"), 2, "zoen is not a known field; did you mean zone?")
         self.config.write_text("favourite_colour = 1\n" + text)
-        self.refused(self.quernd("--check"), 2, "favourite_colour is no field; docs/reference/configuration.md lists them")
+        self.refused(self.quernd("--check"), 2, "favourite_colour is not a known field; docs/reference/configuration.md lists the fields")
 
     def test_overrides_are_checked_like_the_file(self):
-        self.refused(self.quernd("--check", QUERND_LOG_LEVLE="info"), 2, "QUERND_LOG_LEVLE: log_levle is no field; did you mean log_level?")
+        self.refused(self.quernd("--check", QUERND_LOG_LEVLE="info"), 2, "QUERND_LOG_LEVLE: log_levle is not a known field; did you mean log_level?")
         self.assertEqual(self.quernd("--check", QUERND_SERVICE_HOST="10.0.0.1", QUERND_PORT="tcp://10.0.0.1:7400").returncode, 0)
         self.refused(self.quernd("--check", QUERND_CORES="65"), 2, "QUERND_CORES: cores must be a whole number from 0 to 64")
         self.refused(self.quernd("--check", QUERND_TLS_KEY="k"), 2, "tls.certificate is missing")
         self.refused(self.quernd("--check", "--set", "announce=yes"), 2, "--set: announce must be true or false")
         self.refused(self.quernd("--check", "--set", "announce"), 2, "FIELD=VALUE")
-        self.refused(self.quernd("--check", "--set", "nodes.id=1"), 2, "no plain field")
+        self.refused(self.quernd("--check", "--set", "nodes.id=1"), 2, "not a simple field")
 
     def test_command_line_goes_before_environment_before_file(self):
         def printed(*words, **variables):
@@ -103,7 +103,7 @@ class Configuration(Fixture):
         self.config.write_text('"a\\"b\\\\" = 1\n' + self.config.read_text())
         os.kill(self.node.pid(), signal.SIGHUP)
         line = json.loads(until(lambda: re.search(".*stay in use.*", self.node.log()), "the node has refused its file")[0])
-        self.assertIn("is no field", line["text"])
+        self.assertIn("is not a known field", line["text"])
         self.site.await_health()
 
     def test_the_watchdog_hears_of_a_loop_that_turns(self):

@@ -14,33 +14,34 @@ namespace quern::harness::chaos {
 
 CLI::App* JobCommands::add(CLI::App& app, const std::string& name, const std::string& purpose) {
     CLI::App* command = app.add_subcommand(name, purpose);
-    command->footer("Exit status: 0 all good, 1 failed or interrupted, 2 wrong command line.");
-    command->add_option("--below", below_, "a folder on the disk that the nodes shall use")
+    command->footer("Exit status: 0 passed, 1 failed or interrupted, 2 usage error.");
+    command->add_option("--below", below_, "a directory on the disk that the nodes should use")
         ->check(CLI::ExistingDirectory)
         ->capture_default_str();
-    command->add_option("--program", job_.nodes.program, "the node to run; usual: quernd beside this");
+    command->add_option("--program", job_.nodes.program,
+                        "the node program to run; default: quernd next to this program");
     command->add_option("--bug", job_.nodes.planted_bug, "plant a bug (quernd-planted only)");
-    command->add_flag("--loopback", loopback_, "no namespaces: relays stand in for links");
+    command->add_flag("--loopback", loopback_, "use relays instead of network namespaces for links");
     return command;
 }
 
 JobCommands::JobCommands(CLI::App& app)
-    : grow_command_(add(app, "grow", "Grow, wipe, cut and shrink a cluster under load; needs 4 GiB of disk")),
-      move_command_(add(app, "move", "Move a queue under load again and again, and measure its pauses")) {
+    : grow_command_(add(app, "grow", "Grow, wipe, partition and shrink a cluster under load; needs 4 GiB of disk")),
+      move_command_(add(app, "move", "Move a queue repeatedly under load and measure its pauses")) {
     const auto number = [](CLI::App* command, const char* name, auto& value, const char* help, int least, int most) {
         command->add_option(name, value, help)->check(CLI::Range(least, most))->capture_default_str();
     };
-    number(grow_command_, "--rate", grow_.rate, "messages a second at first", 400, 1'000'000);
-    number(grow_command_, "--queues", grow_.queues, "and groups at first", 2, 32);
-    number(grow_command_, "--size", grow_.size_bytes, "of a message, in bytes", 8, 65'536);
-    number(grow_command_, "--seconds", grow_.seconds, "of each phase, at least", 1, 3'600);
+    number(grow_command_, "--rate", grow_.rate, "initial messages per second", 400, 1'000'000);
+    number(grow_command_, "--queues", grow_.queues, "number of queues, and initial number of groups", 2, 32);
+    number(grow_command_, "--size", grow_.size_bytes, "message size in bytes", 8, 65'536);
+    number(grow_command_, "--seconds", grow_.seconds, "minimum length of each phase", 1, 3'600);
     grow_command_->add_flag("--judge-speed", grow_.judge_speed,
-                            "fail unless the rate follows and untouched queues keep their p99 within twice");
-    number(move_command_, "--moves", move_.moves, "how many; each takes 1.2 s", 1, 10'000);
-    number(move_command_, "--rate", move_.rate, "messages of 1 KiB a second", 100, 1'000'000);
-    number(move_command_, "--backlog", move_.backlog, "messages of 1 KiB that wait in the queue", 0, 3'500);
-    number(move_command_, "--pause-max", move_.pause_ms_max, "fail if the p99 is more milliseconds; 0: never", 0,
-           60'000);
+                            "fail unless throughput keeps up and the p99 of untouched queues at most doubles");
+    number(move_command_, "--moves", move_.moves, "number of moves; each takes 1.2 s", 1, 10'000);
+    number(move_command_, "--rate", move_.rate, "1 KiB messages per second", 100, 1'000'000);
+    number(move_command_, "--backlog", move_.backlog, "1 KiB messages waiting in the queue", 0, 3'500);
+    number(move_command_, "--pause-max", move_.pause_ms_max, "fail if the p99 exceeds this many milliseconds; 0: never",
+           0, 60'000);
 }
 
 int JobCommands::run(const std::string& usual_program) {

@@ -64,7 +64,7 @@ bool parse_fault_classes(const std::string& text, std::set<FaultClass>& classes)
             for (size_t i = 0; i < fault_class_count; ++i) {
                 known += " " + std::string(fault_class_name(static_cast<FaultClass>(i)));
             }
-            fmt::print(stderr, "quern-chaos: --faults: there is no {}; there are{}\n", name, known);
+            fmt::print(stderr, "quern-chaos: --faults: unknown fault {}; the faults are{}\n", name, known);
             return false;
         }
         classes.insert(*fault_class);
@@ -179,24 +179,27 @@ void add_run(CLI::App& app, RunCommand& command) {
     CLI::App* run = app.add_subcommand("run", "Run rounds against real nodes, report violations");
     run->footer(
         "Example: quern-chaos run --rounds 20 --seconds 30 --seed 7\n"
-        "Exit status: 0 all good, 1 violated or interrupted, 2 wrong command line.");
-    run->add_option("--rounds", command.rounds, "how many; round n has seed S + n - 1")->capture_default_str();
-    run->add_option("--seconds", command.seconds, "of work and faults in each")
+        "Exit status: 0 passed, 1 violation or interrupted, 2 usage error.");
+    run->add_option("--rounds", command.rounds, "number of rounds; round n has seed S + n - 1")->capture_default_str();
+    run->add_option("--seconds", command.seconds, "length of the workload and faults in each round")
         ->check(CLI::Range(1, 86'400))
         ->capture_default_str();
-    run->add_option("--seed", command.seed, "of the first round")->capture_default_str();
-    run->add_option("--nodes", command.nodes, "of the cluster")->check(CLI::Range(1, 7))->capture_default_str();
-    run->add_option("--faults", command.faults,
-                    "none, or names with commas between; all is all but join, drain and wipe")
+    run->add_option("--seed", command.seed, "seed of the first round")->capture_default_str();
+    run->add_option("--nodes", command.nodes, "number of nodes in the cluster")
+        ->check(CLI::Range(1, 7))
         ->capture_default_str();
-    run->add_option("--keep", command.keep, "a folder for all that rounds leave behind");
-    run->add_option("--program", command.program, "the node to run; usual: quernd-chaos beside this");
+    run->add_option("--faults", command.faults, "none, or comma-separated names; all excludes join, drain and wipe")
+        ->capture_default_str();
+    run->add_option("--keep", command.keep, "directory in which to keep the files of each round");
+    run->add_option("--program", command.program,
+                    "the node program to run; default: quernd-chaos next to this program");
     run->add_option("--bug", command.bug, "plant a bug (quernd-planted only)");
-    run->add_flag("--loopback", command.loopback, "no namespaces: relays stand in for links");
+    run->add_flag("--loopback", command.loopback, "use relays instead of network namespaces for links");
     run->add_flag("--all-must-strike", command.all_must_strike,
-                  "fail unless every fault that this machine allows struck in some round");
-    run->add_flag("--whole-logs", command.whole_logs, "large segments, so that each snapshot is held against its log");
-    run->add_flag("--json", command.json, "one JSON object, the rest on stderr");
+                  "fail unless every fault that this machine supports was injected in some round");
+    run->add_flag("--whole-logs", command.whole_logs,
+                  "use large segments, so that each snapshot can be checked against its log");
+    run->add_flag("--json", command.json, "print one JSON object; other output goes to stderr");
 }
 
 int hold_back(const std::vector<std::string>& arguments) {
@@ -215,7 +218,7 @@ int main(int argc, char** argv) {
     add_run(app, command);
     JobCommands jobs(app);
     std::vector<std::string> line;
-    CLI::App* delay_line = app.add_subcommand("delay-line", "Hold packets back (used by `run`)");
+    CLI::App* delay_line = app.add_subcommand("delay-line", "Delay packets (used by `run`)");
     delay_line->add_option("arguments", line)->required();
     try {
         app.parse(argc, argv);

@@ -166,7 +166,7 @@ Result<int> examine(const GlobalOptions& global, const std::string& bundle_file)
     if (done || (done.error().code != ErrorCode::unavailable && done.error().code != ErrorCode::timed_out)) return done;
     const Check silent{"nodes",
                        "",
-                       "ask each node's /health, and start those that are down; see group_stopped in docs/runbooks.md",
+                       "check each node's /health and start those that are down; see group_stopped in docs/runbooks.md",
                        {"The cluster does not answer, so nothing else was checked: " + done.error().detail}};
     return print_checks(global, {silent}, {{"wrong", {"nodes"}}, {"error", error_name(done.error().code)}},
                         bundle_file);
@@ -174,7 +174,7 @@ Result<int> examine(const GlobalOptions& global, const std::string& bundle_file)
 
 Result<int> check_upgrade(const GlobalOptions& global, const Seen& seen) {
     if (!seen.status.settings)
-        return fail(ErrorCode::unavailable, "the catalogue has no leader, so the cluster's level is not known");
+        return fail(ErrorCode::unavailable, "the catalogue has no leader, so the cluster's feature level is unknown");
     const int64_t level = seen.status.settings->level;
     int64_t possible = INT64_MAX;
     std::vector<std::vector<std::string>> rows{{"node", "host", "version", "highest level"}};
@@ -193,14 +193,14 @@ Result<int> check_upgrade(const GlobalOptions& global, const Seen& seen) {
                                             : "-"});
         nodes.push_back({{"node", node.record.id.value}, {"version", version}, {"level_max", highest}});
     }
-    std::vector<std::string> notes{
-        fmt::format("The cluster is at level {0}. A node may go back to any version that knows level {0}.", level)};
+    std::vector<std::string> notes{fmt::format(
+        "The cluster is at level {0}. A node can be downgraded to any version that supports level {0}.", level)};
     if (possible > level) {
         notes.push_back(fmt::format(
             "The level rises to {} when no node has restarted for ten minutes. That cannot be undone.", possible));
     }
-    notes.emplace_back(seen.status.healthy ? "All replicas work, so nodes may be restarted, one at a time."
-                                           : "Not all replicas work; mend that before you restart a node.");
+    notes.emplace_back(seen.status.healthy ? "All replicas are healthy, so you can restart nodes one at a time."
+                                           : "Not all replicas are healthy; fix that before you restart a node.");
     if (global.json) {
         fmt::print("{}\n", json::text_of({{"level", level},
                                           {"next_level", std::max(level, possible)},
@@ -218,28 +218,28 @@ Result<int> check_upgrade(const GlobalOptions& global, const Seen& seen) {
 void add_care_commands(CLI::App& app, Commands& commands) {
     const auto node = std::make_shared<uint32_t>(0);
     CLI::App* command =
-        commands.add(app, "disk", "Show what takes the room on the nodes' disks, and when they were scrubbed",
-                     "  quern disk\n  quern disk 2\n");
-    command->add_option("node", *node, "only this one")->check(CLI::Range(1u, UINT32_MAX));
+        commands.add(app, "disk", "Show each node's disk usage and last scrub", "  quern disk\n  quern disk 2\n");
+    command->add_option("node", *node, "show only this node")->check(CLI::Range(1u, UINT32_MAX));
     commands.run(command, with_cluster([node](const GlobalOptions& global, const Seen& seen) {
                      return show_disks(global, seen, *node);
                  }));
 
     const auto file = std::make_shared<std::string>();
-    command = commands.add(app, "doctor", "Check that the cluster is fit for production; fails if something is wrong",
+    command = commands.add(app, "doctor", "Check that the cluster is ready for production; fails if any check does",
                            "  quern doctor\n  quern doctor --bundle for-support.json\n");
     command
         ->add_option("--bundle", *file,
-                     "also write the cluster's state here, without secrets, messages, or names of queues and users")
+                     "also write a support bundle, without secrets, messages, or queue and user names")
         ->type_name("FILE");
     commands.run(command, [file](const GlobalOptions& global) { return examine(global, *file); });
 
-    CLI::App* group = commands.add(app, "upgrade", "Prepare and follow an upgrade", "  quern upgrade check\n");
+    CLI::App* group = commands.add(app, "upgrade", "Prepare and monitor an upgrade", "  quern upgrade check\n");
     group->require_subcommand(1);
-    commands.run(commands.add(*group, "check",
-                              "Show versions and levels, and what cannot be undone; fails unless all replicas work",
-                              "  quern upgrade check\n"),
-                 with_cluster(check_upgrade));
+    commands.run(
+        commands.add(*group, "check",
+                     "Show versions, feature levels and irreversible steps; fails unless all replicas are healthy",
+                     "  quern upgrade check\n"),
+        with_cluster(check_upgrade));
 }
 
 }  // namespace quern::cli

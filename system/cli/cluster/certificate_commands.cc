@@ -50,8 +50,8 @@ Result<void> write_pair(const std::string& key_file, const std::string& certific
 // Says why an existing file was not replaced.
 Failure in_the_way(const std::string& path, bool renewable) {
     return fail(ErrorCode::already_exists,
-                path + (renewable ? " exists already (--renew replaces it and its key)"
-                                  : " exists already, and whoever trusts it would not trust a new one"));
+                path + (renewable ? " already exists (--renew replaces it and its key)"
+                                  : " already exists; nodes and clients that trust it would not trust a new one"));
 }
 
 // Checks that a new certificate has all names of the old one, since clients that dial a missing name would be locked
@@ -64,7 +64,7 @@ Result<void> check_names(const std::string& certificate_file, const std::string&
         if (std::find(names.begin(), names.end(), name) != names.end()) continue;
         return fail(
             ErrorCode::invalid_argument,
-            fmt::format("the certificate in {} is also for {}; add --host {}, and repeat its other --host options",
+            fmt::format("the certificate in {} also covers {}; add --host {} and repeat its other --host options",
                         certificate_file, name, name));
     }
     return {};
@@ -101,9 +101,8 @@ Result<int> make(const Options& options, const std::string& name, os::Certificat
 
 Result<int> make_authority(const Options& options, bool json) {
     return make(options, "authority", authority_request(), nullptr,
-                "Copy the certificate to every node and client. Whoever has the key can make "
-                "nodes: keep it off\n"
-                "the nodes.\n",
+                "Copy the certificate to every node and client. Anyone with the key can issue node certificates, so\n"
+                "keep it off the nodes.\n",
                 json);
 }
 
@@ -116,7 +115,7 @@ Result<int> make_node(const Options& options, bool json) {
     if (!authority) return fail(std::move(authority.error()));
     const os::CertificateRequest request = node_request(cluster, NodeId(options.node), options.hosts);
     return make(options, fmt::format("node-{}", options.node), request, &*authority,
-                "Name both under [tls] in the node's configuration, with the authority's certificate.\n", json);
+                "Set both under [tls] in the node's configuration, along with the CA certificate.\n", json);
 }
 
 Result<int> make_client(const Options& options, bool json) {
@@ -125,18 +124,18 @@ Result<int> make_client(const Options& options, bool json) {
     os::CertificateRequest request;
     request.purpose = os::CertificateRequest::Purpose::client;
     request.title = options.client;
-    return make(options, "client-" + options.client, request, &*authority, "For --certificate and --certificate-key.\n",
-                json);
+    return make(options, "client-" + options.client, request, &*authority,
+                "Pass these as --certificate and --certificate-key.\n", json);
 }
 
 CLI::App* add(CLI::App& group, Commands& commands, const std::string& name, const std::string& description,
               const std::string& examples, const std::shared_ptr<Options>& options,
               Result<int> (*make)(const Options&, bool json)) {
     CLI::App* command = commands.add(group, name, description, examples);
-    command->add_option("--directory", options->directory, "where the authority is, and the files go")
+    command->add_option("--directory", options->directory, "directory that holds the CA and receives the new files")
         ->capture_default_str()
         ->type_name("DIR");
-    command->add_option("--days", options->days, "for how long it holds")
+    command->add_option("--days", options->days, "validity period in days")
         ->check(CLI::Range(1, 36'500))
         ->capture_default_str();
     commands.run(command, [options, make](const GlobalOptions& global) { return make(*options, global.json); });
@@ -152,7 +151,7 @@ void add_renew(CLI::App* command, Options& options) {
 
 void add_certificate_commands(CLI::App& app, Commands& commands) {
     CLI::App* group =
-        commands.add(app, "certificate", "Make certificates for TLS, if you have no authority of your own",
+        commands.add(app, "certificate", "Create TLS certificates, if you have no CA of your own",
                      "  quern certificate authority\n"
                      "  quern certificate node 1 --cluster 6f1d0c5a9b7e4c21a3d84e0f52b96c17 --host 10.0.0.1\n"
                      "  quern certificate client worker\n");
@@ -160,37 +159,37 @@ void add_certificate_commands(CLI::App& app, Commands& commands) {
 
     auto authority = std::make_shared<Options>();
     authority->days = authority_days;
-    add(*group, commands, "authority", "Make the authority that signs the others",
+    add(*group, commands, "authority", "Create the certificate authority (CA) that signs the others",
         "  quern certificate authority --directory ~/quern-authority\n", authority, make_authority);
 
     auto node = std::make_shared<Options>();
-    CLI::App* command = add(*group, commands, "node", "Make a node's certificate",
+    CLI::App* command = add(*group, commands, "node", "Create a node certificate",
                             "  quern certificate node 1 --cluster 6f1d0c5a9b7e4c21a3d84e0f52b96c17 \\\n"
                             "      --host 10.0.0.1 --host queue1.example.org    as clients write it in --endpoint\n"
-                            "  The same with --renew before it ends.\n",
+                            "  Repeat with --renew before it expires.\n",
                             node, make_node);
     add_renew(command, *node);
-    command->add_option("node", node->node, "its number in the configuration")
+    command->add_option("node", node->node, "the node's id in the configuration")
         ->required()
         ->check(CLI::Range(1, 1'000'000));
     command->add_option("--cluster", node->cluster, "the cluster's id, as in the configuration")->required();
-    command->add_option("--host", node->hosts, "name or address by which clients reach it; may be repeated")
+    command->add_option("--host", node->hosts, "name or address that clients use to reach it; may be repeated")
         ->expected(1)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
 
     auto client = std::make_shared<Options>();
     command = add(*group, commands, "client",
-                  "Make a client's certificate, for clusters that ask for one (clients_need_certificates)",
+                  "Create a client certificate, for clusters that require one (clients_need_certificates)",
                   "  quern certificate client worker\n"
                   "  quern --authority authority.crt --certificate client-worker.crt \\\n"
                   "      --certificate-key client-worker.key cluster status\n",
                   client, make_client);
     add_renew(command, *client);
-    command->add_option("name", client->client, "whose it is; for people alone")
+    command->add_option("name", client->client, "the certificate's owner; informational only")
         ->required()
         ->check([](const std::string& name) -> std::string {
             const bool good = !name.empty() && name.size() <= 64 && name.find('/') == std::string::npos;
-            return good ? std::string() : "a name has 1 to 64 bytes and no slash";
+            return good ? std::string() : "must be 1 to 64 bytes, without slashes";
         });
 }
 

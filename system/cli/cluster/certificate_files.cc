@@ -13,7 +13,7 @@ Result<os::CertifiedKey> read_authority(const std::string& directory) {
          {std::pair{"/authority.crt", &authority.certificate}, {"/authority.key", &authority.key}}) {
         Result<std::string> read = read_whole_file(directory + name);
         if (!read)
-            return fail(ErrorCode::not_found, read.error().detail + ", which `quern certificate authority` makes");
+            return fail(ErrorCode::not_found, read.error().detail + "; create it with `quern certificate authority`");
         *text = std::move(*read);
     }
     return authority;

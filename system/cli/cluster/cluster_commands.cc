@@ -11,7 +11,7 @@ namespace {
 
 void add_status(CLI::App& group, Commands& commands) {
     CLI::App* command =
-        commands.add(group, "status", "Show problems, nodes, groups and leaders; fails unless all replicas work",
+        commands.add(group, "status", "Show problems, nodes, groups and leaders; fails unless all replicas are healthy",
                      "  quern cluster status\n"
                      "  until quern cluster status > /dev/null; do sleep 1; done\n");
     commands.run(command, [](const GlobalOptions& global) -> Result<int> {
@@ -33,7 +33,7 @@ void add_transfer(CLI::App& group, Commands& commands) {
         uint32_t node = 0;
     };
     auto options = std::make_shared<Options>();
-    CLI::App* command = commands.add(group, "transfer-leader", "Make another node lead a group",
+    CLI::App* command = commands.add(group, "transfer-leader", "Transfer a group's leadership to another node",
                                      "  quern cluster transfer-leader 1 3    node 3 leads group 1\n");
     command->add_option("group", options->group, "as `quern cluster status` shows it")->required();
     command->add_option("node", options->node, "a node with a replica of the group")->required();
@@ -54,7 +54,7 @@ void add_transfer(CLI::App& group, Commands& commands) {
 
 void add_cluster_commands(CLI::App& app, Commands& commands) {
     CLI::App* group =
-        commands.add(app, "cluster", "Look at the cluster, drain and remove nodes, move leaders",
+        commands.add(app, "cluster", "Inspect the cluster, drain and remove nodes, move leaders",
                      "  quern cluster status\n  quern cluster drain 4 --wait\n  quern cluster transfer-leader 1 3\n");
     group->require_subcommand(1);
     add_status(*group, commands);

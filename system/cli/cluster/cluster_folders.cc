@@ -40,14 +40,14 @@ Result<void> check_request(const FolderRequest& request) {
             const bool has_port = std::ranges::count(host, ':') == 1;
             const bool is_name = !host.starts_with('.') && host.find_first_of("/[\"\\") == std::string::npos;
             if (metadata::validate_host(host) && is_name && !has_port && host != "0.0.0.0" && host != "::") continue;
-            return wrong(fmt::format("'{}' is no name or address of a machine; give it without a port or spaces",
-                                     printable(host)));
+            return wrong(
+                fmt::format("'{}' is not a host name or address; give it without a port or spaces", printable(host)));
         }
     }
     if (std::set(request.hosts.begin(), request.hosts.end()).size() != request.hosts.size())
-        return wrong("a host is named twice; for several nodes on one machine, take 127.0.0.1,127.0.0.2,127.0.0.3");
+        return wrong("a host is listed twice; for several nodes on one machine, use 127.0.0.1,127.0.0.2,127.0.0.3");
     if (request.hosts.size() > limits::founders_max)
-        return wrong(fmt::format("--nodes takes at most {} hosts; let the others join", limits::founders_max));
+        return wrong(fmt::format("--nodes takes at most {} hosts; add the others with --join", limits::founders_max));
     if (!request.zones.empty() && request.zones.size() != request.hosts.size())
         return wrong("--zones needs one zone for each host");
     for (const std::string& zone : request.zones) {
@@ -55,7 +55,7 @@ Result<void> check_request(const FolderRequest& request) {
     }
     if (request.data.empty() || printable(request.data, 4096) != request.data ||
         request.data.find_first_of("\"\\") != std::string::npos) {
-        return wrong("--data needs a path of plain characters");
+        return wrong("--data must be a path without special characters");
     }
     return {};
 }
@@ -84,7 +84,7 @@ Result<Shared> find_cluster(const std::string& directory) {
     const Result<std::string> secret = read_whole_file(directory + "/cluster.secret");
     if (!id || !secret) {
         return fail(ErrorCode::not_found, (id ? secret : id).error().detail +
-                                              "; --directory names the folder that the first `quern init` wrote");
+                                              "; --directory must be the directory that the first `quern init` wrote");
     }
     Shared shared{id->substr(0, id->find('\n')), *secret, "", {}};
     if (ClusterId known; !parse_cluster_id(shared.id, known))
@@ -162,11 +162,11 @@ Result<void> write_all(const std::string& directory, const std::vector<std::stri
             made.push_back(folders[i]);
         } else if (errno == EEXIST) {
             done = fail(ErrorCode::already_exists, folders[i] +
-                                                       " exists already, and may hold a cluster's secrets; "
-                                                       "add new hosts with --join, or take another --directory");
+                                                       " already exists and may hold a cluster's secrets; add new "
+                                                       "hosts with --join, or choose another --directory");
         } else {
             done = fail(ErrorCode::invalid_argument,
-                        "cannot make " + folders[i] + ": " + std::generic_category().message(errno));
+                        "cannot create " + folders[i] + ": " + std::generic_category().message(errno));
         }
     }
     for (const auto& [name, text] : files) {

@@ -25,10 +25,10 @@ std::string progress_text(const Status& status, const Status::Node& node, size_t
     const NodeId id = node.record.id;
     std::string text = fmt::format("node {}: {} of {} replicas moved{}", id.value, at_first - left, at_first, rest);
     if (!node.reachable && groups_that_need(status, id) == 0) {
-        return text +
-               fmt::format(
-                   "; it does not answer, so it cannot erase the rest: start it, or `quern cluster remove {} --lost`",
-                   id.value);
+        return text + fmt::format(
+                          "; it does not answer, so it cannot erase the rest: start it, or run `quern cluster remove "
+                          "{} --lost`",
+                          id.value);
     }
     if (!status.moves.waits.empty()) return text + "; " + status.moves.waits.front();
     return status.moves.under_way.empty() ? text : text + "; " + status.moves.under_way.front();
@@ -46,7 +46,7 @@ Result<Status> observe_cluster(Session& session, const metadata::Look& look, boo
     Result<Status> status =
         session.ask_for<Status>(on_queue("", wire::ClusterStatusRequest{std::make_shared<metadata::Look>(look)}));
     if (!status || status->observation != nullptr || !needed) return status;
-    return fail(ErrorCode::unsupported_operation, "the balancer that answers is of an earlier version");
+    return fail(ErrorCode::unsupported_operation, "the responding balancer runs an older version");
 }
 
 Result<Status> ask_who_is_gone(Session& session, const std::function<bool(const metadata::NodeRecord&)>& is_suspect) {
@@ -69,7 +69,7 @@ Result<Status> ask_who_is_gone(Session& session, const std::function<bool(const 
         if (known && !std::exchange(seen, true)) {
             end = session.env().clock.now() + silent_when_gone;
             if (::isatty(STDERR_FILENO) != 0) {
-                fmt::print(stderr, "no answer so far; waiting {} s to be sure\n",
+                fmt::print(stderr, "no response yet; waiting {} s to be sure\n",
                            silent_when_gone.to_milliseconds() / 1000);
             }
         }

@@ -45,7 +45,7 @@ void print_nodes(const Status& status) {
                         node.secrets.empty() ? "-" : fingerprints_text(node.secrets)});
     }
     print_table(rows);
-    if (secrets_differ(status)) fmt::print("\nThe nodes do not have the same secrets of the cluster.\n");
+    if (secrets_differ(status)) fmt::print("\nThe nodes do not all have the same cluster secrets.\n");
 }
 
 bool is_reachable(const Status& status, NodeId id) {
@@ -102,8 +102,9 @@ void print_needed_zones(const Status& status) {
     for (const auto& [zone, groups] : needed_by) {
         if (zone.empty() || groups == 0) continue;
         fmt::print(
-            "\nWithout zone {}, {} of {} groups would have no majority. That is mended once there are nodes in "
-            "further zones, and balance is on.\n",
+            "\n"
+            "Without zone {}, {} of {} groups would have no majority. To fix this, add nodes in more zones and keep "
+            "balance on.\n",
             printable(zone), groups, status.groups.size());
     }
 }
@@ -118,12 +119,13 @@ void print_hidden_trouble(const Status& status) {
         return status.settings && metadata::lacks_replicas(*status.settings, group.id, group.replicas.size());
     };
     if (std::ranges::any_of(status.groups, is_short)) {
-        return fmt::print("\nSome groups lack replicas yet. `quern cluster plan` shows what happens next.\n");
+        return fmt::print("\nSome groups are still missing replicas. `quern cluster plan` shows what happens next.\n");
     }
     // A status does not tell replicas that are on their way in from the others.
     const bool moves = std::ranges::any_of(status.groups, [](const auto& group) { return !group.target.empty(); });
-    fmt::print("\n{} replica does not hear its group's leader. If that lasts, check the links between the nodes.\n",
-               moves ? "A group that moves lacks replicas yet, or a" : "A");
+    fmt::print(
+        "\n{} replica has no contact with its group's leader. If this persists, check the network between the nodes.\n",
+        moves ? "A moving group is still missing replicas, or a" : "A");
 }
 
 }  // namespace
@@ -172,7 +174,7 @@ void print_cluster_plan(const Status& status, bool json) {
                    settings->replication, settings->metadata_replicas, typed_duration(settings->replace_after_ms),
                    balance());
     } else {
-        fmt::print("waits: group 0 has no leader that answers, so nothing is planned\n");
+        fmt::print("waits: group 0 has no responding leader, so nothing is planned\n");
     }
     if (capacity) {
         fmt::print("wanted: {} storage node{} ({})", capacity->nodes_wanted, capacity->nodes_wanted == 1 ? "" : "s",

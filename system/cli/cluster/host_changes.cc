@@ -29,7 +29,7 @@ Result<void> set_states(Session& session, const metadata::Nodes& nodes, metadata
         Result<void> done = set_node_state(session, {node, state, gone});
         if (done) continue;
         if (node != nodes.front()) {
-            done.error().detail = fmt::format("the host's nodes before node {} are {} already, but: {}", node.value,
+            done.error().detail = fmt::format("the host's nodes before node {} are already {}, but: {}", node.value,
                                               state_name(state), done.error().detail);
         }
         return done;
@@ -58,8 +58,9 @@ void print_host(const HostOrder& order, const metadata::Nodes& nodes) {
     if (order.json) return fmt::print("{{\"host\":\"{}\",\"nodes\":[{}],\"state\":\"{}\"}}\n", order.host, list, state);
     if (nodes.empty()) return fmt::print("host {} has no node to change\n", order.host);
     const std::string sentence =
-        order.wait ? fmt::format("holds nothing and may be stopped; `quern cluster remove {}` forgets it", order.host)
-                   : fmt::format("is {}", state);
+        order.wait
+            ? fmt::format("holds no replicas and can be stopped; `quern cluster remove {}` removes it", order.host)
+            : fmt::format("is {}", state);
     fmt::print("host {} (node{} {}) {}\n", order.host, nodes.size() == 1 ? "" : "s", list, sentence);
 }
 
@@ -78,9 +79,10 @@ Result<void> change_host(Session& session, const HostOrder& order) {
         if (!now) return fail(now.error());
         if (!std::ranges::includes(*nodes, *now)) {
             return fail(
-                Error(ErrorCode::invalid_argument, fmt::format("a node has joined on host {} meanwhile, and may hold "
-                                                               "replicas: run this command again",
-                                                               order.host))
+                Error(ErrorCode::invalid_argument,
+                      fmt::format(
+                          "a node joined on host {} in the meantime and may hold replicas: run this command again",
+                          order.host))
                     .with_advice());
         }
     }

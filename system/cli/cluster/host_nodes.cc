@@ -35,11 +35,10 @@ Result<void> check_host_drain(const ClusterStatus& status, const std::string& ho
     if (!status.settings) return fail(ErrorCode::unavailable, "the leader of the metadata group does not answer");
     const uint32_t replication = status.settings->replication;
     if (staying >= replication && hosts.size() == replication) {
-        return refuse_host(
-            ErrorCode::invalid_argument,
-            fmt::format("replication is {}, and without host {} only {} would be left, so replicas would "
-                        "share a host: add one first, or drain the nodes by their numbers",
-                        replication, host, hosts.size() - 1));
+        return refuse_host(ErrorCode::invalid_argument,
+                           fmt::format("replication is {}, and without host {} only {} would be left, so replicas "
+                                       "would share a host: add a host first, or drain the nodes by id",
+                                       replication, host, hosts.size() - 1));
     }
     if (staying >= replication) return {};
     return refuse_host(ErrorCode::invalid_argument,
@@ -56,7 +55,7 @@ Result<void> check_node_of_host(const ClusterStatus& status, const ClusterStatus
     if (obstacle == nullptr) return {};
     return refuse_host(
         ErrorCode::invalid_argument,
-        fmt::format("node {0} of host {1} {2}: `quern cluster drain {1} --wait` first{3}", node.record.id.value,
+        fmt::format("node {0} of host {1} {2}: run `quern cluster drain {1} --wait` first{3}", node.record.id.value,
                     node.record.host, obstacle, node.reachable ? "" : ", or add --lost if it is gone for good"));
 }
 

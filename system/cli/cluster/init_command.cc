@@ -33,8 +33,9 @@ void print_next_steps(const FolderRequest& request, const Folders& folders) {
     const std::string directory = std::filesystem::absolute(request.directory).lexically_normal().string();
     const std::string path = shell_word(directory);
     const bool on_one_machine = std::ranges::all_of(request.hosts, is_loopback);
-    fmt::print("{} has a folder for each host, {} TLS.\n\n", directory, folders.encrypted ? "with" : "without");
-    fmt::print("{}:\n", on_one_machine ? "Start the nodes" : "Copy each folder to its host. There, as root");
+    fmt::print("{} has a directory for each host, {} TLS.\n\n", directory, folders.encrypted ? "with" : "without");
+    fmt::print("{}:\n",
+               on_one_machine ? "Start the nodes" : "Copy each directory to its host. Then run there, as root");
     for (const std::string& host : request.hosts) {
         if (on_one_machine) {
             fmt::print("  quernd --config {}/{}/node.toml &\n", path, host);
@@ -43,20 +44,20 @@ void print_next_steps(const FolderRequest& request, const Folders& folders) {
         }
     }
     if (!request.join.empty())
-        return fmt::print("\n`quern cluster status`, here or on one of the first nodes, then shows the new ones.\n");
+        return fmt::print("\n`quern cluster status`, run here or on an initial node, then shows the new nodes.\n");
     if (request.hosts.size() < 3) fmt::print("\nWith fewer than three nodes, all queues stop when one node does.\n");
     std::vector<std::string> endpoints;
     for (const std::string& host : request.hosts) endpoints.push_back(Endpoint{host, usual_client_port}.to_string());
     fmt::print("\nTo use the cluster from here:\n  export QUERN_ENDPOINTS={} QUERN_SECRET_FILE={}/admin.secret{}\n",
                fmt::join(endpoints, ","), path, folders.encrypted ? " QUERN_AUTHORITY=" + path + "/authority.crt" : "");
     fmt::print(
-        "  quern cluster status\n\nKeep {} safe: whoever has it has the cluster. `quern init --join` needs it.\n",
+        "  quern cluster status\n\nKeep {} safe: it gives full control of the cluster. `quern init --join` needs it.\n",
         directory);
 }
 
 Result<int> init(FolderRequest request, bool json) {
     if (request.hosts.empty() && request.join.empty())
-        return fail(ErrorCode::invalid_argument, "name the machines with --nodes, or a running node with --join");
+        return fail(ErrorCode::invalid_argument, "list the machines with --nodes, or a running node with --join");
     if (request.hosts.empty()) request.hosts = {own_host_name()};
     if (request.data.empty())
         request.data = std::ranges::all_of(request.hosts, is_loopback) ? "data" : FolderRequest{}.data;
@@ -79,21 +80,21 @@ void add_init_command(CLI::App& app, Commands& commands) {
     request->data.clear();
     CLI::App* command = commands.add(app, "init", "Write configuration, secrets and certificates for each machine",
                                      "  quern init --nodes h1,h2,h3 --zones a,b,c\n"
-                                     "  quern init --nodes h4 --zones a --join h1,h2     one more, later\n");
-    command->add_option("--nodes", request->hosts, "names or addresses of the machines; with --join: this one")
+                                     "  quern init --nodes h4 --zones a --join h1,h2     add a node later\n");
+    command
+        ->add_option("--nodes", request->hosts,
+                     "host names or addresses of the machines; with --join, the default is this machine")
         ->delimiter(',')
         ->type_name("HOST,...");
-    CLI::Option* join = command->add_option("--join", request->join, "machines of the running cluster")
+    CLI::Option* join = command->add_option("--join", request->join, "hosts of the running cluster to join")
                             ->delimiter(',')
                             ->type_name("HOST,...");
     command->add_option("--zones", request->zones, "the zone of each machine")->delimiter(',')->type_name("ZONE,...");
-    command->add_option("--directory", request->directory, "where the folders go")
-        ->capture_default_str()
-        ->type_name("DIR");
+    command->add_option("--directory", request->directory, "output directory")->capture_default_str()->type_name("DIR");
     command->add_option("--data", request->data, "the nodes' data directory; usually /var/lib/quern")->type_name("DIR");
-    command->add_flag("--unencrypted", request->unencrypted, "no TLS: only if nobody else can reach the network")
+    command->add_flag("--unencrypted", request->unencrypted, "disable TLS; safe only on a trusted private network")
         ->excludes(join);
-    command->add_flag("--open-admin", request->open_admin, "let other machines reach metrics and console");
+    command->add_flag("--open-admin", request->open_admin, "allow other machines to reach the metrics and the console");
     commands.run(command, [request](const GlobalOptions& global) { return init(*request, global.json); });
 }
 

@@ -36,8 +36,9 @@ Result<int> drain(Session& session, const GlobalOptions& global, const NodeOptio
     if (!done) return fail(std::move(done.error()));
     return print_state(
         global, node, NodeStateKind::draining,
-        options.wait ? fmt::format("holds nothing and may be stopped; `quern cluster remove {}` forgets it", node.value)
-                     : "is draining; `quern cluster plan` shows how far that has come");
+        options.wait
+            ? fmt::format("holds no replicas and can be stopped; `quern cluster remove {}` removes it", node.value)
+            : "is draining; `quern cluster plan` shows the progress");
 }
 
 Result<int> undrain(Session& session, const GlobalOptions& global, const NodeOptions& options) {
@@ -74,7 +75,8 @@ Result<int> remove(Session& session, const GlobalOptions& global, const NodeOpti
     Result<void> done = options.lost ? give_up(session, node, global.json) : Result<void>();
     if (done) done = set_node_state(session, {node, NodeStateKind::removed, options.lost});
     if (!done) return fail(std::move(done.error()));
-    return print_state(global, node, NodeStateKind::removed, "is removed; if it still runs, it stops by itself");
+    return print_state(global, node, NodeStateKind::removed,
+                       "is removed; if it is still running, it will stop by itself");
 }
 
 using NodeAction = Result<int> (*)(Session&, const GlobalOptions&, const NodeOptions&);
@@ -83,7 +85,7 @@ std::shared_ptr<NodeOptions> on_node(CLI::App* command, Commands& commands, Node
     auto options = std::make_shared<NodeOptions>();
     command
         ->add_option("node", options->name,
-                     "a node's number, or a host for all its nodes, as `quern cluster status` shows them")
+                     "a node id, or a host for all its nodes, as `quern cluster status` shows them")
         ->required();
     commands.run(command, [options, action, change](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
@@ -121,18 +123,17 @@ std::optional<metadata::SetCluster> parse_setting(const std::string& text) {
 void add_set(CLI::App& group, Commands& commands) {
     auto text = std::make_shared<std::string>();
     CLI::App* command = commands.add(
-        group, "set", "Change a setting of the cluster; `quern cluster plan` shows them",
+        group, "set", "Change a cluster setting; `quern cluster plan` shows the current ones",
         "  quern cluster set replication=5         replicas of each queue's group\n"
         "  quern cluster set metadata_replicas=3   replicas of the catalogue\n"
-        "  quern cluster set replace_after=30m     a node that is silent for so long is replaced\n"
-        "  quern cluster set balance=repair        on: also spread replicas; off: replace no node by itself\n"
-        "  quern cluster set level=3               after an upgrade; there is no way back\n");
+        "  quern cluster set replace_after=30m     replace a node that is unreachable this long\n"
+        "  quern cluster set balance=repair        on: also rebalance; off: never replace nodes automatically\n"
+        "  quern cluster set level=3               after an upgrade; cannot be undone\n");
     command->add_option("setting", *text, "KEY=VALUE")->required()->check([](const std::string& given) {
-        return parse_setting(given)
-                   ? ""
-                   : given +
-                         " is no setting with a value that it can have; the settings are replication=N, "
-                         "metadata_replicas=N, replace_after=30m, balance=on|repair|off and level=N";
+        return parse_setting(given) ? ""
+                                    : given +
+                                          " is not a valid setting or value; the settings are replication=N, "
+                                          "metadata_replicas=N, replace_after=30m, balance=on|repair|off and level=N";
     });
     commands.run(command, [text](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
@@ -156,20 +157,20 @@ void add_member_commands(CLI::App& group, Commands& commands) {
                                      "  quern cluster drain 4 --wait && quern cluster remove 4\n"
                                      "  quern cluster drain 10.0.0.4 --wait   all nodes of that host\n");
     command->add_flag("--wait", on_node(command, commands, drain, HostChange::drain)->wait,
-                      "return when the node holds nothing");
+                      "wait until the node holds no replicas");
     on_node(commands.add(group, "undrain", "Let a draining node or host take replicas again",
                          "  quern cluster undrain 4\n"),
             commands, undrain, HostChange::undrain);
     command =
-        commands.add(group, "remove", "Forget a node or a host that holds nothing; it never comes back",
+        commands.add(group, "remove", "Permanently remove a drained node or host",
                      "  quern cluster remove 4\n"
-                     "  quern cluster remove 2 --lost   its machine is gone: rebuild its replicas, then forget it\n");
+                     "  quern cluster remove 2 --lost   its machine is gone: rebuild its replicas, then remove it\n");
     command->add_flag("--lost", on_node(command, commands, remove, HostChange::remove)->lost,
                       "the node is gone for good");
     add_set(group, commands);
     add_move_command(group, commands);
-    command =
-        commands.add(group, "plan", "Show the settings, which groups move, and what waits", "  quern cluster plan\n");
+    command = commands.add(group, "plan", "Show the settings, the groups that are moving, and what is waiting",
+                           "  quern cluster plan\n");
     commands.run(command, [](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));

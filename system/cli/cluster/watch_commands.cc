@@ -64,9 +64,9 @@ void print_top(const wire::ClusterStatusResponse& status, const std::string& pre
         }
     }
     print_table(rows);
-    if (!prefix.empty() && queues.empty()) fmt::print("No queue begins with {}.\n", printable(prefix));
+    if (!prefix.empty() && queues.empty()) fmt::print("No queue name starts with {}.\n", printable(prefix));
     if (!prefix.empty() || status.queues <= queues.size()) return;
-    fmt::print("Not shown: {}. A queue shows up a second after its first request, and while its group has a leader.\n",
+    fmt::print("Not shown: {}. A queue appears a second after its first request, as long as its group has a leader.\n",
                grouped(status.queues - queues.size()));
 }
 
@@ -87,7 +87,7 @@ Result<int> top(Session& session, const WatchOptions& options, bool json) {
             print_top(*status, options.look.prefix, sorted_by, is_screen ? terminal->lines() : SIZE_MAX);
         if (options.once) break;
         if (is_screen)
-            fmt::print("\nSort by r ready, l leased, e delayed, o oldest, s sent, d deleted, c consumers. q ends.\n");
+            fmt::print("\nSort by r ready, l leased, e delayed, o oldest, s sent, d deleted, c consumers. q quits.\n");
         std::fflush(stdout);
         std::optional<char> key;
         while (!key && !session.interrupted() && session.env().clock.now() < next) {
@@ -158,7 +158,7 @@ Result<int> consumers(Session& session, const WatchOptions& options, bool json) 
                         age_text(one.silent_ms) + " ago"});
     }
     if (rows.size() > 1) print_table(rows);
-    fmt::print("{}, as far as its leader has seen in {}\n",
+    fmt::print("{}, as seen by its leader in the last {}\n",
                counted_text(static_cast<uint64_t>(queue.consumers), "consumer"), age_text(queue.consumers_known_ms));
     return 0;
 }
@@ -178,27 +178,28 @@ std::shared_ptr<WatchOptions> watches(Commands& commands, CLI::App* command, Wat
 
 void add_watch_commands(CLI::App& app, Commands& commands) {
     CLI::App* command =
-        commands.add(app, "top", "Show problems and the queues that wait longest, each second",
-                     "  quern top\n  quern top orders-         the first 50 queues whose names begin so\n"
+        commands.add(app, "top", "Show problems and the queues with the longest waits, updated every second",
+                     "  quern top\n"
+                     "  quern top orders-         the first 50 queues with this prefix\n"
                      "  quern top --once --json\n");
     std::shared_ptr<WatchOptions> options = watches(commands, command, top);
-    command->add_option("prefix", options->look.prefix, "of the queues' names");
-    command->add_option("--account", options->look.account, "of those queues; default: your own");
-    command->add_flag("--once", options->once, "show it once, and end");
+    command->add_option("prefix", options->look.prefix, "only queues whose names start with this");
+    command->add_option("--account", options->look.account, "the queues' account; default: your own");
+    command->add_flag("--once", options->once, "print once and exit");
 
-    command = commands.add(app, "events", "Show what has happened to leaders, nodes, queues and users, and who did it",
+    command = commands.add(app, "events", "Show changes to leaders, nodes, queues and users, and who made them",
                            "  quern events\n  quern events --since 2d --follow\n");
     options = watches(commands, command, events);
     add_duration(command, "--since", options->since_ms, "how far back; default 1h");
-    command->add_flag("--follow", options->follow, "go on until Ctrl-C");
+    command->add_flag("--follow", options->follow, "keep running until Ctrl-C");
 
-    command = commands.add(app, "consumers", "Show who receives from a queue, and the leases that each holds",
+    command = commands.add(app, "consumers", "Show a queue's consumers and the leases that each holds",
                            "  quern consumers jobs\n");
     options = watches(commands, command, consumers);
     command->add_option("queue", options->look.prefix, "the queue")->required();
-    command->add_option("--account", options->look.account, "of the queue; default: your own");
+    command->add_option("--account", options->look.account, "the queue's account; default: your own");
 
-    command = commands.add(app, "alerts", "Print the rules for Prometheus, one for each problem",
+    command = commands.add(app, "alerts", "Print Prometheus alerting rules, one for each problem",
                            "  quern alerts > /etc/prometheus/quern.yml\n");
     commands.run(command, [](const GlobalOptions&) -> Result<int> {
         fmt::print("{}", metadata::alert_rules());

@@ -53,9 +53,10 @@ Result<RunningCluster> find_running(GlobalOptions global, const std::string& dir
     running.lock = std::make_unique<DevLock>(running.cluster);
     if (writes_record) running.lock->wait_to_change();
     if (!running.lock->another_runs()) {
-        return refusal(ErrorCode::unavailable,
-                       fmt::format("no `quern dev` runs in {}: start it first, or name its directory with --data",
-                                   running.cluster.directory));
+        return refusal(
+            ErrorCode::unavailable,
+            fmt::format("`quern dev` is not running in {}: start it first, or give its directory with --data",
+                        running.cluster.directory));
     }
     if (Result<void> read = read_dev_record(running.cluster.record_file(), running.cluster); !read) {
         return fail(std::move(read.error()));
@@ -84,13 +85,13 @@ Result<uint32_t> plan_member(RunningCluster& running, uint16_t port) {
     for (const auto& node : running.status.nodes) number = std::max(number, node.record.id.value + 1);
     if (cluster.members().back() >= number) {
         return refusal(ErrorCode::unavailable,
-                       fmt::format("node {} has not joined yet; {} says why", cluster.members().back(),
+                       fmt::format("node {} has not joined yet; see {} for the reason", cluster.members().back(),
                                    cluster.log_file(cluster.members().back())));
     }
     const uint32_t first_port = port != 0 ? port : cluster.port + 3 * (number - 1);
     if (first_port > dev_first_port_max) {
         return refusal(ErrorCode::invalid_argument,
-                       "no ports are left after those of the other nodes; --port chooses others");
+                       "no ports are left above those of the other nodes; choose others with --port");
     }
     // A member that is not running keeps its ports.
     for (const uint32_t node : cluster.members()) {
@@ -98,12 +99,12 @@ Result<uint32_t> plan_member(RunningCluster& running, uint16_t port) {
              {cluster.client_endpoint(node), cluster.peer_endpoint(node), cluster.admin_endpoint(node)}) {
             if (at.port < first_port || at.port >= first_port + 3) continue;
             return refusal(ErrorCode::address_in_use,
-                           fmt::format("port {} belongs to node {}; --port chooses others", at.port, node));
+                           fmt::format("port {} belongs to node {}; choose another with --port", at.port, node));
         }
     }
     cluster.removed.erase(number);  // left by an attempt that never joined
     cluster.added[number] = static_cast<uint16_t>(first_port);
-    Result<void> fits = check_node_ports(running.session->env(), cluster, number, "--port chooses others");
+    Result<void> fits = check_node_ports(running.session->env(), cluster, number, "choose another with --port");
     if (fits) fits = check_space_for_node(cluster);
     if (!fits) return fail(std::move(fits.error()));
     return number;
@@ -128,7 +129,7 @@ Failure take_back(RunningCluster& running, uint32_t number, const std::string& w
         written = write_dev_record(running.cluster);
     }
     if (!written) return fail(std::move(written.error()));
-    return refusal(ErrorCode::unavailable, "no node was added, since it ended with " + why);
+    return refusal(ErrorCode::unavailable, "no node was added, because it exited with: " + why);
 }
 
 Result<NodeId> wait_until_joined(RunningCluster& running, uint32_t number) {
@@ -142,10 +143,10 @@ Result<NodeId> wait_until_joined(RunningCluster& running, uint32_t number) {
         if (ended.empty()) continue;
         if (node == nullptr) return take_back(running, number, ended);
         return refusal(ErrorCode::unavailable,
-                       fmt::format("node {} has joined, but ended with {}", node->record.id.value, ended));
+                       fmt::format("node {} joined, but exited with: {}", node->record.id.value, ended));
     }
     return refusal(ErrorCode::unavailable,
-                   fmt::format("node {} has not joined yet, and goes on trying whenever `quern dev` runs; see {}",
+                   fmt::format("node {} has not joined yet and will keep trying whenever `quern dev` runs; see {}",
                                number, running.cluster.log_file(number)));
 }
 
@@ -187,7 +188,7 @@ Result<int> remove_dev_node(const GlobalOptions& global, const std::string& dire
     if (number == 0) {
         return refusal(
             ErrorCode::not_found,
-            fmt::format("this `quern dev` runs no node {}; `quern cluster status` lists the nodes", node.value));
+            fmt::format("this `quern dev` has no node {}; `quern cluster status` lists the nodes", node.value));
     }
     Result<void> removed =
         drain_and_remove(*running->session, *node_of_member(running->cluster, running->status, number), global.json);

@@ -106,29 +106,31 @@ void add_dev_command(CLI::App& app, Commands& commands) {
                      "  quern dev --data /tmp/try --nodes 1 --port 7500\n"
                      "  quern dev --once words.txt   send, receive and delete each line, kill a leader\n"
                      "                               half-way, check that nothing is lost, stop\n"
-                     "  quern dev add                in another terminal: one more node\n"
-                     "  quern dev remove 1           and one less\n");
+                     "  quern dev add                in another terminal: add a node\n"
+                     "  quern dev remove 1           remove a node\n");
     CLI::App* add = commands.add(*command, "add", "Add a node to the cluster that `quern dev` runs",
                                  "  quern dev add\n  quern dev add --data /tmp/try --port 7600\n");
-    CLI::App* take = commands.add(*command, "remove", "Move all replicas away from one of its nodes, and erase it",
-                                  "  quern dev remove 1\n");
+    CLI::App* take = commands.add(*command, "remove", "Drain one of its nodes and erase it", "  quern dev remove 1\n");
     for (CLI::App* each : {command, add, take}) {
-        each->add_option("--data", options->request.directory, "directory for everything it keeps")
+        each->add_option("--data", options->request.directory, "directory for all of its data")
             ->capture_default_str()
             ->type_name("DIR");
     }
-    CLI::Option* nodes =
-        command->add_option("--nodes", options->request.nodes, "1 to 7, default 3; `add` and `remove` change it later")
-            ->check(CLI::Range(1u, dev_nodes_max));
+    CLI::Option* nodes = command
+                             ->add_option("--nodes", options->request.nodes,
+                                          "number of nodes, 1 to 7, default 3; change it later with `add` and `remove`")
+                             ->check(CLI::Range(1u, dev_nodes_max));
     CLI::Option* port = command
                             ->add_option("--port", options->request.port,
-                                         "first of three ports for each node, default 7400; cannot be changed later")
+                                         "first port (each node uses three), default 7400; cannot be changed later")
                             ->check(CLI::Range(1, 65000));
     command->add_option("--region", options->request.region,
-                        "of SQS, whose queues have plain names here; default us-east-1; cannot be changed later");
-    CLI::Option* once = command->add_option("--once", options->once, "run the main job on the lines of FILE, then stop")
-                            ->type_name("FILE");
-    add->add_option("--port", options->request.port, "first of its three ports; default: after those of the others")
+                        "SQS region whose queues need no region prefix; default us-east-1; cannot be changed later");
+    CLI::Option* once =
+        command->add_option("--once", options->once, "send, receive and delete each line of FILE, then stop")
+            ->type_name("FILE");
+    add->add_option("--port", options->request.port,
+                    "first of its three ports; default: after those of the other nodes")
         ->check(CLI::Range(1, int{dev_first_port_max}));
     add->excludes(nodes)->excludes(once);
     take->add_option("node", options->node, "as `quern cluster status` shows it")->required();

@@ -42,7 +42,7 @@ Result<void> check_writable(const std::string& directory) {
         return fail(ErrorCode::not_found, fmt::format("{} is not a directory", there.string()));
     }
     if (::access(there.c_str(), W_OK | X_OK) == 0) return {};
-    return fail(ErrorCode::permission_denied, fmt::format("directory {} cannot be written", there.string()));
+    return fail(ErrorCode::permission_denied, fmt::format("directory {} is not writable", there.string()));
 }
 
 Result<void> check_space(const DevCluster& cluster, size_t nodes, uint64_t needed) {
@@ -62,19 +62,17 @@ Result<void> check_unchanged(const DevRequest& request, const DevCluster& cluste
     const size_t members = cluster.members().size();
     if (request.nodes != 0 && request.nodes != cluster.nodes && request.nodes != members) {
         return fail(Error(ErrorCode::invalid_argument,
-                          fmt::format("{} holds a cluster of {} nodes, not {}; leave --nodes out and use "
-                                      "`quern dev add` or `quern dev remove`, or choose another --data",
+                          fmt::format("{} holds a cluster of {} nodes, not {}; omit --nodes and use `quern dev add` or "
+                                      "`quern dev remove`, or choose another --data",
                                       cluster.directory, members, request.nodes)));
     }
     if (!request.region.empty() && request.region != cluster.region) {
-        return fail(
-            ErrorCode::invalid_argument,
-            cluster.directory + " holds a cluster of another region; leave --region out, or choose another --data");
+        return fail(ErrorCode::invalid_argument,
+                    cluster.directory + " holds a cluster of another region; omit --region, or choose another --data");
     }
     if (request.port != 0 && request.port != cluster.port) {
         return fail(Error(ErrorCode::invalid_argument,
-                          fmt::format("{} holds a cluster at port {}, not {}; leave --port out, or "
-                                      "choose another --data",
+                          fmt::format("{} holds a cluster at port {}, not {}; omit --port, or choose another --data",
                                       cluster.directory, cluster.port, request.port)));
     }
     return {};
@@ -158,11 +156,11 @@ Result<DevCluster> inspect_dev_directory(const DevRequest& request) {
             // An earlier start that was interrupted may have left these files.
             const std::string name = entry.path().filename().string();
             if (name == "cluster.secret" || name == "admin.secret" || name.ends_with(".new")) continue;
-            return fail(Error(ErrorCode::data_foreign,
-                              fmt::format("{} holds other files ({}) and no cluster of `quern dev`; choose "
-                                          "an empty or new directory with --data",
-                                          cluster.directory, name))
-                            .with_advice());
+            return fail(
+                Error(ErrorCode::data_foreign, fmt::format("{} holds other files ({}) but no `quern dev` cluster; "
+                                                           "choose an empty or new directory with --data",
+                                                           cluster.directory, name))
+                    .with_advice());
         }
         if (request.nodes != 0) cluster.nodes = request.nodes;
         if (request.port != 0) cluster.port = request.port;
@@ -171,7 +169,7 @@ Result<DevCluster> inspect_dev_directory(const DevRequest& request) {
             return fail(std::move(valid.error()));
     }
     if (cluster.port + 3 * cluster.nodes > 65536) {
-        return fail(Error(ErrorCode::invalid_argument, "the port leaves no room for all nodes",
+        return fail(Error(ErrorCode::invalid_argument, "the port is too high to fit the ports of all nodes",
                           65536 - 3 * static_cast<int64_t>(cluster.nodes), cluster.port));
     }
     Result<void> space =

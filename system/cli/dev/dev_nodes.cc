@@ -24,7 +24,7 @@ Result<void> check_node_ports(Env& env, const DevCluster& cluster, uint32_t node
     const std::pair<Endpoint, const char*> wanted[] = {{cluster.client_endpoint(node), "clients"},
                                                        {cluster.peer_endpoint(node), "peers"},
                                                        {cluster.admin_endpoint(node), "monitoring"},
-                                                       {cluster.sqs_endpoint(node), "clients of SQS"}};
+                                                       {cluster.sqs_endpoint(node), "SQS clients"}};
     for (const auto& [endpoint, who] : wanted) {
         auto listener = env.network.listen(endpoint, [](std::unique_ptr<Connection>) {});
         if (listener) continue;
@@ -46,7 +46,7 @@ DevNodes::~DevNodes() = default;
 
 Result<void> DevNodes::check_ports() {
     for (const uint32_t node : cluster_.members()) {
-        Result<void> unused = check_node_ports(env_, cluster_, node, "--port chooses others for a new cluster");
+        Result<void> unused = check_node_ports(env_, cluster_, node, "for a new cluster, choose another with --port");
         if (!unused) return unused;
     }
     return {};

@@ -73,9 +73,9 @@ Result<void> read_dev_record(const std::string& path, DevCluster& cluster) {
     const toml::table& table = *read;
     const int64_t format = table["format"].value_or(int64_t{0});
     if (format < first_format || format > format_version) {
-        return fail(Error(
-            ErrorCode::data_version_unknown,
-            fmt::format("{} was written in format {}, this version knows format {}", path, format, format_version)));
+        return fail(Error(ErrorCode::data_version_unknown,
+                          fmt::format("{} was written in format {}, but this version supports format {}", path, format,
+                                      format_version)));
     }
     const int64_t nodes = table["nodes"].value_or(int64_t{0});
     const int64_t port = table["port"].value_or(int64_t{0});

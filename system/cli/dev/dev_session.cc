@@ -213,7 +213,7 @@ Result<void> DevSession::watch() {
     while (!interrupted()) {
         const Result<void> followed = follow_for(watch_interval);
         const std::string text = followed ? std::string() : followed.error().to_string();
-        if (std::exchange(trouble, text) != text && !followed) fmt::print("nodes cannot come or go: {}\n", text);
+        if (std::exchange(trouble, text) != text && !followed) fmt::print("cannot add or remove nodes: {}\n", text);
         if (!death_.empty()) {
             fmt::print("{}\n", std::exchange(death_, {}));
             fmt::print("start it again: {}\n", restart_);
@@ -244,7 +244,7 @@ void DevSession::stop() {
     const bool stopped = os_->run_until([this, before] { return nodes_->running() == 0 || interrupts_ > before; },
                                         env_.clock.now() + stop_patience);
     if (stopped && nodes_->running() == 0) return;
-    fmt::print(stderr, "quern: {} nodes did not stop in time and are killed; nothing is lost\n", nodes_->running());
+    fmt::print(stderr, "quern: {} nodes did not stop in time and were killed; nothing is lost\n", nodes_->running());
     nodes_->kill_all();
     os_->run_until([this] { return nodes_->running() == 0; }, env_.clock.now() + Duration::seconds(5));
 }

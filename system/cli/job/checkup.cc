@@ -59,7 +59,7 @@ struct Patient {
         }
         Found found;
         for (const std::string& name : needed)
-            found.push_back(name.empty() ? "Nodes name no zone."
+            found.push_back(name.empty() ? "Nodes have no zone configured."
                                          : fmt::format("Queues would stop without the {} {}.", kind, name));
         return found;
     }
@@ -79,15 +79,15 @@ struct Patient {
     }
     Found backup() {
         Found found = problems({"backup_old", "restore_unfinished"});
-        if (!status.settings) return {"The catalogue has no leader, so nothing is known of backups."};
-        if (status.settings->upkeep.backup.ms == 0) found.emplace_back("There has never been a backup.");
+        if (!status.settings) return {"The catalogue has no leader, so the backup status is unknown."};
+        if (status.settings->upkeep.backup.ms == 0) found.emplace_back("No backup has been taken.");
         return found;
     }
     std::string scrub_flaw(const Report& report) const {
         if (report.scrub_interval_ms == 0) return "has its scrub turned off";
 
         const int64_t age_ms = report.scrub_finished_ms == 0 ? report.up_ms : now.ms - report.scrub_finished_ms;
-        return age_ms / 2 > report.scrub_interval_ms ? "has finished no scrub for " + age_text(age_ms) : "";
+        return age_ms / 2 > report.scrub_interval_ms ? "has not finished a scrub for " + age_text(age_ms) : "";
     }
 };
 
@@ -99,46 +99,50 @@ std::vector<Check> check_up(const wire::ClusterStatusResponse& status, ClusterTi
     const bool is_local =
         std::ranges::all_of(status.nodes, [](const auto& node) { return is_loopback(node.record.host); });
     std::vector<Check> checks = {
-        {"nodes", "all nodes answer, and all groups have their replicas", "start what is down; see docs/runbooks.md",
+        {"nodes", "all nodes answer, and all groups have their replicas",
+         "start the nodes that are down; see docs/runbooks.md",
          cluster.problems({"group_stopped", "node_silent", "replicas_missing"})},
         {"hosts", "any one machine may fail", "run at least three machines, with `quern cluster set replication=3`",
          cluster.needed("host", &metadata::NodeRecord::host)},
-        {"zones", "any one zone may fail", "give the nodes a `zone` in node.toml, three different ones",
+        {"zones", "any one zone may fail", "set `zone` in each node.toml, using three different zones",
          cluster.needed("zone", &metadata::NodeRecord::zone)},
         {"ports", "the nodes reach each other", "open the peer ports between all nodes, in both directions",
          cluster.of_nodes([](const Report& r) {
              return r.peers_unreached == 0
                         ? ""
-                        : "reaches " + counted_text(r.peers_unreached, "node") + " only through others";
+                        : "reaches " + counted_text(r.peers_unreached, "node") + " only through other nodes";
          })},
         {"clocks", "the clocks agree", "run chrony on each machine", cluster.problems({"clock_off"})},
-        {"sync_time", "the disks are fast enough", "give the node a disk of its own, or a faster one",
+        {"sync_time", "the disks are fast enough", "give the node a dedicated or faster disk",
          cluster.problems({"disk_slow"})},
-        {"disk_space", "the disks have room", "see `quern disk`", cluster.problems({"disk_full", "disk_filling"})},
-        {"descriptors", "the nodes may open enough files",
+        {"disk_space", "the disks have enough free space", "see `quern disk`",
+         cluster.problems({"disk_full", "disk_filling"})},
+        {"descriptors", "the open file limit is high enough",
          "raise LimitNOFILE or `ulimit -n` to 20,000 or more, and restart", cluster.of_nodes([](const Report& r) {
              return r.descriptors_max >= descriptors_enough
                         ? ""
                         : "may open only " + grouped(r.descriptors_max) + " descriptors";
          })},
-        {"file_modes", "other users cannot get at the nodes' files",
-         "its log names them at each start; `chmod o=` them, and restart", cluster.of_nodes([](const Report& r) {
-             return r.files_exposed == 0 ? "" : "has files that are open to all users of its machine";
+        {"file_modes", "other users cannot access the nodes' files",
+         "the node's log lists them at startup; run `chmod o=` on them and restart",
+         cluster.of_nodes([](const Report& r) {
+             return r.files_exposed == 0 ? "" : "has files that all users of its machine can access";
          })},
         {"tls", "connections are encrypted, or stay on this machine", "add [tls] to all nodes (docs/operating/tls.md)",
-         encrypted || is_local ? Found{} : Found{"Messages cross the network in clear."}},
-        {"certificates", "no certificate ends within 14 days", "renew it; see docs/runbooks.md",
+         encrypted || is_local ? Found{} : Found{"Messages cross the network unencrypted."}},
+        {"certificates", "no certificate expires within 14 days", "renew it; see docs/runbooks.md",
          cluster.problems({"certificate_ends"})},
-        {"secrets", "all nodes have the same secrets", "finish the step of their replacement on all nodes",
+        {"secrets", "all nodes have the same secrets", "complete the current secret rotation step on all nodes",
          cluster.secrets()},
-        {"versions", "all nodes run one version, at its level", "see `quern upgrade check`", cluster.versions()},
+        {"versions", "all nodes run the same version, at its highest feature level", "see `quern upgrade check`",
+         cluster.versions()},
         {"backup", "the last backup is recent", "run `quern backup create` from a timer (docs/operating/backup.md)",
          cluster.backup()},
         {"damage", "no damage is known", "see docs/runbooks.md", cluster.problems({"data_damaged"})},
-        {"scrub", "the disks are searched for damage", "see its log, and `scrub_interval_ms`",
+        {"scrub", "the disks are scrubbed regularly", "check the node's log and `scrub_interval_ms`",
          cluster.of_nodes([&cluster](const Report& report) { return cluster.scrub_flaw(report); })},
     };
-    checks.push_back({"queues", "no queue needs anybody", "see docs/runbooks.md", cluster.other_problems()});
+    checks.push_back({"queues", "no queue needs attention", "see docs/runbooks.md", cluster.other_problems()});
     return checks;
 }
 

@@ -43,7 +43,7 @@ bool Ledger::delivered(const LineDelivery& delivery) {
     Line& line = lines_[delivery.line - 1];
     if (delivery.body_hash != line.body_hash) {
         ++counts_.damaged;
-        complain(delivery.line, "was received with another body than was sent");
+        complain(delivery.line, "was received with a different body than was sent");
     }
     if (line.sent == Sent::refused) {
         ++counts_.damaged;

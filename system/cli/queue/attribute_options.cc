@@ -13,36 +13,40 @@ int64_t choice(const std::string& given, std::string_view second) {
 }  // namespace
 
 void AttributeOptions::add_to(CLI::App* command) {
-    add_bytes(command, "--max-message-bytes", message_bytes, "1KiB to 1MiB, default 1MiB");
-    command->add_option("--max-messages", queue_messages, "messages the queue holds; 0: any number")
+    add_bytes(command, "--max-message-bytes", message_bytes, "maximum message size, 1KiB to 1MiB, default 1MiB");
+    command->add_option("--max-messages", queue_messages, "maximum messages in the queue; 0: unlimited")
         ->check(CLI::NonNegativeNumber);
-    add_bytes(command, "--max-bytes", queue_bytes, "bytes the queue holds; 0: any number");
-    command->add_option("--overflow", overflow, "at a maximum: reject sends, or drop the oldest")
+    add_bytes(command, "--max-bytes", queue_bytes, "maximum bytes in the queue; 0: unlimited");
+    command->add_option("--overflow", overflow, "when the queue is full: reject sends, or drop the oldest message")
         ->check(CLI::IsMember({"reject", "drop_oldest"}));
-    command->add_option("--max-leased", leased_messages, "messages leased at once, default 120000")
+    command->add_option("--max-leased", leased_messages, "maximum messages leased at once, default 120000")
         ->check([](const std::string& text) {
             return std::string(text == "0" || text.starts_with('-') ? "at least 1" : "");
         });
     command
         ->add_option("--partitions", partitions,
-                     "parts it may get when it is busy, default 1; order then holds in each")
+                     "maximum partitions under load, default 1; order is kept only within each")
         ->check(CLI::Range(size_t{1}, limits::parts_max));
-    add_duration(command, "--visibility", visibility_ms, "length of a lease, default 30s");
-    add_duration(command, "--delay", delay_ms, "before a message can be received, default 0s");
+    add_duration(command, "--visibility", visibility_ms, "lease length (visibility timeout), default 30s");
+    add_duration(command, "--delay", delay_ms, "delay before a message can be received, default 0s");
     add_duration(command, "--retention", retention_ms, "how long a message is kept, default 4d");
-    add_duration(command, "--receive-wait", receive_wait_ms, "default wait of receives, default 0s");
+    add_duration(command, "--receive-wait", receive_wait_ms, "default long-poll time of a receive, default 0s");
     command
         ->add_option("--content-deduplication", content_deduplication,
-                     "FIFO: the body's hash is the id of a message without one")
+                     "FIFO: use the body's hash when a message has no deduplication id")
         ->check(CLI::IsMember({"on", "off"}));
-    command->add_option("--deduplication-scope", deduplication_scope, "FIFO: where an id counts, default queue")
+    command->add_option("--deduplication-scope", deduplication_scope, "FIFO: scope of deduplication ids, default queue")
         ->check(CLI::IsMember({"queue", "group"}));
-    command->add_option("--priorities", priority_levels, "levels of priority, default 1; not for FIFO")
+    command->add_option("--priorities", priority_levels, "number of priority levels, default 1; not for FIFO")
         ->check(CLI::Range(1, int{limits::priority_levels_max}));
     command->add_option("--dead-letter-queue", dead_letter_queue, "where a message goes after --max-receives");
-    command->add_option("--max-receives", receives_max, "of one message; 0: any number, and no dead-letter queue")
+    command
+        ->add_option("--max-receives", receives_max,
+                     "receives before a message is dead-lettered; 0: unlimited, no dead-letter queue")
         ->check(CLI::Range(0, 1000));
-    command->add_option("--allow-sources", sources, "whose dead-letter queue it may be: all, none, or up to 10 queues")
+    command
+        ->add_option("--allow-sources", sources,
+                     "queues that may use it as their dead-letter queue: all, none, or up to 10 names")
         ->delimiter(',')
         ->allow_extra_args(false)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);

@@ -41,9 +41,10 @@ Result<int> change_pause(const GlobalOptions& global, const PauseOptions& option
 
 void add_pause(CLI::App& group, Commands& commands, bool pauses) {
     auto options = std::make_shared<PauseOptions>();
-    CLI::App* command = pauses ? commands.add(group, "pause", "Refuse sends, hand out nothing, or both; leases go on",
-                                              "  quern queue pause jobs\n  quern queue pause jobs --receives\n")
-                               : commands.add(group, "resume", "End a pause", "  quern queue resume jobs\n");
+    CLI::App* command =
+        pauses ? commands.add(group, "pause", "Pause sends, receives or both; existing leases keep running",
+                              "  quern queue pause jobs\n  quern queue pause jobs --receives\n")
+               : commands.add(group, "resume", "Resume a paused queue", "  quern queue resume jobs\n");
     command->add_option("name", options->queue, "the queue")->required();
     command->add_flag("--sends", options->sends, "only sends");
     command->add_flag("--receives", options->receives, "only receives");
@@ -60,7 +61,7 @@ struct ExplainOptions {
 Result<queue::MessageId> message_named(std::string text, ClusterId cluster) {
     const bool of_sqs = text.size() == 36 && std::erase(text, '-') == 4;
     const Result<queue::MessageId> id = queue::message_id_from_text(of_sqs ? text.insert(16, "-") : text);
-    if (!id) return fail(ErrorCode::invalid_argument, "that is no message id of Quern or of SQS");
+    if (!id) return fail(ErrorCode::invalid_argument, "that is not a Quern or SQS message id");
     return of_sqs ? sqs::message_of({id->queue.value, id->seq.value}, cluster) : *id;
 }
 
@@ -77,8 +78,8 @@ Result<int> explain(const GlobalOptions& global, const ExplainOptions& options) 
         // A request by id goes to that queue, whatever name it has.
         if (!status->record.has_part(id->queue)) {
             return fail(ErrorCode::invalid_argument,
-                        "that is the id of a message of another queue, or of an earlier one of this name; in SQS a "
-                        "dead letter keeps the id that it had in its source");
+                        "that id belongs to another queue, or to an earlier queue with this name; in SQS a dead letter "
+                        "keeps the id that it had in its source queue");
         }
         request.queue = id->queue;
         request.operation = wire::ExplainRequest{id->seq};
@@ -112,10 +113,11 @@ Result<int> list_sources(const GlobalOptions& global, const std::string& queue) 
 
 void add_explain_command(CLI::App& parent, Commands& commands) {
     auto options = std::make_shared<ExplainOptions>();
-    CLI::App* command = commands.add(parent, "explain", "Say why a queue, or one of its messages, does not move",
-                                     "  quern explain jobs\n  quern explain jobs MESSAGE-ID\n");
+    CLI::App* command =
+        commands.add(parent, "explain", "Explain why a queue, or one of its messages, is not making progress",
+                     "  quern explain jobs\n  quern explain jobs MESSAGE-ID\n");
     command->add_option("name", options->queue, "the queue")->required();
-    command->add_option("message", options->message, "an id, as `quern send` prints it, or a MessageId of SQS");
+    command->add_option("message", options->message, "an id as `quern send` prints it, or an SQS MessageId");
     commands.run(command, [options](const GlobalOptions& global) { return explain(global, *options); });
 }
 
@@ -124,7 +126,7 @@ void add_flow_commands(CLI::App& group, Commands& commands) {
 
     add_explain_command(group, commands);
     auto name = std::make_shared<std::string>();
-    CLI::App* command = commands.add(group, "sources", "List the queues that have this dead-letter queue",
+    CLI::App* command = commands.add(group, "sources", "List the queues that use this dead-letter queue",
                                      "  quern queue sources failed\n");
     command->add_option("name", *name, "the dead-letter queue")->required();
     commands.run(command, [name](const GlobalOptions& global) { return list_sources(global, *name); });

@@ -29,7 +29,7 @@ Result<void> LineSender::run(bool show_progress) {
         return fail(Error(ErrorCode::cancelled, fmt::format("interrupted; the first {} lines were sent", sent_))
                         .with_outcome(Outcome::applied));
     }
-    if (lines_.failed()) return fail(ErrorCode::io_failed, "cannot read the lines to their end");
+    if (lines_.failed()) return fail(ErrorCode::io_failed, "cannot read the input to its end");
     return {};
 }
 

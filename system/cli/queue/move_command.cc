@@ -26,7 +26,7 @@ Result<int> move_queue(const GlobalOptions& global, const MoveOptions& options) 
     if (!moved) return fail(std::move(moved.error()));
     const metadata::QueueRecord& record = moved->record;
     if (global.json) fmt::print("{{\"queue\":\"{}\",\"group\":{}}}\n", record.name.name, record.group.value);
-    const char* what = record.parts.all.size() > 1 ? "the first part of queue" : "queue";
+    const char* what = record.parts.all.size() > 1 ? "the first partition of queue" : "queue";
     if (!global.json) fmt::print("{} {} is in group {}\n", what, record.name.name, record.group.value);
     return 0;
 }
@@ -35,8 +35,9 @@ Result<int> move_queue(const GlobalOptions& global, const MoveOptions& options) 
 
 void add_move_command(CLI::App& group, Commands& commands) {
     auto options = std::make_shared<MoveOptions>();
-    CLI::App* command = commands.add(group, "move-queue", "Move a short queue to another group; its clients only pause",
-                                     "  quern cluster move-queue orders 3\n");
+    CLI::App* command =
+        commands.add(group, "move-queue", "Move a short queue to another group; its clients see only a pause",
+                     "  quern cluster move-queue orders 3\n");
     command->add_option("queue", options->queue, "the queue's name")->required();
     command->add_option("group", options->group, "as `quern cluster status` shows them")->required();
     command->add_option("--account", options->account, "the queue's account, if it is not yours");

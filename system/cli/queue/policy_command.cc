@@ -39,7 +39,8 @@ Result<int> set_policy(const GlobalOptions& global, const PolicyOptions& options
     owner.own_region = owner.region;
     owner.origin = (*session)->encrypted() ? "https:" : "http:";
     std::string mistake = sqs::find_policy_mistake(*document, owner, name.name);
-    if (owner.region == "*" && mistake.ends_with(owner.arn_of(name.name))) mistake += "; --region names its region";
+    if (owner.region == "*" && mistake.ends_with(owner.arn_of(name.name)))
+        mistake += "; specify its region with --region";
     if (!mistake.empty()) return fail(ErrorCode::invalid_argument, mistake);
     metadata::QueuePolicies policies;
     if (const auto fault = sqs::read_policy(*document, owner, name.name, policies)) {
@@ -56,7 +57,7 @@ Result<int> set_policy(const GlobalOptions& global, const PolicyOptions& options
 void add_policy_command(CLI::App& group, Commands& commands) {
     auto options = std::make_shared<PolicyOptions>();
     CLI::App* command =
-        commands.add(group, "policy", "Replace a queue's policy by the JSON on stdin, in the language of IAM",
+        commands.add(group, "policy", "Replace a queue's policy with the IAM policy JSON on stdin",
                      "  quern queue policy jobs --region us-east-1 < policy.json\n"
                      "  echo '{\"Statement\": {\"Effect\": \"Allow\", \"Action\": \"sqs:SendMessage\",\n"
                      "         \"Principal\": {\"AWS\": \"444455556666\"}}}' | quern queue policy jobs\n"

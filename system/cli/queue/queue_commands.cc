@@ -43,7 +43,8 @@ void add_queue_create(CLI::App& group, Commands& commands) {
                                      "  quern queue create jobs --tag team=billing\n"
                                      "  quern queue create orders.fifo --content-deduplication on\n"
                                      "  quern queue create jobs --dead-letter-queue failed --max-receives 5\n");
-    command->add_option("name", options->name, "1 to 80 of A-Z a-z 0-9 - _; with .fifo at the end: a FIFO queue")
+    command
+        ->add_option("name", options->name, "1 to 80 of A-Z a-z 0-9 - _; a name ending in .fifo creates a FIFO queue")
         ->required();
     options->attributes.add_to(command);
     command->add_option("--tag", options->tags, "KEY=VALUE; may be repeated")
@@ -73,16 +74,17 @@ void add_queue_list(CLI::App& group, Commands& commands) {
         bool ownerless = false;
     };
     auto options = std::make_shared<Options>();
-    CLI::App* command = commands.add(group, "list", "List queues, one name a line",
-                                     "  quern queue list --prefix billing-\n"
-                                     "  quern queue list --owner team-a       for administrators, as the next ones\n"
-                                     "  quern queue list --ownerless          their owners are deleted\n"
-                                     "  quern queue list --account 111122223333\n"
-                                     "  quern queue list --account '*'        all accounts and regions\n");
-    command->add_option("--prefix", options->prefix, "only names that begin so");
+    CLI::App* command =
+        commands.add(group, "list", "List queues, one name per line",
+                     "  quern queue list --prefix billing-\n"
+                     "  quern queue list --owner team-a       this and the following: administrators only\n"
+                     "  quern queue list --ownerless          queues whose owner was deleted\n"
+                     "  quern queue list --account 111122223333\n"
+                     "  quern queue list --account '*'        all accounts and regions\n");
+    command->add_option("--prefix", options->prefix, "only names that start with this prefix");
     command->add_option("--account", options->account, "12 digits, REGION:ACCOUNT, or * for all; default: your own");
-    CLI::Option* owner = command->add_option("--owner", options->owner, "only queues of this user");
-    command->add_flag("--ownerless", options->ownerless, "only queues whose owner is deleted")->excludes(owner);
+    CLI::Option* owner = command->add_option("--owner", options->owner, "only queues owned by this user");
+    command->add_flag("--ownerless", options->ownerless, "only queues whose owner was deleted")->excludes(owner);
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
@@ -116,7 +118,7 @@ void add_queue_show(CLI::App& group, Commands& commands) {
         Result<wire::Response> response = (*session)->ask(on_queue(*name, wire::QueueStatusRequest{}));
         if (!response) return fail(std::move(response.error()));
         const auto* status = std::get_if<wire::QueueStatusResponse>(&response->body);
-        if (status == nullptr) return fail(ErrorCode::protocol_error, "no status in the answer");
+        if (status == nullptr) return fail(ErrorCode::protocol_error, "the response contains no status");
         if (global.json) {
             print_queue_json(status->record, status);
         } else {
@@ -207,8 +209,8 @@ void add_queue_owner(CLI::App& group, Commands& commands) {
     };
     auto options = std::make_shared<Options>();
     CLI::App* command =
-        commands.add(group, "owner", "Show or change a queue's owner, whose share of memory and disk it uses",
-                     "  quern queue owner jobs             shows the owner: at first who created the queue\n"
+        commands.add(group, "owner", "Show or change a queue's owner, whose memory and disk share it counts against",
+                     "  quern queue owner jobs             shows the owner, initially the queue's creator\n"
                      "  quern queue owner jobs team-a      makes team-a the owner\n");
     command->add_option("name", options->queue, "the queue")->required();
     command->add_option("user", options->user, "a user of the same account");
@@ -240,7 +242,7 @@ void add_queue_delete(CLI::App& group, Commands& commands) {
 
 void add_queue_purge(CLI::App& group, Commands& commands) {
     auto name = std::make_shared<std::string>();
-    CLI::App* command = commands.add(group, "purge", "Remove all messages sent until now; the queue stays",
+    CLI::App* command = commands.add(group, "purge", "Remove all messages sent so far, but keep the queue",
                                      "  quern queue purge jobs\n");
     command->add_option("name", *name, "the queue")->required();
     commands.run(command, [name](const GlobalOptions& global) -> Result<int> {

@@ -38,7 +38,7 @@ bool is_shown(const QueueAttributes& attributes, const metadata::AttributeInfo& 
 
 std::string obstacle_of(const queue::Redrive& redrive) {
     if (redrive.obstacle == ErrorCode::not_found)
-        return "the oldest message is no dead letter; delete it, or name a queue with --to";
+        return "the oldest message is not a dead letter; delete it, or give a destination with --to";
     return redrive.obstacle == ErrorCode::ok ? "" : fmt::format("the destination: {}", error_name(redrive.obstacle));
 }
 

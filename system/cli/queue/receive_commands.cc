@@ -13,7 +13,7 @@ namespace {
 
 void add_receive(CLI::App& app, Commands& commands) {
     auto options = std::make_shared<ReceiveOptions>();
-    CLI::App* command = commands.add(app, "receive", "Receive messages, and delete them when they are handled",
+    CLI::App* command = commands.add(app, "receive", "Receive messages, and optionally delete them once handled",
                                      "  quern receive jobs                          prints receipt and body\n"
                                      "  quern receive jobs --max 10 --wait 20s --delete\n"
                                      "  quern receive jobs --follow --exec './work'  body on stdin; exit 0 deletes it\n"
@@ -22,26 +22,27 @@ void add_receive(CLI::App& app, Commands& commands) {
     command->add_option("--max", options->messages_max, "messages to receive, 1 to 100000")
         ->check(CLI::Range(1u, 100'000u))
         ->capture_default_str();
-    add_duration(command, "--wait", options->wait_ms, "for a first message; default: the queue's (with --follow 20s)");
-    add_duration(command, "--visibility", options->visibility_ms, "length of the lease; default: the queue's");
-    CLI::Option* remove = command->add_flag("--delete", options->remove, "delete what was printed");
+    add_duration(command, "--wait", options->wait_ms,
+                 "how long to wait for the first message; default: the queue's setting (20s with --follow)");
+    add_duration(command, "--visibility", options->visibility_ms, "lease length; default: the queue's setting");
+    CLI::Option* remove = command->add_flag("--delete", options->remove, "delete each message after printing it");
     CLI::Option* exec = command
                             ->add_option("--exec", options->command,
-                                         "run CMD for each message, which is its stdin, and extend the lease "
-                                         "meanwhile (with the permission change_visibility)")
+                                         "run CMD with each message on stdin, extending the lease while it runs (needs "
+                                         "the change_visibility permission)")
                             ->type_name("CMD")
                             ->excludes(remove);
-    CLI::Option* follow = command->add_flag("--follow", options->follow, "go on until Ctrl-C");
+    CLI::Option* follow = command->add_flag("--follow", options->follow, "keep running until Ctrl-C");
     command
         ->add_option("--prefetch", options->prefetch,
-                     "fetch up to so many messages ahead, 0 to 1000; each counts as received, also if it is given back")
+                     "prefetch up to this many messages, 0 to 1000; each counts as received, even if it is returned")
         ->check(CLI::Range(0u, 1000u))
         ->needs(follow)
         ->needs(exec)
         ->excludes("--wait");
     command
         ->add_option("--attempt-id", options->attempt_id,
-                     "FIFO: the same id brings the same messages while they are leased")
+                     "FIFO: repeating the id returns the same messages while they are leased")
         ->excludes(follow);
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
@@ -51,7 +52,7 @@ void add_receive(CLI::App& app, Commands& commands) {
         Result<void> done = receiver.run();
         if (!done) return fail(std::move(done.error()));
         if (receiver.received() == 0 && !global.json && !options->follow) {
-            fmt::print(stderr, "quern: no message in {0} to receive now; `quern queue explain {0}` says why\n",
+            fmt::print(stderr, "quern: no message is available in {0}; `quern queue explain {0}` says why\n",
                        options->queue);
         }
         return receiver.commands_failed() == 0 ? 0 : 1;
@@ -64,7 +65,7 @@ Result<void> check_part(Session& session, const wire::Request& request) {
     auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(request.queue_name, wire::QueueStatusRequest{}));
     if (!status) return fail(std::move(status.error()));
     if (status->record.has_part(request.queue)) return {};
-    const std::string text = fmt::format("queue {0} has no part {1}; `quern queue show {0}` lists its parts",
+    const std::string text = fmt::format("queue {0} has no partition {1}; `quern queue show {0}` lists its partitions",
                                          request.queue_name, request.queue.value);
     return fail(Error(ErrorCode::invalid_argument, text).with_advice());
 }
@@ -83,10 +84,10 @@ void add_peek(CLI::App& app, Commands& commands) {
     command->add_option("--max", options->messages_max, "messages to show, 1 to 1000")
         ->check(CLI::Range(1u, 1000u))
         ->capture_default_str();
-    command->add_option("--from", options->from, "begin at this message's number");
+    command->add_option("--from", options->from, "start at this message number");
     command
         ->add_option("--part", options->part,
-                     "a part's id, as `quern queue show` lists it; default: the first that has messages")
+                     "a partition id from `quern queue show`; default: the first with messages")
         ->check(CLI::Range(uint64_t{1}, UINT64_MAX));
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
@@ -98,7 +99,7 @@ void add_peek(CLI::App& app, Commands& commands) {
         Result<wire::Response> response = (*session)->ask(std::move(request));
         if (!response) return fail(std::move(response.error()));
         const auto* peek = std::get_if<wire::PeekResponse>(&response->body);
-        if (peek == nullptr) return fail(ErrorCode::protocol_error, "no messages in the answer");
+        if (peek == nullptr) return fail(ErrorCode::protocol_error, "the response contains no messages");
         for (const auto& message : peek->messages) print_message(message.message, response->queue, false, global.json);
         if (peek->messages.empty() && !global.json) {
             fmt::print(stderr, "quern: {} has no messages{}\n", options->queue,
@@ -155,11 +156,12 @@ void add_visibility(CLI::App& app, Commands& commands) {
     auto options = std::make_shared<Options>();
     CLI::App* command = commands.add(app, "visibility", "Extend or shorten a lease, counted from now",
                                      "  quern visibility jobs RECEIPT 5m     five more minutes\n"
-                                     "  quern visibility jobs RECEIPT 0      give it back at once\n");
+                                     "  quern visibility jobs RECEIPT 0      return it to the queue now\n");
     command->add_option("queue", options->queue, "the queue")->required();
     command->add_option("receipt", options->receipt, "as `quern receive` printed it")->required();
     add_duration(command, "duration", options->visibility_ms, "0 to 12h")->required();
-    command->add_option("--error", options->error, "why the message could not be handled; its dead letter keeps that");
+    command->add_option("--error", options->error,
+                        "why the message could not be handled; kept if it becomes a dead letter");
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         Result<wire::ReceiptBytes> receipt = parse_receipt(options->receipt);
         if (!receipt) return fail(std::move(receipt.error()));
@@ -171,7 +173,7 @@ void add_visibility(CLI::App& app, Commands& commands) {
         if (changed->results.size() == 1 && changed->results[0] != ErrorCode::ok) {
             return fail(changed->results[0],
                         changed->results[0] == ErrorCode::invalid_argument
-                            ? "the lease was not changed: it ends at most 12 hours after the message was received"
+                            ? "the lease was not changed: it must expire within 12 hours of the receive"
                             : "the lease was not changed");
         }
         if (global.json) fmt::print("{{\"changed\":1}}\n");

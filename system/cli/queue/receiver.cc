@@ -117,7 +117,7 @@ Result<size_t> Receiver::receive_some(uint32_t count_max) {
     if (!response) return fail(std::move(response.error()));
     const auto* messages = std::get_if<wire::ReceiveResponse>(&response->body);
     if (messages == nullptr) {
-        return fail(ErrorCode::protocol_error, "the cluster's answer belongs to another operation");
+        return fail(ErrorCode::protocol_error, "the cluster's response is for a different operation");
     }
     received_ += messages->messages.size();
     Result<void> handled;
@@ -148,8 +148,8 @@ Result<void> Receiver::work_on(const wire::ReceivedMessage& message, QueueId que
     client::Leases leases(session_.client(), options_.queue, true, [&](queue::MessageId, ErrorCode why) {
         lost = true;
         fmt::print(stderr,
-                   "quern: the lease of message {} was lost before its command was done{}: the message "
-                   "may be received again\n",
+                   "quern: the lease of message {} was lost before its command finished{}: the message may be received "
+                   "again\n",
                    id, why == ErrorCode::ok ? "" : fmt::format(" ({})", error_name(why)));
     });
     leases.hold({message});
@@ -198,7 +198,7 @@ void Receiver::handle_failure(const Result<os::ChildExit>& exit, const std::stri
     if (command_unusable_) {
         fmt::print(stderr, "quern: cannot run `{}` ({}); the message {}. Correct --exec and start again\n",
                    options_.command, exit ? "not found, or not executable" : exit.error().to_string(),
-                   back ? "is back in the queue" : "comes back when its lease ends");
+                   back ? "is back in the queue" : "returns to the queue when its lease expires");
         return;
     }
     const std::string end = fmt::format("the command {}{}", exit->signal != 0 ? "was " : "", exit->to_string());
@@ -209,7 +209,7 @@ void Receiver::handle_failure(const Result<os::ChildExit>& exit, const std::stri
             on_queue(options_.queue, wire::ChangeVisibilityRequest{{{*leased, queue::lease_as_it_is, error}}}));
     }
     fmt::print(stderr, "quern: {} for message {}; it {}\n", end, id,
-               back ? "is back in the queue" : "comes back when its lease ends");
+               back ? "is back in the queue" : "returns to the queue when its lease expires");
 }
 
 // Ends the lease, so that the message can be received again. Returns whether that was done: it takes the permission
@@ -228,12 +228,11 @@ Result<void> Receiver::remove(std::vector<wire::ReceiptBytes> receipts) {
     if (!response) return fail(std::move(response.error()));
     const auto* removed = std::get_if<wire::DeleteResponse>(&response->body);
     if (removed == nullptr) {
-        return fail(ErrorCode::protocol_error, "the cluster's answer belongs to another operation");
+        return fail(ErrorCode::protocol_error, "the cluster's response is for a different operation");
     }
     for (const ErrorCode code : removed->results) {
         if (code == ErrorCode::receipt_stale) {
-            fmt::print(stderr,
-                       "quern: the lease of a message had ended before it was deleted, so it will come again\n");
+            fmt::print(stderr, "quern: a message's lease expired before it was deleted, so it will be redelivered\n");
         } else if (code != ErrorCode::ok) {
             return fail(code, "a message was received but not deleted");
         }

@@ -33,7 +33,7 @@ Result<int> start_redrive(Session& session, const RedriveOptions& options, bool 
     if (!started) return fail(std::move(started.error()));
     if (json) fmt::print("{{\"redrive\":{}}}\n", started->id);
     if (!json)
-        fmt::print("redrive {} has begun; `quern redrive list {}` shows how far it is\n", started->id, options.queue);
+        fmt::print("redrive {} has started; `quern redrive list {}` shows its progress\n", started->id, options.queue);
     return 0;
 }
 
@@ -59,8 +59,9 @@ Result<int> cancel_redrive(Session& session, const RedriveOptions& options, bool
 }  // namespace
 
 void add_redrive_commands(CLI::App& app, Commands& commands) {
-    CLI::App* group = commands.add(app, "redrive", "Move dead letters back, or a queue's messages to another one",
-                                   "  quern redrive start failed\n  quern redrive list failed\n");
+    CLI::App* group =
+        commands.add(app, "redrive", "Move dead letters back to their source, or messages to another queue",
+                     "  quern redrive start failed\n  quern redrive list failed\n");
     group->require_subcommand(1);
     auto options = std::make_shared<RedriveOptions>();
     const auto add = [&](const char* name, const char* description, const char* examples, auto* action) {
@@ -73,21 +74,21 @@ void add_redrive_commands(CLI::App& app, Commands& commands) {
         });
         return command;
     };
-    CLI::App* start = add("start", "Begin to move the messages that the queue has now",
+    CLI::App* start = add("start", "Start moving the messages that are in the queue now",
                           "  quern redrive start failed                  each goes back to where it came from\n"
                           "  quern redrive start failed --to jobs --rate 100\n"
                           "  quern redrive start failed --from jobs --error 'no such customer'\n",
                           start_redrive);
-    start->add_option("--to", options->redrive.destination, "the queue that gets them all");
-    start->add_option("--from", options->redrive.choice.source, "takes only the dead letters of this queue");
+    start->add_option("--to", options->redrive.destination, "send all messages to this queue");
+    start->add_option("--from", options->redrive.choice.source, "only dead letters from this source queue");
     start->add_option_function<std::string>(
         "--error", [options](const std::string& text) { options->redrive.choice.error = text; },
-        "takes only dead letters whose last error is exactly this, as `quern peek --json` shows it; '': none");
-    start->add_option("--rate", options->redrive.per_second, "messages a second; default: as fast as it can")
+        "only dead letters with exactly this last error, as `quern peek --json` shows it; '': no error");
+    start->add_option("--rate", options->redrive.per_second, "messages per second; default: unlimited")
         ->check(CLI::Range(1u, 1'000'000u));
     add("list", "Show the queue's last ten redrives", "  quern redrive list failed\n", list_redrives);
-    add("cancel", "End the redrive that runs; what has moved stays moved", "  quern redrive cancel failed\n",
-        cancel_redrive);
+    add("cancel", "Cancel the running redrive; messages already moved are not moved back",
+        "  quern redrive cancel failed\n", cancel_redrive);
 }
 
 }  // namespace quern::cli

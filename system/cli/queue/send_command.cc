@@ -61,7 +61,7 @@ Result<int> send_one(const GlobalOptions& global, const SendOptions& options, bo
     if (!response) return fail(std::move(response.error()));
     const auto* answer = std::get_if<wire::SendResponse>(&response->body);
     if (answer == nullptr || answer->results.size() != 1) {
-        return fail(ErrorCode::protocol_error, "the cluster's answer belongs to another operation");
+        return fail(ErrorCode::protocol_error, "the cluster's response is for a different operation");
     }
     const queue::SendResult& result = answer->results.front();
     if (result.error != ErrorCode::ok) {
@@ -97,35 +97,42 @@ Result<int> send_lines(const GlobalOptions& global, const SendOptions& options) 
 
 void add_send_command(CLI::App& app, Commands& commands) {
     auto options = std::make_shared<SendOptions>();
-    CLI::App* command = commands.add(app, "send", "Send messages; they are safe once this returns 0",
+    CLI::App* command = commands.add(app, "send", "Send messages; exit status 0 means that they are stored durably",
                                      "  quern send jobs 'resize cat.jpg'\n"
                                      "  quern send jobs < picture.png        one message from stdin\n"
                                      "  quern send jobs --lines todo.txt     a message for each line\n"
                                      "  ls | quern send jobs --lines -\n"
                                      "  quern send orders.fifo paid --group order-7 --deduplication-id payment-12\n");
     command->add_option("queue", options->queue, "the queue")->required();
-    CLI::Option* body = command->add_option("body", options->body, "the message; else stdin is read");
+    CLI::Option* body = command->add_option("body", options->body, "the message body; read from stdin if omitted");
     CLI::Option* lines =
         command
             ->add_option("--lines", options->lines,
-                         "send each line as a message; - is stdin. FIFO: needs --content-deduplication of the queue")
+                         "send each line as a message; - is stdin. A FIFO queue must have --content-deduplication on")
             ->type_name("FILE")
             ->excludes(body);
-    add_duration(command, "--delay", options->delay_ms, "before it can be received");
+    add_duration(command, "--delay", options->delay_ms, "delay before the message can be received");
     const auto is_id = [](const std::string& id) {
         return std::string(queue::is_label_id(id) ? "" : "1 to 128 letters, digits and punctuation marks");
     };
-    command->add_option("--group", options->group, "FIFO: order holds within it; else: the tenant")->check(is_id);
-    command->add_option("--deduplication-id", options->deduplication_id, "FIFO: for five minutes it is stored once")
+    command
+        ->add_option("--group", options->group,
+                     "FIFO: the message group, within which order is kept; otherwise: the tenant")
+        ->check(is_id);
+    command
+        ->add_option("--deduplication-id", options->deduplication_id,
+                     "FIFO: messages with the same id within five minutes are stored once")
         ->check(is_id)
         ->excludes(lines);
-    command->add_option("--priority", options->priority, "higher ones go first; default 0")
+    command->add_option("--priority", options->priority, "higher priorities are delivered first; default 0")
         ->check(CLI::Range(0u, limits::priority_levels_max - 1u));
-    command->add_option("--attribute", options->attributes, "NAME=TEXT, as clients of SQS send them; may be repeated")
+    command->add_option("--attribute", options->attributes, "NAME=TEXT, an SQS message attribute; may be repeated")
         ->allow_extra_args(false)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
         ->excludes(lines);
-    command->add_option("--sender", options->sender, "your account, if the queue is another's: ACCOUNT:NAME")
+    command
+        ->add_option("--sender", options->sender,
+                     "your account, when sending to another account's queue (ACCOUNT:NAME)")
         ->check([](const std::string& account) {
             return std::string(metadata::validate_account(account) ? "" : "12 digits");
         });

@@ -51,6 +51,6 @@ export function chart(title, given, say = short, height = 128) {
     h("figure.chart", { id }, drawing(id, lines, say, height)));
 }
 
-export const rateChart = (series, height) => chart("Messages a second", [
+export const rateChart = (series, height) => chart("Messages per second", [
   { name: "sent", hue: "ready", values: series.sent_per_1000_s?.map(value => value / 1000) },
   { name: "deleted", hue: "good", values: series.deleted_per_1000_s?.map(value => value / 1000) }], short, height);

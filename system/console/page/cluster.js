@@ -6,9 +6,9 @@ import { h } from "./view.js";
 import { command, counted, grouped, millis, moment, size } from "./words.js";
 
 const changes = {
-  drain: ["Drain", "Its replicas move to other nodes. It serves its clients until you stop it."],
+  drain: ["Drain", "Its replicas move to other nodes. It keeps serving its clients until you stop it."],
   undrain: ["Undrain", "It takes replicas again."],
-  remove: ["Remove", "The cluster forgets it, and it never comes back. It must hold nothing."],
+  remove: ["Remove", "This is permanent. The node must hold no replicas."],
 };
 
 const changeNode = (change, node) => openDialog({
@@ -20,7 +20,7 @@ const changeNode = (change, node) => openDialog({
 
 const moveLeader = ({ group, leader, nodes }) => openDialog({
   title: `Move the leader of group ${group}?`,
-  text: () => `Node ${leader} leads it, and it has replicas on the nodes ${nodes.join(", ")}. Requests pause for some milliseconds.`,
+  text: () => `Node ${leader} leads it, and it has replicas on the nodes ${nodes.join(", ")}. Requests pause for a few milliseconds.`,
   fields: field("node", "To node", { type: "number", value: nodes.find(node => node !== leader), autofocus: true }),
   line: typed => command("cluster", "transfer-leader", group, typed.node ?? ""),
   ready: typed => nodes.includes(Number(typed.node)),
@@ -29,7 +29,7 @@ const moveLeader = ({ group, leader, nodes }) => openDialog({
 
 const addNode = live => openDialog({
   title: "Add a node",
-  text: () => "Run this where the cluster's folder is kept. It prints what to copy and start. The cluster then moves replicas by itself.",
+  text: () => "Run this where the directory from quern init is kept. It prints what to copy and start. The cluster then moves replicas by itself.",
   line: () => command("init", "--nodes", "NEW-HOST", "--join", live.nodes.find(node => node.reachable)?.peer.replace(/^\[|\]?:\d+$/g, "") ?? "HOST"),
 });
 
@@ -55,9 +55,9 @@ function nodeCard(node, live) {
 function verdict(live) {
   const needed = live.nodes.filter(node => node.needed).map(node => node.node), up = live.nodes.filter(node => node.reachable);
   const versions = [...new Set(up.map(node => node.version ?? "unknown"))];
-  if (state.outage) return ["Stop no node now", state.outage];
+  if (state.outage) return ["Do not stop any node now", state.outage];
   if (live.nodes_needed > 0) {
-    return [needed.length >= up.length ? "Stop no node now" : `Do not stop node${needed.length === 1 ? "" : "s"} ${needed.join(", ")} now`,
+    return [needed.length >= up.length ? "Do not stop any node now" : `Do not stop node${needed.length === 1 ? "" : "s"} ${needed.join(", ")} now`,
       `${live.sentence} Without a node that is marked as needed, a group would have no majority.`];
   }
   return ["Any one node may be stopped", `${counted(live.group_count, "group")} on ${counted(live.node_count, "node")}. Version ${versions.join(" and ")}${versions.length === 1 ? " everywhere" : ""}.`];
@@ -68,7 +68,7 @@ const groupRow = group => ({ key: group.group, cells: [group.group || "0 (catalo
 
 function lately(events) {
   const toggle = h("button.small", { onclick: () => { state.inUtc = !state.inUtc; state.redraw(); } }, state.inUtc ? "Show local time" : "Show UTC");
-  return card("Lately", "as quern events tells it", h(".stack", h("ul.way", events.toReversed().map(event =>
+  return card("Lately", "the same as quern events", h(".stack", h("ul.way", events.toReversed().map(event =>
     h("li", h("time", { datetime: event.time }, moment(event.time, state.inUtc)), h("span", event.text, event.by && [" by ", h("b", event.by)])))), h("", toggle)));
 }
 

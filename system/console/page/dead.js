@@ -18,9 +18,9 @@ export const deadList = () => ({
   draw(live) {
     const queues = deadLetterQueues(live);
     return [head(live.dead_letters ? counted(live.dead_letters, "dead letter") : "No dead letters",
-      live.dead_letters ? meaning + (live.problems_left_out ? " Further queues may hold some." : "") : "A message that is received too often goes to its queue's dead-letter queue, and shows up here."),
+      live.dead_letters ? meaning + (live.problems_left_out ? " Other queues may hold some." : "") : "A message that is received too often goes to its queue's dead-letter queue, and shows up here."),
       queues.length > 0 && h("ul.todo.card", queues.map(one => h("li", { key: nameOf(one) }, h("span.dot.dead"), h("", one.text),
-        h("a.button", { href: "#/dead/" + encodeURIComponent(nameOf(one)) }, "Sort out"))))];
+        h("a.button", { href: "#/dead/" + encodeURIComponent(nameOf(one)) }, "Review"))))];
   },
 });
 
@@ -58,8 +58,8 @@ async function sample(name, queue) {
 // `chosen` has `from` and `error`, or is empty.
 const sendBack = (name, what, chosen = {}) => openDialog({
   title: `Send ${what} back?`,
-  text: () => "Each goes to the queue that it came from, and none is lost or doubled. You can stop it half-way.",
-  fields: field("rate", "Messages a second", { type: "number", min: 1, value: 10, autofocus: true }),
+  text: () => "Each goes to the queue that it came from, and none is lost or duplicated. You can stop it half-way.",
+  fields: field("rate", "Messages per second", { type: "number", min: 1, value: 10, autofocus: true }),
   line: typed => command("redrive", "start", name, "--rate", typed.rate ?? "", chosen.from ? ["--from", chosen.from, "--error", chosen.error] : []),
   ready: typed => Number(typed.rate) >= 1,
   run: typed => ask("redrive/start", { queue: name, rate: Number(typed.rate), ...chosen }).then(() => "They are on their way."),
@@ -67,9 +67,9 @@ const sendBack = (name, what, chosen = {}) => openDialog({
 
 const stop = (name, redrive) => openDialog({
   title: "Stop sending back?",
-  text: () => "Those that have gone stay where they are, and so do the others.",
+  text: () => "Messages already moved stay in their queues; the rest stay here.",
   line: () => command("redrive", "cancel", name),
-  run: () => ask("redrive/cancel", { queue: name, id: redrive.id }).then(() => "It stops."),
+  run: () => ask("redrive/cancel", { queue: name, id: redrive.id }).then(() => "The redrive is stopping."),
 });
 
 export function deadLetters(name) {
@@ -85,7 +85,7 @@ export function deadLetters(name) {
       ? forecast(source, groups.reduce((sum, one) => sum + one.messages.length, 0)) : "Some were sent here directly. Sending all back stops at the first of them."));
     example = sources.length ? await wholeMessage(name, sources[0].messages[0].part, sources[0].messages[0].number) : null;
   }
-  const row = ({ key, source, error, messages }) => ({ key, cells: [error || h("span.soft", "none was named"), source ? h("a", { href: linkTo(source) }, source) : "no queue", grouped(messages.length),
+  const row = ({ key, source, error, messages }) => ({ key, cells: [error || h("span.soft", "no error given"), source ? h("a", { href: linkTo(source) }, source) : "no queue", grouped(messages.length),
     source ? messages[0].dead_letter_of.receive_count + "×" : "–", ago(messages[0].sent), ago(messages.at(-1).sent),
     source && !queue.attributes.fifo && h(".acts", act("Send back…", ["receive delete_message", name], () => sendBack(name, "those with this error", { from: source, error })))] });
   return {

@@ -16,7 +16,7 @@ export function closeDialog() {
 
 // `text`, `line` and `ready` are functions of what is typed. `run` does it, and returns a sentence, or another dialog.
 // Without `run` the dialog only tells.
-export function openDialog({ title, text, fields, line, ready = () => true, run, button = "Go on" }) {
+export function openDialog({ title, text, fields, line, ready = () => true, run, button = "Continue" }) {
   let busy = false, mistake = "";
   const typed = () => Object.fromEntries(new FormData(box.querySelector("form") ?? undefined));
   async function submit(event) {

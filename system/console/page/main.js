@@ -32,7 +32,7 @@ async function refresh() {
   async function readLive() {
     const live = await request("live?" + new URLSearchParams({ span: state.span, ...page.look })).catch(error => error);
     if (own !== round) return;
-    if (live instanceof Error) return state.outage = live.sentence ?? `The cluster cannot be asked: ${live.message}`;
+    if (live instanceof Error) return state.outage = live.sentence ?? `The cluster cannot be queried: ${live.message}`;
     Object.assign(state, { live, outage: "" });
     counts = { queues: live.queues, dead: live.dead_letters };
   }
@@ -113,9 +113,9 @@ function topBar() {
 }
 
 function content() {
-  if (page.needs && !may(page.needs)) return head(page.title, `${state.me.user} lacks the grant ${page.needs}. An administrator gives it with quern user grant.`);
-  if (page.needs === "observe" && !state.live) return head(state.outage || page.title, state.outage ? "" : "Asking the cluster…");
-  return [page.draw(state.live) || head(page.title, mistake ? "" : "Asking the cluster…"), mistake && h("p.row.dead", { role: "alert" }, mistake)];
+  if (page.needs && !may(page.needs)) return head(page.title, `${state.me.user} lacks the grant ${page.needs}. An administrator can add it with quern user grant.`);
+  if (page.needs === "observe" && !state.live) return head(state.outage || page.title, state.outage ? "" : "Loading…");
+  return [page.draw(state.live) || head(page.title, mistake ? "" : "Loading…"), mistake && h("p.row.dead", { role: "alert" }, mistake)];
 }
 
 function redraw() {

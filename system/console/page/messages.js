@@ -83,12 +83,12 @@ export function messageList(name, linked) {
       cells: [h("button.link.mono", grouped(message.number)), h("span.tag", { class: message.state }, message.state), ago(message.sent),
         message.receive_count + "×", message.body ?? "(binary)"] }));
     const last = page.next === null ? `${counted(page.read, "message")} read, to the end.`
-      : [`${counted(page.read, "message")} read, up to number ${grouped(page.next - 1)}. `, h("button", { onclick: () => tried(search(page.next)) }, "Go on")];
+      : [`${counted(page.read, "message")} read, up to number ${grouped(page.next - 1)}. `, h("button", { onclick: () => tried(search(page.next)) }, "Continue")];
     return [
       h("form.filters", { onsubmit: submit },
         parts.length > 1 && h("select", { name: "part", "aria-label": "Part" }, parts.map(one => h("option", { value: one.id }, "part " + one.id))),
         h("select", { name: "state", "aria-label": "State" }, h("option", { value: "" }, "any state"), states.map(one => h("option", one))),
-        h("input", { name: "text", maxlength: 80, placeholder: "Text in the body", "aria-label": "Text in the body" }), h("button", "Look again")),
+        h("input", { name: "text", maxlength: 80, placeholder: "Text in the body", "aria-label": "Text in the body" }), h("button", "Refresh")),
       table([["Number"], ["State"], ["Sent", "num w"], ["Received", "num w"], ["Body", "wide cut mono soft"]], rows, last)];
   }
 
@@ -115,7 +115,7 @@ export function messageList(name, linked) {
       if (next) tried(choose(next.number));
     },
     draw: () => h(".row.two.start", { key: "messages" },
-      card("Messages", ["Looking takes nothing: no lease, no count. ", h("kbd", "j"), " ", h("kbd", "k")],
+      card("Messages", ["Viewing does not lease a message or count as a receive. ", h("kbd", "j"), " ", h("kbd", "k")],
         page ? list() : h("p.stack.soft", may("peek", name) ? "Reading…" : `${state.me.user} lacks the grant peek on ${name}.`)),
       detail && details()),
   };

@@ -10,7 +10,7 @@ const advice = {
   group_stopped: "Start the nodes that are down. Never wipe one.",
   disk_full: "Free some space on it, or let consumers catch up.",
   node_silent: "Read the last lines of its log; then check its disk, then the network.",
-  replicas_missing: "The planner says what it waits for.",
+  replicas_missing: "The planner shows what it is waiting for.",
   disk_slow: "Move its leaders away, then look at the disk.",
   disk_filling: "Look for a queue that grows, or add a node.",
   clock_off: "Check that chrony runs on it.",
@@ -23,7 +23,7 @@ const hueOf = problem => problem.urgent || problem.code === "dead_letters" ? "de
 
 function problemRow(problem) {
   const name = problem.queue && nameOf(problem);
-  const [href, button] = problem.code === "dead_letters" ? ["#/dead/" + encodeURIComponent(name), "Sort out"]
+  const [href, button] = problem.code === "dead_letters" ? ["#/dead/" + encodeURIComponent(name), "Review"]
     : [name ? linkTo(name) : "#/cluster", "Look"];
   const [, subject = "", rest] = problem.text.match(name ? /^(\S+)(.*)$/s : /^(Node \d+)?(.*)$/s);
   return h("li", { key: problem.code + (name ?? problem.node) }, dot(hueOf(problem)),
@@ -44,9 +44,9 @@ function queueTable(queues, last) {
 }
 
 function others(live) {
-  if (live.queues === 0) return "There is no queue yet. `quern queue create jobs` makes one.";
+  if (live.queues === 0) return "There is no queue yet. `quern queue create jobs` creates one.";
   const more = live.queues - live.queue_list.length;
-  return more > 0 && `${grouped(more)} more wait less, have never had a message, or have no leader now. Press / to find one.`;
+  return more > 0 && `${grouped(more)} more have shorter waits, have never had a message, or have no leader now. Press / to find one.`;
 }
 
 const allQueues = live => h(".row", card("Queues", "the longest wait first", queueTable(live.queue_list, others(live))));
@@ -60,11 +60,11 @@ export const overview = () => ({
     const { ready, leased, delayed } = live.messages;
     return [
       h(".head", h(".health", dot(hue), h("", h("h1", { "aria-live": "polite" }, state.outage || live.sentence),
-        h("p.soft", state.outage ? "What follows is the last that was heard." : `${counted(ready + leased + delayed, "live message")} in ${counted(live.queues, "queue")}.`)))),
+        h("p.soft", state.outage ? "The data below is the last known state." : `${counted(ready + leased + delayed, "live message")} in ${counted(live.queues, "queue")}.`)))),
       live.problems.length > 0 && h("ul.todo.card", live.problems.map(problemRow),
         live.problems_left_out > 0 && h("li.soft", `and ${grouped(live.problems_left_out)} more`)),
       h(".row.three", rateChart(live.series),
-        chart("Time to send", [{ name: "p99", hue: "leased", values: live.series.commit_p99_us }, { name: "p50", hue: "soft", values: live.series.commit_p50_us }], millis),
+        chart("Send latency", [{ name: "p99", hue: "leased", values: live.series.commit_p99_us }, { name: "p50", hue: "soft", values: live.series.commit_p50_us }], millis),
         chart("Live messages", [{ name: "live", hue: "delayed", values: live.series.live }])),
       allQueues(live)];
   },

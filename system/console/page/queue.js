@@ -25,19 +25,19 @@ function sums(queue) {
 
 function why(queue, report) {
   const { paused, retention_ms: retention } = queue.attributes, { ready } = queue.counters;
-  if (paused) return `It is paused: it ${["", "refuses sends", "hands out nothing", "refuses sends and hands out nothing"][paused]}.`;
+  if (paused) return `It is paused: it ${["", "refuses sends", "delivers nothing", "refuses sends and delivers nothing"][paused]}.`;
   if (!report?.series.live) return "";
-  if (report.consumers === 0) return ready ? `Nobody receives from it. Messages wait, and none is lost before its ${time(retention)} are over.` : "No message is ready, and nobody asks for one.";
+  if (report.consumers === 0) return ready ? `It has no consumers. Messages are kept for the retention period of ${time(retention)}.` : "No message is ready, and no consumer is polling.";
   const points = state.span ? 2 : 10, seconds = state.span ? 60 : 20;
   const gain = (report.series.live.at(-1 - points) - report.series.live.at(-1)) / seconds;
-  if (ready > 0 && gain >= 1) return `Catching up by ${grouped(gain)} a second: the backlog is gone in about ${time(ready / gain * 1000)}.`;
-  return ready > 0 && gain <= -1 ? `Growing by ${grouped(-gain)} a second: more is sent than consumers finish.` : "Consumers keep pace.";
+  if (ready > 0 && gain >= 1) return `Catching up by ${grouped(gain)} per second: the backlog will be gone in about ${time(ready / gain * 1000)}.`;
+  return ready > 0 && gain <= -1 ? `Growing by ${grouped(-gain)} per second: more is sent than consumers finish.` : "Consumers keep pace.";
 }
 
 function consumers(queue, report) {
   const lease = queue.attributes.visibility_ms, list = report.consumer_list ?? [];
   const since = report.consumers_known_ms === undefined ? "" : ` Its leader has known it for only ${time(report.consumers_known_ms)}.`;
-  if (list.length === 0) return card("Consumers", null, h("p.stack.soft", "None has asked in the last minute." + since));
+  if (list.length === 0) return card("Consumers", null, h("p.stack.soft", "None has polled in the last minute." + since));
   const rows = list.map(one => ({ key: one.key + one.address, cells: [[h("b", { title: one.key }, one.user), " ", h("span.soft.w", one.address)], grouped(one.leases),
     h("span", { class: one.oldest_lease_ms > lease * 0.8 ? "warn" : null }, one.leases ? time(one.oldest_lease_ms) : "–"), grouped(one.deleted_per_second)] }));
   return card("Consumers", `a lease lasts ${time(lease)}`, table([["Key and address", "name"], ["Leases", "num"], ["Oldest", "num"], ["Deleted /s", "num"]],

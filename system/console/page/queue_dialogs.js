@@ -20,7 +20,7 @@ export function send(name) {
 
 async function change(name, queue, values) {
   await ask("queue/set", { queue: name, version: queue.version, ...values }).catch(error => {
-    throw error.code === "queue_changed" ? new Error("Somebody else has changed the queue meanwhile, so nothing was done. Close this and look again.") : error;
+    throw error.code === "queue_changed" ? new Error("The queue was changed in the meantime, so nothing was saved. Close this and try again.") : error;
   });
 }
 
@@ -28,7 +28,7 @@ export function pause(name, queue) {
   const resumes = queue.attributes.paused !== 0;
   openDialog({
     title: `${resumes ? "Resume" : "Pause"} ${name}?`,
-    text: () => resumes ? "It takes sends and hands out messages again." : "It refuses sends and hands out nothing. Leases and retention go on.",
+    text: () => resumes ? "It will accept sends and deliver messages again." : "It will refuse sends and deliver nothing. Leases and retention keep running.",
     line: () => command("queue", resumes ? "resume" : "pause", name),
     run: () => change(name, queue, { paused: resumes ? 0 : 3 }).then(() => `${name} is ${resumes ? "resumed" : "paused"}.`),
   });
@@ -36,9 +36,9 @@ export function pause(name, queue) {
 
 const editable = [
   ["visibility_ms", "Lease, seconds", "--visibility", 1000], ["delay_ms", "Delay, seconds", "--delay", 1000],
-  ["retention_ms", "Retention, seconds", "--retention", 1000], ["receive_wait_ms", "Receives wait, seconds", "--receive-wait", 1000],
-  ["queue_messages_max", "Most messages; 0: any", "--max-messages", 1], ["queue_bytes_max", "Most bytes; 0: any", "--max-bytes", 1],
-  ["message_bytes_max", "Most bytes of a message", "--max-message-bytes", 1], ["leased_messages_max", "Most leases", "--max-leased", 1]];
+  ["retention_ms", "Retention, seconds", "--retention", 1000], ["receive_wait_ms", "Receive wait, seconds", "--receive-wait", 1000],
+  ["queue_messages_max", "Max messages; 0: unlimited", "--max-messages", 1], ["queue_bytes_max", "Max bytes; 0: unlimited", "--max-bytes", 1],
+  ["message_bytes_max", "Max message bytes", "--max-message-bytes", 1], ["leased_messages_max", "Max leases", "--max-leased", 1]];
 
 export function settings(name, queue) {
   const changes = typed => editable
@@ -59,7 +59,7 @@ export function purge(name, { counters }) {
   openDialog({
     title: `Purge ${name}?`,
     text: () => `Removes the ${counted(counters.ready + counters.leased + counters.delayed, "message")} sent until now, leased ones too. What is sent later stays. This cannot be undone.`,
-    fields: field("name", ["Type ", h("b", name), " to go on"], { autofocus: true }),
+    fields: field("name", ["Type ", h("b", name), " to continue"], { autofocus: true }),
     line: () => command("queue", "purge", name),
     ready: typed => typed.name === name,
     run: async () => `${counted((await ask("queue/purge", { queue: name })).purged, "message")} purged.`,

@@ -16,10 +16,10 @@ export async function request(path, options) {
   const body = await response?.json().catch(() => null);
   if (response?.ok && body && !body.error) return body;
   if (response?.status === 401 && state.me) {
-    Object.assign(state, { me: null, live: null, signInNote: "You were signed out. What you had not finished was not done." });
+    Object.assign(state, { me: null, live: null, signInNote: "You were signed out. Unfinished changes were not applied." });
     state.redraw();
   }
-  const unheard = options ? "The node did not answer. Look whether it was done before you try again." : "The node does not answer.";
+  const unheard = options ? "The node did not answer. Check whether the change was applied before you try again." : "The node does not answer.";
   const text = body?.error?.message.replace(/^[a-z_]+: /, "") ?? unheard;
   throw Object.assign(new Error(text), { code: body?.error?.code, sentence: body?.sentence });
 }

@@ -10,14 +10,14 @@ const actions = ["send", "receive", "delete_message", "change_visibility", "purg
 
 const create = () => openDialog({
   title: "Create a user",
-  text: () => "A new user may do nothing until he is granted something.",
+  text: () => "A new user has no permissions until you grant some.",
   fields: field("user", "Name", { autofocus: true }),
   line: typed => command("user", "create", typed.user ?? ""),
   ready: typed => Boolean(typed.user),
   button: "Create",
   async run({ user }) {
     const { key, secret } = await ask("user/create", { user });
-    return { title: `The key of ${user}`, text: () => "The secret is shown this once. Keep it in a file for --secret-file.", fields: h(".fields", "Key", copyable(key), "Secret", copyable(secret)) };
+    return { title: `The key of ${user}`, text: () => "The secret is shown only once. Save it in a file for --secret-file.", fields: h(".fields", "Key", copyable(key), "Secret", copyable(secret)) };
   },
 });
 
@@ -43,7 +43,7 @@ function revoke(user, one) {
   const prefix = one.queue_prefix, deny = one.effect === "deny";
   openDialog({
     title: `Revoke from ${user}?`,
-    text: () => `Takes back “${grantText(one)}”. That holds everywhere within two seconds.`,
+    text: () => `Revokes “${grantText(one)}”. This takes effect everywhere within two seconds.`,
     line: () => command("user", "revoke", user, one.actions, prefix.endsWith("$") ? ["--queue", prefix.slice(0, -1)] : ["--prefix", prefix], deny ? "--deny" : []),
     run: () => ask("user/revoke", { user, actions: one.actions.join(" "), queue_prefix: prefix, deny: Number(deny) }).then(() => "Revoked."),
   });
@@ -61,8 +61,8 @@ export function users(after = "") {
     needs: "administer",
     load: async () => { page = await ask("user/list", { after }); },
     draw: () => page && [
-      head("Users", page.more || after ? "They are listed by name." : `${counted(page.users.length, "user")}. A denial beats every grant.`, act("Create a user", ["administer"], create, "main")),
+      head("Users", page.more || after ? "They are listed by name." : `${counted(page.users.length, "user")}. A denial overrides any grant.`, act("Create a user", ["administer"], create, "main")),
       h("section.card.row", table([["User", "name"], ["Keys", "mono soft w"], ["Last used", "soft w"], ["May", "wide wrap"], [h("span.unseen", "Actions")]], page.users.map(row),
-        page.more && h("a", { href: "#/users/" + encodeURIComponent(page.users.at(-1).user) }, "The next ones")))],
+        page.more && h("a", { href: "#/users/" + encodeURIComponent(page.users.at(-1).user) }, "Next page")))],
   };
 }

@@ -54,7 +54,7 @@ TEST_F(BadMoment, a_cut_that_comes_before_all_groups_have_heard_of_it_is_given_u
         const Result<void> taken = Cut(old.calls, 1).take(Duration::milliseconds(ms));
         ends.insert(taken ? "taken" : taken.error().detail);
     }
-    EXPECT_TRUE(ends.contains("taken") && ends.contains("the cut came before all groups had heard of it"))
+    EXPECT_TRUE(ends.contains("taken") && ends.contains("the backup point passed before all groups were notified"))
         << testing::PrintToString(ends);
 }
 

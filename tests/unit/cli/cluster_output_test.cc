@@ -24,14 +24,15 @@ std::string printed(GroupId id, uint32_t replication, metadata::Nodes target = {
 
 TEST(ClusterOutput, missing_replicas_are_not_blamed_on_the_links) {
     for (const GroupId group : {metadata_group, GroupId(1)}) {
-        EXPECT_NE(printed(group, 2).find("Some groups lack replicas"), std::string::npos);
-        EXPECT_EQ(printed(group, 2).find("check the links"), std::string::npos);
+        EXPECT_NE(printed(group, 2).find("Some groups are still missing replicas"), std::string::npos);
+        EXPECT_EQ(printed(group, 2).find("check the network"), std::string::npos);
     }
 }
 
 TEST(ClusterOutput, the_links_are_named_beside_moves_and_waits) {
-    EXPECT_NE(printed(GroupId(1), 1).find("\nA replica does not hear"), std::string::npos);
-    EXPECT_NE(printed(GroupId(1), 1, {NodeId(2)}).find("yet, or a replica does not hear"), std::string::npos);
+    EXPECT_NE(printed(GroupId(1), 1).find("\nA replica has no contact"), std::string::npos);
+    EXPECT_NE(printed(GroupId(1), 1, {NodeId(2)}).find("missing replicas, or a replica has no contact"),
+              std::string::npos);
 }
 
 TEST(ClusterOutput, a_zone_that_a_majority_needs_is_named) {

@@ -130,8 +130,8 @@ TEST(Cores, ports_may_touch_but_not_overlap) {
     config.node.admin_at->port = 7504;
     EXPECT_EQ(complaint(config, 4), "");
     EXPECT_EQ(complaint(config, 5),
-              "node.toml: with 5 cores `peer` takes ports 7500 to 7504 and `admin` takes ports 7504 to 7508; move them "
-              "apart");
+              "node.toml: with 5 cores `peer` uses ports 7500 to 7504 and `admin` uses ports 7504 to 7508; they must "
+              "not overlap");
     config.node.client_at.port = 7502;
     EXPECT_EQ(complaint(config, 2), "");
     EXPECT_NE(complaint(config, 3), "");
@@ -141,7 +141,7 @@ TEST(Cores, ports_must_exist_and_be_fixed) {
     DaemonConfig config = founder();
     config.node.admin_at->port = 65534;
     EXPECT_EQ(complaint(config, 2), "");
-    EXPECT_TRUE(complaint(config, 3).ends_with("65534 to 65536, but the last port is 65535"));
+    EXPECT_TRUE(complaint(config, 3).ends_with("65534 to 65536, but the highest port is 65535"));
     config.node.client_at.port = 0;
     EXPECT_EQ(complaint(config, 1), "");
     EXPECT_TRUE(complaint(config, 2).ends_with("`client` needs a fixed port"));
@@ -152,9 +152,9 @@ TEST(Cores, no_child_takes_the_address_of_another_founder) {
     config.node.nodes[2].host = "b";
     config.node.nodes[2].peer_port = 7502;
     EXPECT_EQ(complaint(config, 2), "");
-    EXPECT_TRUE(complaint(config, 3).ends_with("node 3 of [[nodes]] has one of them"));
+    EXPECT_TRUE(complaint(config, 3).ends_with("overlaps the port of node 3 in [[nodes]]"));
     config.node.peer_at.port = 8500;
-    EXPECT_TRUE(complaint(config, 2).ends_with("names for this node, 7500"));
+    EXPECT_TRUE(complaint(config, 2).ends_with("lists for this node, 7500"));
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ TEST(RoomToJoin, is_asked_only_of_a_storage_node_that_joins) {
     config.node.storage.hard_free_bytes = uint64_t{1} << 60;
     const Result<void> refused = check_room_to_join(config);
     ASSERT_FALSE(refused.has_value());
-    EXPECT_TRUE(refused.error().detail.starts_with("this node does not join: it needs 1.0 EiB in "));
+    EXPECT_TRUE(refused.error().detail.starts_with("this node cannot join: it needs 1.0 EiB in "));
     config.node.role = node::Role::balancer;
     EXPECT_TRUE(check_room_to_join(config).has_value());
 }

@@ -214,7 +214,7 @@ TEST_F(Console, wrong_arguments_are_named_and_nothing_is_done) {
     for (const std::string& body :
          {std::string(R"({"queue":"jobs","paused":4})"), std::string(R"({"queue":"jobs","paused":-1})"),
           std::string(R"({"queue":7})"), std::string(100'000, '[')}) {
-        EXPECT_NE(post("/api/queue/set", body, cookie).body.find("has the wrong form"), std::string::npos)
+        EXPECT_NE(post("/api/queue/set", body, cookie).body.find("is malformed"), std::string::npos)
             << body.substr(0, 40);
     }
     EXPECT_EQ(post("/api/nothing", "{}", cookie).status, 404);
