@@ -201,7 +201,7 @@ void Balancer::Impl::find_key(const std::string& key_id, const std::string& addr
     // Keys that were seen before do not count, so that all clients may come back at once.
     if (catalogue_.cache().last_known_user(key_id) == nullptr && lookups_.refuse(address, now)) {
         return done(fail(ErrorCode::overloaded,
-                         "too many logins with keys that are new to this balancer come from this address"));
+                         "too many logins from this address with keys that this balancer has not cached"));
     }
     catalogue_.fetch_user(
         Asker(address), key_id, now + env_.tuning.secret_patience,

@@ -112,7 +112,7 @@ Result<void> Budget::hold(Tenant& tenant, uint64_t bytes, Need need) {
         if (claim.decision == Decision::granted) break;
         const bool own_fault = claim.decision == Decision::refused;
         const Error why = own_fault
-                              ? refusal("this user's requests and answers take too much of the balancer's memory",
+                              ? refusal("this user's requests and responses use too much of the balancer's memory",
                                         claim.limit, memory_.held(tenant.user) + more)
                               : displaced("this balancer has no free memory for clients, and this user has the most",
                                           memory_, claim.who);
@@ -178,16 +178,16 @@ Result<void> Budget::ask_catalogue(const Tenant& tenant, size_t bytes, Instant n
     const std::optional<uint64_t> limit = catalogue_requests_.refuse(tenant.user, now, tenant.weight, count);
     if (!limit) return {};
     return fail(
-        refusal("this user lists or changes queues, users or permissions too often; requests a second, one "
-                "more for each KiB",
+        refusal("per-user rate limit for listing or changing queues, users or permissions exceeded (requests per "
+                "second; each KiB counts as one more)",
                 *limit, *limit + count));
 }
 
 Result<void> Budget::read_catalogue(UserId user, uint32_t weight, Instant now) {
     const std::optional<uint64_t> limit = catalogue_reads_.refuse(user, now, weight);
     if (!limit || PLANTED(catalogue_reads_not_shared)) return {};
-    return fail(refusal("this user names queues that the balancer does not know too often; look-ups a second", *limit,
-                        *limit + 1));
+    return fail(
+        refusal("per-user rate limit for uncached queue lookups exceeded (lookups per second)", *limit, *limit + 1));
 }
 
 }  // namespace quern::balancer

@@ -272,10 +272,11 @@ template <typename Holder>
 bool CatalogueClient::take_place(Places<Holder, Waiter>& places, const Holder& holder, uint32_t weight, Waiter waiter) {
     const auto claim = places.claim(holder, weight);
     if (!claim.granted || (PLANTED(catalogue_places_not_shared) && places.full())) {
-        refuse_later(waiter,
-                     Error(ErrorCode::overloaded,
-                           "too many requests of this user, or logins from this address, are waiting for the catalogue",
-                           static_cast<int64_t>(claim.limit), static_cast<int64_t>(places.held(holder)) + 1));
+        refuse_later(
+            waiter,
+            Error(ErrorCode::overloaded,
+                  "too many requests from this user, or logins from this address, are waiting for the catalogue",
+                  static_cast<int64_t>(claim.limit), static_cast<int64_t>(places.held(holder)) + 1));
         return false;
     }
     if (claim.leaves) {

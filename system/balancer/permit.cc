@@ -157,10 +157,10 @@ Permit::Decision Permit::absent() {
     if (!may(ask_.action, ask_.name) && !may(Action::list_queues, "") && !may(Action::administer, "")) {
         return denied();
     }
-    return fail(ErrorCode::queue_does_not_exist,
-                ask_.name.empty()
-                    ? "no queue has the id " + std::to_string(ask_.queue.value)
-                    : "there is no queue " + printable(ask_.name) + (ask_.queue ? " of this id; it was deleted" : ""));
+    return fail(ErrorCode::queue_does_not_exist, ask_.name.empty()
+                                                     ? "no queue has the id " + std::to_string(ask_.queue.value)
+                                                     : "there is no queue " + printable(ask_.name) +
+                                                           (ask_.queue ? " with this id; it was deleted" : ""));
 }
 
 // A grant holds in every region.

@@ -14,8 +14,8 @@ Callback<void(Result<wire::Response>)> answer_to(Callback<void(Result<T>)> done,
         auto* body = std::get_if<Body>(&response->body);
         if (body == nullptr) {
             // The request was done, but its result is lost.
-            return done(
-                fail(Error(ErrorCode::protocol_error, "the answer is of another kind").with_outcome(Outcome::applied)));
+            return done(fail(Error(ErrorCode::protocol_error, "the response is of an unexpected type")
+                                 .with_outcome(Outcome::applied)));
         }
         done(take(*response, *body));
     };

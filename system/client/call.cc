@@ -181,7 +181,7 @@ void Call::on_answer(Result<wire::Frame> frame) {
         }
         return on_attempt_lost(std::move(frame.error()));
     }
-    Result<wire::Response> response = fail(ErrorCode::protocol_error, "the answer is no response");
+    Result<wire::Response> response = fail(ErrorCode::protocol_error, "the frame is not a response");
     if (frame->kind == wire::FrameKind::response) {
         response = wire::decode_response(frame->body, frame->head_bytes);
     }
@@ -331,7 +331,8 @@ bool Call::take_parts(wire::Response& response) {
     const bool needs_one_part = by_id_ || is_send || std::holds_alternative<wire::ReceiveRequest>(request_.operation);
     if (!needs_one_part || (is_send && !outcome_.in_doubt() && told->parts.is_closing(response.queue))) {
         response.error.outcome = outcome_.honest(Outcome::not_applied);
-        response.error.detail = is_send ? "the part closes" : "the queue has got parts meanwhile; ask again";
+        response.error.detail =
+            is_send ? "the partition is closing" : "the queue has been partitioned in the meantime; try again";
         response.error.advises = true;
         finish(std::move(response));
         return true;
@@ -408,12 +409,12 @@ void Call::deadline_passed() {
         error.detail += fmt::format(" (tried for {} ms)", (context_.env().clock.now() - begun_).to_milliseconds());
     } else {
         error = Error(ErrorCode::timed_out,
-                      fmt::format("no final answer in time; last: {}: {}", error_name(error.code), error.detail));
+                      fmt::format("no final response in time; last: {}: {}", error_name(error.code), error.detail));
     }
     error.outcome = outcome_.honest(Outcome::not_applied);
     if (error.code == ErrorCode::timed_out && error.outcome == Outcome::not_applied) {
         // The usual advice for this code says that it may have been done.
-        error.detail += "; nothing was changed; check that a majority of the nodes runs, and try again";
+        error.detail += "; nothing was changed; check that a majority of the nodes is running, and try again";
         error.advises = true;
     }
     finish(fail(std::move(error)));

@@ -56,11 +56,11 @@ Result<void> Client::Impl::admit(const wire::Request& request, size_t bytes) con
         return fail(Error(code, what, static_cast<int64_t>(limit), static_cast<int64_t>(actual)));
     };
     if (std::max(calls_.size(), request.queue ? 0 : parted_.size()) >= options_.calls_max) {
-        return over(ErrorCode::overloaded, "too many calls are under way in this client", options_.calls_max,
+        return over(ErrorCode::overloaded, "too many calls are in flight in this client", options_.calls_max,
                     calls_.size() + 1);
     }
     if (content_bytes_ + bytes > options_.content_bytes_max) {
-        return over(ErrorCode::overloaded, "too many bytes are under way in this client", options_.content_bytes_max,
+        return over(ErrorCode::overloaded, "too many bytes are in flight in this client", options_.content_bytes_max,
                     content_bytes_ + bytes);
     }
     if (bytes > limits::batch_bytes_max) {

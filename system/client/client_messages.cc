@@ -6,8 +6,8 @@ namespace quern::client {
 namespace {
 
 Failure wrong_count() {
-    return fail(
-        Error(ErrorCode::protocol_error, "the answer has another number of results").with_outcome(Outcome::unknown));
+    return fail(Error(ErrorCode::protocol_error, "the response has the wrong number of results")
+                    .with_outcome(Outcome::unknown));
 }
 
 Error error_of(const queue::SendResult& result) {

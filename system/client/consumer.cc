@@ -84,7 +84,7 @@ void Consumer::deliver(std::vector<wire::ReceivedMessage> messages) {
     }
     if (late == 0) return;
     Error error(ErrorCode::timed_out,
-                "messages arrived after their leases had ended; if that happens often, ask for longer leases");
+                "messages arrived after their leases had expired; if this happens often, use longer leases");
     error.advises = true;
     handler_.on_error(*this, error);
 }

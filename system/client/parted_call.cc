@@ -41,11 +41,12 @@ void PartedCall::answered(QueueId part, Result<wire::Response> result) {
         return calls.call_by_name(id_, std::move(asked_));
     } else if (did_nothing && ((gone && part != queue_->id()) || error.code == ErrorCode::parts_changed)) {
         lost(part);
-        if (now() >= deadline_) return finish(fail(ErrorCode::unavailable, "the queue's parts kept changing"));
+        if (now() >= deadline_) return finish(fail(ErrorCode::unavailable, "the queue's partitions kept changing"));
     } else if (PLANTED(doubt_tries_another_part) && !did_nothing && now() < deadline_) {
         lost(part);
     } else {
-        if (gone && part != queue_->id()) error = Error(ErrorCode::outcome_unknown, "the part that was asked is gone");
+        if (gone && part != queue_->id())
+            error = Error(ErrorCode::outcome_unknown, "the requested partition no longer exists");
         return failed(part, std::move(result));
     }
     go_on();
@@ -61,7 +62,7 @@ void PartedCall::finish(Result<wire::Response> result) {
 }
 
 bool PartedCall::misunderstood() {
-    finish(fail(ErrorCode::protocol_error, "the answer is of another kind"));
+    finish(fail(ErrorCode::protocol_error, "the response is of an unexpected type"));
     return false;
 }
 

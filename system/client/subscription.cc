@@ -54,9 +54,11 @@ void Subscription::learn_receives() {
 }
 
 Result<void> Subscription::check(const SubscriptionOptions& options) {
-    if (options.visibility_ms == 0) return fail(ErrorCode::invalid_argument, "a subscription needs leases above 0");
+    if (options.visibility_ms == 0)
+        return fail(ErrorCode::invalid_argument, "a subscription's lease length must be above 0");
     if (options.credit > 0 && std::max(options.credit, options.prefetch) <= limits::batch_entries_max) return {};
-    return fail(ErrorCode::invalid_argument, "a subscription has a credit of 1 to 1000, and prefetches at most 1000");
+    return fail(ErrorCode::invalid_argument,
+                "a subscription's credit must be 1 to 1000, and its prefetch at most 1000");
 }
 
 void Subscription::set_prefetch(size_t prefetch) {
@@ -82,8 +84,8 @@ void Subscription::on_lease_lost(Consumer& consumer, queue::MessageId id) {
     if (!consumer.leases().holds(id)) forget(id);
     set_prefetch(0);
     on_error(consumer, Error(ErrorCode::receipt_stale,
-                             fmt::format("the lease of message {} ended before it was finished, so it comes again; to "
-                                         "extend leases takes the permission change_visibility",
+                             fmt::format("the lease of message {} expired before it was finished, so it will be "
+                                         "redelivered; extending leases requires the change_visibility permission",
                                          queue::message_id_to_text(id)))
                            .with_advice());
 }

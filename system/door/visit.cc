@@ -125,7 +125,7 @@ void Visit::in_turn(void (Visit::*step)()) {
 void Visit::authenticate() {
     const http::Request& request = work_->request;
     if (request.method != "POST" && request.method != "GET") {
-        http::Response response = http::plain(405, "This port speaks the API of Amazon SQS, with POST and GET.");
+        http::Response response = http::plain(405, "This port serves the Amazon SQS API, with POST and GET.");
         response.headers.emplace_back("Allow", "GET, POST");
         connection_.finish();
         return respond(std::move(response));
@@ -182,8 +182,7 @@ void Visit::refuse_on_beat(Instant asked) {
         const std::optional<Instant>& at = context_.throttled_at;
         if (!at || context_.env.clock.now() - *at > context_.env.tuning.secret_patience)
             return refuse(sqs::signature_mismatch());
-        refuse({sqs::FaultKind::request_throttled,
-                "Too many requests come with keys or signatures that are not known here."});
+        refuse({sqs::FaultKind::request_throttled, "Too many requests with unknown keys or signatures."});
     });
 }
 
@@ -196,7 +195,7 @@ void Visit::begin_exchange() {
     if (connection_.ended()) return;
     if (!room) {
         return respond(work_->envelope.failure(sqs::fault_of(
-            Error(ErrorCode::overloaded, "this user's requests and answers take too much of the balancer's memory"))));
+            Error(ErrorCode::overloaded, "this user's requests and responses use too much of the balancer's memory"))));
     }
     const http::Request request = std::move(work_->request);
     const balancer::KeyOwner& owner = signer_->owner;

@@ -106,7 +106,7 @@ void RequestParser::feed_head(std::string_view& bytes) {
         state_ = State::head;
         const std::string_view piece = bytes.substr(0, std::min(bytes.find('\n'), bytes.size() - 1) + 1);
         if (head_.size() + piece.size() > head_bytes_max) {
-            return refuse(431, fmt::format("The head of a request may have {} bytes.", head_bytes_max));
+            return refuse(431, fmt::format("The request line and headers may total at most {} bytes.", head_bytes_max));
         }
         if (head_.empty()) head_.reserve(1024);
         head_ += piece;
@@ -116,7 +116,7 @@ void RequestParser::feed_head(std::string_view& bytes) {
         const std::string_view line = all.substr(std::exchange(line_begin_, all.size()));
         if (line.size() < 2 || line.find('\r') != line.size() - 2) return refuse(400, "A line must end with CR LF.");
         if (line[0] == ':') return refuse(400, "A header needs a name.");
-        if (line[0] == ' ' || line[0] == '\t') return refuse(400, "A header may not go on in the next line.");
+        if (line[0] == ' ' || line[0] == '\t') return refuse(400, "A header may not continue on the next line.");
         if (all.ends_with("\r\n\r\n")) return parse_head();
     }
 }
@@ -133,7 +133,7 @@ void RequestParser::parse_head() {
     machine_->begin(*this);
     const size_t used = run(request_.head.text());
     if (state_ == State::refused) return;
-    if (state_ == State::head || used != head.size()) return refuse(400, "This is no request of HTTP/1.1.");
+    if (state_ == State::head || used != head.size()) return refuse(400, "This is not a valid HTTP/1.1 request.");
     check_head();
 }
 
@@ -142,15 +142,15 @@ void RequestParser::check_head() {
     const std::string_view target = machine_->target;
     const std::string_view head = request_.head.text();
     const bool http = head.substr(target.data() + target.size() - head.data()).starts_with(" HTTP/");
-    if (!http || parser.http_major != 1) return refuse(505, "Only HTTP/1.1 and HTTP/1.0 are spoken here.");
+    if (!http || parser.http_major != 1) return refuse(505, "Only HTTP/1.1 and HTTP/1.0 are supported.");
     const bool old = parser.http_minor == 0;
-    if (!target.starts_with('/')) return refuse(400, "The target must be a path; this is no proxy.");
+    if (!target.starts_with('/')) return refuse(400, "The target must be a path; this is not a proxy.");
     const size_t mark = std::min(target.find('?'), target.size());
     request_.method = llhttp_method_name(static_cast<llhttp_method_t>(parser.method));
     request_.path = target.substr(0, mark);
     request_.query = target.substr(std::min(mark + 1, target.size()));
     if (request_.headers.size() > headers_max) {
-        return refuse(431, fmt::format("A request may have {} headers.", headers_max));
+        return refuse(431, fmt::format("A request may have at most {} headers.", headers_max));
     }
     const std::optional<std::string_view> host = request_.header("host");
     if (host ? request_.count("host") > 1 || !is_authority(*host) : !old) {
@@ -160,13 +160,13 @@ void RequestParser::check_head() {
         return refuse(400, "A request may have one Content-Length or one Transfer-Encoding.");
     }
     if (const auto coding = request_.header("transfer-encoding"); coding && (old || !is_word(*coding, "chunked"))) {
-        return refuse(501, "The only Transfer-Encoding is chunked, with HTTP/1.1.");
+        return refuse(501, "The only supported Transfer-Encoding is chunked, with HTTP/1.1.");
     }
     if (parser.content_length > body_bytes_max_) return refuse_long_body();
     // The whole body is reserved now, so that a lack of room shows before it is uploaded.
     request_.body.reserve(parser.content_length);
     if (const auto expected = request_.header("expect"); expected && !old) {
-        if (!is_word(*expected, "100-continue")) return refuse(417, "The only Expect is 100-continue.");
+        if (!is_word(*expected, "100-continue")) return refuse(417, "The only supported Expect is 100-continue.");
         request_.expects_continue = true;
     }
 }
@@ -193,13 +193,13 @@ size_t RequestParser::run(std::string_view bytes) {
     if (error == HPE_OK) return bytes.size();
     if (error == HPE_PAUSED) return static_cast<size_t>(llhttp_get_error_pos(&parser) - bytes.data());
     if (state_ != State::refused) {
-        refuse(400, fmt::format("This is no request of HTTP/1.1: {}.", llhttp_get_error_reason(&parser)));
+        refuse(400, fmt::format("This is not a valid HTTP/1.1 request: {}.", llhttp_get_error_reason(&parser)));
     }
     return 0;
 }
 
 void RequestParser::refuse_long_body() {
-    refuse(413, fmt::format("The body of a request may have {} bytes.", body_bytes_max_));
+    refuse(413, fmt::format("A request body may have at most {} bytes.", body_bytes_max_));
 }
 
 void RequestParser::refuse(int status, std::string_view sentence) {

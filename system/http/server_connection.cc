@@ -72,7 +72,7 @@ void ServerConnection::parse() {
     if (parser_.state() == Parsed::refused) return refuse(parser_.refusal());
     const bool room = handler_.on_request_grows();
     if (ended()) return;
-    if (!room) return refuse(plain(503, "There is no room for this request at the moment; send it again later."));
+    if (!room) return refuse(plain(503, "The server has no capacity for this request at the moment; retry later."));
     if (parser_.state() != Parsed::complete) return await_more(before);
     state_ = State::waiting;
     timer_.cancel();

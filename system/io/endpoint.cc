@@ -15,7 +15,7 @@ Result<Endpoint> Endpoint::parse(const std::string& text) {
         endpoint.host = text.substr(0, colon);
         if (parsed.ec == std::errc{} && parsed.ptr == end) return endpoint;
     }
-    return fail(ErrorCode::invalid_argument, "an endpoint is written host:port, but got '" + text + "'");
+    return fail(ErrorCode::invalid_argument, "an endpoint must be host:port, but got '" + text + "'");
 }
 
 bool is_loopback(const std::string& host) {

@@ -200,7 +200,7 @@ void FrameConnection::Impl::on_deliver_posted() {
 bool FrameConnection::Impl::send(BufferChain frame, bool first) {
     if (!open()) return false;
     if (frame.size() > out_bytes_max_ || queued_bytes() > out_bytes_max_ - frame.size()) {
-        end(Error(ErrorCode::overloaded, "the peer does not take what is sent to it",
+        end(Error(ErrorCode::overloaded, "the peer is not reading what is sent to it",
                   static_cast<int64_t>(out_bytes_max_), static_cast<int64_t>(queued_bytes() + frame.size())));
         return false;
     }
@@ -225,7 +225,7 @@ void FrameConnection::Impl::queue(BufferChain frame) {
 
 bool FrameConnection::Impl::send_answer(BufferChain frame) {
     if (!open() || !env_.faults.fire(FaultPoint::answer_lost)) return send(std::move(frame));
-    end(Error(ErrorCode::connection_reset, "the connection was lost before the answer was sent"));
+    end(Error(ErrorCode::connection_reset, "the connection was lost before the response was sent"));
     return false;
 }
 

@@ -74,7 +74,7 @@ void Link::dial() {
 void Link::await_step(const char* step) {
     timer_.start(env_.clock.now() + options_.handshake_timeout, [this, step] {
         drop(Error(ErrorCode::timed_out,
-                   fmt::format("{} did not answer to the {} within {} ms", options_.endpoint.to_string(), step,
+                   fmt::format("{} did not respond to the {} within {} ms", options_.endpoint.to_string(), step,
                                options_.handshake_timeout.to_milliseconds())),
              false);
     });
@@ -259,7 +259,7 @@ size_t Link::outstanding() const {
 // The error for a request that was never sent.
 Error Link::full() const {
     return Error(ErrorCode::overloaded,
-                 "the link to " + options_.endpoint.to_string() + " was full, and the request not sent");
+                 "the link to " + options_.endpoint.to_string() + " was full, so the request was not sent");
 }
 
 bool Link::send(BufferChain frame) { return state_ == State::up && connection_->send(std::move(frame)); }
@@ -373,7 +373,7 @@ void Link::on_closed(FrameConnection&, const Error& reason) {
     const bool stranger = state_ == State::greeting && reason.code == ErrorCode::protocol_error;
     if (!stranger || options_.port != wire::Port::client) return drop(reason, false);
     drop(Error(ErrorCode::protocol_error,
-               options_.endpoint.to_string() + " does not answer as a Quern port for clients; check the endpoint"),
+               options_.endpoint.to_string() + " does not respond as a Quern client port; check the endpoint"),
          false);
 }
 

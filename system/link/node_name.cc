@@ -75,7 +75,8 @@ Result<void> check_certificate(const Channel& channel, const std::string& name) 
     const std::vector<std::string>& names = channel.peer_names;
     if (certified_node(names, name)) return {};
     if (names.empty()) {
-        return fail(ErrorCode::certificate_refused, "a certificate for " + name + " is needed, none was shown");
+        return fail(ErrorCode::certificate_refused,
+                    "a certificate for " + name + " is required, but none was presented");
     }
     return fail(ErrorCode::certificate_refused,
                 fmt::format("the certificate is for {}{}, not for {}", printable(names.front()),

@@ -10,31 +10,31 @@ namespace {
 using enum ProblemCode;
 
 constexpr ProblemKind kinds[] = {
-    {group_stopped, "group_stopped", "Queues stand still, since a group has lost its majority", "30s", true,
+    {group_stopped, "group_stopped", "Queues are unavailable because a group has lost its majority", "30s", true,
      // A node that is cut off sees all groups stopped. It is believed only if no node sees the catalogue.
      R"(max by (job) (quern_problem{code="group_stopped"} * on (job, instance) quern_catalogue_reachable) > 0 or max by (job) (quern_catalogue_reachable) == 0 or absent(quern_catalogue_reachable))"},
     {disk_full, "disk_full", "A disk is full, and sends are refused", "0s", true},
     {node_silent, "node_silent", "A node does not answer", "2m", false,
      R"(max by (job) (quern_problem{code="node_silent"}) > 0)"},
-    {replicas_missing, "replicas_missing", "A group lacks replicas, and nobody is making them", "15m", false,
+    {replicas_missing, "replicas_missing", "A group is missing replicas, and none are being created", "15m", false,
      R"(max by (job) (quern_problem{code="replicas_missing"}) > 0)"},
     {data_damaged, "data_damaged", "A node has damage that no peer could repair", "0s"},
-    {restore_unfinished, "restore_unfinished", "A restore has begun, and its queues are closed", "1h", false,
+    {restore_unfinished, "restore_unfinished", "A restore is unfinished, and its queues are closed", "1h", false,
      R"(max by (job) (quern_problem{code="restore_unfinished"}) > 0)"},
-    {disk_slow, "disk_slow", "A disk needs more than 100 ms for a sync", "5m"},
-    {disk_filling, "disk_filling", "A disk is full within six hours, or has little room left", "5m"},
+    {disk_slow, "disk_slow", "A disk takes more than 100 ms to sync", "5m"},
+    {disk_filling, "disk_filling", "A disk will be full within six hours, or is low on space", "5m"},
     {clock_off, "clock_off", "A clock is off by more than half of what is allowed", "5m"},
-    {certificate_ends, "certificate_ends", "A certificate ends within 14 days", "0s"},
+    {certificate_ends, "certificate_ends", "A certificate expires within 14 days", "0s"},
     // A node does not know the versions of the others.
     {versions_mixed, "versions_mixed", "The nodes run different versions", "1d", false,
      "count by (job) (count by (job, version) (quern_build_info)) > 1"},
-    {backup_old, "backup_old", "No backup was completed for twice as long as is planned", "0s", false,
+    {backup_old, "backup_old", "No backup has completed for twice the planned interval", "0s", false,
      R"(max by (job) (quern_problem{code="backup_old"}) > 0)"},
     {sends_refused, "sends_refused", "A queue is full, and refuses sends", "1m"},
     {dead_letters, "dead_letters", "A queue holds dead letters, and some came in the last hour", "5m", false,
      R"(quern_problem{code="dead_letters"} > 0 and on (job) sum by (job) (increase(quern_messages_total{event="dead"}[1h])) > 0)"},
     // The node has waited already, for as long as the queue's tag says.
-    {queue_waits, "queue_waits", "Messages are ready, and nobody receives them", "0s"},
+    {queue_waits, "queue_waits", "Messages are ready, but no consumer is receiving them", "0s"},
 };
 
 std::string alert_name(std::string_view code) {

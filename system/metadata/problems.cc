@@ -66,10 +66,10 @@ void find_stopped(const Survey& survey, Findings& findings) {
     }
     uint64_t count = 0;
     for (const GroupId group : stopped) count += queues[group];
-    const std::string what = stopped.contains(metadata_group) ? "All queues stand still"
+    const std::string what = stopped.contains(metadata_group) ? "All queues are unavailable"
                              : count == 0
-                                 ? "Queues stand still"
-                                 : counted_text(count, "queue") + (count == 1 ? " stands still" : " stand still");
+                                 ? "Queues are unavailable"
+                                 : counted_text(count, "queue") + (count == 1 ? " is unavailable" : " are unavailable");
     findings.add(ProblemCode::group_stopped,
                  fmt::format("{}: {} {} no {}.", what, named("group", stopped), stopped.size() == 1 ? "has" : "have",
                              down.empty() ? "leader" : "majority without " + named("node", down)));
@@ -98,12 +98,12 @@ void find_missing(const Survey& survey, Findings& findings) {
     }
     if (!lacking.empty()) {
         findings.add(ProblemCode::replicas_missing,
-                     fmt::format("{} {} too few replicas, and nobody is making more.", named("Group", lacking),
+                     fmt::format("{} {} too few replicas, and none are being created.", named("Group", lacking),
                                  lacking.size() == 1 ? "has" : "have"));
     }
     if (!unheard.empty()) {
         findings.add(ProblemCode::replicas_missing,
-                     fmt::format("A replica of {} does not hear its leader.", named("group", unheard)));
+                     fmt::format("A replica of {} has no contact with its leader.", named("group", unheard)));
     }
 }
 
@@ -115,7 +115,7 @@ void find_of_node(const HealthReport& report, ClusterTime now, Findings& finding
     if (report.disk_state >= 2) {
         add(ProblemCode::disk_full, " is full, with " + free + " free; groups that need it refuse sends");
     } else if (report.full_in_ms > 0 && report.full_in_ms < filling_warning_ms) {
-        add(ProblemCode::disk_filling, " is full in about " + age_text(report.full_in_ms));
+        add(ProblemCode::disk_filling, " will be full in about " + age_text(report.full_in_ms));
     } else if (report.disk_state == 1) {
         add(ProblemCode::disk_filling, " has only " + free + " free");
     }
@@ -123,7 +123,7 @@ void find_of_node(const HealthReport& report, ClusterTime now, Findings& finding
         add(ProblemCode::data_damaged,
             " has damage in " + counted_text(amount(report.damage_left), "place") + " that could not be repaired");
     if (report.sync_p99_us > slow_sync_us)
-        add(ProblemCode::disk_slow, " needs about " + age_text(report.sync_p99_us / 1000) + " for a sync");
+        add(ProblemCode::disk_slow, " takes about " + age_text(report.sync_p99_us / 1000) + " for a sync");
     if (std::abs(report.clock_offset_us) * 2 > report.clock_allowed_us && report.clock_allowed_us > 0) {
         add(ProblemCode::clock_off, fmt::format("'s clock is {} {}", age_text(std::abs(report.clock_offset_us) / 1000),
                                                 report.clock_offset_us > 0 ? "ahead" : "behind"));
@@ -131,7 +131,7 @@ void find_of_node(const HealthReport& report, ClusterTime now, Findings& finding
     const int64_t left_ms = report.certificate_ends_ms - now.ms;
     if (report.certificate_ends_ms > 0 && left_ms < certificate_warning_ms) {
         add(ProblemCode::certificate_ends,
-            left_ms > 0 ? "'s certificate ends in " + age_text(left_ms) : "'s certificate has ended");
+            left_ms > 0 ? "'s certificate expires in " + age_text(left_ms) : "'s certificate has expired");
     }
 }
 
@@ -180,7 +180,7 @@ void find_of_queue(const QueueReport& queue, Findings& findings) {
         add(ProblemCode::queue_waits,
             " has " + counted_text(amount(queue.ready), "message") +
                 (queue.consumers == 0 ? " and no consumer"
-                                      : ", and has handed out none for " + age_text(queue.unserved_ms)));
+                                      : ", and has delivered none for " + age_text(queue.unserved_ms)));
     }
 }
 
@@ -195,7 +195,7 @@ std::vector<Problem> find_problems(const Survey& survey) {
     find_old_backup(survey, findings);
     if (const int64_t cut = survey.upkeep.restoring.ms; cut != 0)
         findings.add(ProblemCode::restore_unfinished,
-                     fmt::format("The restore of cut {} is not complete; queues are closed.", cut));
+                     fmt::format("The restore of backup {} is not complete; queues are closed.", cut));
     for (const QueueReport& queue : merged_queues(survey.reports)) find_of_queue(queue, findings);
     return findings.worst_first();
 }
@@ -220,7 +220,7 @@ Nodes needed_nodes(const Survey& survey) {
 
 std::string health_sentence(const Survey& survey, const std::vector<Problem>& problems) {
     if (!problems.empty() && problems.front().queue.name.empty()) return problems.front().text;
-    if (survey.groups.empty()) return "The cluster has not been founded yet.";
+    if (survey.groups.empty()) return "The cluster has not been created yet.";
     const Nodes needed = needed_nodes(survey);
     if (!needed.empty())
         return fmt::format("Working, but queues would stop without {}{}.", needed.size() == 1 ? "" : "any of ",

@@ -88,7 +88,7 @@ Result<Buffer> seal_secret(const Key& key_encryption_key, const Nonce& nonce, st
 }
 
 Result<std::string> unseal_secret(const Key& key_encryption_key, std::string_view key_id, ByteSpan sealed) {
-    const Failure damaged = fail(ErrorCode::corrupt, "the sealed secret does not open");
+    const Failure damaged = fail(ErrorCode::corrupt, "the encrypted secret cannot be decrypted");
     if (sealed.size() <= header_bytes + tag_bytes || sealed[0] != sealed_format ||
         sealed.size() > limits::secret_sealed_bytes_max) {
         return damaged;

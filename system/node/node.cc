@@ -39,7 +39,7 @@ Failure wrong(std::string what) { return fail(ErrorCode::invalid_argument, std::
 
 Result<void> validate_secrets(const std::vector<std::vector<uint8_t>>& secrets) {
     if (secrets.empty() || secrets.size() > ClusterKeys::secrets_max) {
-        return wrong(fmt::format("cluster secret: 1 to {} may count at a time, but there are {}",
+        return wrong(fmt::format("cluster secret: 1 to {} may be active at a time, but there are {}",
                                  ClusterKeys::secrets_max, secrets.size()));
     }
     for (const std::vector<uint8_t>& secret : secrets) {
@@ -66,13 +66,13 @@ metadata::NodeRecord own_record(const Config& config) {
 
 Result<void> validate_joining(const Config& config) {
     if (config.join.empty())
-        return wrong("nodes: list the first nodes of a new cluster, or name a running one in join");
+        return wrong("nodes: list the initial nodes of a new cluster, or name a running node in join");
     if (config.role == Role::balancer) return {};
-    if (config.self) return wrong("node: a node that joins gets its id from the cluster; leave the field out");
+    if (config.self) return wrong("node: a joining node gets its id from the cluster; remove this field");
     const metadata::NodeRecord own = own_record(config);
     if (own.host == "0.0.0.0" || own.host == "::" || own.host == "[::]") {
-        return wrong("advertise: others cannot dial " + own.host +
-                     "; say under which name or address they reach this node");
+        return wrong("advertise: other nodes cannot connect to " + own.host +
+                     "; set the name or address at which they can reach this node");
     }
     if (Result<void> valid = metadata::validate_host(own.host); !valid)
         return wrong("advertise: " + valid.error().detail);
@@ -84,7 +84,8 @@ Result<void> validate_list(const Config& config) {
     bool self_listed = false;
     for (size_t i = 0; i < config.nodes.size(); ++i) {
         self_listed = self_listed || config.nodes[i].id == config.self;
-        if (i > 0 && config.nodes[i].id <= config.nodes[i - 1].id) return wrong("nodes: must be listed by rising id");
+        if (i > 0 && config.nodes[i].id <= config.nodes[i - 1].id)
+            return wrong("nodes: must be listed in ascending order of id");
     }
     if (config.role == Role::balancer || self_listed) return {};
     return wrong(fmt::format("nodes: node {} itself is not in the list", config.self.value));
@@ -101,8 +102,7 @@ Result<void> validate(const Config& config) {
     if (config.data_groups == 0 || config.data_groups > data_groups_max) {
         return wrong(fmt::format("data groups: must be 1 to {}, but is {}", data_groups_max, config.data_groups));
     }
-    if (config.sqs_at && config.role == Role::storage)
-        return wrong("sqs: a node needs the role all or balancer for it");
+    if (config.sqs_at && config.role == Role::storage) return wrong("sqs: requires the role all or balancer");
     if (Result<void> region = metadata::validate_region(config.sqs_region); !region && !config.sqs_region.empty()) {
         return wrong("sqs_region: " + region.error().detail);
     }
@@ -201,8 +201,8 @@ Result<void> check_seals(const metadata::Catalogue& catalogue, const ClusterKeys
                     if (!secret) continue;
                     metadata::wipe(*secret);
                     return wrong(
-                        "cluster secret: secrets of users are still sealed under one that would be removed; put the "
-                        "new one first on all nodes, and wait until the log says that all are sealed under it");
+                        "cluster secret: user secrets are still encrypted with a secret that would be removed; put the "
+                        "new one first on all nodes, and wait until the log says that all are encrypted with it");
                 }
                 metadata::wipe(*secret);
             }
@@ -353,7 +353,8 @@ void Node::start_console() {
     options.own_sentence = [this] {
         if (!storing()) return std::string();
         const std::vector<metadata::Problem> problems = metadata::find_problems(host_->reporter().survey());
-        return problems.empty() ? std::string() : fmt::format("{} So says node {}.", problems.front().text, id().value);
+        return problems.empty() ? std::string()
+                                : fmt::format("{} Reported by node {}.", problems.front().text, id().value);
     };
     console_ = std::make_unique<console::Door>(env_, std::move(options));
 }
@@ -397,7 +398,7 @@ void Node::drain_roles(Duration limit, Callback<void()> done) {
 }
 
 std::string Node::reason_not_ready() const {
-    if (joiner_ != nullptr) return "starting: the node waits for other nodes to answer; its log says for which";
+    if (joiner_ != nullptr) return "starting: the node is waiting for other nodes; its log says which";
     if (!started_) return "starting: the data directory is being read";
     if (draining_) return "draining: the node is about to stop";
     if (host_ != nullptr && !host_->healthy()) {

@@ -18,7 +18,7 @@ http::Response verdict(const std::string& reason_against, std::string_view yes) 
 void NodePages::answer(http::Request request, const http::Visitor& visitor, http::Reply reply) {
     if (request.method == "GET" && request.path == "/metrics/queues") {
         if (http::may_be_rebound(request, visitor))
-            return reply(http::plain(403, "Without TLS, ask this machine as localhost or by its address."));
+            return reply(http::plain(403, "Without TLS, access this machine as localhost or by its address."));
         if (node_.storing()) return queues_.answer(*node_.host(), request.query, visitor.from, std::move(reply));
         return reply(node_.config().role == Role::balancer ? metrics_page({})
                                                            : http::plain(503, node_.reason_not_ready()));
@@ -27,7 +27,7 @@ void NodePages::answer(http::Request request, const http::Visitor& visitor, http
     if (own) return reply(std::move(*own));
     if (http::Pages* console = node_.console()) return console->answer(std::move(request), visitor, std::move(reply));
     reply(http::plain(request.method == "GET" ? 404 : 405,
-                      "There are GET /metrics, /health and /ready. The console is on nodes that take clients."));
+                      "Available: GET /metrics, /health and /ready. The console is on nodes that serve clients."));
 }
 
 std::optional<http::Response> NodePages::page(std::string_view path) {

@@ -23,9 +23,9 @@ void QueueMetrics::answer(replica::ReplicaHost& host, std::string_view query, co
     std::string address = neighbourhood(from.host);
     if (waiting_.size() >= 16 * waiting_max ||
         std::cmp_greater_equal(std::ranges::count(waiting_, address, &Waiting::address), waiting_max))
-        return reply(http::plain(503, "Too many wait for this page; ask again."));
+        return reply(http::plain(503, "Too many requests are waiting for this page; try again."));
     const std::optional<http::Fields> fields = http::parse_fields(query);
-    if (!fields) return reply(http::plain(400, "The query has a wrong percent sign, or too many fields."));
+    if (!fields) return reply(http::plain(400, "The query has invalid percent-encoding or too many fields."));
     wire::ListQueues list;
     list.with_places = true;
     list.account = http::find_field(*fields, "account").value_or(metadata::default_account);
@@ -67,8 +67,8 @@ void QueueMetrics::on_page(Result<wire::QueryReply> reply) {
     const auto* page = reply ? std::get_if<wire::QueueListAnswer>(&reply->answer) : nullptr;
     if (page == nullptr) return finish(http::plain(503, "The catalogue cannot be read at the moment."));
     if (!page->records.empty() && page->records.front().group == metadata_group)
-        return finish(http::plain(
-            503, "The leader of the catalogue runs an earlier version, which does not say where queues are."));
+        return finish(
+            http::plain(503, "The catalogue's leader runs an older version that does not report where queues are."));
     bool left_out = page->more;
     for (const metadata::QueueRecord& record : page->records) {
         reading_->queues < queues_max ? add(record) : (void)(left_out = true);

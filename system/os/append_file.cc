@@ -54,7 +54,7 @@ Result<void> may_write(const std::string& path, PathKind kind) {
         wrong = errno;
     }
     if (wrong == 0) return {};
-    return posix_failure(wrong, path + (exists ? " cannot be written" : " cannot be made in " + there.string()));
+    return posix_failure(wrong, path + (exists ? " cannot be written" : " cannot be created in " + there.string()));
 }
 
 }  // namespace quern::os

@@ -83,7 +83,7 @@ void AuditFile::run() {
 void AuditFile::tell(const Result<void>& written) {
     if (written.has_value() != failing_) return;
     failing_ = !written;
-    std::string words = written ? "the " + what_ + " is written again" : written.error().to_string();
+    std::string words = written ? "the " + what_ + " is writable again" : written.error().to_string();
     const LogLevel level = written ? LogLevel::info : LogLevel::error;
     env_.post([&env = env_, level, words = std::move(words)] {
         env.env().log.write(level, {"audit", "file_state"}, words);

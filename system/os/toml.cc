@@ -69,7 +69,8 @@ Result<toml::table> read_toml(const std::string& path) {
         file.read(part, sizeof(part));
         text.append(part, static_cast<size_t>(file.gcount()));
     }
-    if (forbidden) return fail(ErrorCode::permission_denied, "you may not read " + path + "; check its owner and mode");
+    if (forbidden)
+        return fail(ErrorCode::permission_denied, "no permission to read " + path + "; check its owner and mode");
     if (!file.is_open() || file.bad()) return fail(ErrorCode::not_found, path + " cannot be read");
     if (text.size() > toml_bytes_max) {
         return fail(
@@ -78,8 +79,8 @@ Result<toml::table> read_toml(const std::string& path) {
     }
     if (const size_t line = line_of_stray_letter(text); line != 0) {
         return not_toml(path, line,
-                        "a letter beyond ASCII outside of a quoted string or comment; quote it (a file with strings of "
-                        "several lines may have none at all)");
+                        "a non-ASCII character outside a quoted string or comment; quote it (a file with multi-line "
+                        "strings may contain none at all)");
     }
     if (const size_t line = line_of_many_dots(text); line != 0) {
         return not_toml(path, line, fmt::format("more than {} dots in one line", dots_of_a_line_max));

@@ -9,7 +9,7 @@ groups:
           severity: critical
           problem: group_stopped
         annotations:
-          summary: Queues stand still, since a group has lost its majority
+          summary: Queues are unavailable because a group has lost its majority
           description: '`quern cluster status` names it. The runbook is group_stopped in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernDiskFull
         expr: 'quern_problem{code="disk_full"} > 0'
@@ -36,7 +36,7 @@ groups:
           severity: warning
           problem: replicas_missing
         annotations:
-          summary: A group lacks replicas, and nobody is making them
+          summary: A group is missing replicas, and none are being created
           description: '`quern cluster status` names it. The runbook is replicas_missing in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernDataDamaged
         expr: 'quern_problem{code="data_damaged"} > 0'
@@ -54,7 +54,7 @@ groups:
           severity: warning
           problem: restore_unfinished
         annotations:
-          summary: A restore has begun, and its queues are closed
+          summary: A restore is unfinished, and its queues are closed
           description: '`quern cluster status` names it. The runbook is restore_unfinished in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernDiskSlow
         expr: 'quern_problem{code="disk_slow"} > 0'
@@ -63,7 +63,7 @@ groups:
           severity: warning
           problem: disk_slow
         annotations:
-          summary: A disk needs more than 100 ms for a sync
+          summary: A disk takes more than 100 ms to sync
           description: '`quern cluster status` names it. The runbook is disk_slow in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernDiskFilling
         expr: 'quern_problem{code="disk_filling"} > 0'
@@ -72,7 +72,7 @@ groups:
           severity: warning
           problem: disk_filling
         annotations:
-          summary: A disk is full within six hours, or has little room left
+          summary: A disk will be full within six hours, or is low on space
           description: '`quern cluster status` names it. The runbook is disk_filling in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernClockOff
         expr: 'quern_problem{code="clock_off"} > 0'
@@ -90,7 +90,7 @@ groups:
           severity: warning
           problem: certificate_ends
         annotations:
-          summary: A certificate ends within 14 days
+          summary: A certificate expires within 14 days
           description: '`quern cluster status` names it. The runbook is certificate_ends in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernVersionsMixed
         expr: 'count by (job) (count by (job, version) (quern_build_info)) > 1'
@@ -108,7 +108,7 @@ groups:
           severity: warning
           problem: backup_old
         annotations:
-          summary: No backup was completed for twice as long as is planned
+          summary: No backup has completed for twice the planned interval
           description: '`quern cluster status` names it. The runbook is backup_old in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernSendsRefused
         expr: 'quern_problem{code="sends_refused"} > 0'
@@ -135,5 +135,5 @@ groups:
           severity: warning
           problem: queue_waits
         annotations:
-          summary: Messages are ready, and nobody receives them
+          summary: Messages are ready, but no consumer is receiving them
           description: '`quern cluster status` names it. The runbook is queue_waits in /usr/share/doc/quern/docs/runbooks.md.'

@@ -21,15 +21,15 @@ std::string obstacle_text(ErrorCode obstacle) {
         case ErrorCode::queue_paused: return "is paused";
         case ErrorCode::access_denied: return "does not allow this queue as a source";
         case ErrorCode::insufficient_storage: return "has no room on its nodes";
-        case ErrorCode::corrupt: return "gets nothing, since the first message cannot be read";
-        default: return fmt::format("takes nothing ({})", error_name(obstacle));
+        case ErrorCode::corrupt: return "gets nothing because the first message cannot be read";
+        default: return fmt::format("accepts nothing ({})", error_name(obstacle));
     }
 }
 
 // Adds what keeps all receives from getting anything.
 void add_stops(const QueueData& data, Findings& findings) {
     if ((data.attributes.paused & receives_paused) != 0) {
-        findings.push_back({"receives_paused", "the queue is paused, and hands out nothing"});
+        findings.push_back({"receives_paused", "the queue is paused and delivers no messages"});
     }
     if (data.at_lease_limit()) {
         findings.push_back(
@@ -51,11 +51,12 @@ Findings explain_waiting(const QueueData& data, MessageSeq seq, Stage stage, Clu
     }
     if (stage == Stage::redriven) return {{"leaving", "a redrive is taking it to another queue"}};
     if (stage == Stage::leased) {
-        return {{"leased", fmt::format("receive number {} has leased it, for another {}", record.epoch,
+        return {{"leased", fmt::format("it is leased by receive number {}, for another {}", record.epoch,
                                        time_left(record.due_ms, now))}};
     }
-    Findings findings{{"dead_letter", fmt::format("it was received {} times, and waits to go to the dead-letter queue",
-                                                  record.epoch)}};
+    Findings findings{
+        {"dead_letter",
+         fmt::format("it was received {} times and is waiting to move to the dead-letter queue", record.epoch)}};
     add_obstacle(data.extras->transfers(), findings);
     return findings;
 }
@@ -78,9 +79,9 @@ Findings explain_message(const QueueData& data, MessageSeq seq, ClusterTime now)
             {"behind_group_head", fmt::format("message {} of its group comes first: {}", head.value, why)});
     }
     if (data.is_used_up(*record)) {
-        findings.push_back({"used_up", "it has had all its receives, so the next one makes it a dead letter"});
+        findings.push_back({"used_up", "it has reached its receive limit, so the next receive makes it a dead letter"});
     }
-    if (findings.empty()) findings.push_back({"ready", "it is ready, and waits for a consumer"});
+    if (findings.empty()) findings.push_back({"ready", "it is ready and waiting for a consumer"});
     return findings;
 }
 
@@ -97,19 +98,19 @@ Findings explain_queue(const QueueData& data) {
     }
     const bool at_size = (attributes.queue_messages_max != 0 && counters.live() >= attributes.queue_messages_max) ||
                          (attributes.queue_bytes_max != 0 && counters.live_bytes >= attributes.queue_bytes_max);
-    if (at_size) findings.push_back({"full", "the queue has reached its size"});
+    if (at_size) findings.push_back({"full", "the queue has reached its size limit"});
     add_stops(data, findings);
     if (counters.live() == 0) findings.push_back({"empty", "the queue has no messages"});
     if (!attributes.fifo) {
-        count("ready", counters.ready, "messages that wait for a consumer");
+        count("ready", counters.ready, "messages waiting for a consumer");
     } else if (data.has_lanes() && data.extras->lanes.open_count() > 0) {
-        count("ready", data.extras->lanes.open_count(), "message groups that wait for a consumer");
+        count("ready", data.extras->lanes.open_count(), "message groups waiting for a consumer");
     } else {
-        count("behind_group_head", counters.ready, "messages that wait for an earlier one of their group");
+        count("behind_group_head", counters.ready, "messages waiting for an earlier one in their group");
     }
-    count("leased", counters.leased, "messages that consumers hold");
+    count("leased", counters.leased, "messages leased by consumers");
     count("delayed", counters.delayed - transfers.leaving, "messages that are delayed");
-    count("leaving", transfers.leaving, "messages that wait to go to another queue");
+    count("leaving", transfers.leaving, "messages waiting to move to another queue");
     add_obstacle(transfers, findings);
     const Redrive* redrive = data.extras ? data.extras->active_redrive() : nullptr;
     if (redrive != nullptr && redrive->obstacle != ErrorCode::ok) {

@@ -224,7 +224,7 @@ Sent results_of(const client::Client::BatchSent& batch) {
 Sent Client::send_all(const std::string& queue, const std::vector<std::string>& bodies, const SendOptions& options) {
     if (bodies.size() > 1 && !options.deduplication_id.empty()) {
         const char* why =
-            "only the first message with a deduplication id would be stored; send_each() takes one for each";
+            "only the first message with a deduplication id would be stored; use send_each() to give each its own id";
         return Sent(bodies.size(), to_api(quern::Error(ErrorCode::invalid_argument, why)));
     }
     return impl_->send_all(queue, bodies.size(), [&](size_t i) { return MessageAt::result_type(bodies[i], options); });

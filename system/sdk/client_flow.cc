@@ -13,7 +13,7 @@ auto body_to(Completion<T> done, Make make) {
         if (!response) return done(to_api(response.error()));
         const Body* body = std::get_if<Body>(&response->body);
         if (body != nullptr) return done(make(*body));
-        done(to_api(quern::Error(ErrorCode::protocol_error, "the cluster's answer belongs to another operation")));
+        done(to_api(quern::Error(ErrorCode::protocol_error, "the cluster's response is for a different operation")));
     };
 }
 
@@ -41,7 +41,7 @@ void explain_message(Engine& engine, const std::string& queue, queue::MessageId 
             if (!response) return done(to_api(response.error()));
             const auto* status = std::get_if<wire::QueueStatusResponse>(&response->body);
             if (status == nullptr || !status->record.has_part(id.queue)) {
-                return done(to_api(quern::Error(ErrorCode::invalid_argument, "that message is of another queue")));
+                return done(to_api(quern::Error(ErrorCode::invalid_argument, "that message belongs to another queue")));
             }
             engine.ask(queue, id.queue, wire::ExplainRequest{id.seq},
                        body_to<wire::ExplainResponse>(std::move(done), findings_of));

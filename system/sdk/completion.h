@@ -15,7 +15,7 @@ public:
     explicit Completion(std::function<void(api::Result<T>)> callback) : callback_(std::move(callback)) {}
     ~Completion() {
         const auto outcome = begun_ ? api::Outcome::unknown : api::Outcome::not_applied;
-        (*this)(api::Error{"cancelled", "cancelled: this client has ended", outcome});
+        (*this)(api::Error{"cancelled", "cancelled: this client has shut down", outcome});
     }
     Completion(Completion&& other) noexcept
         : callback_(std::exchange(other.callback_, nullptr)), begun_(other.begun_) {}

@@ -34,8 +34,7 @@ Result<void> Engine::check(const client::OutgoingMessage& message) {
     if (!label || (!label->sender.empty() && !metadata::validate_account(label->sender))) {
         return fail(
             ErrorCode::invalid_argument,
-            "ids have 1 to 128 letters, digits and punctuation marks, priorities are below 32, and a sender has "
-            "12 digits");
+            "ids must be 1 to 128 letters, digits and punctuation marks, priorities below 32, and a sender 12 digits");
     }
     const size_t bytes = message.content.size() - message.label_bytes;
     if (bytes <= limits::message_bytes_max) return {};
@@ -56,11 +55,11 @@ void Engine::send(const std::string& queue, client::OutgoingMessage message, Don
     const std::pair key(queue, std::string(label.sender));
     client::Producer& producer = producers_.try_emplace(key, client_, options).first->second;
     if (producer.messages_under_way() >= options.messages_max) {
-        return done(fail(too_many("too many messages to one queue are under way in this client", options.messages_max,
+        return done(fail(too_many("too many messages to one queue are in flight in this client", options.messages_max,
                                   producer.messages_under_way() + 1)));
     }
     if (producer.bytes_under_way() + bytes > options.bytes_max) {
-        return done(fail(too_many("too many bytes to one queue are under way in this client", options.bytes_max,
+        return done(fail(too_many("too many bytes to one queue are in flight in this client", options.bytes_max,
                                   producer.bytes_under_way() + bytes)));
     }
     producer.send(std::move(message), [this, key, done = std::move(done)](Result<queue::MessageId> sent) mutable {
@@ -87,8 +86,8 @@ void Engine::receive(const std::string& queue, wire::ReceiveRequest receive, Don
         if (response->error.code != ErrorCode::ok) return done(fail(std::move(response->error)));
         auto* body = std::get_if<wire::ReceiveResponse>(&response->body);
         if (body == nullptr) {
-            return done(
-                fail(Error(ErrorCode::protocol_error, "the answer is of another kind").with_outcome(Outcome::applied)));
+            return done(fail(Error(ErrorCode::protocol_error, "the response is of an unexpected type")
+                                 .with_outcome(Outcome::applied)));
         }
         if (renew_leases_ && !body->messages.empty()) hold(queue, body->messages);
         done(Received{response->queue, std::move(body->messages)});
@@ -114,7 +113,7 @@ client::Subscription* Engine::open_subscription(const std::string& queue) {
 Result<void> Engine::subscribe(client::SubscriptionOptions options, client::Subscription::Handler handler) {
     if (Result<void> valid = client::Subscription::check(options); !valid) return valid;
     if (open_subscription(options.queue) != nullptr) {
-        return fail(ErrorCode::already_exists, "this client has subscribed to the queue already; unsubscribe first");
+        return fail(ErrorCode::already_exists, "this client is already subscribed to the queue; unsubscribe first");
     }
     options.extend_leases = renew_leases_;
     subscriptions_.emplace(std::piecewise_construct, std::tuple(options.queue),

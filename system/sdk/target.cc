@@ -45,10 +45,11 @@ Error no_secret(const std::string& client_file) {
     std::string why = "there is no " + client_file;
     if (std::filesystem::path(client_file).is_relative()) why += " in this directory";
     if (std::filesystem::exists(client_file)) why = client_file + " names no secret file";
-    return Error(ErrorCode::invalid_argument, fmt::format("no key to log in with: {}. Run this where `quern dev` runs, "
-                                                          "or as root on one of the first nodes, or name a secret file "
-                                                          "(--secret-file, QUERN_SECRET_FILE, or Options::secret_file)",
-                                                          why));
+    return Error(
+        ErrorCode::invalid_argument,
+        fmt::format("no key to log in with: {}. Run this where `quern dev` runs, or as root on one of the initial "
+                    "nodes, or give a secret file (--secret-file, QUERN_SECRET_FILE, or Options::secret_file)",
+                    why));
 }
 
 }  // namespace

@@ -109,7 +109,8 @@ wire::Request Action::ask(std::string_view queue, wire::Operation operation) {
 }
 
 Fault Action::misunderstood() {
-    return fault_of(Error(ErrorCode::protocol_error, "the answer is of another kind").with_outcome(Outcome::unknown));
+    return fault_of(
+        Error(ErrorCode::protocol_error, "the response is of an unexpected type").with_outcome(Outcome::unknown));
 }
 
 bool is_queue_name(std::string_view name) { return metadata::validate_queue_name(name).has_value(); }

@@ -15,7 +15,7 @@ Checked<Parameter> Exchange::read_parameters(const http::Request& request) const
     std::optional<Fields> more = parse_fields(request.body);
     if (!fields || !more) {
         return refuse(FaultKind::malformed_query_string,
-                      fmt::format("The form has a wrong percent sign, or more than {} fields.", fields_max));
+                      fmt::format("The form has invalid percent-encoding, or more than {} fields.", fields_max));
     }
     std::ranges::move(*more, std::back_inserter(*fields));
     return arrange_fields(std::move(*fields));
@@ -29,7 +29,7 @@ Checked<void> Exchange::choose_action(const http::Request& request, const Input&
         if (name.starts_with(prefix)) info_ = find_action(name = name.substr(prefix.size()));
     } else {
         name = input.text("Action").value_or("");
-        if (name.empty()) return refuse(FaultKind::unknown_operation, "The request names no action.");
+        if (name.empty()) return refuse(FaultKind::unknown_operation, "The request does not specify an action.");
         info_ = find_action(name);
     }
     envelope_.of_sts = caller_.service == "sts";

@@ -21,7 +21,7 @@ public:
         permission_.label = input.required("Label");
         if (!is_name(permission_.label, 80, "-_")) {
             input.complain(invalid_value("Label", permission_.label,
-                                         "A label has 1 to 80 letters, digits, hyphens and underscores."));
+                                         "A label must be 1 to 80 letters, digits, hyphens and underscores."));
         }
         if (adds_) read_grant(input);
         return ask(queue_, wire::QueueStatusRequest{});

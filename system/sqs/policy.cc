@@ -219,7 +219,7 @@ std::string mistake_in(const Json& statement, const Caller& caller, std::string_
     metadata::QueuePolicies alone;
     if (const auto fault = read_policy(text_of(Json::object({{"Statement", statement}})), caller, queue, alone)) {
         if (fault->message != invalid_policy().message) return "is refused: " + fault->message;
-        return "needs the Effect Allow or Deny, and texts as its Action and Resource";
+        return "needs the Effect Allow or Deny, and strings as its Action and Resource";
     }
     if (texts_of(statement, "Effect")[0] == "Deny" && is_about_plain_text(statement)) return {};
     if (!has_only_judged_members(statement)) return "has a member besides Sid, Effect, Principal, Action and Resource";

@@ -47,7 +47,7 @@ public:
     Step refused(const Error& error) override {
         if (exists_ && error.code == ErrorCode::access_denied) return *exists_;
         if (exists_ && error.code == ErrorCode::queue_does_not_exist) {
-            return Fault{FaultKind::service_unavailable, "The queue was deleted at the same time; ask again."};
+            return Fault{FaultKind::service_unavailable, "The queue was deleted at the same time; try again."};
         }
         if (exists_ || error.code != ErrorCode::queue_already_exists) return fault_of(error, given_);
         exists_ = fault_of(error);
@@ -87,7 +87,8 @@ public:
         list.count_max = static_cast<uint32_t>(most.value_or(1000));
         if (const std::string_view token = input.text("NextToken").value_or(""); !token.empty()) {
             list.after = from_base64(token).value_or("");
-            if (!is_queue_name(list.after)) return invalid_value("NextToken", token, "No listing has returned it.");
+            if (!is_queue_name(list.after))
+                return invalid_value("NextToken", token, "It was not returned by a list request.");
         }
         list.dead_letter_queue = queue_;
         if (!queue_.empty()) return ask(queue_, wire::QueueStatusRequest{});

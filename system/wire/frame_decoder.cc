@@ -17,7 +17,7 @@ bool known_kind(uint16_t kind) {
 }
 
 constexpr std::string_view http_hint =
-    "this port speaks Quern's native protocol; the bytes look like HTTP. SQS is at the address `sqs` of the "
+    "this port speaks Quern's native protocol; the bytes look like HTTP. SQS is at the `sqs` address of the "
     "configuration (127.0.0.2 with `quern dev`), and metrics at `admin`";
 
 bool begins_like_http(std::string_view start) {
@@ -32,10 +32,10 @@ bool begins_like_tls(std::string_view start) { return start.starts_with("\x16\x0
 Failure describe_stranger(std::string_view start) {
     if (begins_like_http(start)) return fail(ErrorCode::protocol_error, std::string(http_hint));
     if (begins_like_tls(start)) {
-        return fail(ErrorCode::tls_mismatch, "the other side begins with TLS, and this side is plain");
+        return fail(ErrorCode::tls_mismatch, "the other side uses TLS, but this side does not");
     }
     if (start.starts_with("\x15\x03")) {
-        return fail(ErrorCode::tls_mismatch, "the other side wants TLS, and this side is plain");
+        return fail(ErrorCode::tls_mismatch, "the other side requires TLS, but this side does not use it");
     }
     return fail(ErrorCode::protocol_error, "this port speaks Quern's native protocol; the bytes do not");
 }
@@ -229,7 +229,7 @@ Result<void> FrameDecoder::consumed(size_t size, std::vector<Frame>& frames) {
 
 Buffer FrameDecoder::farewell() const {
     if (stranger_ == Stranger::none) return {};
-    if (stranger_ == Stranger::tls) return Buffer::copy_of("this port speaks no TLS\n");
+    if (stranger_ == Stranger::tls) return Buffer::copy_of("this port does not use TLS\n");
     std::string text = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n";
     text += http_hint;
     text += ".\n";

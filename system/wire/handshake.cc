@@ -204,8 +204,8 @@ Result<Error> decode_goodbye(const Frame& frame) {
 Result<uint16_t> choose_version(const Hello& hello) {
     const uint16_t best = std::min(hello.version_max, protocol_version_max);
     if (best >= std::max(hello.version_min, protocol_version_min)) return best;
-    return fail(ErrorCode::protocol_version, "the asker speaks versions " + std::to_string(hello.version_min) + " to " +
-                                                 std::to_string(hello.version_max) + ", this server " +
+    return fail(ErrorCode::protocol_version, "the client supports versions " + std::to_string(hello.version_min) +
+                                                 " to " + std::to_string(hello.version_max) + ", this server " +
                                                  std::to_string(protocol_version_min) + " to " +
                                                  std::to_string(protocol_version_max));
 }

@@ -56,7 +56,7 @@ def pauses():
     says(quern("queue resume mail --sends"), "takes sends, and hands out nothing")
     quern("send mail second")
     expect(bodies("receive mail"), [])
-    says(quern("queue explain mail"), "the queue is paused, and hands out nothing")
+    says(quern("queue explain mail"), "the queue is paused and delivers no messages")
     expect(answer("queue resume mail"), {"resumed": "mail"})
     expect(bodies("receive mail --max 10 --delete"), ["first", "second"])
 

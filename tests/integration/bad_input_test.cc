@@ -135,7 +135,7 @@ void strange_bytes(const DevCluster& cluster) {
     };
     expect_failure(ask_port(cluster.port() + 1), {"this port is for other nodes; `quern cluster status` shows"});
     expect_failure(ask_port(cluster.port() + 2),
-                   {std::to_string(cluster.port() + 2) + " does not answer as a Quern port for clients"});
+                   {std::to_string(cluster.port() + 2) + " does not respond as a Quern client port"});
     EXPECT_TRUE(eventually(30, [&] { return cluster.run({"cluster", "status"}).status == 0; }));
 }
 
@@ -203,7 +203,7 @@ TEST(BadInput, nobody_there_is_told_at_once) {
     const std::string endpoint = "127.0.0.1:" + std::to_string(free_ports(1));
     const Output output =
         run_quern({"queue", "list", "--endpoint", endpoint, "--secret-file", folder / "secret"}, "", 10);
-    expect_failure(output, {"connection_refused", endpoint, "check that the cluster runs"});
+    expect_failure(output, {"connection_refused", endpoint, "check that the cluster is running"});
     const Output malformed = run_quern({"queue", "list", "--endpoint", "nonsense"});
     EXPECT_EQ(malformed.status, 2);
     EXPECT_NE(malformed.err.find("host:port"), std::string::npos) << malformed.err;

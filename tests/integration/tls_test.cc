@@ -99,7 +99,7 @@ void strangers_stay_outside(const TlsCluster& cluster) {
     const TestAuthority other(folder.path());
     std::vector<std::string> misled = cluster.with_options({"queue", "list"});
     misled.back() = folder / "authority.crt";
-    expect_refusal(run_quern(misled), "signed by no authority that is trusted here");
+    expect_refusal(run_quern(misled), "is not signed by a trusted CA");
 
     // All have the cluster's secret, but the certificate is of another authority, missing, or of another node.
     os::TlsFiles files = other.sign("node", {std::string("node-4.") + tls_cluster_id + ".quern"});
@@ -193,7 +193,7 @@ TEST(TlsCluster, a_node_that_others_would_refuse_does_not_start) {
     EXPECT_NE(check().find("does not name node-1."), std::string::npos) << check();
 
     TestAuthority(folder.path(), "other").sign("node-1", {"node-1.example"}, -3, -1);
-    EXPECT_NE(check().find("has expired"), std::string::npos) << check();
+    EXPECT_NE(check().find("expired at"), std::string::npos) << check();
 }
 
 TEST(TlsCluster, other_addresses_need_tls_or_a_line_that_does_without) {

@@ -86,7 +86,7 @@ class Often(Watched):
         self.site.quern("queue", "create", "thumbnails", "--tag", "alert-after=1s")
         self.assertIn("must be a time", self.site.quern("queue", "tag", "thumbnails", "alert-after=2hours", check=False).stderr)
         self.site.quern("send", "thumbnails", "cat.jpg")
-        until(lambda: "no consumer has asked" in self.site.quern("explain", "thumbnails").stdout, "explain knows why")
+        until(lambda: "no consumer has tried to receive" in self.site.quern("explain", "thumbnails").stdout, "explain knows why")
         self.rehearse("queue_waits", "thumbnails has 1 message and no consumer.", QUEUE="thumbnails")
 
     def test_every_query_of_the_dashboard_and_of_keda_has_data(self):
@@ -124,7 +124,7 @@ class Recovery(Watched):
         restore = self.site.begin("quern", "backup", "restore", given["PLACE"], "--without-users")
         until(lambda: "jobs" in self.site.quern("queue", "list").stdout, "the restore has begun")
         restore.kill()
-        self.rehearse("restore_unfinished", f"The restore of cut {given['CUT']} is not complete", **given)
+        self.rehearse("restore_unfinished", f"The restore of backup {given['CUT']} is not complete", **given)
         self.assertEqual(self.site.counters("jobs")["ready"], 300000)
         self.site.quern("queue", "delete", "jobs")  # or the next test would wait for the scrub to read them
 
@@ -181,7 +181,7 @@ class Seldom(Watched):
     def test_certificate_ends(self):
         self.site.certify(3, 10)
         os.kill(self.site.nodes[2].pid(), signal.SIGHUP)
-        self.rehearse("certificate_ends", "Node 3's certificate ends in 9 d.", NODE="not the number of a certificate")
+        self.rehearse("certificate_ends", "Node 3's certificate expires in 9 d.", NODE="not the number of a certificate")
 
     def test_versions_mixed(self):
         version = self.site.run("quernd", "--version").stdout.split()[1].encode()
@@ -197,7 +197,7 @@ class Seldom(Watched):
         self.site.quern("queue", "create", "slow")
         self.site.quern("send", "slow", "one")
         sender = self.site.begin("sh", "-c", "while quern send slow more; do sleep 0.5; done")
-        self.rehearse("disk_slow", "Node 3 needs about", by_hand=lambda: [slow.terminate(), sender.kill()], OTHER="1")
+        self.rehearse("disk_slow", "Node 3 takes about", by_hand=lambda: [slow.terminate(), sender.kill()], OTHER="1")
 
     def test_disk_filling_and_disk_full(self):
         node = self.site.nodes[2]

@@ -40,7 +40,7 @@ class Scrub(SiteTest):
                             (lambda: spoil([data / "superblock"], b"(?s)\\A."), "a copy of the superblock")):
             harm()
             found += 1
-            until(lambda: re.search(thing + ".* is damaged.*all that this node holds is sound", node.log(), re.S), f"{thing} is repaired")
+            until(lambda: re.search(thing + ".* is damaged.*all data on this node is intact", node.log(), re.S), f"{thing} is repaired")
         self.assertEqual((metric(node, "scrub_damage_total"), metric(node, "scrub_damage_left")), (found, 0))
         finished = site.json("disk", 3)["nodes"][0]["scrub_finished_ms"]
         node.stop(signal.SIGTERM)

@@ -424,7 +424,7 @@ class Pages(Fixture):
         self.visit("cluster", "Do not stop any node now")
         self.audit("down-cluster")
         self.site.nodes[2].stop()
-        self.visit("", "All queues stand still: groups 0, 1, 2, 3, 4 have no majority without nodes 2, 3.")
+        self.visit("", "All queues are unavailable: groups 0, 1, 2, 3, 4 have no majority without nodes 2, 3.")
 
 
 if __name__ == "__main__":

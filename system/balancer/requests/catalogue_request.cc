@@ -139,7 +139,7 @@ void CatalogueChange::on_change_reply(Result<GroupReply> result) {
     time_ = reply.time;
     const auto* answer = std::get_if<wire::ChangeAnswer>(&reply.answer);
     if (answer == nullptr) {
-        return finish(Error(ErrorCode::outcome_unknown, "the metadata group's answer makes no sense"));
+        return finish(Error(ErrorCode::outcome_unknown, "the metadata group's response is invalid"));
     }
     if (const auto* error = std::get_if<Error>(&answer->reply.result)) {
         if (error->code == ErrorCode::stale_catalogue) return correct(*error);
@@ -154,16 +154,15 @@ void CatalogueChange::change_failed(Error error) {
     // A client takes session_expired on its first attempt for "not done", too.
     const bool says_not_done = error.outcome == Outcome::not_applied || error.code == ErrorCode::session_expired;
     if (!in_doubt_ || !says_not_done) return finish(std::move(error));
-    finish(Error(
-        ErrorCode::outcome_unknown,
-        "an earlier attempt was not answered, and may have been carried out; the last one: " + error.to_string()));
+    finish(Error(ErrorCode::outcome_unknown,
+                 "an earlier attempt got no response and may have been applied; last attempt: " + error.to_string()));
 }
 
 // Asks for the permission anew. The command changed nothing, and none of its copies ever will: ids and policy versions
 // do not come back.
 void CatalogueChange::correct(const Error& cause) {
     if (++corrections_ > context_.env.tuning.change_corrections_max) {
-        return change_failed(Error(ErrorCode::unavailable, "the catalogue changes too fast: " + cause.detail));
+        return change_failed(Error(ErrorCode::unavailable, "the catalogue is changing too fast: " + cause.detail));
     }
     authorise_again();
 }

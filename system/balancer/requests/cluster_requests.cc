@@ -44,7 +44,7 @@ private:
         const metadata::Look* asked = std::get<wire::ClusterStatusRequest>(arrived_.request.operation).look.get();
         if (asked == nullptr) return ask_nodes();
         if (asked->prefix.size() > limits::queue_name_bytes_max || asked->account.size() > limits::queue_name_bytes_max)
-            return finish(Error(ErrorCode::invalid_argument, "the prefix or the account is longer than any name"));
+            return finish(Error(ErrorCode::invalid_argument, "the prefix or account is too long"));
         look_ = std::make_shared<metadata::Look>(*asked);
         look_->queues.clear();
         look_->until = end_of_charts(context_.catalogue.time(), look_->span);

@@ -18,7 +18,7 @@ Result<void> check_batch(size_t entries) {
 
 Result<void> check_count(uint32_t count) {
     if (count >= 1 && count <= limits::receive_entries_max) return {};
-    return fail(Error(ErrorCode::invalid_argument, "the number of messages asked for is not allowed",
+    return fail(Error(ErrorCode::invalid_argument, "the requested number of messages is out of range",
                       limits::receive_entries_max, count));
 }
 
@@ -30,7 +30,7 @@ Result<void> check(const wire::SendRequest& request) {
     // One message is checked against the queue's own limit as well, when it is applied.
     const size_t first_bytes = bytes - request.entries[0].label_bytes;
     if (request.entries.size() == 1 && first_bytes > limits::message_bytes_max) {
-        return fail(Error(ErrorCode::message_too_large, "no queue allows such a large message",
+        return fail(Error(ErrorCode::message_too_large, "the message is larger than any queue allows",
                           limits::message_bytes_max, static_cast<int64_t>(first_bytes)));
     }
     if (bytes > limits::batch_bytes_max) {
@@ -41,12 +41,13 @@ Result<void> check(const wire::SendRequest& request) {
 }
 Result<void> check(const wire::ReceiveRequest& request) {
     if (request.attempt.empty() || queue::is_label_id(request.attempt)) return check_count(request.messages_max);
-    return fail(ErrorCode::invalid_argument, "a receive attempt id has 1 to 128 letters, digits and punctuation marks");
+    return fail(ErrorCode::invalid_argument,
+                "a receive attempt id must be 1 to 128 letters, digits and punctuation marks");
 }
 Result<void> check_error(std::string_view error) {
     if (wire::as_last_error(error) == error) return {};
     return fail(ErrorCode::invalid_argument,
-                "an error is one line of at most 256 bytes of UTF-8, without control characters");
+                "an error text must be one line of at most 256 bytes of UTF-8, without control characters");
 }
 Result<void> check(const wire::StartRedriveRequest& request) {
     const queue::Choice& choice = request.redrive.choice;
@@ -101,10 +102,10 @@ Result<void> check_granted(const wire::Request& request, const Granted& granted,
     if (const auto* start = std::get_if<wire::StartRedriveRequest>(&request.operation)) {
         const std::string& from = granted.record->name.name;
         const std::string& to = start->redrive.destination;
-        if (granted.queue.parts) return fail(ErrorCode::invalid_argument, "a queue with parts cannot be redriven");
+        if (granted.queue.parts) return fail(ErrorCode::invalid_argument, "a partitioned queue cannot be redriven");
         if (to.empty() || (to != from && metadata::is_fifo_name(to) == metadata::is_fifo_name(from))) return {};
         return fail(ErrorCode::invalid_argument,
-                    "the destination must be another queue of the same kind, FIFO or standard");
+                    "the destination must be another queue of the same type, FIFO or standard");
     }
     const auto* send = std::get_if<wire::SendRequest>(&request.operation);
     if (send == nullptr) return {};
@@ -114,8 +115,8 @@ Result<void> check_granted(const wire::Request& request, const Granted& granted,
         const std::optional<queue::Label> label = queue::decode_label(entry.content, entry.label_bytes);
         if (label && label->sender != sender) {
             return fail(ErrorCode::invalid_argument,
-                        sender.empty() ? "a message names its sender only if the queue is of another account"
-                                       : "the queue is of another account, so a message must name its sender: " +
+                        sender.empty() ? "a message can name its sender only if the queue belongs to another account"
+                                       : "the queue belongs to another account, so a message must name its sender: " +
                                              granted.account + " (--sender of `quern send`)");
         }
     }

@@ -23,9 +23,9 @@ bool DataRequest::check_parts() {
     if (request.parts_known > queue.version) {
         // The client may lie, so its word evicts nothing from the cache that all share.
         context_.catalogue.hurry();
-        response.error = Error(ErrorCode::stale_catalogue, "the client knows newer parts than this balancer");
+        response.error = Error(ErrorCode::stale_catalogue, "the client's partition list is newer than this balancer's");
     } else {
-        response.error = Error(ErrorCode::parts_changed, "the queue has other parts than this client knows of");
+        response.error = Error(ErrorCode::parts_changed, "the client's partition list for this queue is out of date");
         response.queue = queue.id;
         response.body = wire::PartsResponse{queue.parts ? *queue.parts : metadata::Parts{{}, {{queue.id}}},
                                             queue.version, queue.attributes.receive_wait_ms};

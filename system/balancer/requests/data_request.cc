@@ -146,7 +146,7 @@ void DataRequest::permitted(Result<Granted> granted) {
 // in an older queue of that name. Only the client knows: if it still waits for this answer, it has repeated nothing.
 void DataRequest::refer_to(QueueId queue) {
     arrived_.request.queue = queue;
-    finish(Error(ErrorCode::stale_catalogue, "the name may have passed to a new queue; this answer has its id"));
+    finish(Error(ErrorCode::stale_catalogue, "the name may now refer to a new queue; this response contains its id"));
 }
 
 // Makes a receive that may wait a long poll. Its wait comes on top of the deadline.
@@ -278,7 +278,7 @@ void DataRequest::await_move(const Error& cause) {
     move_wait_ =
         std::make_unique<Mover::Wait>(context_.mover, granted_.queue.id, granted_.user, deadline, [this, deadline] {
             if (context_.env.clock.now() < deadline) return ask_permit();
-            refuse(Error(ErrorCode::unavailable, "the queue is moving to another group, and did not open in time"));
+            refuse(Error(ErrorCode::unavailable, "the queue is moving to another group and did not reopen in time"));
         });
 }
 
@@ -398,7 +398,7 @@ void DataRequest::deliver_status(const Answer& answer) {
     if (!response) return refuse(std::move(response.error()));
     auto* status = std::get_if<wire::QueueStatusResponse>(&response->body);
     if (status == nullptr) {
-        return refuse(Error(ErrorCode::protocol_error, "the node's answer is not a queue's status"));
+        return refuse(Error(ErrorCode::protocol_error, "the node's response is not a queue status"));
     }
     QUERN_ASSERT(granted_.record != nullptr);
     status->record = *granted_.record;

@@ -52,13 +52,12 @@ private:
                 Error(ErrorCode::queue_does_not_exist, "there is no queue " + printable(arrived_.request.queue_name)));
         }
         const auto* changed = std::get_if<wire::ChangeAnswer>(&reply.answer);
-        if (changed == nullptr)
-            return refuse(Error(ErrorCode::protocol_error, "the catalogue's answer makes no sense"));
+        if (changed == nullptr) return refuse(Error(ErrorCode::protocol_error, "the catalogue's response is invalid"));
         if (const auto* record = std::get_if<metadata::QueueRecord>(&changed->reply.result)) return go_on(*record);
         const auto* error = std::get_if<Error>(&changed->reply.result);
         if (error != nullptr && error->code != ErrorCode::stale_catalogue) return refuse(*error);
         if (++corrections_ <= context_.env.tuning.change_corrections_max) return authorise_again();
-        refuse(Error(ErrorCode::unavailable, "the queue's record changes too fast"));
+        refuse(Error(ErrorCode::unavailable, "the queue's record is changing too fast"));
     }
 
     void go_on(const metadata::QueueRecord& record) {
@@ -79,7 +78,7 @@ private:
                 const Instant now = context_.env.clock.now();
                 if (now >= arrived_.deadline) {
                     return refuse(Error(ErrorCode::unavailable,
-                                        "the queue's move has not ended yet; `quern cluster plan` shows it"));
+                                        "the queue's move has not finished yet; `quern cluster plan` shows it"));
                 }
                 refusal_ = context_.mover.refusal(queue);
                 timer_.start(std::min(now + pause, arrived_.deadline), [this] { read(); });
@@ -91,8 +90,9 @@ private:
         const std::string why =
             refusal_.code != ErrorCode::ok
                 ? refusal_.detail
-                : fmt::format("queue {} stays in group {}; the log of the balancer that decided it says why",
-                              record.name.name, record.group.value);
+                : fmt::format(
+                      "queue {} stays in group {}; the reason is in the log of the balancer that handled the move",
+                      record.name.name, record.group.value);
         const ErrorCode code = refusal_.code == ErrorCode::over_limit ? refusal_.code : ErrorCode::invalid_argument;
         return Error(code, why, refusal_.limit, refusal_.actual);
     }

@@ -21,7 +21,7 @@ CatalogueVersion seen_at(const metadata::Reply& reply) {
 // The error for a token that was used for another request. Replies remembered by older versions did not say whose they
 // were, and of which request.
 Error another_request() {
-    return Error(ErrorCode::invalid_argument, "the request's token was used for another request before")
+    return Error(ErrorCode::invalid_argument, "the request's idempotency token was already used for another request")
         .with_outcome(Outcome::unknown);
 }
 
@@ -30,7 +30,7 @@ Result<void> check_tags(const wire::TagQueueRequest& request) {
     std::map<std::string, std::string> removed;
     for (const std::string& key : request.remove) removed.try_emplace(key);
     if (request.remove.size() > limits::tags_max) {
-        return fail(Error(ErrorCode::invalid_argument, "too many tags are to be removed", limits::tags_max,
+        return fail(Error(ErrorCode::invalid_argument, "too many tags to remove", limits::tags_max,
                           static_cast<int64_t>(request.remove.size())));
     }
     Result<void> valid = metadata::validate_tags(removed);
@@ -88,7 +88,7 @@ protected:
                         if (reply.error.code != ErrorCode::ok) return on_group_result(reply.error);
                         const auto* answer = std::get_if<wire::QueueAnswer>(&reply.answer);
                         if (answer == nullptr)
-                            return on_group_result(Error(ErrorCode::protocol_error, "the answer is no record"));
+                            return on_group_result(Error(ErrorCode::protocol_error, "the response is not a record"));
                         then(answer->record, reply.version);
                     });
     }
@@ -180,7 +180,7 @@ private:
         const metadata::QueueName given = metadata::resolve_queue_name(arrived_.request.queue_name, {});
         const std::string& own = context_.options.region;
         if (!given.has_region() || (!own.empty() && !given.account.starts_with(own + ':'))) return {};
-        const char* why = own.empty() ? "this cluster has no regions, since sqs_region is not set; use the plain name"
+        const char* why = own.empty() ? "this cluster has no regions because sqs_region is not set; use the plain name"
                                       : "that is the cluster's own region, whose queues have plain names";
         return fail(ErrorCode::invalid_argument, why);
     }
@@ -261,9 +261,8 @@ private:
         });
     }
     void finish_unconfirmed(const Error& error) {
-        finish(
-            Error(ErrorCode::outcome_unknown,
-                  "the queue's record is changed, but its group has not confirmed that it uses it: " + error.detail));
+        finish(Error(ErrorCode::outcome_unknown,
+                     "the queue's record was changed, but its group has not confirmed the change: " + error.detail));
     }
 
     metadata::QueueRecord record_;
@@ -325,7 +324,7 @@ private:
     void permitted() override {
         const auto& list = std::get<wire::ListQueuesRequest>(arrived_.request.operation);
         if (list.count_max == 0 || list.count_max > limits::listed_queues_max) {
-            return finish(Error(ErrorCode::invalid_argument, "the number of queues on a page is not allowed",
+            return finish(Error(ErrorCode::invalid_argument, "the page size for listing queues is out of range",
                                 limits::listed_queues_max, list.count_max));
         }
         if (!list.dead_letter_queue.empty()) {
@@ -336,11 +335,12 @@ private:
         }
         foreign_ = !list.account.empty() && metadata::without_region(list.account) != granted().account;
         if (foreign_ && !administers() && !PLANTED(tenants_list_each_other)) {
-            return finish(Error(ErrorCode::access_denied, "only administrators list queues of other accounts"));
+            return finish(Error(ErrorCode::access_denied, "only administrators can list queues of other accounts"));
         }
         in_full_ = list.account == metadata::all_accounts;
         if (in_full_ && !(list.prefix.empty() && list.dead_letter_queue.empty())) {
-            return finish(Error(ErrorCode::invalid_argument, "a list of all accounts has no prefix"));
+            return finish(Error(ErrorCode::invalid_argument,
+                                "a list of all accounts cannot be filtered by prefix or dead-letter queue"));
         }
         if (!list.account.empty() && !in_full_) {
             Result<void> valid = metadata::validate_account_in_region(list.account);

@@ -22,7 +22,7 @@ private:
 
         metadata::RestoreUser restore = *std::get<wire::RestoreUserRequest>(operation).restore;
         if (restore.user.keys.size() > limits::access_keys_per_user_max)
-            return finish(Error(ErrorCode::invalid_argument, "a user has two access keys at most"));
+            return finish(Error(ErrorCode::invalid_argument, "a user can have at most two access keys"));
         for (metadata::AccessKey& key : restore.user.keys) {
             Result<Buffer> sealed =
                 metadata::seal_secret(context_.options.keys->current().key_encryption,

@@ -61,7 +61,8 @@ private:
     void changed(const metadata::Reply& reply) override {
         const auto* record = std::get_if<metadata::UserRecord>(&reply.result);
         if (record == nullptr || record->keys.empty()) {
-            return finish(Error(ErrorCode::outcome_unknown, "the key was created, but the answer does not contain it"));
+            return finish(
+                Error(ErrorCode::outcome_unknown, "the key was created, but the response does not contain it"));
         }
         const metadata::AccessKey& key = record->keys.back();
         Result<std::string> secret = metadata::unseal_secret(*context_.options.keys, key.id, key.secret_sealed.span());
@@ -79,7 +80,7 @@ Result<void> check_given_key(const wire::CreateUserRequest& create) {
     if (create.key_id.empty() && create.secret.empty()) return {};
     if (create.secret.size() < limits::secret_bytes_min || create.secret.size() > limits::secret_bytes_max) {
         return fail(ErrorCode::invalid_argument,
-                    fmt::format("a secret has {} to {} bytes, but this one has {}", limits::secret_bytes_min,
+                    fmt::format("a secret must be {} to {} bytes, but this one has {}", limits::secret_bytes_min,
                                 limits::secret_bytes_max, create.secret.size()));
     }
     return metadata::validate_access_key({create.key_id, Buffer::zeros(create.secret.size())});
@@ -115,7 +116,8 @@ private:
         const auto& create = std::get<wire::CreateUserRequest>(arrived_.request.operation);
         if (is_askers_secret(create.secret)) {
             return finish(Error(ErrorCode::invalid_argument,
-                                "the new key has the secret with which you log in; name the file with its own secret"));
+                                "the new key's secret is the one that you logged in with; give the file with the new "
+                                "key's own secret"));
         }
         std::optional<metadata::AccessKey> key = make_key({create.key_id, create.secret});
         if (!key) return;
@@ -176,7 +178,7 @@ Result<void> check_administer(const wire::GrantRequest& request) {
         if ((request.grant.actions & action_bit(action)) == 0) continue;
         return fail(ErrorCode::invalid_argument,
                     std::string(action_name(action)) +
-                        " is for the whole cluster, and cannot be granted for queues of a prefix");
+                        " applies to the whole cluster and cannot be granted for a queue prefix");
     }
     return {};
 }
@@ -215,7 +217,7 @@ private:
         const auto& list = std::get<wire::ListUsersRequest>(arrived_.request.operation);
         if (list.own) return finish_list({{*granted().lister}});
         if (list.count_max == 0 || list.count_max > limits::listed_users_max) {
-            return finish(Error(ErrorCode::invalid_argument, "the number of users on a page is not allowed",
+            return finish(Error(ErrorCode::invalid_argument, "the page size for listing users is out of range",
                                 limits::listed_users_max, list.count_max));
         }
         ask_catalogue(wire::ListUsers{list.after, list.count_max, granted().user});

@@ -55,7 +55,7 @@ NextStep AttemptPolicy::judge(const AttemptEnd& end) {
 Error AttemptPolicy::final_error(const Error& last) const {
     if (ambiguous_) {
         return Error(ErrorCode::outcome_unknown,
-                     "the request may have been done, but no answer came back: " + last.detail);
+                     "the request may have been applied, but no response arrived: " + last.detail);
     }
     return Error(ErrorCode::unavailable, "no leader could take the request in time: " + last.detail);
 }

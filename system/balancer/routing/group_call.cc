@@ -132,10 +132,10 @@ void GroupCall::answer_for_ended_group(Instant now) {
     state_ = State::waiting;
     timer_.start(now, [this] {
         const auto* forward = std::get_if<wire::Forward>(&request_);
-        if (forward == nullptr) return end(fail(ErrorCode::invalid_argument, "the group has ended"));
+        if (forward == nullptr) return end(fail(ErrorCode::invalid_argument, "the group has been retired"));
         GroupReply reply;
         const bool drops = forward->header.kind == Kind::drop_queue || forward->header.kind == Kind::drop_copy;
-        if (!drops) reply.answer.summary.error = Error(ErrorCode::stale_catalogue, "the group has ended");
+        if (!drops) reply.answer.summary.error = Error(ErrorCode::stale_catalogue, "the group has been retired");
         end(std::move(reply));
     });
 }

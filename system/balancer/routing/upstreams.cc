@@ -188,7 +188,7 @@ void Upstreams::pinged(NodeId id, Instant asked, const Result<wire::Frame>& fram
     if (node.health.pinged(frame.has_value(), asked, node.link->heard(), now)) {
         env_.metrics.counter("balancer_nodes_quiet_total").add();
         env_.log.write(LogLevel::warning, {"balancer", "node_quiet", {.node = id.value}},
-                       fmt::format("node {} has stopped sending; requests try other nodes first", id.value));
+                       fmt::format("node {} has gone silent; requests will try other nodes first", id.value));
     }
     // Nothing else shows this while no request goes there, and the node could not tell us that it leads a group now.
     if ((!frame && node.health.may_be_half_open(node.link->heard(), now)) || PLANTED(links_made_again_and_again))
@@ -412,7 +412,7 @@ void Upstreams::relay_failed(Pending pending, const wire::Frame& frame) {
     const ErrorCode code = failed && failed->no_room ? ErrorCode::overloaded
                            : sent                    ? ErrorCode::connection_reset
                                                      : ErrorCode::connection_refused;
-    Error error(code, fmt::format("node {} could not pass the request on", pending.node.value));
+    Error error(code, fmt::format("node {} could not forward the request", pending.node.value));
     finish(std::move(pending), std::move(error).with_outcome(sent ? Outcome::unknown : Outcome::not_applied));
 }
 
@@ -438,7 +438,7 @@ void Upstreams::judge(const Pending& pending, const Error* error) {
     if (finding == NodeHealth::Finding::nothing) return;
     env_.metrics.counter("balancer_nodes_suspected_total").add();
     env_.log.write(LogLevel::warning, {"balancer", "node_suspected", {.node = pending.node.value}},
-                   fmt::format("node {} does not answer; it is tried last for a while", pending.node.value));
+                   fmt::format("node {} does not answer; it will be tried last for a while", pending.node.value));
     if (node.link != nullptr && finding == NodeHealth::Finding::silent) dial_anew(node);
 }
 
@@ -475,7 +475,7 @@ void Upstreams::on_local_deadlines_due() {
         QUERN_ASSERT(pending.has_value());
         QUERN_ASSERT(pending->deadline <= now);
         if (pending->at_node != 0) local_->cancel(pending->at_node);
-        finish(std::move(*pending), Error(ErrorCode::timed_out, "no answer from this node's storage in time"));
+        finish(std::move(*pending), Error(ErrorCode::timed_out, "no response from this node's storage in time"));
     }
     arm_local_timer();
 }

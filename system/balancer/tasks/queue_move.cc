@@ -146,7 +146,7 @@ void QueueMove::sealed(const Error& error, const Answer& answer) {
         wire::decode_response(body.flatten(), static_cast<uint32_t>(answer.message.head.size()));
     auto* closed = response ? std::get_if<wire::QueueImageResponse>(&response->body) : nullptr;
     if (closed == nullptr || closed->image.empty()) {
-        return stay(record_.group, Error(ErrorCode::protocol_error, "its answer is no image of a queue"));
+        return stay(record_.group, Error(ErrorCode::protocol_error, "its response is not a queue image"));
     }
     if (record_.is_ending()) {
         return change(
@@ -163,7 +163,7 @@ void QueueMove::ensured(const Error& error, const Answer&) { error.code == Error
 // The group answers, but its image is too much for its disk or the link. The queue must not stay closed for that.
 void QueueMove::given_up(const Error& error, const Answer&) {
     if (error.code != ErrorCode::ok) return pause();
-    stay(record_.group, Error(ErrorCode::timed_out, "the image of the queue does not arrive in time"));
+    stay(record_.group, Error(ErrorCode::timed_out, "the queue's image did not arrive in time"));
 }
 
 void QueueMove::adopted(const Error& error, const Answer&) {

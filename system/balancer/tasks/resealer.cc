@@ -58,7 +58,7 @@ void Resealer::on_node_reply(NodeId node, const Result<wire::QueryReply>& reply)
     if (!lacking_) return begin_round();
     if (!std::exchange(told_lacking_, true)) {
         context_.env.log.write(LogLevel::warning, {"balancer", "reseal_waits"},
-                               fmt::format("users' secrets cannot be sealed under the cluster's new secret {} yet: "
+                               fmt::format("user secrets cannot be re-encrypted with the new cluster secret {} yet: "
                                            "node {} does not have it, or does not answer",
                                            fingerprint_text(ours), lacking_->value));
     }
@@ -100,9 +100,9 @@ void Resealer::collect(const metadata::UserRecord& user) {
             if (secret) {
                 old_.push_back({user.name, key});
             } else {
-                context_.env.log.write(
-                    LogLevel::error, {"balancer", "secret_unreadable"},
-                    "the secret of access key " + printable(key.id) + " is sealed under none of the cluster's secrets");
+                context_.env.log.write(LogLevel::error, {"balancer", "secret_unreadable"},
+                                       "the secret of access key " + printable(key.id) +
+                                           " is not encrypted with any of the cluster secrets");
             }
         }
         if (secret) metadata::wipe(*secret);
@@ -133,7 +133,7 @@ void Resealer::end_round(bool complete) {
     old_.clear();
     if (!complete || found_ > 0) return begin_later();
     context_.env.log.write(LogLevel::info, {"balancer", "resealed"},
-                           "all secrets of users are sealed under the first of the cluster's secrets");
+                           "all user secrets are encrypted with the first cluster secret");
 }
 
 }  // namespace quern::balancer

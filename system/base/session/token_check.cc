@@ -9,8 +9,7 @@ std::optional<Error> check_token(const Token& token, ClusterTime now) {
     if (!token.session) return std::nullopt;
     if (token.acked_below > token.seq && !PLANTED(sessions_without_bound)) {
         return Error(ErrorCode::invalid_argument,
-                     "the token's number is below acked_below, so its own answer was received "
-                     "already",
+                     "the idempotency token's number is below acked_below, so its response was already received",
                      static_cast<int64_t>(token.acked_below), static_cast<int64_t>(token.seq))
             .with_outcome(Outcome::unknown);
     }

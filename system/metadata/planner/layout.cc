@@ -20,10 +20,10 @@ Nodes with(Nodes nodes, NodeId node) {
 
 const char* reason_to_even_out(const Burden& giver, const Burden& taker, int64_t load, bool for_load_too) {
     constexpr int64_t margin = 50;
-    if (load > 0 && for_load_too && giver.load >= taker.load + margin) return "that evens out the load";
+    if (load > 0 && for_load_too && giver.load >= taker.load + margin) return "to balance the load";
     // An idle group that came to a much busier node would have to leave again with its next burst.
     const bool bearable = load == 0 ? taker.load < giver.load + margin : taker.load <= giver.load;
-    if (giver.groups > taker.groups && bearable) return "that evens out their number";
+    if (giver.groups > taker.groups && bearable) return "to balance the number of groups";
     return nullptr;
 }
 

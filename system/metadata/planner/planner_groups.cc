@@ -44,16 +44,17 @@ void make_groups(const PlannerInput& input, GroupId next, int64_t count, Plan& p
     std::map<NodeId, int64_t> added;
     for (; count > 0; --count, next = next.next()) {
         if (next.value >= limits::groups_max) {
-            return plan.waits.push_back(
-                fmt::format("no group is made: a cluster has at most {} in its life", limits::groups_max));
+            return plan.waits.push_back(fmt::format(
+                "cannot create a group: a cluster can have at most {} in its lifetime", limits::groups_max));
         }
         Nodes nodes = nodes_for_a_group(layout, added);
         if (nodes.size() < input.settings.replication) {
-            return plan.waits.push_back("no group is made: too few active nodes answer and have room");
+            return plan.waits.push_back("cannot create a group: too few active nodes are reachable and have room");
         }
         for (const NodeId node : nodes) ++added[node];
-        std::string text = fmt::format("group {} is made on nodes {}: there are too few for the nodes and queues",
-                                       next.value, nodes_text(nodes));
+        std::string text =
+            fmt::format("group {} is being created on nodes {}: there are too few groups for the nodes and queues",
+                        next.value, nodes_text(nodes));
         plan.steps.push_back({CreateGroup{next, std::move(nodes)}, std::move(text)});
     }
 }
@@ -74,9 +75,9 @@ void end_a_group(const PlannerInput& input, const QueuePicture& picture, Plan& p
         }
     }
     if (emptiest == nullptr) return;
-    plan.steps.push_back(
-        {EndGroup{emptiest->id},
-         fmt::format("group {} ends: there are too many for the nodes and queues", emptiest->id.value)});
+    plan.steps.push_back({EndGroup{emptiest->id},
+                          fmt::format("group {} is being retired: there are too many groups for the nodes and queues",
+                                      emptiest->id.value)});
 }
 
 }  // namespace

@@ -81,8 +81,8 @@ void plan_node_states(const PlannerInput& input, Plan& plan) {
                  fmt::format("node {} is lost: it has been silent for {} s", node.id.value, silent_ms / 1000)});
         } else {
             plan.waits.push_back(
-                fmt::format("node {0} is not replaced, since {1}; `quern cluster remove {0} --lost` "
-                            "if it is gone for good",
+                fmt::format("node {0} is not being replaced because {1}; run `quern cluster remove {0} --lost` if it "
+                            "is gone for good",
                             node.id.value, why_not));
         }
     }

@@ -88,18 +88,18 @@ void PartChanges::grow(const PartedQueue& queue) {
         if (!part.closing || part.moves) continue;
         return plan_.steps.push_back(
             {ClosePart{part.id, false, queue.version},
-             fmt::format("part {} of queue {} opens again: the others are full", part.id.value, queue.name)});
+             fmt::format("partition {} of queue {} reopens: the others are full", part.id.value, queue.name)});
     }
     if (queue.parts.size() >= queue.partitions) return;
     const GroupRecord* taker = best_taker(queue);
     if (taker == nullptr) {
         return plan_.waits.push_back(
-            fmt::format("queue {} needs another part, and no other group has room for it; add nodes", queue.name));
+            fmt::format("queue {} needs another partition, but no other group has room for it; add nodes", queue.name));
     }
     given_.insert(taker->id);
     plan_.steps.push_back(
         {AddPart{queue.parts.front().id, taker->id, queue.version},
-         fmt::format("queue {} gets a part in group {}: its parts are full", queue.name, taker->id.value)});
+         fmt::format("queue {} gets a partition in group {}: its partitions are full", queue.name, taker->id.value)});
 }
 
 // Closes the newest part that is open.
@@ -107,14 +107,15 @@ void PartChanges::close(const PartedQueue& queue, const char* why) {
     for (size_t i = queue.parts.size() - 1; i > 0; --i) {
         const PartedQueue::Part& part = queue.parts[i];
         if (part.closing || part.moves) continue;
-        return plan_.steps.push_back({ClosePart{part.id, true, queue.version},
-                                      fmt::format("part {} of queue {} closes: {}", part.id.value, queue.name, why)});
+        return plan_.steps.push_back(
+            {ClosePart{part.id, true, queue.version},
+             fmt::format("partition {} of queue {} closes: {}", part.id.value, queue.name, why)});
     }
 }
 
 void PartChanges::decide(const PartedQueue& queue) {
     const auto open = static_cast<uint64_t>(std::ranges::count(queue.parts, false, &PartedQueue::Part::closing));
-    if (open > queue.partitions) return close(queue, "its attribute partitions allows fewer");
+    if (open > queue.partitions) return close(queue, "its partitions attribute allows fewer");
     const std::optional<uint64_t> sum = input_.settings.balance == Balance::on ? fullness(queue) : std::nullopt;
     if (sum && *sum >= open * full && open < queue.partitions) {
         if (queue.may_grow) grow(queue);
@@ -125,10 +126,11 @@ void PartChanges::decide(const PartedQueue& queue) {
         if (part.may_end) {
             return plan_.steps.push_back(
                 {EndPart{part.id, queue.version},
-                 fmt::format("part {} of queue {} ends if it is empty", part.id.value, queue.name)});
+                 fmt::format("partition {} of queue {} will be removed if it is empty", part.id.value, queue.name)});
         }
         plan_.waits.push_back(
-            fmt::format("part {} of queue {} ends when it has been empty for some minutes", part.id.value, queue.name));
+            fmt::format("partition {} of queue {} will be removed once it has been empty for a few minutes",
+                        part.id.value, queue.name));
     }
     if (sum && queue.may_shrink && 2 * *sum < (open - 1) * full) close(queue, "the others can carry its load");
 }

@@ -87,7 +87,7 @@ void QueueMoves::move(QueueId id, GroupId to, const std::string& why) {
 
 void QueueMoves::empty(const GroupRecord& group) {
     if (!picture_.groups.at(group.id).is_named) {
-        return plan_.steps.push_back({EndGroup{group.id}, fmt::format("group {} has ended", group.id.value)});
+        return plan_.steps.push_back({EndGroup{group.id}, fmt::format("group {} has been retired", group.id.value)});
     }
     const Loads::Group* report = report_of(group.id);
     if (report == nullptr) return;
@@ -101,13 +101,15 @@ void QueueMoves::empty(const GroupRecord& group) {
         const GroupRecord* taker =
             queue.group == group.id && moved < emptied_at_once ? best_taker(fewest_queues) : nullptr;
         if (taker == nullptr) continue;
-        move(id, taker->id, "its group ends");
+        move(id, taker->id, "its group is being retired");
         ++moved;
     }
     if (moved > 0 || picture_.groups.at(group.id).queues == 0) return;
-    plan_.waits.push_back(fmt::format(
-        "group {} ends when its {} queues have moved; one of more than {} messages or {} MiB cannot", group.id.value,
-        picture_.groups.at(group.id).queues, limits::moved_messages_max, limits::moved_bytes_max >> 20));
+    plan_.waits.push_back(
+        fmt::format("group {} will be retired when its {} queues have moved; a queue of more than {} messages or {} "
+                    "MiB cannot move",
+                    group.id.value, picture_.groups.at(group.id).queues, limits::moved_messages_max,
+                    limits::moved_bytes_max >> 20));
 }
 
 void QueueMoves::relieve(const GroupRecord& group) {

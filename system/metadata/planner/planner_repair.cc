@@ -110,7 +110,7 @@ NodeId next_for(const Layout& layout, const GroupRecord& group, const Nodes& oth
 }
 
 std::string reason_for_no_place(const Layout& layout, const GroupRecord& group, const Nodes& others) {
-    if (best_for(layout, group, others, true)) return "it waits for its turn";
+    if (best_for(layout, group, others, true)) return "it is waiting for its turn";
     for (const Layout::Node& node : layout.nodes()) {
         const uint32_t id = node.id.value;
         if (has(others, node.id) || node.state != NodeStateKind::active) continue;
@@ -169,7 +169,7 @@ bool plan_repair(Layout& layout, const GroupRecord& group, Plan& plan) {
         target = with(target, next);
     }
     if (target == group.wanted()) {
-        plan.waits.push_back(fmt::format("group {} waits: {}, and no other node can take it; look at that node's log",
+        plan.waits.push_back(fmt::format("group {} waits: {}, and no other node can take it; check that node's log",
                                          group.id.value, why));
         return true;
     }

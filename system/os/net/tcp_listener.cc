@@ -84,7 +84,7 @@ private:
 
     void pause(const asio::error_code& error) {
         complaints_.write(context_.clock.now(), LogLevel::error, {"network", "accept_waits"},
-                          "connections have to wait: " + error.message());
+                          "cannot accept connections for now: " + error.message());
         pause_ = context_.timers.start(context_.clock.now() + accept_pause, [self = shared_from_this()] {
             self->pause_ = TimerId{};
             if (!self->waiting_) return self->accept_next();

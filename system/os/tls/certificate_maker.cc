@@ -43,15 +43,14 @@ Result<Authority> read_authority(const CertifiedKey& text) {
     authority.key.reset(PEM_read_bio_PrivateKey(memory(text.key).get(), nullptr, no_passphrase, nullptr));
     ERR_clear_error();
     if (!authority.certificate || !authority.key) {
-        return fail(ErrorCode::invalid_argument,
-                    "the authority's certificate or key is not in PEM form, or has a passphrase");
+        return fail(ErrorCode::invalid_argument, "the CA certificate or key is not in PEM format, or has a passphrase");
     }
     if (X509_check_ca(authority.certificate.get()) == 0) {
-        return fail(ErrorCode::invalid_argument, "the certificate that should sign belongs to no authority");
+        return fail(ErrorCode::invalid_argument, "the signing certificate is not a CA certificate");
     }
     if (X509_check_private_key(authority.certificate.get(), authority.key.get()) != 1) {
         ERR_clear_error();
-        return fail(ErrorCode::invalid_argument, "the authority's key does not belong to its certificate");
+        return fail(ErrorCode::invalid_argument, "the CA key does not match its certificate");
     }
     return authority;
 }
@@ -79,7 +78,7 @@ Result<void> add_names(X509* certificate, const std::vector<std::string>& names)
     for (const std::string& name : names) {
         ASN1_OCTET_STRING* address = a2i_IPADDRESS(name.c_str());
         if (address == nullptr && !is_dns_name(name)) {
-            return fail(ErrorCode::invalid_argument, "'" + name + "' is neither a host's name nor an address");
+            return fail(ErrorCode::invalid_argument, "'" + name + "' is neither a host name nor an address");
         }
         GENERAL_NAME* entry = GENERAL_NAME_new();
         if (address != nullptr) {

@@ -30,9 +30,9 @@ void CertifiedStreams::judge_some() {
     tls_.reset();
     const size_t ended = std::exchange(ended_, 0);
     if (ended == 0) return;
-    log_.write(LogLevel::warning, {"tls", "authority_distrusted"},
-               std::to_string(ended) +
-                   " connections were closed: the authority that signed their certificates is no longer trusted");
+    log_.write(
+        LogLevel::warning, {"tls", "authority_distrusted"},
+        std::to_string(ended) + " connections were closed: the CA that signed their certificates is no longer trusted");
 }
 
 }  // namespace quern::os

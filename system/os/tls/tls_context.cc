@@ -53,12 +53,11 @@ Result<void> check_time(const std::string& path, const X509* certificate) {
     const int64_t from = seconds_of(X509_get0_notBefore(certificate));
     const int64_t until = seconds_of(X509_get0_notAfter(certificate));
     if (until <= now) {
-        return fail(ErrorCode::certificate_refused,
-                    "the certificate in " + path + " has expired at " + date_text(until));
+        return fail(ErrorCode::certificate_refused, "the certificate in " + path + " expired at " + date_text(until));
     }
     if (from > now) {
-        return fail(ErrorCode::certificate_refused, "the certificate in " + path + " holds from " + date_text(from) +
-                                                        " on; is this machine's clock right?");
+        return fail(ErrorCode::certificate_refused, "the certificate in " + path + " is not valid until " +
+                                                        date_text(from) + "; is this machine's clock correct?");
     }
     return {};
 }
@@ -148,7 +147,7 @@ Result<void> TlsContext::take_certificate() {
     struct stat key_status {};
     if (::stat(key_path.c_str(), &key_status) == 0 && (key_status.st_mode & (S_IROTH | S_IWOTH | S_IWGRP)) != 0) {
         return fail(ErrorCode::permission_denied,
-                    "other users of this machine can read or change the key in " + key_path + "; chmod 600 it");
+                    "other users of this machine can read or change the key in " + key_path + "; run chmod 600 on it");
     }
     SSL_CTX* context = context_.get();
     if (SSL_CTX_use_certificate_chain_file(context, path.c_str()) != 1) {

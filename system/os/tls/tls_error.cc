@@ -33,8 +33,8 @@ std::string refusal(const SSL* ssl, const std::string& dialled) {
         case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
         case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
         case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-        case X509_V_ERR_CERT_SIGNATURE_FAILURE: return whose + " is signed by no authority that is trusted here";
-        case X509_V_ERR_INVALID_PURPOSE: return whose + " was not made for this end of a connection";
+        case X509_V_ERR_CERT_SIGNATURE_FAILURE: return whose + " is not signed by a trusted CA";
+        case X509_V_ERR_INVALID_PURPOSE: return whose + " is not valid for this end of a connection (client or server)";
         default: return whose + " is not valid: " + X509_verify_cert_error_string(verdict);
     }
 }
@@ -43,15 +43,14 @@ std::string refusal(const SSL* ssl, const std::string& dialled) {
 const char* objection(int reason) {
     switch (reason) {
         case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
-            return "the other side asks for a certificate, and none was shown (`quern`: --certificate)";
+            return "the other side requires a certificate, but none was presented (`quern`: --certificate)";
         case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED: return "the other side says that our certificate has expired";
-        case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
-            return "the other side does not trust the authority that signed our certificate";
+        case SSL_R_TLSV1_ALERT_UNKNOWN_CA: return "the other side does not trust the CA that signed our certificate";
         case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
         case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
         case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
         case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
-        case SSL_R_TLSV1_ALERT_ACCESS_DENIED: return "the other side does not take our certificate";
+        case SSL_R_TLSV1_ALERT_ACCESS_DENIED: return "the other side rejected our certificate";
         default: return nullptr;
     }
 }
@@ -63,7 +62,7 @@ Error tls_error(const SSL* ssl, int reason, const std::string& dialled) {
         return Error(ErrorCode::certificate_refused, refusal(ssl, dialled));
     }
     if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) {
-        return Error(ErrorCode::certificate_refused, "the other side has shown no certificate");
+        return Error(ErrorCode::certificate_refused, "the other side presented no certificate");
     }
     if (const char* said = objection(reason)) return Error(ErrorCode::certificate_refused, said);
     const std::string who = dialled.empty() ? "the other side" : dialled;
@@ -71,10 +70,10 @@ Error tls_error(const SSL* ssl, int reason, const std::string& dialled) {
         case SSL_R_WRONG_VERSION_NUMBER:
         case SSL_R_HTTP_REQUEST:
         case SSL_R_HTTPS_PROXY_REQUEST:
-            return Error(ErrorCode::tls_mismatch, who + " speaks no TLS, and this side does");
+            return Error(ErrorCode::tls_mismatch, who + " does not use TLS, but this side does");
         case SSL_R_UNSUPPORTED_PROTOCOL:
         case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
-            return Error(ErrorCode::tls_mismatch, who + " speaks an older TLS; 1.3 is needed");
+            return Error(ErrorCode::tls_mismatch, who + " uses an older TLS version; 1.3 is required");
         default: {
             const char* text = ERR_reason_error_string(ERR_PACK(ERR_LIB_SSL, 0, reason));
             return Error(ErrorCode::connection_reset,

@@ -165,7 +165,7 @@ TlsSession::Step TlsSession::read(std::span<uint8_t> into, size_t& size) {
             const Step step = judge(result);
             if (size > 0) return Step::done;
             if (step == Step::starved && in_bytes_without_data_ > in_bytes_without_data_max) {
-                return fail_with(Error(ErrorCode::protocol_error, "the peer goes on sending TLS records without data"));
+                return fail_with(Error(ErrorCode::protocol_error, "the peer keeps sending TLS records without data"));
             }
             return step;
         }
@@ -204,10 +204,9 @@ TlsSession::Step TlsSession::judge(int result) {
         if (reset.code != ErrorCode::timed_out) reset.code = ErrorCode::connection_reset;
         return fail_with(std::move(reset));
     }
-    return fail_with(
-        Error(ErrorCode::connection_reset, secured_ ? "the peer closed the connection without ending TLS"
-                                                    : "the peer closed the connection in the TLS handshake; perhaps it "
-                                                      "speaks no TLS"));
+    return fail_with(Error(ErrorCode::connection_reset,
+                           secured_ ? "the peer closed the connection without ending TLS"
+                                    : "the peer closed the connection in the TLS handshake; it may not be using TLS"));
 }
 
 bool TlsSession::judge_peer(const TlsContext& context) {
@@ -215,8 +214,8 @@ bool TlsSession::judge_peer(const TlsContext& context) {
                                     SSL_get_peer_cert_chain(ssl_.get()), dialled_.empty() ? "ssl_client" : "ssl_server",
                                     X509_V_FLAG_NO_CHECK_TIME);
     if (!trusted) {
-        fail_with(Error(ErrorCode::certificate_refused,
-                        "the authority that signed the peer's certificate is no longer trusted"));
+        fail_with(
+            Error(ErrorCode::certificate_refused, "the CA that signed the peer's certificate is no longer trusted"));
     }
     return trusted;
 }
@@ -231,8 +230,11 @@ TlsSession::Step TlsSession::fail_with(Error reason) {
 // Answers a peer that does not speak TLS, and so would not understand a TLS alert.
 void TlsSession::answer_plain_peer(int reason) {
     constexpr std::string_view http =
-        "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n"
-        "this port speaks TLS: ask it with https://\n";
+        "HTTP/1.1 400 Bad Request\r\n"
+        "Content-Type: text/plain\r\n"
+        "Connection: close\r\n"
+        "\r\n"
+        "this port requires TLS: use https://\n";
     // A fatal alert, "protocol version": Quern's own clients know it.
     constexpr std::string_view alert("\x15\x03\x03\x00\x02\x02\x46", 7);
     if (reason == SSL_R_HTTP_REQUEST) out_.insert(out_.end(), http.begin(), http.end());

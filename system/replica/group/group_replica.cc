@@ -55,7 +55,7 @@ void GroupReplica::restore_snapshot(Callback<void(Result<void>)> ready) {
                 // state; then everything is as it was.
                 host_.env().log.write(LogLevel::warning, {"replica", "snapshot_damaged", {.group = group().value}},
                                       "snapshot of group " + std::to_string(group().value) +
-                                          " is damaged, asking peers: " + found.error().to_string());
+                                          " is damaged, fetching it from peers: " + found.error().to_string());
                 set_state(State::lacking_snapshot);
                 set_activity(Activity::repairing, true);
                 repair_.start();

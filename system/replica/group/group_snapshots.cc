@@ -86,7 +86,7 @@ void GroupReplica::replace_snapshot() {
         if (host_.storage().space() == storage::SpaceState::ok) return;
         host_.env().log.write(
             LogLevel::warning, {"replica", "cut_given_up", {.group = group().value}},
-            "group " + std::to_string(group().value) + " gives a backup up, since the disk is filling");
+            "group " + std::to_string(group().value) + " is abandoning a backup because the disk is filling up");
         body_hold().release();
     }
     snapshots_.take(applied_meta(), machine());

@@ -7,7 +7,7 @@ namespace quern::replica {
 namespace {
 
 Error too_many(uint64_t limit, uint64_t held) {
-    return Error(ErrorCode::overloaded, "too many messages for this user wait to be sent to its balancer; bytes",
+    return Error(ErrorCode::overloaded, "too many message bytes for this user are waiting to be sent to its balancer",
                  static_cast<int64_t>(limit), static_cast<int64_t>(held));
 }
 

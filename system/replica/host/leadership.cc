@@ -50,8 +50,8 @@ void Leadership::move_to_best_connected() {
             continue;
         host_.env().log.write(LogLevel::info,
                               {"host", "leadership_given", {.node = better.value, .group = group->group().value}},
-                              "node " + std::to_string(better.value) + " reaches more of group " +
-                                  std::to_string(group->group().value) + ": it gets the leadership");
+                              "node " + std::to_string(better.value) + " reaches more replicas of group " +
+                                  std::to_string(group->group().value) + ": transferring the leadership to it");
         hand_to(*group, better);
     }
 }
@@ -90,8 +90,8 @@ void Leadership::hand_over_if_time_lacks() {
         offer = {with_time(successors(*group), group->configuration().voters.size(), offer.to), now()};
         if (!offer.to || !group->transfer_leadership(offer.to)) continue;
         time_warnings_.write(now(), LogLevel::warning, {"host", "clock_off"},
-                             "this node reaches no majority of clocks that agree, so it hands its groups to other "
-                             "nodes; check this machine's clock and links");
+                             "this node cannot reach a majority of clocks that agree, so it is handing its groups to "
+                             "other nodes; check this machine's clock and network");
     }
 }
 

@@ -115,7 +115,7 @@ Result<void> PeerPort::admit(const std::string& name) {
     }
     if (known->certificate_number() == node->certificate_number()) return {};
     return fail(ErrorCode::certificate_refused,
-                fmt::format("node {} has to show a certificate for {}", known->id.value,
+                fmt::format("node {} must present a certificate for {}", known->id.value,
                             link::certificate_name(options_.cluster, known->certificate_number())));
 }
 

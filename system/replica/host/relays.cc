@@ -20,7 +20,7 @@ std::optional<Error> Relays::make_room(UserId user, size_t bytes) {
         if (claim.decision == Shares<UserId>::Claim::Decision::granted) return std::nullopt;
         if (claim.decision == Shares<UserId>::Claim::Decision::refused || PLANTED(relays_first_come)) {
             return Error(ErrorCode::overloaded,
-                         "this node passes on too many requests, and most are this user's; bytes",
+                         "this node is forwarding too many request bytes, and most are this user's",
                          static_cast<int64_t>(room_.total_max()), static_cast<int64_t>(room_.held(user) + bytes));
         }
         displace_newest(claim.who);
@@ -33,7 +33,7 @@ void Relays::displace_newest(UserId user) {
     QUERN_ASSERT(newest->first == user);
     Relayed displaced = take(newest->second);
     const bool sent = withdraw(displaced);
-    post(std::move(displaced.done), Error(ErrorCode::overloaded, "another user's request needs the room")
+    post(std::move(displaced.done), Error(ErrorCode::overloaded, "the capacity is needed for another user's request")
                                         .with_outcome(sent ? Outcome::unknown : Outcome::not_applied));
 }
 

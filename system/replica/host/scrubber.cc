@@ -83,7 +83,7 @@ void Scrubber::begin_group(GroupId from) {
         host_.env().log.write(
             record_.damage_left == 0 ? LogLevel::info : LogLevel::error, {"scrub", "finished"},
             record_.damage_left == 0
-                ? "the scrub has finished, and all that this node holds is sound"
+                ? "the scrub has finished, and all data on this node is intact"
                 : fmt::format("the scrub has finished; damage that could not be repaired: {}", record_.damage_left));
         return wait_for_round();
     }

@@ -163,7 +163,7 @@ void PeerLinks::ask(NodeId to, wire::FrameKind kind, wire::Encoded message, Inst
                                 const Result<wire::RelayFailed> failed = wire::decode_relay_failed(*frame);
                                 const bool sent = !failed || failed->sent;
                                 return done(fail(sent ? ErrorCode::connection_reset : ErrorCode::connection_refused,
-                                                 "the request could not be passed on"));
+                                                 "the request could not be forwarded"));
                             }
                             done(std::move(frame));
                         });
@@ -265,7 +265,7 @@ void PeerLinks::log_refusal(const link::Link& link, const Error& reason) {
     std::string text = "peer " + address + ": " + reason.to_string();
     if (reason.code == ErrorCode::unauthenticated) {
         text += "; this node logs in with the cluster's secret " +
-                fingerprint_text(secret_fingerprints(*options_.keys).front()) + ", the first one of its secret_file";
+                fingerprint_text(secret_fingerprints(*options_.keys).front()) + ", the first one in its secret_file";
     }
     refusals_.try_emplace(address, env_.log)
         .first->second.write(env_.clock.now(), LogLevel::warning, {"host", "peer_link"}, std::move(text));

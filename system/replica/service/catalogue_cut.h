@@ -24,7 +24,7 @@ public:
         constexpr uint64_t skipped_max = 8;
         if (catalogue.settings().upkeep.cut == cut && catalogue.time() <= cut) return wire::CutResponse{};
         if (frozen_ == nullptr || cut != at_ || number + 1 < made_ || number > made_ + skipped_max)
-            return fail(ErrorCode::not_found, "the leader of group 0 does not have the cut");
+            return fail(ErrorCode::not_found, "the leader of group 0 does not have the backup point");
         for (; made_ <= number; ++made_) last_ = frozen_->next_chunk();
         return wire::CutResponse{true, last_};
     }

@@ -72,7 +72,7 @@ void CatalogueService::submit(metadata::Command command, Applied applied) {
 }
 
 void CatalogueService::refuse_newest(UserId user) {
-    Error error(ErrorCode::overloaded, "too many changes wait for the catalogue, and most are this user's",
+    Error error(ErrorCode::overloaded, "too many changes are waiting for the catalogue, and most are this user's",
                 static_cast<int64_t>(pending_shares_.total_max()), static_cast<int64_t>(pending_shares_.held(user)));
     pending_shares_.remove(user, 1);
     std::optional<Pending> newest = pending_.take_last(user);
@@ -163,7 +163,7 @@ void CatalogueService::fail_pending() {
     QUERN_ASSERT(pending_shares_.total() == 0);
     proposed_.give_up([this](Applied applied) {
         refusals_.add(std::move(applied),
-                      Error(ErrorCode::outcome_unknown, "leadership was lost while the request was under way"));
+                      Error(ErrorCode::outcome_unknown, "leadership was lost while the request was in flight"));
     });
 }
 
@@ -240,7 +240,7 @@ void CatalogueService::read(wire::Query query, QueryDone done) {
     const size_t lists_waiting_max = host_.env().tuning.listings_waiting_max;
     if (waiting >= lists_waiting_max) {
         return finish(std::move(done),
-                      Error(ErrorCode::overloaded, "too many lists of this user are waiting",
+                      Error(ErrorCode::overloaded, "too many list requests from this user are waiting",
                             static_cast<int64_t>(lists_waiting_max), static_cast<int64_t>(waiting) + 1));
     }
     ++waiting;

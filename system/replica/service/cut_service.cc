@@ -9,7 +9,8 @@ namespace quern::replica {
 namespace {
 
 Error no_such_cut(GroupId group) {
-    return Error(ErrorCode::not_found, fmt::format("the leader of group {} does not have the cut", group.value));
+    return Error(ErrorCode::not_found,
+                 fmt::format("the leader of group {} does not have the backup point", group.value));
 }
 
 }  // namespace
@@ -50,7 +51,7 @@ void CutService::applied(const queue::Command& command) {
 void CutService::handle(uint64_t request, const wire::CutRequest& asked, UserId user, Instant deadline) {
     using Step = wire::CutRequest::Step;
     if (asked.step == Step::begin && asked.cut > answers_.time().plus_ms(2 * metadata::cut_lead_ms_max))
-        return answers_.refuse(request, {}, Error(ErrorCode::invalid_argument, "the cut is too far ahead"));
+        return answers_.refuse(request, {}, Error(ErrorCode::invalid_argument, "the backup point is too far ahead"));
     static_assert(int(Step::begin) == int(queue::HoldCut::Step::begin) &&
                   int(Step::keep) == int(queue::HoldCut::Step::keep) &&
                   int(Step::end) == int(queue::HoldCut::Step::end));

@@ -38,7 +38,7 @@ struct Describe {
         return {};
     }
     Event operator()(const metadata::Bootstrap& c) const {
-        return said("cluster_founded", "The cluster was founded by {} nodes", c.nodes.size());
+        return said("cluster_founded", "The cluster was created with {} nodes", c.nodes.size());
     }
     Event operator()(const metadata::CreateQueue& c) const {
         return said("queue_created", "Queue {} was created", name_text(c.name));
@@ -91,7 +91,7 @@ struct Describe {
     }
     Event operator()(const metadata::ChangeUpkeep& c) const {
         using Step = metadata::ChangeUpkeep::Step;
-        if (c.step == Step::begin_cut) return said("backup_begun", "A backup has begun");
+        if (c.step == Step::begin_cut) return said("backup_begun", "A backup has started");
         if (c.step == Step::note_backup) return said("backup_completed", "A backup is complete");
         if (c.step == Step::begin_restore) return said("restore_begun", "A backup is being restored");
         if (c.step == Step::end_restore) return said("restore_completed", "The restore is complete");

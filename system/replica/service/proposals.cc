@@ -37,10 +37,10 @@ void Proposals::submit(queue::Command command, Buffer keep, Instant deadline, Ap
     for (PendingCommand& refused :
          pending_.add({std::move(command), std::move(keep), bytes, deadline, std::move(applied)})) {
         const uint64_t waiting = pending_.waiting_bytes(refused.command.principal);
-        refuse(
-            std::move(refused.applied),
-            Error(ErrorCode::overloaded, "too many requests wait at the group's leader, and most bytes are this user's",
-                  static_cast<int64_t>(waiting), static_cast<int64_t>(waiting + refused.bytes)));
+        refuse(std::move(refused.applied),
+               Error(ErrorCode::overloaded,
+                     "too many requests are waiting at the group's leader, and most bytes are this user's",
+                     static_cast<int64_t>(waiting), static_cast<int64_t>(waiting + refused.bytes)));
     }
     replica_->wake_up();
 }
@@ -159,7 +159,7 @@ void Proposals::give_up() {
     proposed_.give_up([this](Applied applied) {
         refuse(std::move(applied),
                Error(PLANTED(lost_leadership_is_refusal) ? ErrorCode::not_leader : ErrorCode::outcome_unknown,
-                     "leadership was lost while the request was under way"));
+                     "leadership was lost while the request was in flight"));
     });
     check_invariants();
 }

@@ -352,7 +352,7 @@ void QueueService::handle_status(IncomingRequest call, const wire::ExplainReques
             if (knows_consumers && std::ranges::count(findings, "ready", &queue::Finding::reason) > 0 &&
                 options_.traffic->consumers.count(queue, now()) == 0) {
                 findings.push_back(
-                    {"nobody_asks", "no consumer has asked this leader for messages in the last minute"});
+                    {"nobody_asks", "no consumer has tried to receive from this leader in the last minute"});
             }
             response.body = wire::ExplainResponse{std::move(findings)};
             return response;

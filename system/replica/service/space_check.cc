@@ -45,8 +45,7 @@ std::optional<Error> SpaceCheck::check_disks() const {
             std::count_if(voters->begin(), voters->end(), [this](NodeId voter) { return host_.disk_full(voter); }));
         if (full == 0 || 2 * (voters->size() - full) > voters->size()) continue;
         return Error(ErrorCode::insufficient_storage,
-                     "the disks of so many replicas are full that no majority has room; deletes and "
-                     "purges are still served",
+                     "too many replicas have full disks to form a majority; deletes and purges are still served",
                      static_cast<int64_t>((voters->size() - 1) / 2), static_cast<int64_t>(full));
     }
     return std::nullopt;

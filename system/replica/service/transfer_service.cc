@@ -74,8 +74,9 @@ std::optional<Error> TransferService::check(const wire::ForwardHeader& header, c
         return obstacle == ErrorCode::ok ? space_.refusal(header.queue) : Error(obstacle);
     }
     if (std::holds_alternative<queue::EndTransfer>(command.operation) && cuts_.holds_batches())
-        return Error(ErrorCode::overloaded, "batches wait until the cut of a backup has passed");
-    if (!attend(header.queue, header.courier)) return Error(ErrorCode::already_exists, "the queue has another courier");
+        return Error(ErrorCode::overloaded, "batches are held until the backup point has passed");
+    if (!attend(header.queue, header.courier))
+        return Error(ErrorCode::already_exists, "another worker is already moving this queue's messages");
     return std::nullopt;
 }
 

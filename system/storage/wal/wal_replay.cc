@@ -63,7 +63,7 @@ Result<void> WalReplay::finish() {
         cache_.forget_through(group, log.snapshot_index);
     }
     if (illegible_ && next_sequence_ == 0) {
-        return fail(ErrorCode::corrupt, "no WAL segment has a legible batch");
+        return fail(ErrorCode::corrupt, "no WAL segment has a readable batch");
     }
     if (loss_.segment != 0) {
         return fail(ErrorCode::corrupt,
@@ -132,7 +132,7 @@ void WalReplay::repair_from_copies(Slots& slots, uint64_t first, const Next& nex
         auto& slot = slots[i];
         if (!slot || (wanted && slot->hash != *wanted)) {
             const DecodedHead* copy = find_copy(first + i, wanted);
-            note(batch_name(first + i) + (slot ? " is stale" : " is illegible") +
+            note(batch_name(first + i) + (slot ? " is stale" : " is unreadable") +
                  (copy != nullptr ? "; its head is known from a copy" : "; no copy names it"));
             slot.reset();
             if (copy != nullptr) slot = check_payloads(*copy, bytes_of(copy->head.segment));

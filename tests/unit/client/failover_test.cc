@@ -209,7 +209,7 @@ TEST_F(Failover, a_call_that_reached_nobody_does_not_say_that_it_may_have_been_d
     send(client);
     ASSERT_TRUE(w.wait([&] { return sent.done(); }));
     EXPECT_EQ(sent.error().outcome, Outcome::not_applied);
-    EXPECT_EQ(sent.error().to_string().find("may have been done"), std::string::npos) << sent.error().to_string();
+    EXPECT_EQ(sent.error().to_string().find("may have been applied"), std::string::npos) << sent.error().to_string();
 }
 
 TEST_F(Failover, a_poll_with_the_wait_of_its_queue_is_repeated_so_that_it_ends_in_time) {

@@ -150,7 +150,7 @@ TEST(DoorMoveTasks, keep_their_rate_are_listed_and_can_be_cancelled) {
         return R"(,"MaxNumberOfMessagesPerSecond":1,"DestinationArn":")" + queue_arn(name) + '"';
     };
     EXPECT_SAYS(site.tasks("StartMessageMoveTask", to("none")), "for the DestinationArn parameter doesn't exist.");
-    EXPECT_SAYS(site.tasks("StartMessageMoveTask", to("dead")), "another queue of the same kind");
+    EXPECT_SAYS(site.tasks("StartMessageMoveTask", to("dead")), "another queue of the same type");
     EXPECT_EQ(sqs.call("ListMessageMoveTasks", R"("SourceArn":")" + queue_arn("none") + '"').status, 404);
     EXPECT_SAYS(site.tasks("StartMessageMoveTask", R"(,"MaxNumberOfMessagesPerSecond":501)"), "between 1 and 500");
     const std::string handle = site.tasks("StartMessageMoveTask", to("other")).field("TaskHandle");

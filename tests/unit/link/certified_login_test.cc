@@ -106,7 +106,7 @@ TEST_F(CertifiedLogin, the_secret_does_not_make_a_node) {
     Asker asker = log_in("server", wire::Port::peer);
     EXPECT_FALSE(asker.up);
     EXPECT_EQ(asker.refusal.code, ErrorCode::certificate_refused) << asker.refusal.to_string();
-    EXPECT_NE(asker.refusal.detail.find("none was shown"), std::string::npos) << asker.refusal.detail;
+    EXPECT_NE(asker.refusal.detail.find("none was presented"), std::string::npos) << asker.refusal.detail;
 
     certify(asker_machine_, 3);
     asker = log_in("server", wire::Port::peer);

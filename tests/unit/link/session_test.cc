@@ -450,7 +450,7 @@ TEST_F(Session, an_attempt_that_finds_no_answer_is_given_up_for_another) {
     wait([] { return false; }, Duration::milliseconds(3'100));
     ASSERT_GE(asker.downs.size(), 2u);
     EXPECT_EQ(asker.downs[0].code, ErrorCode::timed_out);
-    EXPECT_NE(asker.downs[0].detail.find("did not answer to the connection within 500 ms"), std::string::npos)
+    EXPECT_NE(asker.downs[0].detail.find("did not respond to the connection within 500 ms"), std::string::npos)
         << asker.downs[0].detail;
     world.fabric().unblock(a.index(), b.index());
     EXPECT_TRUE(wait([&] { return link.up(); }, Duration::milliseconds(1'600)));

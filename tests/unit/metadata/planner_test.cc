@@ -75,7 +75,7 @@ TEST_F(Planner, nobody_is_lost_while_more_than_a_third_is_silent) {
     silence({1, 2}, long_ms);
     silence({3}, 1);
     EXPECT_TRUE(rests());
-    EXPECT_TRUE(waits_for("node 1 is not replaced, since 3 of 6 nodes are silent")) << waits();
+    EXPECT_TRUE(waits_for("node 1 is not being replaced because 3 of 6 nodes are silent")) << waits();
     silence({3}, 0);
     EXPECT_EQ(plan(), 2u);
     EXPECT_EQ(state.count_nodes(lost), 2u);
@@ -206,7 +206,7 @@ TEST_F(Planner, a_node_receives_only_so_many_groups_at_once) {
     ASSERT_EQ(make(4, draining), ok);
     EXPECT_EQ(plan(), 1 + 3 * at_once);  // group 0 only shrinks
     EXPECT_TRUE(rests());
-    EXPECT_TRUE(waits_for("it waits for its turn")) << waits();
+    EXPECT_TRUE(waits_for("it is waiting for its turn")) << waits();
     EXPECT_EQ(run_to_rest(), 3u);
 }
 

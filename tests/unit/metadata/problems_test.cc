@@ -33,13 +33,13 @@ TEST_F(Problems, each_threshold_has_two_sides_and_the_worst_problem_speaks) {
     second().sync_p99_us = 100'000;
     EXPECT_EQ(said(), healthy);
     --second().certificate_ends_ms;
-    EXPECT_EQ(said(), "Node 2's certificate ends in 13 d.");
+    EXPECT_EQ(said(), "Node 2's certificate expires in 13 d.");
     --second().clock_offset_us;
     EXPECT_EQ(said(), "Node 2's clock is 25 ms behind.");
     --second().full_in_ms;
-    EXPECT_EQ(said(), "Node 2 is full in about 5 h.");
+    EXPECT_EQ(said(), "Node 2 will be full in about 5 h.");
     ++second().sync_p99_us;
-    EXPECT_EQ(said(), "Node 2 needs about 100 ms for a sync.");
+    EXPECT_EQ(said(), "Node 2 takes about 100 ms for a sync.");
     EXPECT_EQ(find_problems(survey).size(), 4u);
 }
 
@@ -47,13 +47,13 @@ TEST_F(Problems, a_group_without_a_majority_has_stopped_though_it_names_a_leader
     survey.reports.resize(1);
     survey.reports[0].replicas = {{GroupId(7), 3}};
     survey.groups[1].absent = {NodeId(2), NodeId(3)};
-    EXPECT_EQ(said(), "3 queues stand still: group 7 has no majority without nodes 2, 3.");
+    EXPECT_EQ(said(), "3 queues are unavailable: group 7 has no majority without nodes 2, 3.");
     EXPECT_TRUE(find_problems(survey).front().urgent);
 }
 
 TEST_F(Problems, a_cluster_is_not_healthy_unless_it_can_spare_each_node) {
     survey.groups[1].absent = {NodeId(3)};
-    EXPECT_EQ(said(), "A replica of group 7 does not hear its leader.");
+    EXPECT_EQ(said(), "A replica of group 7 has no contact with its leader.");
     survey.groups[1].moves = true;
     EXPECT_EQ(said(), "Working, but queues would stop without any of nodes 1, 2.");
     survey.groups[1] = {GroupId(7), {NodeId(2)}, {}, true};

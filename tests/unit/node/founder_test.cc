@@ -36,7 +36,7 @@ TEST(Founder, that_the_running_cluster_does_not_list_is_told_to_join) {
     }
     ASSERT_TRUE(site.until([&] { return site.cluster.start_failures().size() == 2; }));
     const std::string& said = site.cluster.start_failures().back().error.detail;
-    EXPECT_NE(said.find("replace `node` and `[[nodes]]` by `join`"), std::string::npos) << said;
+    EXPECT_NE(said.find("replace `node` and `[[nodes]]` with `join`"), std::string::npos) << said;
 }
 
 // The one that is down may be the only one that knows of an earlier disk under this id.

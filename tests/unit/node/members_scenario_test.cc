@@ -159,7 +159,7 @@ TEST(MembersScenario, a_dead_zone_is_replaced_only_by_command) {
     EXPECT_EQ(site.catalogue().version(), before);
     const auto status = std::get<wire::ClusterStatusResponse>(site.ask("", wire::ClusterStatusRequest{}).body);
     EXPECT_TRUE(std::ranges::any_of(status.moves.waits, [](const std::string& wait) {
-        return wait.starts_with("node 1 is not replaced, since all of zone z1 is silent");
+        return wait.starts_with("node 1 is not being replaced because all of zone z1 is silent");
     }));
 
     for (const uint32_t node : {1u, 4u}) ASSERT_EQ(site.set_state(node, State::lost), ErrorCode::ok);

@@ -84,7 +84,7 @@ TEST_F(Members, a_node_of_another_cluster_does_not_join) {
 
 TEST_F(Members, a_node_with_the_address_of_a_running_one_does_not_join) {
     cluster.config_of(machine(4)).advertised_host = "s2";
-    expect_refusal(ErrorCode::already_exists, "node 2 runs at s2:9000");
+    expect_refusal(ErrorCode::already_exists, "node 2 is running at s2:9000");
 }
 
 // The cluster takes a machine out of service only for the very sentence of was_removed().

@@ -118,7 +118,7 @@ TEST(Observing, a_queue_waits_once_nothing_was_handed_out_for_its_time) {
     site.wait(15);
     EXPECT_EQ(site.problems(), "");
     site.wait(10);
-    EXPECT_TRUE(site.problems().starts_with("jobs has 2 messages, and has handed out none for 2")) << site.problems();
+    EXPECT_TRUE(site.problems().starts_with("jobs has 2 messages, and has delivered none for 2")) << site.problems();
     EXPECT_EQ(site.metric("problem{code=\"queue_waits\"}"), 1);
     EXPECT_EQ(site.observe().sentence, "Healthy. Any one of the 3 nodes may fail.");
 }

@@ -71,7 +71,7 @@ TEST_F(AuditFileTest, what_cannot_be_written_waits_and_what_is_lost_is_counted) 
     ASSERT_TRUE(comes("log", "cannot be opened"));
     for (int i = 0; i < 5; ++i) audit.write(long_line);
     std::filesystem::create_directory(folder_ / "later");
-    ASSERT_TRUE(comes("log", "is written again"));
+    ASSERT_TRUE(comes("log", "is writable again"));
     audit.write("{\"last\":1}");
     ASSERT_TRUE(comes("later/audit", "{\"last\":1"));
     EXPECT_NE(read("later/audit").find("\"lost_before\":"), std::string::npos);

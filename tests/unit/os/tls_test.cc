@@ -124,7 +124,7 @@ TEST_F(Tls, a_server_must_be_the_host_that_was_dialled) {
     serve(authority_.sign("node", {"one.example"}));
     OsEnv& client_process = process(client());
     EXPECT_ERROR(talk(client_process), certificate_refused, "not for that host, but for one.example");
-    EXPECT_ERROR(server_error(client_process), certificate_refused, "does not take our certificate");
+    EXPECT_ERROR(server_error(client_process), certificate_refused, "rejected our certificate");
     // A node checks the names itself.
     TlsFiles node = client();
     node.host_checked = false;
@@ -136,8 +136,8 @@ TEST_F(Tls, a_strangers_authority_is_not_trusted) {
     const TestAuthority other(folder_.path(), "other");
     serve(other.sign("node", {"127.0.0.1"}));
     OsEnv& client_process = process(client());
-    EXPECT_ERROR(talk(client_process), certificate_refused, "signed by no authority that is trusted here");
-    EXPECT_ERROR(server_error(client_process), certificate_refused, "does not trust the authority");
+    EXPECT_ERROR(talk(client_process), certificate_refused, "is not signed by a trusted CA");
+    EXPECT_ERROR(server_error(client_process), certificate_refused, "does not trust the CA");
 }
 
 TEST_F(Tls, a_client_shows_a_certificate_where_one_is_asked_for) {
@@ -145,8 +145,8 @@ TEST_F(Tls, a_client_shows_a_certificate_where_one_is_asked_for) {
     files.certificate_required = true;
     serve(files);
     OsEnv& nobody = process(client());
-    EXPECT_ERROR(talk(nobody), certificate_refused, "asks for a certificate");
-    EXPECT_ERROR(server_error(nobody), certificate_refused, "has shown no certificate");
+    EXPECT_ERROR(talk(nobody), certificate_refused, "requires a certificate");
+    EXPECT_ERROR(server_error(nobody), certificate_refused, "presented no certificate");
     OsEnv& somebody = process(authority_.sign("worker", {"worker.example"}, -1, 1, TestAuthority::Purpose::client));
     EXPECT_ERROR(talk(somebody), ok, "");
     EXPECT_EQ(accepted_.back()->channel().peer_names, std::vector<std::string>{"worker.example"});
@@ -155,7 +155,7 @@ TEST_F(Tls, a_client_shows_a_certificate_where_one_is_asked_for) {
 TEST_F(Tls, a_clients_certificate_does_not_make_a_server) {
     serve(authority_.sign("worker", {"127.0.0.1"}, -1, 1, TestAuthority::Purpose::client));
     OsEnv& client_process = process(client());
-    EXPECT_ERROR(talk(client_process), certificate_refused, "not made for this end");
+    EXPECT_ERROR(talk(client_process), certificate_refused, "not valid for this end");
 }
 
 TEST_F(Tls, who_speaks_none_is_told) {
@@ -163,14 +163,14 @@ TEST_F(Tls, who_speaks_none_is_told) {
     OsEnv& plain = process(std::nullopt);
     EXPECT_ERROR(talk(plain), ok, "");
     EXPECT_EQ(heard_.substr(0, 2), "\x15\x03");  // the form in which a client of Quern understands it
-    EXPECT_ERROR(server_error(plain), tls_mismatch, "speaks no TLS");
+    EXPECT_ERROR(server_error(plain), tls_mismatch, "does not use TLS");
     (void)talk(plain, "127.0.0.1", "GET /metrics HTTP/1.1\r\n\r\n");
     EXPECT_NE(heard_.find("https://"), std::string::npos) << heard_;
 }
 
 TEST_F(Tls, a_plain_server_is_recognised) {
     serve(std::nullopt);
-    answer_ = "this port speaks no TLS\n";  // as a node without TLS does (wire/frame_decoder.cc)
+    answer_ = "this port does not use TLS\n";  // as a node without TLS does (wire/frame_decoder.cc)
     OsEnv& client_process = process(client());
     EXPECT_ERROR(talk(client_process), tls_mismatch, "127.0.0.1");
 }
@@ -306,7 +306,7 @@ TEST_F(Tls, a_client_that_runs_on_learns_of_another_authority) {
     EXPECT_ERROR(talk(client_process), ok, "");
     const TestAuthority other(folder_.path(), "other");
     ASSERT_TRUE(server_->renew_tls(other.sign("node", {"127.0.0.1"})).has_value());
-    EXPECT_ERROR(talk(client_process), certificate_refused, "no authority that is trusted here");
+    EXPECT_ERROR(talk(client_process), certificate_refused, "is not signed by a trusted CA");
 
     std::ofstream(client().authority, std::ios::app) << std::ifstream(other.path("other", ".crt")).rdbuf();
     EXPECT_ERROR(talk(client_process), ok, "");
@@ -337,7 +337,7 @@ TEST_F(Tls, files_that_cannot_be_used_are_named) {
                  "no private key in " + good.certificate + "; give --certificate-key");
     EXPECT_ERROR(error_of({good.certificate, good.key, good.key}), invalid_argument, "no certificate");
     EXPECT_ERROR(error_of({good.certificate, "/nowhere.key", good.authority}), not_found, "/nowhere.key");
-    EXPECT_ERROR(error_of(authority_.sign("past", {"a.example"}, -3, -1)), certificate_refused, "has expired");
+    EXPECT_ERROR(error_of(authority_.sign("past", {"a.example"}, -3, -1)), certificate_refused, "expired at");
     EXPECT_ERROR(error_of(authority_.sign("future", {"a.example"}, 1, 3)), certificate_refused, "clock");
     using std::filesystem::perms;
     for (const perms others : {perms::others_read, perms::others_write, perms::group_write}) {

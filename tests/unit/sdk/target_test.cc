@@ -13,7 +13,7 @@ TEST(Target, without_a_key_the_error_names_the_file_that_is_missing) {
     EXPECT_EQ(target.error().code, ErrorCode::invalid_argument);
     EXPECT_EQ(target.error().detail,
               "no key to log in with: there is no no-such-data/client.toml in this directory. Run this where `quern "
-              "dev` runs, or as root on one of the first nodes, or name a secret file (--secret-file, "
+              "dev` runs, or as root on one of the initial nodes, or give a secret file (--secret-file, "
               "QUERN_SECRET_FILE, or Options::secret_file)");
 }
 

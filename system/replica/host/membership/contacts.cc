@@ -92,7 +92,7 @@ void Contacts::on_answer(link::Link& link, const Result<wire::Frame>& frame) {
         view_.take(answer->nodes);
         level_ = std::max(level_, reply->level);
     } else if (link.up()) {
-        contact.failure = reply ? Error(ErrorCode::protocol_error, "its answer makes no sense") : reply.error();
+        contact.failure = reply ? Error(ErrorCode::protocol_error, "its response is invalid") : reply.error();
         // The connection may be half-open.
         link.probe(env_.clock.now() + env_.tuning.join_answer_timeout);
         if (!frame) ask(link);

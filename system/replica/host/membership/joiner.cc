@@ -19,8 +19,8 @@ const char* advice_on(ErrorCode code) {
         // With TLS this is also how a node of another cluster fails.
         case ErrorCode::certificate_refused:
             return "correct `cluster` or `join`; all nodes need the same `authority`, and `quern certificate node` "
-                   "makes a certificate with it";
-        case ErrorCode::tls_mismatch: return "either all nodes have [tls], or none";
+                   "issues a certificate from it";
+        case ErrorCode::tls_mismatch: return "either all nodes must have [tls], or none";
         case ErrorCode::protocol_version: return "install the version that the other nodes run";
         case ErrorCode::data_foreign: return "correct `cluster` or `join`";
         default: return nullptr;
@@ -34,8 +34,8 @@ bool shows_a_cluster(const ClusterView& view) {
 
 Error is_no_founder(NodeId node) {
     return Error(ErrorCode::data_foreign,
-                 fmt::format("the cluster runs already, and node {} is not one of its founders; to add this node, "
-                             "replace `node` and `[[nodes]]` by `join`",
+                 fmt::format("the cluster is already running, and node {} is not one of its initial members; to add "
+                             "this node, replace `node` and `[[nodes]]` with `join`",
                              node.value))
         .with_advice();
 }
@@ -139,8 +139,8 @@ void Joiner::decide() {
     if (listed && may_take_listed_id()) {
         if (!shows_a_cluster(view) && !std::ranges::all_of(contacts_->all(), &Contacts::Contact::founder)) {
             log_.write(env_.clock.now(), LogLevel::warning, {"join", "no_cluster_found"},
-                       "no node in `join` knows the cluster so far; this node waits for one, since it founds a "
-                       "new cluster only without `join`");
+                       "no node in `join` knows the cluster yet; this node will wait, because it creates a new cluster "
+                       "only when `join` is not set");
             return;
         }
         if (!waits_for_members()) return take_id(options_.self, true);
@@ -189,7 +189,7 @@ Result<void> Joiner::check_refusals() {
     if (refused || waits.empty() || env_.clock.now() < began_ + env_.tuning.join_answer_timeout) return {};
     const char* whom = options_.nodes.empty() ? "a node of the cluster" : "a majority of the listed nodes";
     log_.write(env_.clock.now(), LogLevel::info, {"join", "join_waits"},
-               fmt::format("this node waits for {} ({})", whom, waits));
+               fmt::format("this node is waiting for {} ({})", whom, waits));
     return {};
 }
 
@@ -235,7 +235,7 @@ void Joiner::on_join_answer(const Result<wire::Frame>& frame) {
     if (!patient) contacts_->ask_again();
     if (error.code == ErrorCode::already_exists) {
         log_.write(env_.clock.now(), LogLevel::warning, {"join", "id_in_use"},
-                   "this node waits, in case the other one has just stopped: " + error.detail);
+                   "this node is waiting, in case the other one has just stopped: " + error.detail);
     } else if (!patient && !leader_) {
         log_.write(env_.clock.now(), LogLevel::info, {"join", "no_catalogue_leader"},
                    "group 0 has no leader: " + error.to_string());

@@ -245,14 +245,16 @@ std::optional<Error> PlannerSeat::objection(const metadata::Command& command) co
     const auto* set = std::get_if<metadata::SetCluster>(&command.operation);
     if (set != nullptr && set->setting == metadata::Setting::level && set->value > catalogue.settings().level) {
         if (set->value > level_max_) {
-            return Error(ErrorCode::invalid_argument,
-                         fmt::format("this version knows levels up to {}; upgrade all nodes first", level_max_));
+            return Error(
+                ErrorCode::invalid_argument,
+                fmt::format("this version supports feature levels up to {}; upgrade all nodes first", level_max_));
         }
         const NodeId node = lacks_level(static_cast<uint32_t>(set->value), Instant::never());
         if (!node) return std::nullopt;
-        return Error(ErrorCode::invalid_argument,
-                     fmt::format("node {} does not answer, or its version cannot work at level {}: start or upgrade it",
-                                 node.value, set->value));
+        return Error(
+            ErrorCode::invalid_argument,
+            fmt::format("node {} does not answer, or its version does not support level {}: start or upgrade it",
+                        node.value, set->value));
     }
     // A node of an earlier version would stop at such an entry.
     const uint32_t needed = set != nullptr ? metadata::elastic_level : metadata::level_needed(command);
@@ -262,7 +264,7 @@ std::optional<Error> PlannerSeat::objection(const metadata::Command& command) co
     for (const metadata::NodeRecord& node : catalogue.nodes()) {
         if (node.uuid == join->node.uuid || !node.has_address_of(join->node) || !is_heard(node.id)) continue;
         return Error(ErrorCode::already_exists,
-                     fmt::format("node {} runs at {}: give this node an address of its own, or stop that one",
+                     fmt::format("node {} is running at {}: give this node its own address, or stop that one",
                                  node.id.value, Endpoint{node.host, node.peer_port}.to_string()));
     }
     return std::nullopt;

@@ -45,7 +45,7 @@ void CatalogueCalls::change(decltype(metadata::Command::operation) operation, Ca
     ask(wire::Change{std::move(command)}, [done = std::move(done)](Result<wire::QueryReply> reply) mutable {
         if (!reply) return done(fail(std::move(reply.error())));
         const auto* answer = std::get_if<wire::ChangeAnswer>(&reply->answer);
-        if (answer == nullptr) return done(fail(ErrorCode::protocol_error, "the answer makes no sense"));
+        if (answer == nullptr) return done(fail(ErrorCode::protocol_error, "the response is invalid"));
         const auto* error = std::get_if<Error>(&answer->reply.result);
         done(error == nullptr ? Result<void>() : fail(*error));
     });

@@ -94,9 +94,9 @@ Error was_removed(NodeId node) {
 
 Error has_another_disk(NodeId node) {
     return Error(ErrorCode::data_foreign,
-                 fmt::format("node {} joined the cluster with another disk; empty this data directory, and it joins as "
-                             "a new node",
-                             node.value))
+                 fmt::format(
+                     "node {} joined the cluster with another disk; empty this data directory to join as a new node",
+                     node.value))
         .with_advice();
 }
 
@@ -111,8 +111,8 @@ Error has_a_double(NodeId node) {
 Result<void> check_level(uint32_t level, uint32_t level_max) {
     if (level <= level_max) return {};
     return fail(Error(ErrorCode::data_version_unknown,
-                      fmt::format("the cluster works at level {}, and this version of quernd only up to level {}; "
-                                  "install the version that the other nodes run",
+                      fmt::format("the cluster is at feature level {}, but this version of quernd supports only up to "
+                                  "level {}; install the version that the other nodes run",
                                   level, level_max))
                     .with_advice());
 }

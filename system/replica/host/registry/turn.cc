@@ -92,7 +92,7 @@ bool Turn::disk_is_stuck() {
     if (std::exchange(was_stuck_, stuck) != stuck) {
         env_.log.write(LogLevel::warning, {"host", "disk_state"},
                        stuck ? "the disk has not finished a write for 3 s; this node cannot acknowledge anything"
-                             : "the disk finishes writes again");
+                             : "the disk is completing writes again");
         env_.metrics.gauge("disk_stuck").set(stuck ? 1 : 0);
     }
     return stuck;
