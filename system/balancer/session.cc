@@ -169,7 +169,7 @@ void Session::handle(wire::Frame frame) {
         case wire::FrameKind::goodbye: connection_->cut_short({}); return ended();
         default:
             QUERN_ASSERT(!PLANTED(client_frames_asserted));
-            return end(Error(ErrorCode::protocol_error, "a client does not send frames of this kind"));
+            return end(Error(ErrorCode::protocol_error, "clients may not send frames of this kind"));
     }
 }
 
@@ -185,7 +185,7 @@ void Session::answer_ping(const wire::Frame& frame) {
 void Session::on_request(wire::Frame frame) {
     const uint64_t id = frame.request_id;
     if ((id == 0 && !PLANTED(request_number_zero)) || active_.contains(id)) {
-        return end(Error(ErrorCode::protocol_error, "the request's number is 0 or in use"));
+        return end(Error(ErrorCode::protocol_error, "the request ID is 0 or already in use"));
     }
     if (frame.skipped_bytes > 0) return refuse(id, nullptr, no_room_);
     if (frame.head_bytes > limits::request_head_bytes_max) {
@@ -225,7 +225,7 @@ Result<void> Session::admit(const Arrived& arrived) {
     }
     const size_t unread_max = context_.env.tuning.unread_answer_bytes_max;
     if (connection_->queued_bytes() > unread_max && hands_out_messages(arrived.request.operation)) {
-        return fail(Error(ErrorCode::overloaded, "the client does not read its answers",
+        return fail(Error(ErrorCode::overloaded, "the client is not reading its responses",
                           static_cast<int64_t>(unread_max), static_cast<int64_t>(connection_->queued_bytes())));
     }
     if (asks_catalogue(arrived.request.operation)) {
@@ -302,7 +302,7 @@ bool Session::withdraw_one() {
 void Session::check_progress() {
     const uint64_t delivered = connection_->delivered_bytes();
     if (connection_->queued_bytes() > 0 && delivered == delivered_bytes_before_) {
-        return yield(Error(ErrorCode::overloaded, "the client has stopped reading its answers"));
+        return yield(Error(ErrorCode::overloaded, "the client has stopped reading its responses"));
     }
     delivered_bytes_before_ = delivered;
     const Duration frame_time = context_.env.tuning.frame_time_max;

@@ -77,10 +77,10 @@ class Turns(SiteTest):
         statuses = until(ask_at_once, "one gets a yes")
         self.assertEqual(sorted(statuses), [0, 1])
         first = 1 + statuses.index(0)
-        reason = f"node {first} was allowed to stop, and has not started again; that yes ends with its restart, or after 10 min"
+        reason = f"node {first} was allowed to stop, and is not back; its reservation ends when it is, or after 10 min"
         await_refusal(site, 3, reason)
         site.nodes[first - 1].stop(signal.SIGTERM)
-        self.assertEqual(ask(site, first, "--wait", "1m"), (0, f"node {first} may stop: it does not answer anyway"))
+        self.assertEqual(ask(site, first, "--wait", "1m"), (0, f"node {first} may stop: it is already down"))
         waiting = site.begin("quern", "cluster", "safe-to-stop", site.nodes[2].host, "--wait", "2m", stderr=subprocess.PIPE)
         self.assertIn(f"waiting: {reason}\n", waiting.stderr)
         self.assertIsNone(waiting.poll())
@@ -133,7 +133,7 @@ class Kubernetes(SiteTest):
                     port = next(port["containerPort"] for port in CONTAINER["ports"] if port["name"] == probe["port"])
                     until(lambda: fetch(f'{probe["scheme"].lower()}://{node.host}:{port}{probe["path"]}')[0] == 200, probe["path"])
                 said = site.run(*PRE_STOP, HOSTNAME=node.host).stdout
-                self.assertEqual("queues stand still meanwhile" in said, len(numbers) == 1, said)
+                self.assertEqual("queues will be unavailable" in said, len(numbers) == 1, said)
                 node.stop(signal.SIGTERM)
                 node.start()
 

@@ -79,21 +79,21 @@ Result<void> StopWait::find_nodes(const wire::ClusterStatusResponse& status) {
 // Waits for a cluster that does not answer, but not for a key that it refuses.
 Result<std::string> StopWait::not_now(const Error& error) {
     if (error.code == ErrorCode::access_denied || error.code == ErrorCode::unauthenticated) return fail(error);
-    reason_ = error.code == ErrorCode::queue_changed ? error.detail : "the cluster does not answer: " + error.detail;
+    reason_ = error.code == ErrorCode::queue_changed ? error.detail : "the cluster is not responding: " + error.detail;
     return std::string();
 }
 
 Result<std::string> StopWait::reserve(const wire::ClusterStatusResponse& status, const StopTurn& turn) {
-    if (turn.are_down) return "it does not answer anyway";
+    if (turn.are_down) return "it is already down";
     const std::string outage =
-        turn.stops_queues ? "; queues stand still meanwhile, since they have no majority without it" : "";
+        turn.stops_queues ? "; queues will be unavailable, since they have no majority without it" : "";
     if (status.settings->level < metadata::upkeep_level)
-        return "the cluster's level knows no reservations, so stop no other" + outage;
+        return "the cluster's feature level has no reservations, so do not stop another node" + outage;
     const Result<wire::Response> answer = session_.ask(
         on_queue("", wire::UpkeepRequest{{Step::reserve_stop, status.settings->upkeep.stop_reserved, 0, nodes_}}));
     if (!answer) return not_now(answer.error());
     reserved_ = true;
-    return "no other gets a yes until it is back, or for 10 min" + outage;
+    return "no other node may stop until it is back, or for 10 min" + outage;
 }
 
 Result<std::string> StopWait::look() {
@@ -160,19 +160,19 @@ Result<int> ask_to_stop(GlobalOptions global, const StopOptions& options) {
 void add_stop_command(CLI::App& group, Commands& commands) {
     const auto options = std::make_shared<StopOptions>();
     CLI::App* command =
-        commands.add(group, "safe-to-stop", "Ask whether a node may stop for a while; a yes is for one at a time",
+        commands.add(group, "safe-to-stop", "Check whether a node can be stopped temporarily, and reserve its turn",
                      "  quern cluster safe-to-stop 2 --wait 10m && systemctl restart quern\n"
                      "  quern cluster safe-to-stop --self --wait 8m   all nodes of this machine\n");
-    CLI::Option* node = command->add_option("node", options->name, "a node's number, or a host for all its nodes");
+    CLI::Option* node = command->add_option("node", options->name, "a node ID, or a host for all its nodes");
     command->add_flag("--self", options->self, "the host that has this machine's name")->excludes(node);
-    CLI::Option* wait = add_duration(command, "--wait", options->wait_ms, "wait so long for a yes");
+    CLI::Option* wait = add_duration(command, "--wait", options->wait_ms, "how long to wait until stopping is safe");
     command
         ->add_flag("--or-all", options->or_all,
-                   "also take a yes when all nodes wait so, and the first is not back after a minute")
+                   "also succeed if all nodes are waiting with this flag and the first is not back after a minute")
         ->needs(wait);
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         if (options->self || !options->name.empty()) return ask_to_stop(global, *options);
-        print_usage_error("name a node or a host, or say --self", "quern cluster safe-to-stop --help", global.json);
+        print_usage_error("name a node or a host, or pass --self", "quern cluster safe-to-stop --help", global.json);
         return 2;
     });
 }

@@ -70,8 +70,7 @@ StopTurn judge_stop(const StopStatus& status, ClusterTime now, const metadata::N
     const NodeId away = turn.are_down || upkeep.stopping == nodes ? NodeId{} : node_not_back(status, now);
     if (!away) return turn;
     turn.wait_for = fmt::format(
-        "node {} was allowed to stop, and has not started again; that yes ends with its restart, or after 10 min",
-        away.value);
+        "node {} was allowed to stop, and is not back; its reservation ends when it is, or after 10 min", away.value);
     const auto wants_to_stop = [&](const StopStatus::Node& node) {
         const NodeId id = node.record.id;
         const auto wish = upkeep.stop_wishes.find(id);
