@@ -101,6 +101,17 @@ bool shows_reachable(const std::optional<wire::Response>& answer, const std::str
            });
 }
 
+// A status request makes the balancer reconnect, so it would hide a link that has stopped doing that by itself.
+void check_links(TestBed& bed, const sim::Machine& machine, const std::vector<sim::Machine*>& machines) {
+    node::Node* own = bed.cluster().node_on(machine);
+    if (own == nullptr || own->balancer() == nullptr) return;
+    for (const sim::Machine* other : machines) {
+        const replica::ReplicaHost* host = bed.cluster().host_on(*other);
+        if (host == nullptr || own->balancer()->connected(host->self())) continue;
+        bed.found("L20", fmt::format("long after the heal {} has no link to {}", machine.name(), other->name()));
+    }
+}
+
 }  // namespace
 
 void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines, bool leaders_may_move) {
@@ -138,6 +149,7 @@ void check_reach(TestBed& bed, client::Client& client, const std::vector<sim::Ma
     const std::vector<Endpoint> endpoints = bed.cluster().client_endpoints();
     for (size_t i = 0; i < endpoints.size() && bed.clock().time_left(); ++i) {
         if (std::count(machines.begin(), machines.end(), bed.world().find(endpoints[i].host)) == 0) continue;
+        check_links(bed, *bed.world().find(endpoints[i].host), machines);
         wire::Request request;
         request.operation = wire::ClusterStatusRequest{};
         AwaitedCall call(client, std::move(request), {rest_within, i});

@@ -63,6 +63,7 @@ public:
     const Endpoint& endpoint() const { return endpoint_; }
     Stats stats() const;
     const metadata::MetadataCache& cache() const { return catalogue_.cache(); }
+    bool connected(NodeId node) const { return upstreams_.connected(node); }
     void check_invariants() const;
     void list_work(OpenWork& work) const;
 
@@ -383,6 +384,7 @@ void Balancer::keys_changed(bool fewer) { impl_->keys_changed(fewer); }
 const Endpoint& Balancer::client_endpoint() const { return impl_->endpoint(); }
 LocalAccess& Balancer::access() { return *impl_; }
 Stats Balancer::stats() const { return impl_->stats(); }
+bool Balancer::connected(NodeId node) const { return impl_->connected(node); }
 const metadata::MetadataCache& Balancer::cache() const { return impl_->cache(); }
 void Balancer::check_invariants() const { impl_->check_invariants(); }
 void Balancer::list_work(OpenWork& work) const { impl_->list_work(work); }

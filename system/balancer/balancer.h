@@ -80,6 +80,8 @@ public:
     LocalAccess& access();
     Stats stats() const;
     const metadata::MetadataCache& cache() const;
+    // False while the link to the node is down.
+    bool connected(NodeId node) const;
     // Asserts that bounds hold, and that each connection's memory is counted. Takes time in proportion to all requests.
     void check_invariants() const;
     void list_work(OpenWork& work) const;
