@@ -12,6 +12,12 @@
 
 namespace quern {
 
+// Like std::is_invocable_r, which is slow to compile for the thousand lambdas that become callbacks.
+template <typename F, typename R, typename... Args>
+concept CallableAs = requires(F& f, Args&&... args) {
+    static_cast<R>(f(static_cast<Args&&>(args)...));
+};
+
 template <typename Signature>
 class Callback;
 
@@ -22,16 +28,20 @@ public:
     Callback(std::nullptr_t) {}  // NOLINT
 
     template <typename F>
-    requires(!std::is_same_v<std::decay_t<F>, Callback> && std::is_invocable_r_v<R, std::decay_t<F>&, Args...>)
+    requires(!std::is_same_v<std::decay_t<F>, Callback> && CallableAs<std::decay_t<F>, R, Args...>)
         Callback(F&& f) {  // NOLINT: converts like std::function
         using Fn = std::decay_t<F>;
-        if constexpr (sizeof(Fn) <= inline_bytes && alignof(Fn) <= alignof(std::max_align_t) &&
-                      std::is_nothrow_move_constructible_v<Fn>) {
+        constexpr bool moves_safely = noexcept(Fn(std::declval<Fn>()));
+        if constexpr (sizeof(Fn) <= inline_bytes && alignof(Fn) <= alignof(std::max_align_t) && moves_safely) {
             if constexpr (std::is_empty_v<Fn>) storage_[0] = 0;  // bytes that move are set
-            new (&storage_) Fn(std::forward<F>(f));
-            operations_ = &inline_operations<Fn>;
+            new (&storage_) Fn(static_cast<F&&>(f));
+            if constexpr (std::is_trivially_copyable_v<Fn>) {
+                operations_ = &trivial_operations<Fn>;
+            } else {
+                operations_ = &inline_operations<Fn>;
+            }
         } else {
-            *reinterpret_cast<Fn**>(&storage_) = new Fn(std::forward<F>(f));
+            *reinterpret_cast<Fn**>(&storage_) = new Fn(static_cast<F&&>(f));
             operations_ = &heap_operations<Fn>;
         }
     }
@@ -65,33 +75,27 @@ private:
         void (*move)(void* from, void* to) noexcept;  // null: the bytes are copied
         void (*destroy)(void*) noexcept;              // null: there is nothing to do
     };
+    // Casts and plain functions, because each std::forward or lambda here is one more function per callback to compile.
     template <typename Fn>
-    static constexpr auto mover() -> void (*)(void*, void*) noexcept {
-        if constexpr (std::is_trivially_copyable_v<Fn>) {
-            return nullptr;
-        } else {
-            return [](void* from, void* to) noexcept {
-                new (to) Fn(std::move(*static_cast<Fn*>(from)));
-                static_cast<Fn*>(from)->~Fn();
-            };
+    struct Inline {
+        static R invoke(void* p, Args&&... args) { return (*static_cast<Fn*>(p))(static_cast<Args&&>(args)...); }
+        static void move(void* from, void* to) noexcept {
+            new (to) Fn(static_cast<Fn&&>(*static_cast<Fn*>(from)));
+            static_cast<Fn*>(from)->~Fn();
         }
-    }
+        static void destroy(void* p) noexcept { static_cast<Fn*>(p)->~Fn(); }
+    };
     template <typename Fn>
-    static constexpr auto destroyer() -> void (*)(void*) noexcept {
-        if constexpr (std::is_trivially_destructible_v<Fn>) {
-            return nullptr;
-        } else {
-            return [](void* p) noexcept { static_cast<Fn*>(p)->~Fn(); };
-        }
-    }
+    struct OnHeap {
+        static R invoke(void* p, Args&&... args) { return (**static_cast<Fn**>(p))(static_cast<Args&&>(args)...); }
+        static void destroy(void* p) noexcept { delete *static_cast<Fn**>(p); }
+    };
     template <typename Fn>
-    static constexpr Operations inline_operations{
-        [](void* p, Args&&... args) -> R { return (*static_cast<Fn*>(p))(std::forward<Args>(args)...); }, mover<Fn>(),
-        destroyer<Fn>()};
+    static constexpr Operations trivial_operations{Inline<Fn>::invoke, nullptr, nullptr};
     template <typename Fn>
-    static constexpr Operations heap_operations{
-        [](void* p, Args&&... args) -> R { return (**static_cast<Fn**>(p))(std::forward<Args>(args)...); }, nullptr,
-        [](void* p) noexcept { delete *static_cast<Fn**>(p); }};
+    static constexpr Operations inline_operations{Inline<Fn>::invoke, Inline<Fn>::move, Inline<Fn>::destroy};
+    template <typename Fn>
+    static constexpr Operations heap_operations{OnHeap<Fn>::invoke, nullptr, OnHeap<Fn>::destroy};
 
     void take(Callback& o) {
         operations_ = std::exchange(o.operations_, nullptr);

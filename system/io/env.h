@@ -44,8 +44,8 @@ public:
 
     template <typename F>
     auto wrap(F f) const {
-        return [alive = alive_, run = std::move(f)](auto&&... args) mutable {
-            if (*alive) run(std::forward<decltype(args)>(args)...);
+        return [alive = alive_, run = static_cast<F&&>(f)](auto&&... args) mutable {
+            if (*alive) run(static_cast<decltype(args)>(args)...);
         };
     }
 
