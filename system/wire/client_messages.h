@@ -393,7 +393,7 @@ using ResponseBody = LargeVariant<OkResponse, SendResponse, ReceiveResponse, Del
 
 struct Response {
     Error error;  // code ok: the request was applied (or read) and `body` is the answer
-    // The position at which it happened (docs/internals/architecture.md, Shape); zero where there is none.
+    // The position at which it happened (docs/internals/architecture.md, "Overview"); zero where there is none.
     QueueId queue;
     GroupId group;
     LogIndex index;

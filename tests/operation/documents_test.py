@@ -62,8 +62,8 @@ class Operations(Documents):
         site.environment.update(HOST1=address(1), HOST2=address(2), HOST7=address(7), HOST4=address(4), HOST5=address(5), PLACE=str(site.folder / "backups"),
                                 NEW=" ".join(f"{name}={value}" for name, value in new.start().environment.items() if name.startswith("QUERN_")))
         site.nodes += [type(site.nodes[0])(site.cluster / address(number)) for number in (4, 5, 7)]
-        for document in "docs/operating/tls.md", "docs/operating/backup.md", "docs/operating/checklist.md":
-            for block in blocks(document):
+        for page in "tls", "users", "security", "scaling", "upgrade", "recovery", "backup", "checklist":
+            for block in blocks(f"docs/operating/{page}.md"):
                 with self.subTest(block[1].splitlines()[0]):
                     self.perform(site, *block)
 
@@ -85,8 +85,8 @@ class Readme(Documents):
         site.environment = {"PATH": "/usr/bin:/bin", "PORT": str(port + 15), "QUERN_COMMAND": "./quern"}
         (site.folder / "quern").symlink_to(PROGRAMS / "quern")
         (site.folder / "build").mkdir()
-        (site.folder / "build/release").symlink_to(PROGRAMS.parent)
-        (_, shown, _), *rest = blocks("README.md")
+        (site.folder / "build/dev").symlink_to(PROGRAMS.parent)
+        (_, shown, _), *rest = [block for page in ("docs/quickstart.md", "docs/concepts/queues.md", "README.md") for block in blocks(page)]
         begins, ends = shown.removeprefix("$ ./quern dev\n").split("^C\n")
         dev = site.begin("./quern", "dev", "--port", port, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.addCleanup(lambda: dev.poll() is None and (dev.terminate(), dev.wait(30)))

@@ -299,7 +299,7 @@ TEST_F(Tls, a_handshake_that_began_under_a_removed_authority_fails) {
     EXPECT_ERROR(server_error(late), certificate_refused, "no longer trusted");
 }
 
-// docs/operating/tls.md, Another authority: clients get no signal, and must notice the new file themselves.
+// docs/operating/tls.md, "Replace the CA": clients get no signal, and must notice the new file themselves.
 TEST_F(Tls, a_client_that_runs_on_learns_of_another_authority) {
     serve(authority_.sign("node", {"127.0.0.1"}));
     OsEnv& client_process = process(client());
