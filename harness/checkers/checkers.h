@@ -1,4 +1,4 @@
-// The checkers. Each judges a whole history by some invariants of docs/testing/faults.md, and knows only what clients asked
+// The checkers. Each judges a whole history by some invariants of docs/testing/invariants.md, and knows only what clients asked
 // and were answered. Apart from sorting they take time linear in the history.
 //
 // The log index in an answer is an upper bound of where the operation took effect, since the answer to a repeated

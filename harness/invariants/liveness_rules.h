@@ -1,4 +1,4 @@
-// Judges what must have happened once a core of the cluster is sound again (L1, L6–L9 of docs/testing/faults.md). The callers
+// Judges what must have happened once a core of the cluster is sound again (L1, L6–L9 of docs/testing/invariants.md). The callers
 // measure the figures. Times are nanoseconds of the run.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The rules of Raft and storage (R1–R12, R14–R16 of docs/testing/faults.md; R13 is in read_rules.h). They judge records of
+// The rules of Raft and storage (R1–R12, R14–R16 of docs/testing/invariants.md; R13 is in read_rules.h). They judge records of
 // what servers did, which the auditor of a simulated run or a test provides, and know all servers at once.
 //
 // Which rule a differing entry breaks depends on the difference. Another term at an index that others have applied:

@@ -175,7 +175,7 @@ void draw_storm(const Swarm& w, sim::PlanKnobs& knobs) {
     }
 }
 
-// Lets some late faults last, so that they stay outside the core when the clients stop (faults.md, section 1).
+// Lets some late faults last, so that they stay outside the core when the clients stop (simulator.md).
 void outlast(RunPlan& plan) {
     const int64_t end_ns = plan.chaos_ms * 1'000'000;
     for (sim::Fault& fault : plan.faults.faults) {

@@ -1,6 +1,6 @@
 // Who speaks on a client connection: the access key that proved itself, and its user's record as the catalogue has it
 // now. The record is looked up again whenever the catalogue has changed, so that a revoked key or grant stops working
-// within the cache's lease (faults.md S117).
+// within the cache's lease (scenarios.md S117).
 #pragma once
 
 #include <array>

@@ -53,7 +53,7 @@ public:
     uint64_t number() const { return number_; }
     bool prepaid() const { return identity_.tenant.prepaid; }
     // Called regularly. Ends the connection if its client has taken nothing of what is queued for it since the last
-    // call (faults.md S125), does not finish a frame that it began, or was deleted.
+    // call (scenarios.md S125), does not finish a frame that it began, or was deleted.
     void check_progress();
     // Holds between two turns of the loop, until the session has ended.
     void check_invariants() const;

@@ -1,4 +1,4 @@
-// Keeps retries from making an overload worse (faults.md section 6, point 7). Pure.
+// Keeps retries from making an overload worse (scenarios.md O7). Pure.
 //
 // The first retry of a call is free, and so are all while few calls are under way. Beyond that each
 // costs one unit of a bucket that gains a tenth of a unit with every call begun (so retries add at most

@@ -57,7 +57,7 @@ public:
 
     // --- answers from the metadata group ---------------------------------------------------------
     // Each carries the catalogue version it was read at. A record older than what the watch or a newer
-    // answer has shown (tombstones included) is not taken (faults.md S114).
+    // answer has shown (tombstones included) is not taken (scenarios.md S114).
     void fetched_queue(const QueueName& name, const std::optional<QueueRecord>& record, CatalogueVersion read_at);
     void fetched_user(const std::string& key_id, const std::optional<UserRecord>& record, CatalogueVersion read_at);
     void fetch_failed_queue(const QueueName& name);

@@ -1,4 +1,4 @@
-// Signature Version 4 of AWS, in the Authorization header or in the query string of a presigned URL (docs/testing/faults.md,
+// Signature Version 4 of AWS, in the Authorization header or in the query string of a presigned URL (docs/testing/scenarios.md,
 // Security 2). The digest of the body is always computed here, whatever the request says about it.
 #pragma once
 

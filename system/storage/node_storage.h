@@ -9,7 +9,7 @@
 // commit). Completions of one group's changes come in the order of the calls.
 //
 // A failed write or sync is final: failed() is true from then on, every later call fails with
-// io_failed, and the node must stop answering and exit (faults.md 3.24).
+// io_failed, and the node must stop answering and exit (scenarios.md P24).
 #pragma once
 
 #include <map>

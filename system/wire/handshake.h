@@ -1,5 +1,5 @@
 // The handshake on both ports: versions first, then mutual proof of a shared secret, before anything
-// else is accepted (faults.md 5.1, S138). Four frames:
+// else is accepted (scenarios.md A1, S138). Four frames:
 //
 //   asker  → hello               protocol versions, what port it expects (client or peer), software name
 //   server → hello_reply         chosen version, cluster id, server nonce, cluster time

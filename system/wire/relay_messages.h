@@ -1,4 +1,4 @@
-// A balancer that cannot reach a leader's node asks another node to pass on a forward or a query (faults.md S121). A
+// A balancer that cannot reach a leader's node asks another node to pass on a forward or a query (scenarios.md S121). A
 // leader does the same with a snapshot for a follower that it cannot reach. The answer comes back unchanged, or a
 // RelayFailed says that the message could not be passed on.
 #pragma once

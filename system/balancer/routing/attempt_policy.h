@@ -1,4 +1,4 @@
-// What to do after each attempt of one request, and what its final error may honestly say (faults.md
+// What to do after each attempt of one request, and what its final error may honestly say (invariants.md
 // Q13, S120; docs/concepts/guarantees.md promise 5). Pure.
 //
 // The rules:

@@ -4,7 +4,7 @@
 // States: idle → asking (an attempt is at a node) ⇄ waiting (backoff) → idle, with `done` called.
 // A round asks each replica at most once, and follows a few hints. A leader that this balancer does not
 // reach is asked through the node that named it. Between rounds there is a pause of 5 to 200 ms, doubling, with jitter
-// (faults.md S113). It ends early when a node reports that it leads the group.
+// (scenarios.md S113). It ends early when a node reports that it leads the group.
 //
 // Destroying the call, or cancel(), withdraws the request: the node is notified, and `done` does not run.
 #pragma once

@@ -1,5 +1,5 @@
 // The links to the storage nodes, one each, and the storage of this process, which needs no socket. Knows which nodes
-// are connected, and which should be tried last (outlier ejection, faults.md S119; node_health.h has the rules). Only
+// are connected, and which should be tried last (outlier ejection, scenarios.md S119; node_health.h has the rules). Only
 // silence ends a link: all clients share it, and how long a request waits may be a client's choice.
 //
 // In a large cluster a link is dialled when it is first needed, and closed when it has not been needed for long. A node

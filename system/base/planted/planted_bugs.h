@@ -1,5 +1,4 @@
-// The list of planted bugs: name, room, what goes wrong. By room; most are from docs/testing/faults.md, sections 3
-// and 4.
+// The list of planted bugs: name, room, what goes wrong. By room; most are from docs/testing/scenarios.md.
 #pragma once
 
 // clang-format off

@@ -31,7 +31,7 @@ public:
     void move_to_best_connected();
     // Hands over leadership if this node's disk is bad or full. `disk_is_bad` means that it takes no writes, or does
     // not finish them. A majority without this node then commits entries that its disk has no room for. These must not
-    // pile up here, and reads from such a disk may never return (faults.md S119). A disk that is only full refuses new
+    // pile up here, and reads from such a disk may never return (scenarios.md S119). A disk that is only full refuses new
     // messages, for which other nodes may have room.
     void hand_over_if_disk_fails(bool disk_is_bad);
     // Hands over leadership if this node has no cluster time and another voter has. A node may reach a majority of a

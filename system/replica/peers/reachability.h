@@ -1,7 +1,7 @@
 // Knows which nodes can talk to which. This node's links and the answers to its pings say whom it reaches, and each
 // answer names whom the other node reaches. Pure.
 //
-// Links may be cut for some pairs of nodes only, or in one direction (partial connectivity; faults.md S43 to S45).
+// Links may be cut for some pairs of nodes only, or in one direction (partial connectivity; scenarios.md S43 to S45).
 #pragma once
 
 #include <map>

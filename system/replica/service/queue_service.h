@@ -1,6 +1,6 @@
 // What the leader of one data group does for clients: it turns their requests into commands, parks receives that wait
 // for messages, and answers from the applied result. On followers it only applies. Replies leave after the entry is
-// committed and applied here, so a lease or a delete that a client has heard of survives the leader (faults.md 3.27).
+// committed and applied here, so a lease or a delete that a client has heard of survives the leader (scenarios.md P27).
 //
 // A request's way: forward() → its user's turn → check() → handle() → a command in `proposals_`, or a receive in
 // `catch_up_` and `polls_` → the entry is applied → the answer, again in the user's turn.

@@ -83,7 +83,7 @@ TEST(QueueRequests, an_unconfirmed_drop_is_an_unknown_outcome) {
     EXPECT_TRUE(f.cluster.dropped.contains(record.id));
 }
 
-// faults.md S118, Q10: the first answer was lost, and the client asks another balancer.
+// scenarios.md S118, Q10: the first answer was lost, and the client asks another balancer.
 TEST(QueueRequests, a_deletion_asked_again_with_its_token_gets_the_first_result) {
     Fixture f;
     const auto record = f.cluster.create("a");
@@ -214,7 +214,7 @@ TEST(QueueRequests, a_deletion_by_the_id_of_an_older_queue_spares_the_new_one) {
     EXPECT_NE(f.cluster.catalogue.find_queue(anew.name), nullptr);
 }
 
-// faults.md S114, Q18: the balancer's copy still has the old queue.
+// scenarios.md S114, Q18: the balancer's copy still has the old queue.
 TEST(QueueRequests, a_change_by_the_id_of_a_remembered_queue_spares_the_new_one) {
     Fixture f;
     const auto old = f.cluster.create("a");
@@ -238,7 +238,7 @@ TEST(QueueRequests, a_change_by_the_id_of_a_remembered_queue_spares_the_new_one)
     EXPECT_TRUE(f.cluster.dropped.contains(anew.id));
 }
 
-// faults.md S117: the balancer has not learned of the revocation yet.
+// scenarios.md S117: the balancer has not learned of the revocation yet.
 TEST(QueueRequests, a_revoked_key_does_not_change_the_catalogue) {
     Fixture f;
     const metadata::Grant grant{metadata::Effect::allow, metadata::action_bit(metadata::Action::create_queue), ""};

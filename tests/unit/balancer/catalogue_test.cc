@@ -96,7 +96,7 @@ TEST(Catalogue, what_is_remembered_of_an_id_ends_with_the_catalogues_version) {
     EXPECT_EQ(f.cluster.client_forwards().size(), before);
 }
 
-// faults.md S114, Q18
+// scenarios.md S114, Q18
 TEST(Catalogue, a_queue_deleted_and_made_anew_is_another_one) {
     Fixture f;
     const auto old = f.cluster.create("a");
@@ -169,7 +169,7 @@ TEST(Permissions, a_grant_given_elsewhere_counts_here_at_once) {
     EXPECT_EQ(user->code(f.send("shop-a")), ErrorCode::ok);
 }
 
-// faults.md Q19: the node has learned of the revocation, and the balancer has not.
+// invariants.md Q19: the node has learned of the revocation, and the balancer has not.
 TEST(Permissions, a_grant_revoked_elsewhere_is_refused_by_way_of_the_node) {
     Fixture f;
     f.cluster.create("shop-a");
@@ -179,7 +179,7 @@ TEST(Permissions, a_grant_revoked_elsewhere_is_refused_by_way_of_the_node) {
     EXPECT_EQ(user->code(f.send("shop-a")), ErrorCode::access_denied);
 }
 
-// faults.md S117
+// scenarios.md S117
 TEST(Permissions, a_deleted_user_is_refused_and_disconnected_within_the_lease) {
     Fixture f;
     f.cluster.create("shop-a");
@@ -192,7 +192,7 @@ TEST(Permissions, a_deleted_user_is_refused_and_disconnected_within_the_lease) {
     EXPECT_EQ(user->last_error().code, ErrorCode::unauthenticated);
 }
 
-// faults.md S115: the balancer loses its watch, so it may trust its cache only for a short time.
+// scenarios.md S115: the balancer loses its watch, so it may trust its cache only for a short time.
 TEST(Permissions, without_the_metadata_group_nothing_is_allowed_for_long) {
     Fixture f;
     f.cluster.create("shop-a");

@@ -1,5 +1,5 @@
 // Runs random clusters that lose, delay, refuse and redirect requests, and compares the balancer's answers with what
-// really happened (faults.md Q10, Q13, L2).
+// really happened (invariants.md Q10, Q13, L2).
 #include <gtest/gtest.h>
 
 #include "system/base/prng.h"

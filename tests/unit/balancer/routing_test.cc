@@ -53,7 +53,7 @@ TEST_F(Routing, a_hint_is_followed) {
     EXPECT_EQ(cluster.order.back().node, other_than(leader));
 }
 
-// faults.md section 6, point 7: requests that nobody can serve must not be repeated again and again.
+// scenarios.md O7: requests that nobody can serve must not be repeated again and again.
 TEST_F(Routing, retries_of_many_requests_are_paid_from_a_budget) {
     for (auto& [id, node] : cluster.nodes) {
         node->on_forward = [this](const Forwarded& seen) -> std::optional<wire::Response> {
@@ -75,7 +75,7 @@ TEST_F(Routing, retries_of_many_requests_are_paid_from_a_budget) {
     EXPECT_EQ(admin->answers.size(), requests);
 }
 
-// faults.md S113: every node names another leader.
+// scenarios.md S113: every node names another leader.
 TEST_F(Routing, a_redirect_loop_is_bounded_and_ends_as_unavailable) {
     for (auto& [id, node] : cluster.nodes) {
         node->on_forward = [this, self = id](const Forwarded& seen) -> std::optional<wire::Response> {
@@ -135,7 +135,7 @@ TEST_F(Routing, no_leader_for_a_while_is_waited_out) {
     EXPECT_EQ(admin->answers.at(number)->error.code, ErrorCode::ok);
 }
 
-// faults.md S120
+// scenarios.md S120
 TEST_F(Routing, without_a_token_a_lost_connection_is_an_unknown_outcome_and_no_retry) {
     int calls = 0;
     script_leader([&](const Forwarded&) -> std::optional<wire::Response> {
@@ -238,7 +238,7 @@ TEST_F(Routing, a_refusal_at_the_balancer_does_not_unsay_an_ambiguous_attempt) {
     EXPECT_EQ(user->code(send(true)), ErrorCode::access_denied);
 }
 
-// faults.md S121: the balancer cannot reach the leader, and then leadership moves.
+// scenarios.md S121: the balancer cannot reach the leader, and then leadership moves.
 TEST_F(Routing, a_leader_out_of_reach_is_waited_for_until_another_leads) {
     const sim::HostIndex lb = cluster.balancer_machine->index();
     cluster.world.fabric().block(lb, leader.value - 1);
@@ -252,7 +252,7 @@ TEST_F(Routing, a_leader_out_of_reach_is_waited_for_until_another_leads) {
     EXPECT_EQ(admin->answers.at(number)->error.code, ErrorCode::ok);
 }
 
-// faults.md S119: the node accepts connections but does not answer.
+// scenarios.md S119: the node accepts connections but does not answer.
 TEST_F(Routing, a_node_that_does_not_answer_is_tried_last) {
     ASSERT_EQ(admin->code(send(true)), ErrorCode::ok);
     script_leader([](const Forwarded&) -> std::optional<wire::Response> { return std::nullopt; });

@@ -30,7 +30,7 @@ struct Fixture {
 
 // --- getting in ---------------------------------------------------------------------------------------
 
-// faults.md S137
+// scenarios.md S137
 TEST(Session, an_unknown_key_and_a_wrong_secret_look_the_same) {
     Fixture f;
     auto unknown = f.cluster.client({"QKNOBODY", "whatever"});
@@ -154,7 +154,7 @@ TEST(Session, large_messages_go_both_ways) {
     EXPECT_EQ(messages[2].content.text(), body);
 }
 
-// faults.md S125
+// scenarios.md S125
 class SlowReader : public testing::Test {
 protected:
     SlowReader() {
@@ -197,7 +197,7 @@ TEST_F(SlowReader, is_let_go_when_it_takes_nothing_for_long) {
 
 // --- going away ---------------------------------------------------------------------------------------
 
-// faults.md S85
+// scenarios.md S85
 TEST(Session, a_client_that_left_is_forgotten_by_the_leader) {
     Fixture f;
     f.hold();

@@ -95,7 +95,7 @@ TEST_F(CatalogueQueues, forgetting_twice_changes_nothing) {
     EXPECT_EQ(state.version, version);
 }
 
-// faults.md Q18: a command meant for one incarnation never affects the next one of that name.
+// invariants.md Q18: a command meant for one incarnation never affects the next one of that name.
 TEST_F(CatalogueQueues, a_command_for_an_older_incarnation_spares_the_new_one) {
     const QueueId old = queue_of(run(make_queue("a"))).id;
     run(DeleteQueue{queue_name("a"), old});

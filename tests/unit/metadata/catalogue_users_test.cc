@@ -24,7 +24,7 @@ TEST_F(CatalogueUsers, a_new_user_has_a_key_and_no_permissions) {
     EXPECT_EQ(state.find_user_by_key("QKNONE"), nullptr);
 }
 
-// faults.md S117: once a revocation is applied, nothing takes effect that was authorised before it.
+// scenarios.md S117: once a revocation is applied, nothing takes effect that was authorised before it.
 TEST_F(CatalogueUsers, a_command_authorised_before_a_revocation_changes_nothing) {
     run(AddGrant{"ann", allow(action_bit(Action::create_queue))});
     const CatalogueVersion before = state.version;

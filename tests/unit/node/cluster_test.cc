@@ -24,7 +24,7 @@ TEST_F(ClusterFixture, a_message_is_sent_received_and_deleted) {
     EXPECT_TRUE(receive(0).empty());
 }
 
-// faults.md section 6, point 4: the leader has room, but a majority has none.
+// scenarios.md O4: the leader has room, but a majority has none.
 TEST_F(ClusterFixture, sends_are_refused_while_no_majority_has_room) {
     send("before");
     auto status = client.call("orders", wire::QueueStatusRequest{});
@@ -267,7 +267,7 @@ TEST_F(ClusterFixture, a_node_with_a_wiped_disk_is_not_let_in_under_its_old_id) 
     send("the cluster goes on");
 }
 
-// faults.md S45, S44: a majority hears the leader, so it stays leader. A follower that does not hear it would get no
+// scenarios.md S45, S44: a majority hears the leader, so it stays leader. A follower that does not hear it would get no
 // entries.
 TEST_F(ClusterFixture, leadership_goes_to_where_all_replicas_are_in_reach) {
     const auto leader_now = [this](GroupId id) {
@@ -370,7 +370,7 @@ TEST_F(ClusterFixture, leadership_does_not_follow_links_that_come_and_go) {
     EXPECT_LE(terms() - before, groups * rounds / 2);
 }
 
-// faults.md S121: the nodes agree on a leader that this balancer does not reach.
+// scenarios.md S121: the nodes agree on a leader that this balancer does not reach.
 TEST_F(ClusterFixture, a_balancer_cut_off_from_the_leader_goes_through_another_node) {
     send("before");
     std::set<uint32_t> cut;

@@ -1,4 +1,4 @@
-// Whole nodes drain, die and join while clients go on (docs/testing/faults.md, section I).
+// Whole nodes drain, die and join while clients go on (docs/testing/scenarios.md).
 #include <set>
 
 #include "tests/unit/node/site.h"

@@ -1,4 +1,4 @@
-// Queues move and groups end while a balancer or a replica is dead (docs/testing/faults.md, section I).
+// Queues move and groups end while a balancer or a replica is dead (docs/testing/scenarios.md).
 #include "tests/unit/node/site.h"
 
 namespace quern::sim::site {

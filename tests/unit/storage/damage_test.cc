@@ -1,5 +1,5 @@
 // Tests that damage is never taken for absence: it is reported with its place, and damaged data is neither dropped
-// nor served (faults.md 1, R10, R15).
+// nor served (invariants.md R10, R15).
 #include "tests/unit/storage/damage_fixture.h"
 
 namespace quern::test {

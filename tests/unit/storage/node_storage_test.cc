@@ -99,7 +99,7 @@ TEST_F(NodeStorageTest, truncated_entries_never_come_back) {
     ASSERT_TRUE(world.commit(*node, {cut}).has_value());
     restart();
     EXPECT_EQ(text_of(node->take_recovered().at(0)), "1@1:a 2@2:B");
-    // This also holds if a snapshot covers the entry that overwrote them (faults.md 3.12).
+    // This also holds if a snapshot covers the entry that overwrote them (scenarios.md P12).
     GroupChange snapshot;
     snapshot.group = GroupId(1);
     snapshot.snapshot_index = LogIndex(2);

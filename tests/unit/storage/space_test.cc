@@ -1,4 +1,4 @@
-// Tests a full disk (faults.md S32 to S36): the reserve, which writes wait and which do not, and how the node
+// Tests a full disk (scenarios.md S32 to S36): the reserve, which writes wait and which do not, and how the node
 // recovers by itself.
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-// Damages bytes from outside in every way (faults.md S131-S134). Decoders refuse them or return a value, and never
+// Damages bytes from outside in every way (scenarios.md S131-S134). Decoders refuse them or return a value, and never
 // touch memory that is not theirs. Also to be run under the sanitizers.
 #include <gtest/gtest.h>
 

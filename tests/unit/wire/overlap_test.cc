@@ -1,5 +1,5 @@
 // A FlatBuffer may refer to the same bytes many times, so that it is small on the wire and huge when it is copied out
-// (faults.md S134). The Verifier allows that, and our reader does not.
+// (scenarios.md S134). The Verifier allows that, and our reader does not.
 #include <gtest/gtest.h>
 
 #include <flatbuffers/flatbuffers.h>

@@ -1,5 +1,5 @@
 // Starts the replicas that the catalogue places on this node, and erases those that it lists as leaving. Data goes by
-// that list alone, never because something suggests that it is not needed (faults.md 3.23).
+// that list alone, never because something suggests that it is not needed (scenarios.md P23).
 #pragma once
 
 #include <set>
