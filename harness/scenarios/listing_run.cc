@@ -1,6 +1,7 @@
 #include "harness/scenarios/listing_run.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "harness/checkers/check_reasons.h"
 #include "harness/workload/library_client.h"

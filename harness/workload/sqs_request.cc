@@ -1,6 +1,7 @@
 #include "harness/workload/sqs_request.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "system/base/mac.h"
 #include "system/http/date.h"

@@ -1,6 +1,7 @@
 // quern backup create|list|verify|restore|send
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <csignal>

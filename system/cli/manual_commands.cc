@@ -1,5 +1,6 @@
 // quern manual|completion. Both are made from the tree of commands, so they cannot fall behind it.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <sstream>
 

@@ -1,6 +1,7 @@
 #include "system/cli/user_output.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "system/cli/output.h"
 #include "system/json/answers.h"

@@ -1,6 +1,7 @@
 #include "system/cli/users.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

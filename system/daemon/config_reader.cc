@@ -1,6 +1,7 @@
 #include "system/daemon/config_reader.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <charconv>
 #include <filesystem>

@@ -1,6 +1,7 @@
 #include "system/daemon/reload.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "system/base/secret_fingerprints.h"
 

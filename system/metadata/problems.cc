@@ -1,6 +1,7 @@
 #include "system/metadata/problems.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <set>
 

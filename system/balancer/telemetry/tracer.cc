@@ -1,6 +1,7 @@
 #include "system/balancer/telemetry/tracer.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "system/balancer/catalogue_client.h"
 #include "system/balancer/telemetry/audit_line.h"

@@ -1,5 +1,6 @@
 // quern disk, quern doctor, quern upgrade check
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "system/base/size_text.h"
 #include "system/base/version.h"

@@ -1,5 +1,6 @@
 // quern certificate authority|node|client
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <filesystem>

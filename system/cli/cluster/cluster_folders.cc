@@ -1,6 +1,7 @@
 #include "system/cli/cluster/cluster_folders.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/stat.h>
 
 #include <algorithm>

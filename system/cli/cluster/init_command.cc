@@ -1,5 +1,6 @@
 // quern init
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <array>

@@ -1,5 +1,6 @@
 // quern cluster safe-to-stop
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include "system/base/telemetry/log.h"

@@ -1,6 +1,7 @@
 #include "system/cli/job/stop_turn.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace quern::cli {
 

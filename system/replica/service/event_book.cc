@@ -1,6 +1,7 @@
 #include "system/replica/service/event_book.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace quern::replica {
 

@@ -1,6 +1,7 @@
 #include "system/replica/host/monitor/reporter.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "system/base/number_text.h"
 #include "system/base/tuning.h"
