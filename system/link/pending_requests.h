@@ -25,25 +25,14 @@ public:
         uint64_t waits = 0;  // its number among those that wait for room; 0: it was sent
     };
 
-    Request& add(uint64_t id, Request request) {
-        deadlines_.add(request.deadline, id);
-        return by_id_.emplace(id, std::move(request)).first->second;
-    }
+    Request& add(uint64_t id, Request request);
     // Returns the request; null if it is not outstanding.
     Request* find(uint64_t id) {
         const auto found = by_id_.find(id);
         return found == by_id_.end() ? nullptr : &found->second;
     }
     // Removes a request, which is then no longer outstanding. If its frame still waits, it is never sent.
-    std::optional<Request> take(uint64_t id) {
-        const auto found = by_id_.find(id);
-        if (found == by_id_.end()) return std::nullopt;
-        Request request = std::move(found->second);
-        by_id_.erase(found);
-        deadlines_.remove(request.deadline, id);
-        if (request.waits != 0) (void)waiting_.take(request.user, request.waits);
-        return request;
-    }
+    std::optional<Request> take(uint64_t id);
     size_t size() const { return by_id_.size(); }
     // Returns the request that was added next after `id`; none if that was the last.
     const std::pair<const uint64_t, Request>* after(uint64_t id) const {
@@ -54,19 +43,10 @@ public:
     Instant earliest_deadline() const { return deadlines_.earliest(); }
 
     // Keeps the frame of this request until there is room to send it.
-    void wait(uint64_t id, BufferChain frame) {
-        Request& request = by_id_.at(id);
-        const size_t bytes = frame.size();
-        request.waits = waiting_.push(request.user, bytes, Waiting{id, std::move(frame)});
-    }
+    void wait(uint64_t id, BufferChain frame);
     bool any_waits() const { return !waiting_.empty(); }
     // Returns the request whose turn it is, and its frame. There must be one. It no longer waits.
-    std::pair<Request&, BufferChain> next_to_send() {
-        Waiting next = waiting_.pop();
-        Request& request = by_id_.at(next.id);
-        request.waits = 0;
-        return {request, std::move(next.frame)};
-    }
+    std::pair<Request&, BufferChain> next_to_send();
 
 private:
     struct Waiting {

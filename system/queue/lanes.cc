@@ -190,4 +190,6 @@ bool Lanes::matches(const MessageTable& table) const {
            lanes_ == anew.lanes_ && same_items(line_, anew.line_);
 }
 
+void Lanes::restore_mark(MessageSeq seq, const Mark& mark) { marks_.edit(seq) = mark; }
+
 }  // namespace quern::queue

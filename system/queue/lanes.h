@@ -82,7 +82,7 @@ public:
     const SharedMap<MessageSeq, Mark>& marks() const { return marks_; }
     const SharedMap<Place, uint64_t>& line() const { return line_; }
     uint64_t last_turn() const { return last_turn_; }
-    void restore_mark(MessageSeq seq, const Mark& mark) { marks_.edit(seq) = mark; }
+    void restore_mark(MessageSeq seq, const Mark& mark);
     // Returns false if another lane has that turn.
     bool restore_turn(uint64_t lane, uint64_t turn);
     void restore_last_turn(uint64_t turn) { last_turn_ = turn; }

@@ -20,26 +20,9 @@ public:
     };
 
     // Returns false if the message or the place is taken.
-    bool add(const Place& place, MessageSeq seq) {
-        if (places_.find(seq) != nullptr || messages_.find(place) != nullptr) return false;
-        places_.edit(seq) = place;
-        messages_.edit(place) = seq;
-        return true;
-    }
-    std::vector<MessageSeq> messages_of(const IdHash& attempt) const {
-        std::vector<MessageSeq> found;
-        for (const auto* one = messages_.from({attempt}); one != nullptr && one->key.attempt == attempt;
-             one = messages_.after(one->key)) {
-            found.push_back(one->value);
-        }
-        return found;
-    }
-    void forget(IdHash attempt) {
-        for (const MessageSeq seq : messages_of(attempt)) {
-            messages_.erase(*places_.find(seq));
-            places_.erase(seq);
-        }
-    }
+    bool add(const Place& place, MessageSeq seq);
+    std::vector<MessageSeq> messages_of(const IdHash& attempt) const;
+    void forget(IdHash attempt);
     void lease_changed(MessageSeq seq) {
         if (const Place* place = places_.find(seq)) forget(place->attempt);
     }

@@ -67,4 +67,10 @@ std::string Metrics::to_prometheus() const {
     return out;
 }
 
+Counter& Metrics::counter(const std::string& name) { return counters_[name]; }
+
+Gauge& Metrics::gauge(const std::string& name) { return gauges_[name]; }
+
+TimeBuckets& Metrics::histogram(const std::string& name) { return histograms_[name]; }
+
 }  // namespace quern

@@ -27,9 +27,9 @@ struct Gauge {
 class Metrics {
 public:
     // Returns the counter of that name, which is made at first use; the reference stays valid as long as this object.
-    Counter& counter(const std::string& name) { return counters_[name]; }
-    Gauge& gauge(const std::string& name) { return gauges_[name]; }
-    TimeBuckets& histogram(const std::string& name) { return histograms_[name]; }
+    Counter& counter(const std::string& name);
+    Gauge& gauge(const std::string& name);
+    TimeBuckets& histogram(const std::string& name);
     // Returns 0 for a gauge that does not exist, and does not make it.
     int64_t gauge_value(const std::string& name) const { return gauges_.contains(name) ? gauges_.at(name).value : 0; }
     // Returns all of them in the text format of Prometheus, with the prefix "quern_".
