@@ -42,6 +42,25 @@ TEST(ValidateNames, users_accounts_and_hosts) {
     EXPECT_FALSE(validate_host(std::string(limits::host_bytes_max + 1, 'h')));
 }
 
+// Old logs must replay the same, so a released attribute keeps its bit and its level.
+TEST(ValidateAttributes, released_attributes_keep_their_bits_and_levels) {
+    const std::vector<std::pair<std::string_view, uint32_t>> released = {
+        {"message_bytes_max", 1},     {"queue_messages_max", 1},
+        {"queue_bytes_max", 1},       {"overflow", 1},
+        {"visibility_ms", 1},         {"delay_ms", 1},
+        {"retention_ms", 1},          {"receive_wait_ms", 1},
+        {"leased_messages_max", 1},   {"partitions", 3},
+        {"content_deduplication", 4}, {"group_deduplication", 4},
+        {"priority_levels", 4},       {"paused", 4},
+        {"receives_max", 4}};
+    for (size_t i = 0; i < released.size(); ++i) {
+        const AttributeInfo& info = attribute_table().at(i);
+        EXPECT_EQ(std::pair(info.name, info.level), released[i]);
+        EXPECT_EQ(info.bit, 1u << i) << info.name;
+    }
+    EXPECT_EQ(ordered_mask(), 0x7c00u | policies_mask);
+}
+
 TEST(ValidateAttributes, every_range_holds_at_both_ends) {
     for (const AttributeInfo& info : attribute_table()) {
         QueueAttributes attributes;
