@@ -228,7 +228,7 @@ void add_user_remove_key(CLI::App& group, Commands& commands) {
     CLI::App* command = commands.add(group, "remove-key", "Remove a user's key and close the connections that use it",
                                      "  quern user remove-key worker QKOLDKEY...\n");
     command->add_option("name", options->user, "the user")->required();
-    command->add_option("key", options->key_id, "the key, as `quern user list` shows it")->required();
+    command->add_option("key-id", options->key_id, "the key, as `quern user list` shows it")->required();
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
