@@ -61,7 +61,16 @@ did_not '^apt-get install .*debootstrap'
 
 run test -R clients --full
 did '^run_tests.sh .*/build/release .* -R clients$'
-if run test --full raft; then fail "a word that ctest ignores is accepted"; fi
+for mistake in 'test --full raft' 'test -j4 raft' 'test --ful' 'test -full' 'test raft --full' 'package --imgae'; do
+    read -ra words <<<"$mistake"
+    if run "${words[@]}"; then fail "$mistake is accepted"; fi
+    did_not '^ninja'
+done
+help=$(run test --full --help)
+[[ $help == *"./quern test --slow"* ]] || fail "no help"
+did_not '^(ninja|apt-get)'
+run test -j4 --timeout 9 -V
+did '^run_tests.sh .* -j4 --timeout 9 -V$'
 
 run test --slow -R Systemd
 did '^apt-get install .*debootstrap'
