@@ -52,7 +52,7 @@ class Documents(SiteTest):
         for command, shown in re.findall(r"^\$ (.*)\n((?:(?!\$ ).*\n)*)", text, re.M):
             done = site.run("bash", "-c", "exec 2>&1\n" + prepared(command, notes), check=False)
             self.compare(done.stdout, shown)
-            self.assertEqual(done.returncode != 0, bool(re.search("^(quern: |WRONG|not now)", shown, re.M)), command)
+            self.assertEqual(done.returncode != 0, bool(re.search("^(quern: |WRONG|not now)", shown, re.M)), f"{command}\n{done.stdout}")
 
 
 class Operations(Documents):
