@@ -36,7 +36,7 @@ function(quern_tests name path)
     target_link_libraries(test_${name} PRIVATE ${ARG_MODULES} ${ARG_LIBS} quern_test_paths GTest::gtest_main)
     quern_precompiled(test_${name} tests)
     if(NOT ARG_TIMEOUT)
-        set(ARG_TIMEOUT 120)
+        set(ARG_TIMEOUT 600)  # only to end a hang: a busy machine is several times slower
     endif()
     if(ARG_FULL_ONLY AND NOT QUERN_FULL_TESTS)
         set(filter TEST_FILTER -${ARG_FULL_ONLY})
@@ -85,7 +85,7 @@ set_source_files_properties(../harness/main/fast_malloc.cc PROPERTIES COMPILE_OP
 
 # Its neighbours include the installed header, in which some names of the inner ones have other meanings.
 set_source_files_properties(integration/tls_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-quern_tests(integration tests/integration EXCEPT chaos MODULES sdk os simworld wire TIMEOUT 600)
+quern_tests(integration tests/integration EXCEPT chaos MODULES sdk os simworld wire)
 target_compile_definitions(test_integration PRIVATE QUERN_PROGRAM="$<TARGET_FILE:quern>")
 add_dependencies(test_integration quern quernd)
 

@@ -4,7 +4,7 @@ set(compare ${CMAKE_CURRENT_LIST_DIR}/compare.sh)
 if(NOT QUERN_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Release)
     add_test(NAME determinism.other_starts
              COMMAND ${compare} --seeds 1..3 $<TARGET_FILE:quern-sim>)
-    set_tests_properties(determinism.other_starts PROPERTIES TIMEOUT 120)
+    set_tests_properties(determinism.other_starts PROPERTIES TIMEOUT 600)
 endif()
 if(QUERN_FULL_TESTS AND NOT QUERN_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Release)
     # Seeds that take valgrind some seconds each; together they meet most kinds of faults: crashes with
