@@ -51,7 +51,7 @@ void add_shape_option(CLI::App& command, PlanKind& kind) {
             "what seeds generate: everything (swarm), faults in a three-node cluster (small), membership changes "
             "(members), queue moves (moves), a hot queue (parts), or FIFO queues and dead letters (features)")
         ->transform(CLI::CheckedTransformer(kinds))
-        ->default_str("swarm");
+        ->option_text("NAME=swarm");
 }
 
 void add_hostile_option(CLI::App& command, uint32_t& per_cent) {

@@ -121,8 +121,9 @@ std::string reason_for_no_place(const Layout& layout, const GroupRecord& group, 
                                id);
         if (has(group.leaving, node.id)) return fmt::format("node {} is still erasing its earlier replica", id);
         if (!node.report.has_room)
-            return fmt::format("node {} has no room: free its disk (usually 1 GiB must be free), or add a node", id);
-        return fmt::format("node {} has no room: free its disk or memory, or add a node", id);
+            return fmt::format("node {} has no room: free some disk space (usually 1 GiB must be free), or add a node",
+                               id);
+        return fmt::format("node {} has no room: free some disk space or memory, or add a node", id);
     }
     return "no other node is active: add one";
 }

@@ -117,7 +117,7 @@ TEST_F(PlannerLoad, a_node_that_would_be_more_than_eighty_per_cent_full_is_no_ta
     sizes[2] = 1000;
     group_loads[1].bytes = 801;
     run_to_rest();
-    EXPECT_TRUE(waits_for("node 2 has no room: free its disk or memory, or add a node")) << waits();
+    EXPECT_TRUE(waits_for("node 2 has no room: free some disk space or memory, or add a node")) << waits();
     group_loads[1].bytes = 800;
     run_to_rest();
     EXPECT_EQ(home(1), 2u);
