@@ -20,7 +20,7 @@ def preprocessor_flags(command: str) -> list[str]:
     flags = []
     words = iter(shlex.split(command))
     for word in words:
-        if word == "-isystem":
+        if word in ("-isystem", "-D", "-U", "-I"):
             flags.append(word + next(words))
         elif word.startswith(("-D", "-U", "-I", "-std=")):
             flags.append(word)
