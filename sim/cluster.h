@@ -22,7 +22,7 @@ struct ClusterShape {
     uint32_t storage_nodes = 3;
     uint32_t founders = 0;  // so many of the storage nodes begin the cluster; 0: all, and none can join
     uint32_t zones = 0;     // the storage nodes stand in so many, in turn
-    uint32_t first_level = metadata::newest_level;
+    uint32_t first_level = newest_level;
     metadata::Balance balance = metadata::Balance::repair;
     Duration founding_pause{};  // see node::Config
     uint32_t balancers = 2;     // 0: the storage nodes run both roles

@@ -18,7 +18,7 @@ public:
     bool apply(const raft::Entry& entry) override {
         const bool command = entry.kind == raft::EntryKind::command;
         if (command && !wire::decode_commands(entry.payload, batch_)) return false;
-        state_.begin_entry(entry.index, command ? batch_.time : ClusterTime{});
+        state_.begin_entry(entry.index, command ? batch_.time : ClusterTime{}, command ? batch_.level : 0);
         if (command) {
             for (const queue::Command& each : batch_.commands) state_.apply(each, entry.payload.data());
         }

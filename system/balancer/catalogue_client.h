@@ -166,7 +166,7 @@ private:
     metadata::MetadataCache cache_;
     FreedNames freed_names_;  // up to the cache's version
     ClusterTimeEstimate time_;
-    uint32_t level_ = metadata::fixed_level;
+    uint32_t level_ = fixed_level;
     Announcer announcer_;
     KeyUses key_uses_;
     GroupCall watch_;

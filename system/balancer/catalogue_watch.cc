@@ -30,7 +30,7 @@ void CatalogueClient::poll() {
     options.attempt_timeout = context_.env.tuning.watch_attempt_timeout;
     const CatalogueVersion since = followed_ ? cache_.version() : CatalogueVersion{};
     const std::optional<wire::Announcement> own = announcer_.next(context_.env);
-    watch_.query(options, wire::Watch{since, own, !own && level_ >= metadata::ordered_level, key_uses_.next()},
+    watch_.query(options, wire::Watch{since, own, !own && level_ >= ordered_level, key_uses_.next()},
                  [this](Result<GroupReply> result) { on_watch_reply(std::move(result)); });
 }
 

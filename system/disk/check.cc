@@ -122,7 +122,7 @@ bool Check::apply_log(const GroupLog& log, queue::GroupState& state) {
         const Result<Buffer> payload =
             await<Buffer>([&](auto done) { segment.second->read_at(at.offset_bytes(), at.size_bytes, done); });
         if (!payload || !wire::decode_commands(*payload, batch)) return false;
-        state.begin_entry(index, batch.time);
+        state.begin_entry(index, batch.time, batch.level);
         for (const queue::Command& command : batch.commands) state.apply(command, payload->data());
         state.take_dead_bodies();
     }

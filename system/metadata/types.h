@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "system/base/buffer.h"
+#include "system/base/feature_level.h"
 #include "system/base/ids.h"
 #include "system/base/queue_attributes.h"
 #include "system/base/seldom.h"
@@ -180,15 +181,6 @@ struct UserRecord {
     uint8_t share = 100;
     bool operator==(const UserRecord&) const = default;
 };
-
-// The level of a cluster says what may be written into its logs. It rises only when all nodes can read that.
-constexpr uint32_t fixed_level = 1;     // nodes and replicas stay as they were at the first start
-constexpr uint32_t elastic_level = 2;   // nodes come and go, and groups move
-constexpr uint32_t mobile_level = 3;    // queues move and get parts, and groups are made and ended
-constexpr uint32_t ordered_level = 4;   // labels, FIFO queues, pauses, dead letters and policies
-constexpr uint32_t operated_level = 5;  // the action `observe`
-constexpr uint32_t upkeep_level = 6;    // backups, restores, reservations to stop a node, and last errors
-constexpr uint32_t newest_level = upkeep_level;
 
 // What the planner does of itself. It always moves replicas off nodes that are draining or lost.
 enum class Balance : uint8_t {

@@ -166,7 +166,8 @@ Result<void> validate_zone(std::string_view zone) {
 }
 
 Error level_too_low(uint32_t needed) {
-    const std::string lack = needed >= upkeep_level     ? "it knows no backups, reservations or last errors"
+    const std::string lack = needed >= lossless_level   ? "it lacks what this request needs"
+                             : needed >= upkeep_level   ? "it knows no backups, reservations or last errors"
                              : needed >= operated_level ? "it does not know the action observe"
                              : needed >= ordered_level  ? "its queues are plain standard queues"
                              : needed >= mobile_level   ? "its queues neither move nor get parts"

@@ -47,10 +47,10 @@ struct Config {
     bool notes_key_uses = false;              // likewise
     bool names_askers = true;                 // likewise
     std::string zone;
-    NodeId certificate;                           // the number in the name of the node's certificate, if `self` is 0
-    uint32_t level_max = metadata::newest_level;  // see replica::HostOptions
+    NodeId certificate;                 // the number in the name of the node's certificate, if `self` is 0
+    uint32_t level_max = newest_level;  // see replica::HostOptions
     // Of a new cluster.
-    uint32_t first_level = metadata::newest_level;
+    uint32_t first_level = newest_level;
     metadata::Balance first_balance = metadata::Balance::on;
     // How long a founder waits for members to call, unless its whole list answers. They dial twice in this time.
     Duration founding_pause = Duration::milliseconds(1200);

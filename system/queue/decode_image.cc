@@ -180,6 +180,7 @@ bool Decoder::queue(ByteReader& in) {
     if (!image_.retired.empty()) return false;
     auto* data = new QueueData;
     QueueImage image{QueueId{in.u64()}, Shared<QueueData>(data)};
+    data->level = image_.level;
     data->version = CatalogueVersion{in.u64()};
     data->attributes = read_basic_attributes(in);
     data->counters = read_counters(in);
@@ -274,6 +275,11 @@ bool Decoder::item(ItemKind kind, ByteSpan body) {
         case ItemKind::copies_dropped:
             image_.copies_dropped = CatalogueVersion{in.u64()};
             good = items_ == 2 && image_.copies_dropped;
+            break;
+        case ItemKind::level:
+            image_.level = in.u32();
+            good = items_ == (image_.copies_dropped ? 3 : 2) && image_.level >= lossless_level &&
+                   image_.level <= newest_level;
             break;
         case ItemKind::place: good = place(in); break;
         case ItemKind::page: good = page(in); break;

@@ -147,10 +147,16 @@ void FrozenState::write_group(ByteWriter out) {
     out.u64(image_.rolling_hash);
     out.i64(image_.sessions.floor.ms);
     close();
-    if (!image_.copies_dropped) return;
-    open(ItemKind::copies_dropped);
-    out.u64(image_.copies_dropped.value);
-    close();
+    if (image_.copies_dropped) {
+        open(ItemKind::copies_dropped);
+        out.u64(image_.copies_dropped.value);
+        close();
+    }
+    if (image_.level != 0) {
+        open(ItemKind::level);
+        out.u32(image_.level);
+        close();
+    }
 }
 
 void FrozenState::write_floors(ByteWriter out) {

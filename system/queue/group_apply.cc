@@ -160,6 +160,7 @@ Reply GroupState::Impl::ensure(const Command& command, const EnsureQueue& operat
     if (queue == nullptr) {
         auto made = queues.try_emplace(command.queue, command.queue, version, operation, bounds_);
         queue = &made.first->second;
+        queue->set_level(level);
     } else {
         if (operation.owner && operation.owner != queue->data().owner) {
             count(*queue, {});

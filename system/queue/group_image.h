@@ -25,6 +25,7 @@ struct QueueImage {
 struct GroupImage {
     LogIndex index;
     ClusterTime time;
+    uint32_t level = 0;
     CatalogueVersion catalogue_floor;
     CatalogueVersion copies_dropped;
     uint64_t rolling_hash = 0;
@@ -51,6 +52,7 @@ enum class ItemKind : uint8_t {
     copies_dropped = 9,  // right after the group
     place = 10,          // right after its queue
     extra = 11,          // after the pages of its queue; it needs the level, too (extras_codec.h)
+    level = 12,          // before any floor, session or queue; from lossless_level on
 };
 constexpr size_t item_bytes_max = 64 * 1024;
 

@@ -8,6 +8,7 @@ namespace quern::queue {
 GroupState::Impl::Impl(GroupImage image, const GroupBounds& bounds)
     : index(image.index),
       time(image.time),
+      level(image.level),
       floor(image.catalogue_floor),
       copies_dropped(image.copies_dropped),
       sessions(std::move(image.sessions), bounds.sessions),
@@ -28,6 +29,7 @@ GroupImage GroupState::Impl::image() const {
     GroupImage image;
     image.index = index;
     image.time = time;
+    image.level = level;
     image.catalogue_floor = floor;
     image.copies_dropped = copies_dropped;
     image.rolling_hash = hash.value();
@@ -105,6 +107,16 @@ void GroupState::Impl::sweep(QueueSchedule& schedule) {
         totals.change(before, queue.data().counters);
         if (due) totals.events.lease_ended += before.leased - queue.data().counters.leased;
         if (!PLANTED(first_queue_holds_up_all)) (due ? queue.due_turn : queue.excess_turn) = time;
+        changed(queue);
+    }
+}
+
+void GroupState::Impl::raise_level(uint32_t to) {
+    if (to <= level) return;
+    level = to;
+    hash.add(uint64_t{level});
+    for (auto& [id, queue] : queues) {
+        queue.set_level(level);
         changed(queue);
     }
 }
@@ -201,7 +213,7 @@ void GroupState::Impl::check_invariants() {
         if (wrong == nullptr) wrong = violated_in_extras(data);
         QUERN_ASSERT_MSG(wrong == nullptr, wrong);
         QUERN_ASSERT(!data.extras || data.extras->lanes.matches(data.table));
-        QUERN_ASSERT(queue.id() == id);
+        QUERN_ASSERT(queue.id() == id && data.level == level);
         QUERN_ASSERT(queue.due().matches(queue.data().table));
         QUERN_ASSERT(queue.due_place.at <= deadline<true>(queue));
         QUERN_ASSERT(queue.excess_place.at <= deadline<false>(queue));

@@ -15,6 +15,7 @@ public:
     explicit Impl(const GroupBounds& bounds) : sessions(bounds.sessions), bounds_(bounds) {}
     Impl(GroupImage image, const GroupBounds& bounds);
 
+    void raise_level(uint32_t to);
     void begin_entry(LogIndex index, ClusterTime stamped);
     Reply apply(const Command& command, const uint8_t* payload);
 
@@ -31,6 +32,7 @@ public:
 
     LogIndex index;
     ClusterTime time;
+    uint32_t level = 0;
     CatalogueVersion floor;
     CatalogueVersion copies_dropped;  // the latest decision for which it dropped a copy
     std::map<QueueId, QueueState> queues;

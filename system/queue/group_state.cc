@@ -13,7 +13,10 @@ GroupState::~GroupState() = default;
 GroupState::GroupState(GroupState&&) noexcept = default;
 GroupState& GroupState::operator=(GroupState&&) noexcept = default;
 
-void GroupState::begin_entry(LogIndex index, ClusterTime stamped) { impl_->begin_entry(index, stamped); }
+void GroupState::begin_entry(LogIndex index, ClusterTime stamped, uint32_t level) {
+    impl_->raise_level(level);
+    impl_->begin_entry(index, stamped);
+}
 
 Reply GroupState::apply(const Command& command, const uint8_t* payload) { return impl_->apply(command, payload); }
 
@@ -33,6 +36,7 @@ const std::set<QueueId>& GroupState::courier_queues() const { return impl_->chor
 
 LogIndex GroupState::index() const { return impl_->index; }
 ClusterTime GroupState::time() const { return impl_->time; }
+uint32_t GroupState::level() const { return impl_->level; }
 ClusterTime GroupState::next_deadline() const { return impl_->next_deadline(); }
 bool GroupState::has_queue(QueueId queue) const { return impl_->find_open(queue) != nullptr; }
 CatalogueVersion GroupState::catalogue_floor() const { return impl_->floor; }

@@ -48,8 +48,9 @@ public:
 
     // --- applying -------------------------------------------------------------------------------
     // Starts entry `index` (the previous one + 1; noop and configuration entries count too) at
-    // max(time(), stamped), and sweeps. `stamped` 0 leaves time as it is.
-    void begin_entry(LogIndex index, ClusterTime stamped);
+    // max(time(), stamped), and sweeps. `stamped` 0 leaves time as it is. A `level` above level() takes effect
+    // first, so every replica changes its rules at the same entry.
+    void begin_entry(LogIndex index, ClusterTime stamped, uint32_t level = 0);
     // Applies the entry's next command. Repetition is looked up before anything else; what is remembered
     // for a token is every reply but needs_attributes, stale_catalogue, queue_moving and an empty receive,
     // which may all be asked again with the same token (session_table.h says what is forgotten when). The
@@ -70,6 +71,8 @@ public:
     // --- asking (leader's driver; no effect) ----------------------------------------------------
     LogIndex index() const;
     ClusterTime time() const;
+    // Returns the feature level whose rules the group applies; 0 for all levels below lossless_level.
+    uint32_t level() const;
     // Returns the earliest time at which an entry would have work to do; never() if none. The driver proposes a Tick
     // then. Equals time() while sliced work is left.
     ClusterTime next_deadline() const;

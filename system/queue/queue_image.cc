@@ -108,6 +108,7 @@ Result<QueueImageParts> GroupState::Impl::image_of(QueueId id, MessageSeq conten
     QUERN_ASSERT(queue != nullptr && queue->data().move);
     GroupImage state;
     state.time = time;
+    state.level = level;
     SessionImage remembered = sessions.image();
     forget_expired(remembered, time);
     state.sessions = sessions_for(id, std::move(remembered));

@@ -45,6 +45,7 @@ struct ApplyContext {
 // The logical state of a queue: what a snapshot holds. Shared with snapshots until changed.
 struct QueueData {
     uint32_t references = 1;
+    uint32_t level = 0;  // that of its group
     Attributes attributes;
     CatalogueVersion version;  // of the record
     UserId owner;
@@ -57,7 +58,8 @@ struct QueueData {
 
     QueueData() = default;
     QueueData(const QueueData& o)
-        : attributes(o.attributes),
+        : level(o.level),
+          attributes(o.attributes),
           version(o.version),
           owner(o.owner),
           home(o.home),
@@ -69,6 +71,7 @@ struct QueueData {
     QueueData* duplicate() const { return new QueueData(*this); }
     void destroy() { delete this; }
 
+    bool is_lossless() const { return level >= lossless_level; }
     MessageSeq next_seq() const { return MessageSeq{counters.sent + 1}; }
     QueueExtras& edit_extras();
     uint64_t dead_letters_taken() const { return extras ? extras->dead_letters_taken : 0; }
@@ -156,6 +159,7 @@ public:
 
     // The caller must not count this queue for any owner while it changes hands.
     void set_owner(UserId owner) { data_.edit().owner = owner; }
+    void set_level(uint32_t level) { data_.edit().level = level; }
     void set_place(CatalogueVersion home, CatalogueVersion move) {
         data_.edit().home = home;
         data_.edit().move = move;

@@ -92,6 +92,8 @@ Reply GroupState::Impl::adopt(const Command& command, const AdoptQueue& operatio
     if (!first) return {first.error()};
     Shared<QueueData> data = std::move(image->state.queues[0].data);
     data.edit().move = closed_by;
+    raise_level(image->state.level);
+    data.edit().level = level;
     if (older != nullptr) {
         take_bodies(data.edit().table, *first, *older);
         remove(*older);

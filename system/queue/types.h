@@ -8,6 +8,7 @@
 
 #include "system/base/buffer.h"
 #include "system/base/error.h"
+#include "system/base/feature_level.h"
 #include "system/base/ids.h"
 #include "system/base/limits.h"
 #include "system/base/queue_attributes.h"

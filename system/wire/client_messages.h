@@ -426,7 +426,7 @@ metadata::Action required_action(const Operation& operation);
 // True if a client has to ask each part of a queue that has several, or to choose one.
 bool goes_to_parts(const Operation& operation);
 bool has_labels(const SendRequest& send);
-// True for an operation on messages that a cluster below metadata::ordered_level does not know.
+// True for an operation on messages that a cluster below ordered_level does not know.
 bool needs_ordered_level(const Operation& operation);
 // True if the operation changes state when applied, and so needs a token to be retried safely.
 bool mutates(const Operation& operation);

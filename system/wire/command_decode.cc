@@ -250,6 +250,9 @@ Result<void> decode_commands(const Buffer& payload, CommandBatch& batch) {
     reader.require(commands == count, "commands are counted wrong");
     ColumnReader columns(reader, from, rest.subspan(head_bytes));
     batch.time = {from.time_ms()};
+    batch.level = from.level();
+    reader.require(batch.level == 0 || (batch.level >= lossless_level && batch.level <= newest_level),
+                   "an unknown feature level");
     batch.commands.resize(commands);
     for (size_t i = 0; i < commands && reader.ok(); ++i) {
         columns.read(*from.commands()->Get(Reader::index(i)), batch.commands[i]);

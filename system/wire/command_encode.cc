@@ -236,7 +236,7 @@ Offset<flatbuffers::Vector<uint64_t>> make_numbers(FlatBufferBuilder& builder, c
     return any ? builder.CreateVector(numbers) : 0;
 }
 
-Buffer encode_batch_head(ClusterTime time, const std::vector<Command>& commands, const Columns& size) {
+Buffer encode_batch_head(ClusterTime time, uint32_t level, const std::vector<Command>& commands, const Columns& size) {
     FlatBufferBuilder builder(128 + commands.size() * sizeof(fb::Command) + size.sends * sizeof(fb::CommandSendEntry) +
                               size.receives * sizeof(fb::CommandReceive) + size.deletes * sizeof(fb::CommandReceipt) +
                               size.visibility_changes * sizeof(fb::CommandVisibility));
@@ -270,16 +270,16 @@ Buffer encode_batch_head(ClusterTime time, const std::vector<Command>& commands,
     const auto [errors, error_places] = make_errors(builder, commands);
     const auto root = fb::CreateCommandBatch(builder, time.ms, heads, sends, receives, deletes, changes,
                                              attributes_column, as_of_column, owners_column, homes_column, adoptions,
-                                             labels, attempts, transfers, errors, error_places);
+                                             labels, attempts, transfers, errors, error_places, level);
     return finish(builder, root, command_batch_identifier);
 }
 
 }  // namespace
 
-Buffer encode_commands(ClusterTime time, const std::vector<Command>& commands) {
+Buffer encode_commands(ClusterTime time, const std::vector<Command>& commands, uint32_t level) {
     QUERN_ASSERT(commands.size() <= limits::entry_commands_max);
     const Columns columns = measure(commands);
-    const Buffer head = encode_batch_head(time, commands, columns);
+    const Buffer head = encode_batch_head(time, level, commands, columns);
     const size_t used = command_batch_prefix_bytes + head.size() + columns.content_bytes;
     QUERN_ASSERT(used <= UINT32_MAX - 8);
     MutableBuffer payload(padded_bytes(used));

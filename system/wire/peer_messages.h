@@ -33,9 +33,9 @@ struct Pong {
     WallReading wall;             // the answerer's clock
     std::vector<NodeId> reaches;  // nodes that answer the answerer's own pings
     Room room{};
-    bool lacks_time = false;                  // the answerer has had no cluster time for a while
-    uint32_t level = metadata::newest_level;  // the highest that the answerer can work at
-    bool ready = true;  // each of the answerer's replicas follows a leader, and has no damage to repair
+    bool lacks_time = false;        // the answerer has had no cluster time for a while
+    uint32_t level = newest_level;  // the highest that the answerer can work at
+    bool ready = true;              // each of the answerer's replicas follows a leader, and has no damage to repair
 };
 Encoded encode(const Ping& message);
 Encoded encode(const Pong& message);
@@ -242,7 +242,7 @@ struct QueryReply {
     LargeVariant<std::monostate, QueueAnswer, UserAnswer, WatchAnswer, QueueListAnswer, UserListAnswer,
                  GroupStatusAnswer, ChangeAnswer, MeetAnswer>
         answer;
-    uint32_t level = metadata::fixed_level;  // the cluster's
+    uint32_t level = fixed_level;  // the cluster's
 };
 Encoded encode(const Query& query);
 Encoded encode(const QueryReply& reply);

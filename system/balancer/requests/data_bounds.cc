@@ -93,11 +93,11 @@ Result<void> check_bounds(const wire::Request& request) {
 }
 
 Result<void> check_granted(const wire::Request& request, const Granted& granted, uint32_t level) {
-    if (level < metadata::ordered_level && wire::needs_ordered_level(request.operation)) {
-        return fail(metadata::level_too_low(metadata::ordered_level));
+    if (level < ordered_level && wire::needs_ordered_level(request.operation)) {
+        return fail(metadata::level_too_low(ordered_level));
     }
-    if (level < metadata::upkeep_level && needs_upkeep_level(request.operation)) {
-        return fail(metadata::level_too_low(metadata::upkeep_level));
+    if (level < upkeep_level && needs_upkeep_level(request.operation)) {
+        return fail(metadata::level_too_low(upkeep_level));
     }
     if (const auto* start = std::get_if<wire::StartRedriveRequest>(&request.operation)) {
         const std::string& from = granted.record->name.name;

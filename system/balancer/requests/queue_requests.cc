@@ -330,8 +330,7 @@ private:
         if (!list.dead_letter_queue.empty()) {
             if (auto valid = metadata::validate_queue_name(list.dead_letter_queue); !valid)
                 return finish(std::move(valid.error()));
-            if (context_.catalogue.level() < metadata::ordered_level)
-                return finish(metadata::level_too_low(metadata::ordered_level));
+            if (context_.catalogue.level() < ordered_level) return finish(metadata::level_too_low(ordered_level));
         }
         foreign_ = !list.account.empty() && metadata::without_region(list.account) != granted().account;
         if (foreign_ && !administers() && !PLANTED(tenants_list_each_other)) {

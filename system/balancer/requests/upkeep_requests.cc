@@ -45,8 +45,7 @@ public:
 private:
     void permitted() override {
         const auto& asked = std::get<wire::CutRequest>(arrived_.request.operation);
-        if (context_.catalogue.level() < metadata::upkeep_level)
-            return finish(metadata::level_too_low(metadata::upkeep_level));
+        if (context_.catalogue.level() < upkeep_level) return finish(metadata::level_too_low(upkeep_level));
         if (!context_.catalogue.cache().groups().contains(asked.group))
             return finish(
                 Error(ErrorCode::not_found, fmt::format("this balancer knows no group {}", asked.group.value)));

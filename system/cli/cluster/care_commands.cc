@@ -190,7 +190,7 @@ Result<int> check_upgrade(const GlobalOptions& global, const Seen& seen) {
         possible = std::min(possible, highest);
         rows.push_back({std::to_string(node.record.id.value), node.record.host, version,
                         highest != 0        ? std::to_string(highest)
-                        : report != nullptr ? fmt::format("below {}", metadata::upkeep_level)
+                        : report != nullptr ? fmt::format("below {}", upkeep_level)
                                             : "-"});
         nodes.push_back({{"node", node.record.id.value}, {"version", version}, {"level_max", highest}});
     }

@@ -88,7 +88,7 @@ Result<std::string> StopWait::reserve(const wire::ClusterStatusResponse& status,
     if (turn.are_down) return "it is already down";
     const std::string outage =
         turn.stops_queues ? "; queues will be unavailable, since they have no majority without it" : "";
-    if (status.settings->level < metadata::upkeep_level)
+    if (status.settings->level < upkeep_level)
         return "the cluster's feature level has no reservations, so do not stop another node" + outage;
     const Result<wire::Response> answer = session_.ask(
         on_queue("", wire::UpkeepRequest{{Step::reserve_stop, status.settings->upkeep.stop_reserved, 0, nodes_}}));
@@ -113,7 +113,7 @@ Result<std::string> StopWait::look() {
     all_stop_at_ = turn.all_stop_at && options_.or_all
                        ? std::min(all_stop_at_, now() + std::max(left, all_have_seen_after))
                        : Instant::never();
-    if (options_.or_all && status->settings->level >= metadata::upkeep_level &&
+    if (options_.or_all && status->settings->level >= upkeep_level &&
         (!wished_ || now() - *wished_ >= stop_wish_interval)) {
         wished_ = now();
         const Result<wire::Response> noted =

@@ -39,6 +39,8 @@ public:
     // Notes that a queue of a group that this node leads has come to need a courier.
     virtual void call_couriers() = 0;
     virtual NodeId self() const = 0;
+    // Returns the cluster's feature level, as far as this node knows it.
+    virtual uint32_t level() const = 0;
     // True if the node's disk has reached its hard mark. This node's knowledge may be a few seconds old.
     virtual bool disk_full(NodeId node) const = 0;
     // Returns the room that the node has left for messages. This may be a few seconds old, too.

@@ -118,6 +118,7 @@ private:
     void storage_failed(const Error& error) override;
     void status_changed(GroupReplica& group) override;
     void probe_links() override { links_.probe(); }
+    uint32_t level() const override { return view().level(); }
     bool disk_full(NodeId node) const override { return room(node).disk_bytes == 0; }
     Room room(NodeId node) const override;
     // PeerLinksHandler

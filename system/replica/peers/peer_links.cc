@@ -115,7 +115,7 @@ void PeerLinks::on_pong(NodeId node, Instant sent, wire::Pong pong) {
     peer.answers.add(now - sent, now);
     reachability_.on_pong(node, std::move(pong.reaches), now);
     clock_.sample(node, sent, now, pong.wall);
-    if (std::exchange(peer.level, std::max(pong.level, metadata::fixed_level)) == 0) handler_.on_peer_met(node);
+    if (std::exchange(peer.level, std::max(pong.level, fixed_level)) == 0) handler_.on_peer_met(node);
     handler_.on_pong();
 }
 

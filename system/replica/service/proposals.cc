@@ -133,7 +133,8 @@ bool Proposals::propose_batch() {
     fill(batch);
     if (batch.commands.empty()) return pending_.size() < waiting;
     QUERN_ASSERT(batch.time.has_value());  // else all of them were refused
-    Result<GroupReplica::Position> position = replica_->propose(wire::encode_commands(*batch.time, batch.commands));
+    Result<GroupReplica::Position> position =
+        replica_->propose(wire::encode_commands(*batch.time, batch.commands, level_));
     if (!position) {
         for (Applied& applied : batch.applied) refuse(std::move(applied), position.error());
         return false;

@@ -46,6 +46,8 @@ public:
     // Lets no entry leave for a moment after the cut of a backup, until the other leaders' clocks have passed it, too. So
     // what a client does here after the cut cannot lead to something that another group has before it.
     void pause_after(ClusterTime cut) { cut_ = cut; }
+    // Makes the next entries raise the group's feature level; 0 for none.
+    void announce_level(uint32_t level) { level_ = level; }
     bool any_waits() const { return !pending_.empty(); }
 
     // Proposes the commands that may leave now. Called at the end of a turn of the loop.
@@ -84,6 +86,7 @@ private:
     ClusterClock& clock_;
     GroupReplica* replica_ = nullptr;
     bool leading_ = false;
+    uint32_t level_ = 0;
     ClusterTime cut_;
     PendingCommands pending_;
     ProposedEntries<queue::Reply> proposed_;

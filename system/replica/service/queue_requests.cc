@@ -52,8 +52,8 @@ void QueueService::take(IncomingRequest call, const wire::Forward& request, Cata
     if (std::optional<Error> error = check_time(decoded->token)) {
         return respond_error(call.id, call.base.queue, std::move(*error));
     }
-    if (request.header.level < metadata::ordered_level && wire::needs_ordered_level(decoded->operation)) {
-        return respond_error(call.id, call.base.queue, metadata::level_too_low(metadata::ordered_level));
+    if (request.header.level < ordered_level && wire::needs_ordered_level(decoded->operation)) {
+        return respond_error(call.id, call.base.queue, metadata::level_too_low(ordered_level));
     }
     call.base.token = decoded->token;
     call.body = request.request;

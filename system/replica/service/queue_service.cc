@@ -44,7 +44,7 @@ std::vector<queue::Reply> QueueService::apply_commands(const raft::Entry& entry)
     wire::CommandBatch& batch = decoder_.decode(entry.payload);
     if (PLANTED(apply_by_local_clock)) batch.time = answers_.clock().time(now()).value_or(batch.time);
     transfers_.cuts().before_entry(batch.time);
-    state_.begin_entry(entry.index, batch.time);
+    state_.begin_entry(entry.index, batch.time, batch.level);
     std::vector<queue::Reply> replies;
     replies.reserve(batch.commands.size());
     UserId last;
@@ -94,6 +94,12 @@ void QueueService::apply(const raft::Entry& entry) {
     options_.traffic->count(events);
     for (QueueId queue : ready) polls_.wake(queue);
     ticks_.schedule();
+}
+
+void QueueService::flush() {
+    const uint32_t level = host_.level();
+    proposals_.announce_level(level >= lossless_level && level > state_.level() ? level : 0);
+    proposals_.flush();
 }
 
 void QueueService::leadership_lost() {

@@ -68,7 +68,7 @@ public:
     uint64_t rolling_hash() const override { return state_.rolling_hash(); }
 
     // GroupService
-    void flush() override { proposals_.flush(); }
+    void flush() override;
     void status_changed(const raft::Status& status) override;
 
     void list_work(OpenWork& work) const {

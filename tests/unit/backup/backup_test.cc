@@ -299,7 +299,7 @@ TEST_F(Backup, only_an_administrator_takes_part_and_only_in_a_paused_queue) {
 }
 
 TEST_F(Backup, a_cluster_below_the_level_writes_none_of_it) {
-    Place earlier({.first_level = metadata::operated_level});
+    Place earlier({.first_level = operated_level});
     earlier.make("jobs");
     for (const wire::Operation& operation : std::initializer_list<wire::Operation>{
              wire::RestoreMessagesRequest{}, wire::ChangeVisibilityRequest{{{{}, 0, "why"}}},

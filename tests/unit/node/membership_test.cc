@@ -153,7 +153,7 @@ TEST(Joiner, gets_one_id_whenever_it_is_killed) {
 
 ClusterShape at_first_level() {
     ClusterShape shape = with_spares();
-    shape.first_level = metadata::fixed_level;
+    shape.first_level = fixed_level;
     return shape;
 }
 
@@ -162,7 +162,7 @@ TEST(Level, keeps_the_nodes_fixed_until_it_is_raised_while_all_answer) {
     ASSERT_TRUE(site.settle());
     EXPECT_NE(site.failed_join(4).detail.find("`quern cluster set level=2`"), std::string::npos);
     EXPECT_EQ(site.set_state(3, State::draining), ErrorCode::unsupported_operation);
-    const wire::SetClusterRequest raise{{metadata::Setting::level, metadata::elastic_level}};
+    const wire::SetClusterRequest raise{{metadata::Setting::level, elastic_level}};
     site.machine(2).kill();
     site.world.run_for(Duration::seconds(5));
     EXPECT_TRUE(site.ask("", raise).error.detail.starts_with("node 2 does not answer"));
@@ -176,7 +176,7 @@ TEST(Level, keeps_the_nodes_fixed_until_it_is_raised_while_all_answer) {
 
 TEST(Level, queues_neither_move_nor_get_parts_below_the_third) {
     ClusterShape shape = with_spares();
-    shape.first_level = metadata::elastic_level;
+    shape.first_level = elastic_level;
     Site site(shape);
     ASSERT_TRUE(site.settle());
     wire::CreateQueueRequest parted;
@@ -185,7 +185,7 @@ TEST(Level, queues_neither_move_nor_get_parts_below_the_third) {
     ASSERT_EQ(site.ask("orders", wire::CreateQueueRequest{}).error.code, ErrorCode::ok);
     EXPECT_TRUE(site.ask("orders", move).error.detail.ends_with("`quern cluster set level=3`"));
     EXPECT_EQ(site.ask("hot", parted).error.code, ErrorCode::unsupported_operation);
-    const wire::SetClusterRequest raise{{metadata::Setting::level, metadata::mobile_level}};
+    const wire::SetClusterRequest raise{{metadata::Setting::level, mobile_level}};
     ASSERT_EQ(site.ask("", raise).error.code, ErrorCode::ok);
     EXPECT_EQ(site.ask("orders", move).error.code, ErrorCode::ok);
     EXPECT_EQ(site.ask("hot", parted).error.code, ErrorCode::ok);
@@ -193,7 +193,7 @@ TEST(Level, queues_neither_move_nor_get_parts_below_the_third) {
 
 TEST(Level, waits_for_an_older_node_and_then_refuses_it) {
     ClusterShape shape = with_spares();
-    shape.first_level = metadata::elastic_level;
+    shape.first_level = elastic_level;
     shape.tuning.level_rest = Duration::seconds(10);
     Site site(shape);
     const auto run_version = [&](uint32_t number, uint32_t level_max) {
@@ -203,15 +203,15 @@ TEST(Level, waits_for_an_older_node_and_then_refuses_it) {
     ASSERT_TRUE(site.settle());
     // Each node in turn goes back. One of them plans at that time, or soon.
     for (const uint32_t number : {1u, 2u, 3u}) {
-        run_version(number, metadata::elastic_level);
-        if (number > 1) run_version(number - 1, metadata::newest_level);
+        run_version(number, elastic_level);
+        if (number > 1) run_version(number - 1, newest_level);
         site.world.run_for(Duration::seconds(30));
-        EXPECT_EQ(site.catalogue().settings().level, metadata::elastic_level) << number;
+        EXPECT_EQ(site.catalogue().settings().level, elastic_level) << number;
     }
     site.send_messages();
-    run_version(3, metadata::newest_level);
-    ASSERT_TRUE(site.until([&] { return site.catalogue().settings().level == metadata::newest_level; }));
-    run_version(3, metadata::elastic_level);
+    run_version(3, newest_level);
+    ASSERT_TRUE(site.until([&] { return site.catalogue().settings().level == newest_level; }));
+    run_version(3, elastic_level);
     const auto& failures = site.cluster.start_failures();
     const auto& stops = site.cluster.fatal_stops();
     ASSERT_TRUE(site.until([&] { return failures.size() + stops.size() > 0; }));
@@ -226,9 +226,9 @@ TEST(Level, rises_by_itself_when_no_node_has_restarted_for_a_while) {
     site.world.run_for(Duration::seconds(20));
     site.restart({2});
     site.world.run_for(Duration::seconds(29));
-    EXPECT_EQ(site.catalogue().settings().level, metadata::fixed_level);
+    EXPECT_EQ(site.catalogue().settings().level, fixed_level);
     site.world.run_for(Duration::seconds(6));
-    EXPECT_EQ(site.catalogue().settings().level, metadata::newest_level);
+    EXPECT_EQ(site.catalogue().settings().level, newest_level);
 }
 
 }  // namespace

@@ -257,14 +257,14 @@ TEST(Observing, each_event_comes_once_and_in_order) {
 }
 
 TEST(Observing, is_granted_by_itself_from_its_level_on) {
-    Watched site({.first_level = metadata::ordered_level, .balancers = 0});
+    Watched site({.first_level = ordered_level, .balancers = 0});
     const auto made = std::get<wire::CreateUserResponse>(site.call("", wire::CreateUserRequest{"ann", ""}).body);
     DirectClient ann(site.world, "ann", {site.machine(1).name(), client_port}, made.key_id, made.secret);
     ASSERT_TRUE(ann.connect());
     wire::GrantRequest grant{"ann", {metadata::Effect::allow, metadata::action_bit(metadata::Action::observe), ""}};
     EXPECT_EQ(site.call("", grant).error.code, ErrorCode::unsupported_operation);
     EXPECT_EQ(ann.call("", wire::ClusterStatusRequest{})->error.code, ErrorCode::access_denied);
-    ASSERT_EQ(site.call("", wire::SetClusterRequest{{metadata::Setting::level, metadata::operated_level}}).error.code,
+    ASSERT_EQ(site.call("", wire::SetClusterRequest{{metadata::Setting::level, operated_level}}).error.code,
               ErrorCode::ok);
     EXPECT_EQ(site.call("", grant).error.code, ErrorCode::ok);
     EXPECT_EQ(ann.call("", wire::ClusterStatusRequest{})->error.code, ErrorCode::ok);

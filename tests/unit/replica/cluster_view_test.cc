@@ -39,7 +39,7 @@ TEST(ClusterView, does_not_go_back_to_a_catalogue_that_lags) {
     ClusterView view;
     EXPECT_TRUE(view.take(catalogue));
     EXPECT_EQ(view.node_list(), catalogue.nodes());
-    EXPECT_EQ(view.level(), metadata::newest_level);
+    EXPECT_EQ(view.level(), newest_level);
     metadata::GroupRecord moved = catalogue.groups().at(1);
     moved.target = {NodeId(1)};
     moved.version = CatalogueVersion(9);
@@ -54,7 +54,7 @@ TEST(ClusterView, does_not_go_back_to_a_catalogue_that_lags) {
     EXPECT_FALSE(view.take(wire::QueryReply{}, answer));
     EXPECT_EQ(*view.group(moved.id), moved);
     EXPECT_EQ(view.version(), moved.version);
-    EXPECT_EQ(view.level(), metadata::newest_level);
+    EXPECT_EQ(view.level(), newest_level);
 }
 
 TEST(ClusterView, a_level_beyond_this_version_is_an_error) {

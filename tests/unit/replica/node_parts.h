@@ -54,6 +54,7 @@ public:
     void storage_failed(const Error& error) override { failures.push_back(error.code); }
     void status_changed(GroupReplica&) override {}
     void call_couriers() override {}
+    uint32_t level() const override { return newest_level; }
     void probe_links() override {}
     NodeId self() const override { return options.self; }
     bool disk_full(NodeId node) const override { return room(node).disk_bytes == 0; }

@@ -73,6 +73,7 @@ public:
     void storage_failed(const Error& error) override { ready = fail(error); }
     void status_changed(GroupReplica&) override {}
     void call_couriers() override {}
+    uint32_t level() const override { return newest_level; }
     void probe_links() override {}
     NodeId self() const override { return NodeId(1); }
     ReplicaObserver* observer() override { return nullptr; }

@@ -30,7 +30,7 @@ struct CommandMachine final : StateMachine, GroupService {
             ASSERT_TRUE(wire::decode_commands(entry.payload, batch).has_value());
             entries.emplace_back();
         }
-        state.begin_entry(entry.index, batch.time);
+        state.begin_entry(entry.index, batch.time, batch.level);
         std::vector<queue::Reply> replies;
         bool ticked = false;
         for (const queue::Command& command : batch.commands) {

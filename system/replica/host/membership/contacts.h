@@ -67,7 +67,7 @@ private:
     Callback<void()> changed_;
     std::vector<Contact> contacts_;
     ClusterView view_;
-    uint32_t level_ = metadata::fixed_level;
+    uint32_t level_ = fixed_level;
     std::unique_ptr<link::Acceptor> acceptor_;
     std::vector<std::unique_ptr<link::FrameConnection>> askers_;
     Instant ask_again_from_;

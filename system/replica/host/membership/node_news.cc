@@ -26,7 +26,7 @@ void NodeNews::every_ping(bool out_of_touch) {
 }
 
 void NodeNews::tell(NodeId peer) {
-    if (links_.level(peer).first < metadata::elastic_level) return;
+    if (links_.level(peer).first < elastic_level) return;
     const Instant deadline = host_.env().clock.now() + links_.ping_patience();
     links_.ask(peer, wire::FrameKind::query, wire::encode(wire::Query(wire::Meet{view_.node_list()})), deadline,
                [](const Result<wire::Frame>&) {});

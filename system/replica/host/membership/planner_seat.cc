@@ -48,7 +48,7 @@ bool PlannerSeat::is_seated() {
 // only the reports tell whether they stand still.
 bool PlannerSeat::needs_loads() const {
     const metadata::ClusterRecord& settings = groups_.catalogue().settings();
-    if (settings.level < metadata::elastic_level) return false;
+    if (settings.level < elastic_level) return false;
     if (host_.env().clock.now() - office_.settled > host_.env().tuning.newcomer_patience) return true;
     return settings.balance == metadata::Balance::on || !groups_.catalogue().queues_with_parts().empty() ||
            std::ranges::any_of(groups_.catalogue().nodes(), [](const metadata::NodeRecord& node) {
@@ -257,7 +257,7 @@ std::optional<Error> PlannerSeat::objection(const metadata::Command& command) co
                         node.value, set->value));
     }
     // A node of an earlier version would stop at such an entry.
-    const uint32_t needed = set != nullptr ? metadata::elastic_level : metadata::level_needed(command);
+    const uint32_t needed = set != nullptr ? elastic_level : metadata::level_needed(command);
     if (catalogue.settings().level < needed) return metadata::level_too_low(needed);
     const auto* join = std::get_if<metadata::Join>(&command.operation);
     if (join == nullptr) return std::nullopt;

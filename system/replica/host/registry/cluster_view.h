@@ -39,7 +39,7 @@ private:
     std::map<GroupId, metadata::GroupRecord> groups_;
     CatalogueVersion version_;
     CatalogueVersion policy_version_;
-    uint32_t level_ = metadata::fixed_level;
+    uint32_t level_ = fixed_level;
     ClusterTime time_;
 };
 

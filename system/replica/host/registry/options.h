@@ -34,8 +34,8 @@ struct HostOptions {
     Duration founding_pause{};                // see joiner.h
     uint32_t data_groups = 4;
     uint32_t replication = 3;
-    uint32_t level_max = metadata::newest_level;  // tests lower it, to play a node of an earlier version
-    uint32_t first_level = metadata::newest_level;
+    uint32_t level_max = newest_level;  // tests lower it, to play a node of an earlier version
+    uint32_t first_level = newest_level;
     metadata::Balance first_balance = metadata::Balance::on;
     metadata::UserRecord first_user;  // its key is sealed
     Duration election_timeout = Duration::milliseconds(1000);
