@@ -11,7 +11,8 @@ ModelAudit::ModelAudit(AuditedCluster& cluster, Verdict& verdict) : cluster_(clu
 ModelAudit::~ModelAudit() = default;
 
 void ModelAudit::begin_entry(Group& group, NodeId feeder, LogIndex index, ClusterTime time) {
-    group.judge->begin(index, time, cluster_.world().now().ns);
+    const auto raised = group.levels.find(index);
+    group.judge->begin(index, time, cluster_.world().now().ns, raised == group.levels.end() ? 0 : raised->second);
     group.feeder = feeder;
     group.fed_at = cluster_.world().now();
     group.entry_open = true;
@@ -29,6 +30,8 @@ void ModelAudit::command_applied(NodeId self, GroupId group, LogIndex index, Clu
     const bool same_life = g.fed_at == cluster_.world().now();
     if (g.entry_open && g.feeder == self && index == g.judge->index() && same_life) g.judge->command(command, reply);
 }
+
+void ModelAudit::level_raised(GroupId group, LogIndex index, uint32_t level) { groups_[group].levels[index] = level; }
 
 void ModelAudit::entry_applied(NodeId self, GroupId group, LogIndex index, const replica::QueueService& data) {
     Group& g = groups_[group];

@@ -22,6 +22,7 @@ public:
     void command_applied(NodeId self, GroupId group, LogIndex index, ClusterTime time, const queue::Command& command,
                          const queue::Reply& reply);
     void entry_applied(NodeId self, GroupId group, LogIndex index, const replica::QueueService& data);
+    void level_raised(GroupId group, LogIndex index, uint32_t level);
     // Returns null if the group has applied nothing yet.
     const GroupJudge* judge(GroupId group) const;
 
@@ -31,6 +32,7 @@ private:
         NodeId feeder;  // the replica that feeds the judge in this entry
         sim::SimTime fed_at;
         bool entry_open = false;
+        std::map<LogIndex, uint32_t> levels;  // of the entries that raise the feature level
     };
     void begin_entry(Group& group, NodeId feeder, LogIndex index, ClusterTime time);
 

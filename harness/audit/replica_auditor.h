@@ -64,6 +64,9 @@ private:
     // ReplicaObserver
     void message_leaves(NodeId self, const raft::Message& message) override;
     void message_arrives(NodeId self, const raft::Message& message) override;
+    void level_raised(GroupId group, LogIndex index, uint32_t level) override {
+        models_.level_raised(group, index, level);
+    }
     void command_applied(NodeId self, GroupId group, LogIndex index, ClusterTime time, const queue::Command& command,
                          const queue::Reply& reply) override;
     void applied(NodeId self, GroupId group, const raft::Entry& entry, uint64_t rolling_hash) override;

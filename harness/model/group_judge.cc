@@ -31,7 +31,13 @@ void GroupJudge::found(const char* invariant, const std::string& text) const {
     verdict_.add(invariant, fmt::format("group {} index {}: {}", group_.value, index_.value, text), now_ns_);
 }
 
-void GroupJudge::begin(LogIndex index, ClusterTime time, int64_t now_ns) {
+void GroupJudge::raise_level(uint32_t level) {
+    if (level <= level_) return;
+    level_ = level;
+    for (auto& [id, queue] : queues_) queue.lossless = level >= lossless_level;
+}
+
+void GroupJudge::begin(LogIndex index, ClusterTime time, int64_t now_ns, uint32_t level) {
     // A node that is still starting reports only entries with commands. The others have no time, but end what is due.
     while (index_ && index_.next() < index) begin(index_.next(), time_, now_ns);
     now_ns_ = now_ns;
@@ -40,6 +46,7 @@ void GroupJudge::begin(LogIndex index, ClusterTime time, int64_t now_ns) {
         found("Q15", fmt::format("cluster time went back from {} to {}", time_.ms, time.ms));
     }
     time_ = time;
+    raise_level(level);
     removals_left_ = effects_.bounds.removals_per_entry_max;
     pass_time(&ReferenceQueue::next_old, &ReferenceQueue::end_old, old_turns_);
     pass_time(&ReferenceQueue::next_due, &ReferenceQueue::end_due, due_turns_);
@@ -236,6 +243,7 @@ void GroupJudge::ensure(const queue::Command& command, const queue::EnsureQueue&
     }
     if (!open(command.queue, operation.home)) return;
     const auto [at, fresh] = queues_.try_emplace(command.queue);
+    at->second.lossless = level_ >= lossless_level;
     at->second.home = std::max(at->second.home, operation.home);
     if (!fresh && at->second.version >= command.record_version) return;
     at->second.version = command.record_version;

@@ -22,8 +22,8 @@ public:
         : group_(group), effects_(effects), verdict_(verdict) {}
 
     // Begins an entry. `time` is the cluster time that the state machine made of the entry's stamp, `now_ns` the time
-    // for verdicts.
-    void begin(LogIndex index, ClusterTime time, int64_t now_ns);
+    // for verdicts. `level` is the feature level that the entry raises the group to, if any.
+    void begin(LogIndex index, ClusterTime time, int64_t now_ns, uint32_t level = 0);
     void command(const queue::Command& command, const queue::Reply& reply);
     // Ends the entry. `counters_of` returns the state machine's counters of a queue.
     void end(const std::function<queue::Counters(QueueId)>& counters_of);
@@ -64,6 +64,7 @@ private:
     };
 
     void found(const char* invariant, const std::string& text) const;
+    void raise_level(uint32_t level);
     bool check_reuse(const queue::Command& command, const queue::Reply& reply);
     bool check_token(const queue::Command& command, const queue::Reply& reply);
     void check_same_queue(const queue::Command& command, const TokenKey& key);
@@ -111,6 +112,7 @@ private:
     Verdict& verdict_;
     LogIndex index_;
     ClusterTime time_;
+    uint32_t level_ = 0;
     int64_t now_ns_ = 0;
     size_t removals_left_ = 0;  // how many the entry may still make
     uint64_t commands_ = 0;

@@ -14,14 +14,15 @@ constexpr int64_t twelve_hours_ms = 12LL * 3600 * 1000;
 constexpr int64_t delay_ms_max = int64_t{1} << 50;
 
 // Returns the error that a message must get, however much room there is.
-ErrorCode error_of(const queue::SendEntry& entry, const QueueAttributes& attributes) {
+ErrorCode error_of(const queue::SendEntry& entry, const QueueAttributes& attributes, bool must_come_due) {
     const std::optional<queue::Label> label = queue::decode_label(entry.content, entry.label_bytes);
     const size_t size = entry.content.size() - std::min<size_t>(entry.label_bytes, entry.content.size());
     if (size > attributes.message_bytes_max) return ErrorCode::message_too_large;
     const bool sound = entry.body_bytes <= size && entry.delay_ms >= -1 && entry.delay_ms <= delay_ms_max && label &&
                        !label->origin && label->priority < attributes.priority_levels &&
                        (attributes.fifo ? !label->group.empty() : label->deduplication.empty());
-    if (!sound) return ErrorCode::invalid_argument;
+    const int64_t delay_ms = entry.delay_ms < 0 ? attributes.delay_ms : entry.delay_ms;
+    if (!sound || (must_come_due && delay_ms >= attributes.retention_ms)) return ErrorCode::invalid_argument;
     return (attributes.paused & sends_paused) != 0 ? ErrorCode::queue_paused : ErrorCode::ok;
 }
 
@@ -47,13 +48,17 @@ void GroupJudge::send(QueueId id, ReferenceQueue& queue, const queue::Send& send
     if (reply.results.size() != send.entries.size()) {
         return found("Q13", "a send has not one result for each message");
     }
+    std::set<uint64_t> full_groups;
     for (size_t i = 0; i < send.entries.size(); ++i) {
         const queue::SendEntry& entry = send.entries[i];
         const size_t size = entry.content.size();
-        ErrorCode expected = error_of(entry, queue.attributes);
+        ErrorCode expected = error_of(entry, queue.attributes, queue.lossless && !send.may_expire_unseen);
         const MessageSeq original = expected == ErrorCode::ok ? original_of(queue, entry) : MessageSeq{};
         if (expected == ErrorCode::ok && !original) {
-            expected = queue.admit(size, time_.ms, removals_left_, effects_.bounds.removals_per_message_min);
+            expected = full_groups.contains(entry.group)
+                           ? ErrorCode::queue_full
+                           : queue.admit(size, time_.ms, removals_left_, effects_.bounds.removals_per_message_min);
+            if (expected != ErrorCode::ok && queue.attributes.fifo && queue.lossless) full_groups.insert(entry.group);
         }
         const queue::SendResult& result = reply.results[i];
         if (result.error != expected) {
@@ -147,9 +152,10 @@ void GroupJudge::remove(QueueId id, ReferenceQueue& queue, const queue::Delete& 
         const queue::Receipt& r = deletion.receipts[i];
         const bool mine = r.queue == id && births_.contains({id, r.seq}) && r.epoch.value != 0;
         const ReferenceQueue::Message* m = mine ? queue.find(r.seq) : nullptr;
-        const bool latest =
-            m != nullptr && m->epoch == r.epoch.value && m->leaving == ReferenceQueue::Message::Leaving::no;
-        const bool stale = queue.attributes.fifo && m != nullptr && (!latest || m->due_ms <= time_.ms);
+        const bool newest = m != nullptr && m->epoch == r.epoch.value;
+        const bool leaves = m != nullptr && m->leaving != ReferenceQueue::Message::Leaving::no;
+        const bool stale = queue.attributes.fifo ? m != nullptr && (!newest || leaves || m->due_ms <= time_.ms)
+                                                 : queue.lossless && newest && queue.batch.contains(r.seq);
         const ErrorCode expected = !mine   ? ErrorCode::receipt_invalid
                                    : stale ? ErrorCode::receipt_stale
                                            : ErrorCode::ok;
@@ -157,8 +163,10 @@ void GroupJudge::remove(QueueId id, ReferenceQueue& queue, const queue::Delete& 
         if (result != expected) {
             found("Q5", fmt::format("a delete got {}, expected {}", error_name(result), error_name(expected)));
         }
-        if (!latest || stale || queue.past_retention(*m, time_.ms)) continue;
-        queue.remove(r.seq, &queue::Counters::deleted);
+        if (!newest || stale) continue;
+        const bool expired = queue.has_expired(*m, time_.ms);
+        if (queue.lossless || (!leaves && !expired))
+            queue.remove(r.seq, expired ? &queue::Counters::expired : &queue::Counters::deleted);
     }
 }
 
@@ -174,7 +182,7 @@ void GroupJudge::change(QueueId id, ReferenceQueue& queue, const queue::ChangeVi
         } else if (c.visibility_ms < 0 || c.visibility_ms > twelve_hours_ms) {
             expected = ErrorCode::invalid_argument;
         } else if (m == nullptr || m->epoch != c.receipt.epoch.value || m->state != queue::MessageState::leased ||
-                   m->due_ms <= time_.ms || queue.past_retention(*m, time_.ms)) {
+                   m->due_ms <= time_.ms || queue.has_expired(*m, time_.ms)) {
             expected = ErrorCode::receipt_stale;
         } else if (until > m->received_ms + twelve_hours_ms) {
             expected = ErrorCode::invalid_argument;

@@ -17,6 +17,14 @@ bool is_precopy(const queue::AdoptQueue& adoption) {
     return adoption.image.size() >= time_at + 8 && std::ranges::count(adoption.image.subspan(time_at, 8), 0) == 8;
 }
 
+// An image names its feature level in the item after the first.
+uint32_t level_of(const queue::AdoptQueue& adoption) {
+    constexpr size_t kind_at = 4 + 1 + 4 + 44;
+    constexpr uint8_t level_kind = 12;
+    return adoption.image.size() > kind_at + 5 && adoption.image[kind_at] == level_kind ? adoption.image[kind_at + 5]
+                                                                                        : 0;
+}
+
 }  // namespace
 
 // Returns true if nothing else is to be judged of the command.
@@ -78,6 +86,7 @@ void GroupJudge::adopt(QueueId id, CatalogueVersion move, const queue::AdoptQueu
         closed_[id] = {move.prev(), {}};  // it must never open
         return;
     }
+    raise_level(level_of(adoption));
     closed_[id] = {move, seal->second.queue};
     old_turns_.erase(id);
     due_turns_.erase(id);

@@ -66,7 +66,7 @@ bool GroupJudge::repeats_attempt(QueueId id, ReferenceQueue& queue, const queue:
         const Message* now = queue.find(seq);
         if (now == nullptr || now->state != queue::MessageState::leased || now->epoch != then.epoch ||
             now->lease_changes != then.lease_changes || now->due_ms <= time_.ms ||
-            now->received_ms + five_minutes_ms <= time_.ms || queue.past_retention(*now, time_.ms)) {
+            now->received_ms + five_minutes_ms <= time_.ms || queue.has_expired(*now, time_.ms)) {
             return false;
         }
     }

@@ -90,8 +90,8 @@ void GroupJudge::admit_transfer(QueueId id, ReferenceQueue& queue, const queue::
         if ((queue.attributes.paused & sends_paused) != 0) expected.obstacle = ErrorCode::queue_paused;
         for (size_t i = 0; i < admit.entries.size() && expected.obstacle == ErrorCode::ok; ++i) {
             const queue::SendEntry& entry = admit.entries[i];
-            expected.obstacle =
-                queue.admit(entry.content.size(), time_.ms, removals_left_, effects_.bounds.removals_per_message_min);
+            expected.obstacle = queue.admit(entry.content.size(), time_.ms, removals_left_,
+                                            effects_.bounds.removals_per_message_min, true);
             if (expected.obstacle != ErrorCode::ok) break;
             const ReferenceQueue::Message& copy =
                 *queue.find(store(id, queue, entry, 0, admit.source_name.empty() ? QueueId{} : admit.source));

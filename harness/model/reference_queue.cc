@@ -50,6 +50,7 @@ void ReferenceQueue::remove(MessageSeq seq, uint64_t Counters::*gone) {
 }
 
 bool ReferenceQueue::over_size() const {
+    if (lossless && live_.size() == 1) return false;
     const QueueAttributes& a = attributes;
     return (a.queue_messages_max != 0 && counters_.live() > a.queue_messages_max) ||
            (a.queue_bytes_max != 0 && counters_.live_bytes > a.queue_bytes_max);
@@ -61,26 +62,38 @@ bool ReferenceQueue::fits(uint64_t size_bytes) const {
            (a.queue_bytes_max == 0 || counters_.live_bytes + size_bytes <= a.queue_bytes_max);
 }
 
-// Drops the oldest message that is not leased: a ready one if there is any.
-void ReferenceQueue::drop_oldest() {
-    if (!ready_.empty()) return remove(*ready_.begin(), &Counters::dropped);
+MessageSeq ReferenceQueue::next_to_expire() const {
     for (const auto& [seq, m] : live_) {
-        if (m.state == MessageState::delayed) return remove(seq, &Counters::dropped);
+        if (!is_spared(m)) return seq;
     }
+    return {};
+}
+
+MessageSeq ReferenceQueue::next_to_drop() const {
+    if (!lossless && !ready_.empty()) return *ready_.begin();
+    for (const auto& [seq, m] : live_) {
+        if (m.state != MessageState::leased && !(lossless && batch.contains(seq))) return seq;
+    }
+    return {};
+}
+
+bool ReferenceQueue::expire_one(int64_t now) {
+    const MessageSeq seq = next_to_expire();
+    if (!seq || !past_retention(live_.at(seq), now)) return false;
+    remove(seq, &Counters::expired);
+    return true;
 }
 
 int64_t ReferenceQueue::next_old() const {
-    const bool drops = attributes.overflow == Overflow::drop_oldest && counters_.ready + counters_.delayed > 0;
-    if (drops && over_size()) return 0;
-    return live_.empty() ? INT64_MAX : live_.begin()->second.sent_ms + attributes.retention_ms;
+    if (attributes.overflow == Overflow::drop_oldest && over_size() && next_to_drop()) return 0;
+    const MessageSeq oldest = next_to_expire();
+    return oldest ? live_.at(oldest).sent_ms + attributes.retention_ms : INT64_MAX;
 }
 
 void ReferenceQueue::end_old(int64_t now, size_t& budget) {
-    for (; budget > 0 && !live_.empty() && past_retention(live_.begin()->second, now); --budget) {
-        remove(live_.begin()->first, &Counters::expired);
-    }
+    while (budget > 0 && expire_one(now)) --budget;
     if (attributes.overflow != Overflow::drop_oldest) return;
-    for (; budget > 0 && over_size() && counters_.ready + counters_.delayed > 0; --budget) drop_oldest();
+    for (; budget > 0 && over_size() && next_to_drop(); --budget) remove(next_to_drop(), &Counters::dropped);
 }
 
 void ReferenceQueue::end_due(int64_t now, size_t& budget) {
@@ -90,24 +103,29 @@ void ReferenceQueue::end_due(int64_t now, size_t& budget) {
     }
 }
 
-ErrorCode ReferenceQueue::admit(uint64_t size_bytes, int64_t now, size_t& removals, size_t removals_each) {
+ErrorCode ReferenceQueue::admit(uint64_t size_bytes, int64_t now, size_t& removals, size_t removals_each,
+                                bool of_transfer) {
     size_t allowed = std::max(removals, removals_each);
     const auto count = [&] {
         --allowed;
         if (removals > 0) --removals;
     };
-    for (; allowed > 0 && !fits(size_bytes) && !live_.empty(); count()) {
-        if (!past_retention(live_.begin()->second, now)) break;
-        remove(live_.begin()->first, &Counters::expired);
-    }
+    while (allowed > 0 && !fits(size_bytes) && expire_one(now)) count();
     if (fits(size_bytes)) return ErrorCode::ok;
-    // Leased messages cannot be dropped. Without all others there must be room for the new one.
+    if (of_transfer && lossless) return live_.empty() ? ErrorCode::ok : ErrorCode::queue_full;
+    // Leased messages and those in transit cannot be dropped. Without all others there must be room for the new one.
+    uint64_t kept = counters_.leased;
+    uint64_t kept_bytes = leased_bytes_;
+    if (lossless) {
+        kept += batch.size();
+        for (const MessageSeq seq : batch) kept_bytes += live_.at(seq).size_bytes;
+    }
     const QueueAttributes& a = attributes;
     const bool can_drop = a.overflow == Overflow::drop_oldest && !over_size() &&
-                          (a.queue_messages_max == 0 || counters_.leased + 1 <= a.queue_messages_max) &&
-                          (a.queue_bytes_max == 0 || leased_bytes_ + size_bytes <= a.queue_bytes_max);
+                          (a.queue_messages_max == 0 || kept + 1 <= a.queue_messages_max) &&
+                          (a.queue_bytes_max == 0 || kept_bytes + size_bytes <= a.queue_bytes_max);
     if (!can_drop) return ErrorCode::queue_full;
-    for (; allowed > 0 && !fits(size_bytes); count()) drop_oldest();
+    for (; allowed > 0 && !fits(size_bytes); count()) remove(next_to_drop(), &Counters::dropped);
     return fits(size_bytes) ? ErrorCode::ok : ErrorCode::queue_full;
 }
 

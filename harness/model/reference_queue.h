@@ -59,6 +59,7 @@ public:
     QueueAttributes attributes;
     CatalogueVersion version;
     CatalogueVersion home;
+    bool lossless = false;  // its group is at lossless_level
 
     const std::map<MessageSeq, Message>& live() const { return live_; }
     const std::set<MessageSeq>& ready() const { return ready_; }
@@ -77,7 +78,7 @@ public:
     int64_t next_due() const { return due_.empty() ? INT64_MAX : due_.begin()->first; }
     // Returns queue_full if there is no room for a message of this size. Where that is allowed, it first removes messages to
     // make room: up to `removals`, which the entry's messages share, but always `removals_each`.
-    ErrorCode admit(uint64_t size_bytes, int64_t now, size_t& removals, size_t removals_each);
+    ErrorCode admit(uint64_t size_bytes, int64_t now, size_t& removals, size_t removals_each, bool of_transfer = false);
     // `message` has its size and what its label says.
     MessageSeq accept(Message message, int64_t delay_ms, int64_t now);
     // With `no` the message is ready again.
@@ -89,6 +90,13 @@ public:
     void set_due(MessageSeq seq, int64_t until_ms, int64_t now);
     uint64_t purge();
     bool past_retention(const Message& m, int64_t now) const { return m.sent_ms + attributes.retention_ms <= now; }
+    bool is_spared(const Message& m) const {
+        return lossless &&
+               (m.leaving != Message::Leaving::no || (attributes.fifo && m.state == queue::MessageState::leased));
+    }
+    bool has_expired(const Message& m, int64_t now) const {
+        return past_retention(m, now) && !(is_spared(m) && m.due_ms > now);
+    }
     const Message* find(MessageSeq seq) const {
         const auto found = live_.find(seq);
         return found == live_.end() ? nullptr : &found->second;
@@ -99,7 +107,10 @@ private:
     uint64_t& count_of(queue::MessageState state);
     bool over_size() const;
     bool fits(uint64_t size_bytes) const;
-    void drop_oldest();
+    // These return 0 if there is no such message.
+    MessageSeq next_to_expire() const;
+    MessageSeq next_to_drop() const;
+    bool expire_one(int64_t now);
 
     std::map<MessageSeq, Message> live_;
     std::set<MessageSeq> ready_;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "harness/model/group_judge.h"
+#include "system/base/prng.h"
 #include "system/queue/group_state.h"
 #include "system/wire/command_codec.h"
 
@@ -25,6 +26,8 @@ public:
         effects_.bounds.passed_per_receive_max = pick({1, 3, 256});
         effects_.bounds.transfer_messages_max = pick({1, 3, 1000});
         effects_.bounds.transfer_bytes_max = pick({100, 100'000});
+        // Some trials begin with the rules of older logs, and are upgraded on the way.
+        upgrade_at_ = LogIndex(random_.chance(1, 5) ? 1 + random_.below(300) : 1);
         for (const uint32_t number : {1u, 2u}) groups_.emplace_back(GroupId(number), effects_, verdict);
         for (size_t which = 0; which <= dead_letter_queue; ++which) create(which);
     }
@@ -76,10 +79,11 @@ private:
         wire::CommandBatch batch;
         QUERN_ASSERT(wire::decode_commands(payload, batch).has_value());
         const LogIndex index = group.state.index().next();
-        for (queue::GroupState* state : {&group.state, &group.twin}) state->begin_entry(index, now_);
+        const uint32_t level = index == upgrade_at_ ? newest_level : 0;
+        for (queue::GroupState* state : {&group.state, &group.twin}) state->begin_entry(index, now_, level);
         (void)group.twin.apply(batch.commands[0], payload.data());
         const queue::Reply reply = group.state.apply(batch.commands[0], payload.data());
-        group.judge.begin(index, now_, 0);
+        group.judge.begin(index, now_, 0, level);
         group.judge.command(batch.commands[0], reply);
         group.judge.end([&group](QueueId id) { return group.state.counters(id); });
         if (group.state.rolling_hash() != group.twin.rolling_hash())
@@ -104,7 +108,8 @@ private:
 
     void set_attributes(size_t which) {
         QueueAttributes a{.queue_messages_max = pick({0, 0, 0, 5, 30}), .fifo = fifo_};
-        a.overflow = random_.chance(1, 6) ? Overflow::drop_oldest : Overflow::reject;
+        a.queue_bytes_max = pick({0, 0, 0, 0, 0, 0, 12, 100});
+        a.overflow = random_.chance(1, 4) ? Overflow::drop_oldest : Overflow::reject;
         a.content_deduplication = fifo_ && random_.chance(3, 4) ? 1 : 0;
         a.group_deduplication = fifo_ && random_.chance(1, 2) ? 1 : 0;
         a.priority_levels = static_cast<uint8_t>(fifo_ ? 1 : pick({1, 3, 3}));
@@ -121,6 +126,7 @@ private:
         const QueueAttributes& attributes = *group_of(which).state.attributes(queues_[which].id);
         std::vector<std::string> contents(pick({1, 1, 2, crowded_ ? 60u : 6u}));
         queue::Send send;
+        send.may_expire_unseen = random_.chance(1, 4);
         for (std::string& content : contents) {
             content = fmt::format("body {}", random_.below(60));
             const auto body_bytes = static_cast<uint32_t>(content.size());
@@ -128,7 +134,9 @@ private:
             const std::string id = fifo_ && random_.chance(9, 10) ? std::to_string(random_.below(60)) : "";
             const auto priority = static_cast<uint8_t>(fifo_ ? 0 : pick({0, 0, 0, 1, 2}));
             const uint32_t label_bytes = queue::append_label({group, id, priority}, content);
-            send.entries.push_back({as_bytes(content), body_bytes, random_.chance(1, 20) ? 300 : -1, label_bytes});
+            const int64_t delay_ms =
+                random_.chance(1, 20) ? static_cast<int64_t>(pick({300, 300, 59'999, 60'000})) : -1;
+            send.entries.push_back({as_bytes(content), body_bytes, delay_ms, label_bytes});
             queue::hash_label(send.entries.back(), attributes);
         }
         const uint64_t before = group_of(which).state.counters(queues_[which].id).sent;
@@ -228,6 +236,7 @@ private:
     std::array<Queue, dead_letter_queue + 1> queues_{};
     std::vector<SentStep> sent_;
     ClusterTime now_{1'000'000};
+    LogIndex upgrade_at_;
     uint64_t version_ = 0;
     bool crowded_ = false;  // tenants come to hold so many leases that these count
 };

@@ -39,7 +39,7 @@ bool apply_next(Replay& replay, int64_t now_ns, Verdict& verdict) {
     if (std::ranges::any_of(batch.commands, [&](const queue::Command& each) { return judge.is_early(each); }))
         return false;
     state.begin_entry(entry.index, batch.time, batch.level);
-    judge.begin(entry.index, state.time(), now_ns);
+    judge.begin(entry.index, state.time(), now_ns, batch.level);
     for (const queue::Command& each : batch.commands) judge.command(each, state.apply(each, entry.payload.data()));
     // These lists grow until somebody takes them.
     (void)state.take_dead_bodies();

@@ -29,8 +29,13 @@ struct SendEntry {
     IdHash deduplication{};
 };
 
+inline int64_t delay_of(const SendEntry& entry, const Attributes& attributes) {
+    return entry.delay_ms < 0 ? attributes.delay_ms : entry.delay_ms;
+}
+
 struct Send {
     std::vector<SendEntry> entries;  // each is accepted or refused by itself, in order
+    bool may_expire_unseen = false;  // a delay that outlasts the retention is accepted, as in SQS
 };
 struct Receive {
     uint32_t messages_max = 1;
@@ -188,7 +193,7 @@ struct ReceiveReply {
     bool cut_short = false;  // it has passed as many as it may
 };
 struct DeleteReply {
-    std::vector<ErrorCode> results;  // ok also when the message is gone already or the lease is stale
+    std::vector<ErrorCode> results;  // ok also when the message is gone already, or was received again
 };
 struct ChangeVisibilityReply {
     std::vector<ErrorCode> results;  // ok or receipt_stale

@@ -1,4 +1,4 @@
-// A dead letter waits in its queue, out of everybody's reach, until a batch takes it. If the queue allows more receives
+// A dead letter waits in its queue, where no receive reaches it, until a batch takes it. If the queue allows more receives
 // by then, it is ready again instead.
 #include "system/queue/queue_state.h"
 
@@ -14,7 +14,7 @@ BeginReply QueueState::take_dead_letters(ApplyContext& ctx, QueueId target) {
         const MessageRecord& record = *d.table.find(one->key);
         if (!d.is_used_up(record)) {
             reply.revived.push_back(one->key);
-        } else if (target && !d.past_retention(record, ctx.time)) {
+        } else if (target && !d.has_expired(record, ctx.time)) {
             bytes += record.size_bytes;
             // One message is enough to see whether an obstacle has gone.
             const bool is_enough = bytes > ctx.bounds.transfer_bytes_max || d.extras->obstacle != ErrorCode::ok;

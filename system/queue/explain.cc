@@ -64,7 +64,7 @@ Findings explain_waiting(const QueueData& data, MessageSeq seq, Stage stage, Clu
 Findings explain_message(const QueueData& data, MessageSeq seq, ClusterTime now) {
     if (seq >= data.next_seq()) return {{"never_sent", "the queue has never had this message"}};
     const MessageRecord* record = data.table.find(seq);
-    if (record == nullptr || data.past_retention(*record, now)) {
+    if (record == nullptr || data.has_expired(*record, now)) {
         return {{"gone", "it was deleted, purged, dropped or moved to another queue, or it has expired"}};
     }
     if (record->due_ms > now.ms) return explain_waiting(data, seq, stage_of(data.table, seq), now);

@@ -25,7 +25,7 @@ SavedMessage saved_of(QueueId queue, const QueueData& data, MessageSeq seq) {
                        .body_bytes = record.body_bytes,
                        .label_bytes = mark.label_bytes};
     if (data.table.state(seq) == MessageState::delayed && !is_leaving(record)) saved.due = {record.due_ms};
-    if (is_leaving(record) && data.extras->batch && std::ranges::binary_search(data.extras->batch->messages, seq)) {
+    if (data.is_in_batch(seq)) {
         saved.target = data.extras->batch->target;
         saved.batch = data.extras->batches;
     }
@@ -41,9 +41,8 @@ GroupCut::Page GroupCut::page(MessageId from) const {
     for (size_t visited = 0; queue != image_.queues.end(); ++queue, ++visited) {
         const QueueData& data = *queue->data;
         if (visited == empty_queues_per_page) return {page.messages, page.bodies, {queue->id, {}}};
-        MessageSeq seq = data.first_current(at_);
-        if (queue->id == from.queue && seq < from.seq) seq = data.table.next(from.seq);
-        for (; seq != no_message && !page.next.queue; seq = data.table.next(seq.next())) {
+        MessageSeq seq = data.next_unexpired(queue->id == from.queue ? from.seq : MessageSeq{}, at_);
+        for (; seq != no_message && !page.next.queue; seq = data.next_unexpired(seq.next(), at_)) {
             const MessageId last = page.messages.empty() ? MessageId{queue->id, seq} : page.messages.back().id;
             const bool is_round = last.queue == queue->id
                                       ? last.seq.value / page_messages_max != seq.value / page_messages_max

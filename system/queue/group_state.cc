@@ -184,10 +184,8 @@ std::vector<GroupState::Peeked> GroupState::peek(QueueId queue, MessageSeq from,
     const QueueState* state = impl_->find(queue);
     if (state == nullptr) return messages;
     const QueueData& data = state->data();
-    const MessageSeq current = data.first_current(impl_->time);
-    if (current == no_message) return messages;
-    for (MessageSeq seq = data.table.next(std::max(from, current)); seq != no_message && messages.size() < count_max;
-         seq = data.table.next(seq.next())) {
+    for (MessageSeq seq = data.next_unexpired(from, impl_->time); seq != no_message && messages.size() < count_max;
+         seq = data.next_unexpired(seq.next(), impl_->time)) {
         const MessageRecord& record = *data.table.find(seq);
         // A lease or delay that is over but not swept yet counts as over.
         const bool waiting = record.due_ms > impl_->time.ms;
@@ -200,7 +198,7 @@ std::vector<GroupState::Peeked> GroupState::peek(QueueId queue, MessageSeq from,
 ClusterTime GroupState::oldest_sent(QueueId queue) const {
     const QueueState* state = impl_->find(queue);
     if (state == nullptr) return ClusterTime::never();
-    const MessageSeq first = state->data().first_current(impl_->time);
+    const MessageSeq first = state->data().next_unexpired({}, impl_->time);
     if (first == no_message) return ClusterTime::never();
     return ClusterTime{state->data().table.find(first)->sent_ms};
 }

@@ -65,8 +65,7 @@ std::vector<MessageSeq> QueueState::attempted(const IdHash& attempt, ClusterTime
     std::vector<MessageSeq> messages = d.extras->attempts.messages_of(attempt);
     const auto stands = [&](MessageSeq seq) {
         const MessageRecord& record = *d.table.find(seq);
-        return record.due_ms > now.ms && now.ms < record.received_ms + attempt_window_ms &&
-               !d.past_retention(record, now);
+        return record.due_ms > now.ms && now.ms < record.received_ms + attempt_window_ms && !d.has_expired(record, now);
     };
     if (!std::ranges::all_of(messages, stands)) messages.clear();
     return messages;

@@ -11,8 +11,8 @@
 
 namespace quern::queue {
 
-// Messages on their way to another queue. Nobody can receive or delete them here. They may still expire, or be dropped
-// or purged; the batch ends with its last one.
+// Messages on their way to another queue. Nobody can receive or delete them here. They may still be purged, and below
+// lossless_level expire or be dropped; the batch ends with its last one.
 struct Batch {
     QueueId target;
     bool of_redrive = false;
@@ -20,8 +20,7 @@ struct Batch {
     std::vector<MessageSeq> messages{};  // ascending
 };
 
-// A batch is taken in only for as long as a message can live. Its target remembers it for a day longer than that.
-constexpr int64_t batch_life_ms = 14LL * 24 * 3600 * 1000;
+// A target remembers a batch for a day longer than it would take it in.
 constexpr int64_t arrival_life_ms = batch_life_ms + 24 * 3600 * 1000;
 
 // The last batch from one source, and what became of it.

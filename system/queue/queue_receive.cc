@@ -70,6 +70,7 @@ void QueueState::hand_out(ApplyContext& ctx, MessageSeq seq, int64_t visibility_
         --d.counters.ready;
         ++d.counters.leased;
         d.leased_bytes += r.size_bytes;
+        if (!d.attributes.fifo) spared_before_ = std::min(spared_before_, seq);
     } else {
         became_ready_ = true;
     }
@@ -86,7 +87,7 @@ ReceiveReply QueueState::redeliver(ClusterTime now, const ReceiveReply& first) c
         const MessageRecord* r = data_->table.find(d.seq);
         if (r == nullptr || r->epoch != d.epoch.value || is_leaving(*r)) continue;
         if (r->due_ms <= now.ms && !PLANTED(repetition_revives_lease)) continue;
-        if (data_->past_retention(*r, now)) continue;
+        if (data_->has_expired(*r, now)) continue;
         reply.deliveries.push_back(data_->delivery_of(d.seq, *r));
     }
     return reply;
@@ -119,8 +120,8 @@ Reply QueueState::remove(ApplyContext& ctx, const Delete& command) {
     return {std::move(reply)};
 }
 
-// Deletes a message. In a standard queue its receipt counts until the next receive meets the message, also after its lease
-// has ended. In a FIFO queue it counts only during the lease.
+// Deletes a message. In a standard queue its receipt counts until the next receive delivers the message, also after its
+// lease has ended. In a FIFO queue it counts only during the lease.
 ErrorCode QueueState::remove_one(ApplyContext& ctx, const Receipt& receipt) {
     if (foreign(receipt)) return ErrorCode::receipt_invalid;
     const MessageRecord* r = data_->table.find(receipt.seq);
@@ -128,10 +129,15 @@ ErrorCode QueueState::remove_one(ApplyContext& ctx, const Receipt& receipt) {
     if (PLANTED(body_freed_on_stale_delete)) ctx.dead.push_back({LogIndex{r->index}, r->offset_bytes, r->size_bytes});
     const bool is_held = r->epoch == receipt.epoch.value && r->due_ms > ctx.time.ms && !is_leaving(*r);
     if (data_->attributes.fifo && !is_held) return ErrorCode::receipt_stale;
-    if (is_leaving(*r) && !PLANTED(dead_letter_deleted)) return ErrorCode::ok;
     if (r->epoch != receipt.epoch.value && !PLANTED(receipt_without_epoch)) return ErrorCode::ok;
-    if (data_->past_retention(*r, ctx.time)) return ErrorCode::ok;
-    take_out(ctx, receipt.seq, data_.edit().counters.deleted);
+    const bool has_expired = data_->has_expired(*r, ctx.time);
+    if (!data_->is_lossless() && (is_leaving(*r) || has_expired)) return ErrorCode::ok;
+    // The other queue may have it already.
+    if (is_leaving(*r) && data_->is_in_batch(receipt.seq) && !PLANTED(dead_letter_deleted))
+        return ErrorCode::receipt_stale;
+    // An expired one goes, too, or a longer retention could bring it back before it is swept.
+    Counters& counters = data_.edit().counters;
+    take_out(ctx, receipt.seq, has_expired ? counters.expired : counters.deleted);
     return ErrorCode::ok;
 }
 
@@ -157,7 +163,7 @@ ErrorCode QueueState::change_one(ApplyContext& ctx, const VisibilityChange& chan
     const MessageRecord* seen = data_->table.find(seq);
     if (seen == nullptr || seen->epoch != change.receipt.epoch.value) return ErrorCode::receipt_stale;
     // A ready message's due time is 0: its lease is over.
-    if (seen->due_ms <= ctx.time.ms || is_leaving(*seen) || data_->past_retention(*seen, ctx.time)) {
+    if (seen->due_ms <= ctx.time.ms || is_leaving(*seen) || data_->has_expired(*seen, ctx.time)) {
         return ErrorCode::receipt_stale;
     }
     const int64_t until_ms = ctx.time.ms + change.visibility_ms;

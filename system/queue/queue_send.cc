@@ -38,8 +38,9 @@ Reply QueueState::send(ApplyContext& ctx, const Send& command) {
     SendReply reply;
     reply.results.reserve(command.entries.size());
     if (data_->extras) data_->extras->prefetch(command);
+    FullGroups full_groups;
     for (const SendEntry& entry : command.entries) {
-        reply.results.push_back(send_one(ctx, entry));
+        reply.results.push_back(send_one(ctx, command, entry, full_groups));
         if (PLANTED(batch_judged_by_first) && reply.results.front().seq) reply.results.back().error = ErrorCode::ok;
     }
     return {std::move(reply)};
@@ -47,12 +48,12 @@ Reply QueueState::send(ApplyContext& ctx, const Send& command) {
 
 std::optional<SendReply> QueueState::refusal(const Send& command, ClusterTime now) const {
     const QueueData& d = *data_;
-    const MessageSeq oldest = d.table.next(MessageSeq{0});
+    const MessageSeq oldest = next_to_expire();
     const bool may_free = d.attributes.overflow != Overflow::reject ||
                           (oldest != no_message && d.past_retention(*d.table.find(oldest), now));
     SendReply reply;
     for (const SendEntry& entry : command.entries) {
-        if (std::optional<SendResult> wrong = check(entry)) {
+        if (std::optional<SendResult> wrong = check(command, entry)) {
             reply.results.push_back(*wrong);
         } else if (!may_free && full(entry.content.size()) && !original_of(entry, now)) {
             reply.results.push_back(refused_as_full(entry.content.size()));
@@ -65,7 +66,7 @@ std::optional<SendReply> QueueState::refusal(const Send& command, ClusterTime no
 }
 
 // Returns the result of a message that no room would help; nothing if the message is allowed.
-std::optional<SendResult> QueueState::check(const SendEntry& entry) const {
+std::optional<SendResult> QueueState::check(const Send& command, const SendEntry& entry) const {
     const Attributes& a = data_->attributes;
     const uint64_t size = entry.content.size() - std::min<uint64_t>(entry.label_bytes, entry.content.size());
     const uint64_t size_max = a.message_bytes_max;
@@ -90,6 +91,9 @@ std::optional<SendResult> QueueState::check(const SendEntry& entry) const {
             return SendResult{ErrorCode::invalid_argument, {}, a.priority_levels - 1, label->priority};
         }
     }
+    if (data_->is_lossless() && !command.may_expire_unseen && delay_of(entry, a) >= a.retention_ms) {
+        return SendResult{ErrorCode::invalid_argument, {}, a.retention_ms, delay_of(entry, a)};
+    }
     if ((a.paused & sends_paused) != 0) return SendResult{ErrorCode::queue_paused, {}};
     return std::nullopt;
 }
@@ -101,11 +105,18 @@ MessageSeq QueueState::original_of(const SendEntry& entry, ClusterTime now) cons
     return PLANTED(delete_forgets_id) && d.table.find(first) == nullptr ? MessageSeq{} : first;
 }
 
-SendResult QueueState::send_one(ApplyContext& ctx, const SendEntry& entry) {
-    if (std::optional<SendResult> wrong = check(entry)) return *wrong;
+// A message that did not fit will be sent again, so no later one of its FIFO group may get in before it.
+SendResult QueueState::send_one(ApplyContext& ctx, const Send& command, const SendEntry& entry,
+                                FullGroups& full_groups) {
+    if (std::optional<SendResult> wrong = check(command, entry)) return *wrong;
     if (const MessageSeq original = original_of(entry, ctx.time)) return {ErrorCode::ok, original};
-    if (!make_room(ctx, entry.content.size())) return refused_as_full(entry.content.size());
-    const MessageSeq seq = append(ctx, entry, entry.delay_ms < 0 ? data_->attributes.delay_ms : entry.delay_ms, {});
+    if (const auto earlier = full_groups.find(entry.group); earlier != full_groups.end()) return earlier->second;
+    if (!make_room(ctx, entry.content.size(), true)) {
+        const SendResult refused = refused_as_full(entry.content.size());
+        if (data_->attributes.fifo && data_->is_lossless()) full_groups[entry.group] = refused;
+        return refused;
+    }
+    const MessageSeq seq = append(ctx, entry, delay_of(entry, data_->attributes), {});
     if (data_->attributes.fifo) extras().seen.remember(entry, seq, ctx.time);
     return {ErrorCode::ok, seq};
 }
@@ -177,16 +188,24 @@ SendResult QueueState::refused_as_full(uint64_t bytes) const {
     return result;
 }
 
+// True if the messages that next_to_drop() leaves alone have room for one more beside them.
 bool QueueState::can_drop_for(uint64_t bytes) const {
-    return data_->attributes.overflow == Overflow::drop_oldest && !data_->over_size() &&
-           !too_many(data_->counters.leased) && !too_much(PLANTED(leases_make_room) ? 0 : data_->leased_bytes, bytes);
+    const QueueData& d = *data_;
+    if (d.attributes.overflow != Overflow::drop_oldest || d.over_size()) return false;
+    uint64_t kept = d.counters.leased;
+    uint64_t kept_bytes = PLANTED(leases_make_room) ? 0 : d.leased_bytes;
+    if (d.is_lossless() && d.extras && d.extras->batch) {
+        kept += d.extras->batch->messages.size();
+        for (const MessageSeq seq : d.extras->batch->messages) kept_bytes += d.table.find(seq)->size_bytes;
+    }
+    return !too_many(kept) && !too_much(kept_bytes, bytes);
 }
 
 // Makes room for one more message of `bytes`. Returns false if there is none; even then, it may have removed
 // messages. Messages past retention do not stand in the way. One large message may need the room of a million
 // small ones, so what goes for it has a bound (removals_per_entry_max); what is too much because an attribute
 // was lowered is the sweep's, and until it is done nothing is accepted.
-bool QueueState::make_room(ApplyContext& ctx, uint64_t bytes) {
+bool QueueState::make_room(ApplyContext& ctx, uint64_t bytes, bool may_drop) {
     if (!full(bytes)) return true;
     size_t allowed = std::max(ctx.removals_left, ctx.bounds.removals_per_message_min);
     if (PLANTED(room_without_bound)) allowed = SIZE_MAX;
@@ -197,24 +216,15 @@ bool QueueState::make_room(ApplyContext& ctx, uint64_t bytes) {
         return true;
     };
     while (full(bytes)) {
-        const MessageSeq oldest = data_->table.next(MessageSeq{0});
+        const MessageSeq oldest = next_to_expire();
         if (oldest == no_message || !data_->past_retention(*data_->table.find(oldest), ctx.time)) break;
         if (!may_remove()) break;
         take_out(ctx, oldest, data_.edit().counters.expired);
     }
     if (!full(bytes)) return true;
-    const bool drops = can_drop_for(bytes);
+    const bool drops = may_drop && can_drop_for(bytes);
     while (drops && full(bytes) && may_remove()) drop_oldest(ctx);
     return !full(bytes);
-}
-
-void QueueState::drop_oldest(ApplyContext& ctx) {
-    QueueData& d = data_.edit();
-    MessageSeq victim =
-        PLANTED(leased_message_dropped) ? d.table.next(MessageSeq{0}) : d.table.next_ready(MessageSeq{0});
-    if (victim == no_message) victim = d.table.next_delayed(MessageSeq{0});
-    QUERN_ASSERT(victim != no_message);
-    take_out(ctx, victim, d.counters.dropped);
 }
 
 }  // namespace quern::queue

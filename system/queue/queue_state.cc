@@ -1,5 +1,7 @@
 #include "system/queue/queue_state.h"
 
+#include <algorithm>
+
 #include "system/base/planted/planted_bug.h"
 
 namespace quern::queue {
@@ -27,6 +29,7 @@ Result<void> check_attributes(const Attributes& a) {
 
 bool QueueData::over_size() const {
     const Attributes& a = attributes;
+    if (is_lossless() && counters.live() == 1) return false;
     return (a.queue_messages_max != 0 && counters.live() > a.queue_messages_max) ||
            (a.queue_bytes_max != 0 && counters.live_bytes > a.queue_bytes_max);
 }
@@ -35,6 +38,28 @@ MessageSeq QueueData::first_current(ClusterTime now) const {
     const MessageSeq first = table.next(MessageSeq{0});
     if (first == no_message || !past_retention(*table.find(first), now)) return first;
     return table.first_sent_after(now.ms - attributes.retention_ms);
+}
+
+MessageSeq QueueData::next_unexpired(MessageSeq from, ClusterTime now) const {
+    const MessageSeq first = table.next(from);
+    if (first == no_message || !has_expired(*table.find(first), now)) return first;
+    const MessageSeq current = table.first_sent_after(now.ms - attributes.retention_ms);
+    if (!is_lossless() || !extras) return current;
+    // Very many may wait for the sweep. No ready one is spared, so most pages are passed by their masks.
+    uint64_t number = 0;
+    for (const MessagePage* page = table.next_page(first.value / page_messages, number);
+         page != nullptr && number <= current.value / page_messages; page = table.next_page(number + 1, number)) {
+        for (uint64_t left = page->live & ~page->marks[0]; left != 0; left &= left - 1) {
+            const auto bit = static_cast<unsigned>(std::countr_zero(left));
+            const MessageSeq seq{number * page_messages + bit};
+            if (seq > first && !has_expired(page->record(bit), now)) return std::min(seq, current);
+        }
+    }
+    return current;
+}
+
+bool QueueData::is_in_batch(MessageSeq seq) const {
+    return extras && extras->batch && std::ranges::binary_search(extras->batch->messages, seq);
 }
 
 QueueExtras& QueueData::edit_extras() {

@@ -4,10 +4,12 @@
 // A message is ready, delayed or leased. Without labels the oldest ready message is handed out first, also when it came
 // back from a lease; lanes.h has the order for all other cases. Boundaries, all in cluster time T:
 //   a lease until U is over at T = U; a delay until U is over at T = U;
-//   a message sent at S is past retention at T = S + retention, whatever its state: it is not handed
-//   out, its receipts have no effect, and the next sweep counts it as expired.
+//   a message sent at S is past retention at T = S + retention: it is not handed out, its receipts have no effect,
+//   and the next sweep counts it as expired. From lossless_level on, some messages are spared (QueueData::has_expired).
 // Purge takes the whole table away, so receipts of purged messages find nothing; sequence numbers go on.
 #pragma once
+
+#include <map>
 
 #include "system/base/checksum.h"
 #include "system/base/state_bounds.h"
@@ -85,13 +87,24 @@ struct QueueData {
     }
     bool at_lease_limit() const { return counters.leased >= attributes.leased_messages_max; }
     Delivery delivery_of(MessageSeq seq, const MessageRecord& record) const;
-    // True if the queue holds more than its attributes allow, since they were lowered.
+    // True if the queue holds more than its attributes allow, since they were lowered. From lossless_level on, one message
+    // is never too much: a transfer brings a message of any size into an empty queue.
     bool over_size() const;
     bool past_retention(const MessageRecord& record, ClusterTime now) const {
         return record.sent_ms <= now.ms - attributes.retention_ms;
     }
-    // Returns the oldest live message that is not past retention, or no_message.
+    // True if retention has ended the message. It spares one that is leaving for another queue, and in a FIFO queue one
+    // that is leased, since its group would open under the lease.
+    bool has_expired(const MessageRecord& record, ClusterTime now) const {
+        if (!past_retention(record, now)) return false;
+        const bool holds_group = attributes.fifo && record.epoch != 0 && record.due_ms > now.ms;
+        return !is_lossless() || !(is_leaving(record) || holds_group);
+    }
+    // Returns the oldest live message from `from` on that has not expired, or no_message.
+    MessageSeq next_unexpired(MessageSeq from, ClusterTime now) const;
+    // Returns the oldest live message that is not past retention, or no_message. No ready message before it counts.
     MessageSeq first_current(ClusterTime now) const;
+    bool is_in_batch(MessageSeq seq) const;
 };
 
 // explain.cc: says why the message stands still; with `seq` 0, why the queue does.
@@ -181,16 +194,17 @@ private:
     }
     void follow_in_extras(MessageSeq seq, Stage before, Stage after);
     std::optional<Error> check_batch(const Send& command) const;
-    SendResult send_one(ApplyContext& ctx, const SendEntry& entry);
+    using FullGroups = std::map<uint64_t, SendResult>;  // of one send to a FIFO queue: the refusal of each group
+    SendResult send_one(ApplyContext& ctx, const Send& command, const SendEntry& entry, FullGroups& full_groups);
     MessageSeq original_of(const SendEntry& entry, ClusterTime now) const;
     MessageSeq append(ApplyContext& ctx, const SendEntry& entry, int64_t delay_ms, QueueId source);
-    std::optional<SendResult> check(const SendEntry& entry) const;
+    std::optional<SendResult> check(const Send& command, const SendEntry& entry) const;
     bool too_many(uint64_t live) const;
     bool too_much(uint64_t live_bytes, uint64_t bytes) const;
     bool full(uint64_t bytes) const;
     bool can_drop_for(uint64_t bytes) const;
     SendResult refused_as_full(uint64_t bytes) const;
-    bool make_room(ApplyContext& ctx, uint64_t bytes);
+    bool make_room(ApplyContext& ctx, uint64_t bytes, bool may_drop);
     ErrorCode remove_one(ApplyContext& ctx, const Receipt& receipt);
     ErrorCode change_one(ApplyContext& ctx, const VisibilityChange& change);
     bool foreign(const Receipt& receipt) const;
@@ -212,12 +226,17 @@ private:
     void restore_one(ApplyContext& ctx, const SavedMessage& message, const Label& label);
     // Removes a live message and counts it in `gone`.
     void take_out(ApplyContext& ctx, MessageSeq seq, uint64_t& gone);
+    // queue_sweep.cc. These return no_message if there is none.
+    MessageSeq next_to_expire() const;
+    MessageSeq next_to_drop() const;
     void drop_oldest(ApplyContext& ctx);
 
     bool became_ready_ = false;  // next to `announced`, so that both take one word
     QueueId id_;
     Shared<QueueData> data_;
     DueIndex due_;
+    // A cache of next_to_expire(): each live message before this one is ready, or spared by retention.
+    mutable MessageSeq spared_before_;
 };
 
 }  // namespace quern::queue

@@ -7,7 +7,7 @@ namespace {
 
 GroupState::Summary summary_of(const QueueState& queue, ClusterTime now) {
     const QueueData& data = queue.data();
-    const MessageSeq first = data.first_current(now);
+    const MessageSeq first = data.next_unexpired({}, now);
     const bool holds_dead_letters = data.dead_letters_taken() > 0 && first != no_message &&
                                     (data.mark_of(first).source || data.mark_of(data.next_seq().prev()).source);
     return {queue.id(), data.counters,

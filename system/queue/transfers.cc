@@ -78,10 +78,12 @@ Reply QueueState::begin_transfer(ApplyContext& ctx, const BeginTransfer& command
 
 ErrorCode QueueState::obstacle(uint64_t bytes) const {
     if ((data_->attributes.paused & sends_paused) != 0) return ErrorCode::queue_paused;
-    return full(bytes) && !can_drop_for(bytes) ? ErrorCode::queue_full : ErrorCode::ok;
+    const bool gets_in = data_->is_lossless() ? data_->counters.live() == 0 : can_drop_for(bytes);
+    return full(bytes) && !gets_in ? ErrorCode::queue_full : ErrorCode::ok;
 }
 
-// A queue's maximum message size and its delay are rules for senders, so they do not apply here.
+// A queue's maximum message size and its delay are rules for senders, so they do not apply here. From lossless_level on
+// a transfer drops nothing, and an empty queue takes one message of any size, which could else never move.
 Reply QueueState::admit_transfer(ApplyContext& ctx, const AdmitTransfer& command) {
     if (!command.source || command.batch == 0 || command.source_name.size() > limits::queue_name_bytes_max ||
         command.entries.size() > limits::batch_entries_max) {
@@ -99,7 +101,9 @@ Reply QueueState::admit_transfer(ApplyContext& ctx, const AdmitTransfer& command
     if ((data_->attributes.paused & sends_paused) != 0) reply.obstacle = ErrorCode::queue_paused;
     if (!is_sound(command, data_->attributes)) reply.obstacle = ErrorCode::invalid_argument;
     for (size_t i = 0; i < command.entries.size() && reply.obstacle == ErrorCode::ok; ++i) {
-        if (!make_room(ctx, command.entries[i].content.size())) {
+        const bool lossless = data_->is_lossless();
+        const bool fits = make_room(ctx, command.entries[i].content.size(), !lossless);
+        if (!fits && !(lossless && data_->counters.live() == 0)) {
             reply.obstacle = ErrorCode::queue_full;
             if (PLANTED(full_target_says_taken)) reply.through = command.numbers.back();
             break;

@@ -121,6 +121,9 @@ struct Transfers {
     bool operator==(const Transfers&) const = default;
 };
 
+// A batch is taken in only for as long as a message can live in its target.
+constexpr int64_t batch_life_ms = 14LL * 24 * 3600 * 1000;
+
 // What a courier can do for a queue (docs/internals/queues.md, "Dead letters").
 struct TransferWork {
     // The batch under way, which must end before another begins.

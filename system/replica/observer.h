@@ -34,6 +34,8 @@ public:
     // commands of an entry are reported in order, before its applied().
     virtual void command_applied(NodeId self, GroupId group, LogIndex index, ClusterTime time,
                                  const queue::Command& command, const queue::Reply& reply) = 0;
+    // Reports that the entry `index` raises a data group's feature level, before its commands are reported.
+    virtual void level_raised(GroupId /*group*/, LogIndex /*index*/, uint32_t /*level*/) {}
     // Reports that the state machine has applied the entry. `rolling_hash` is the machine's hash afterwards.
     virtual void applied(NodeId self, GroupId group, const raft::Entry& entry, uint64_t rolling_hash) = 0;
     // Reports that the replica starts, with what was found on its disk.

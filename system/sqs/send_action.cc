@@ -104,6 +104,7 @@ private:
             return fault;
         }
         wire::SendRequest send;
+        send.may_expire_unseen = true;
         size_t bytes = 0;
         for (const Message& message : messages_) {
             send.entries.push_back(

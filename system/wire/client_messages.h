@@ -28,6 +28,7 @@ using ReceiptBytes = std::array<uint8_t, queue::receipt_bytes>;
 
 struct SendRequest {
     std::vector<queue::SendEntry> entries;  // contents are spans into the request's body
+    bool may_expire_unseen = false;         // see queue::Send
 };
 struct ReceiveRequest {
     uint32_t messages_max = 1;

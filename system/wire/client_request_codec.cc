@@ -15,7 +15,8 @@ EncodedOperation make_operation(FlatBufferBuilder& builder, const SendRequest& s
             *to = fb::SendEntry(static_cast<uint32_t>(entry.content.size()), entry.body_bytes, entry.delay_ms);
         });
     const auto labels = make_label_bytes(builder, send.entries, &queue::SendEntry::label_bytes);
-    return {fb::Operation::SendRequest, fb::CreateSendRequest(builder, entries, labels).Union()};
+    return {fb::Operation::SendRequest,
+            fb::CreateSendRequest(builder, entries, labels, send.may_expire_unseen).Union()};
 }
 
 EncodedOperation make_operation(FlatBufferBuilder& builder, const ReceiveRequest& receive) {
@@ -104,6 +105,7 @@ Buffer gather(const SendRequest& send) {
 
 SendRequest read(Reader& reader, const fb::SendRequest& from, Pieces& contents) {
     SendRequest send;
+    send.may_expire_unseen = from.may_expire_unseen();
     const size_t size = reader.count(from.entries());
     send.entries.reserve(size);
     const LabelBytes labels(reader, from.label_bytes(), size);

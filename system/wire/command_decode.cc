@@ -254,10 +254,16 @@ Result<void> decode_commands(const Buffer& payload, CommandBatch& batch) {
     reader.require(batch.level == 0 || (batch.level >= lossless_level && batch.level <= newest_level),
                    "an unknown feature level");
     batch.commands.resize(commands);
+    const std::vector<uint32_t> expiring_sends = reader.numbers(from.expiring_sends());
+    auto expiring = expiring_sends.begin();
     for (size_t i = 0; i < commands && reader.ok(); ++i) {
         columns.read(*from.commands()->Get(Reader::index(i)), batch.commands[i]);
+        if (auto* send = std::get_if<queue::Send>(&batch.commands[i].operation)) {
+            send->may_expire_unseen = expiring != expiring_sends.end() && *expiring == i;
+            if (send->may_expire_unseen) ++expiring;
+        }
     }
-    reader.require(columns.all_used(), "a column is too long");
+    reader.require(columns.all_used() && expiring == expiring_sends.end(), "a column is too long");
     reader.require(columns.rest().size() < 8 && all_zero(columns.rest()), "bytes are left over");
     if (!reader.ok()) return reader.failure(corrupt);
     return {};

@@ -236,6 +236,16 @@ Offset<flatbuffers::Vector<uint64_t>> make_numbers(FlatBufferBuilder& builder, c
     return any ? builder.CreateVector(numbers) : 0;
 }
 
+Offset<flatbuffers::Vector<uint32_t>> make_expiring_sends(FlatBufferBuilder& builder,
+                                                          const std::vector<Command>& commands) {
+    std::vector<uint32_t> rows;
+    for (uint32_t row = 0; row < commands.size(); ++row) {
+        const auto* send = std::get_if<queue::Send>(&commands[row].operation);
+        if (send != nullptr && send->may_expire_unseen) rows.push_back(row);
+    }
+    return rows.empty() ? 0 : builder.CreateVector(rows);
+}
+
 Buffer encode_batch_head(ClusterTime time, uint32_t level, const std::vector<Command>& commands, const Columns& size) {
     FlatBufferBuilder builder(128 + commands.size() * sizeof(fb::Command) + size.sends * sizeof(fb::CommandSendEntry) +
                               size.receives * sizeof(fb::CommandReceive) + size.deletes * sizeof(fb::CommandReceipt) +
@@ -268,9 +278,10 @@ Buffer encode_batch_head(ClusterTime time, uint32_t level, const std::vector<Com
     const auto attempts = make_attempts(builder, commands, size.attempts ? size.receives : 0);
     const auto transfers = size.transfers == 0 ? TransferColumn() : make_transfer_column(builder, commands);
     const auto [errors, error_places] = make_errors(builder, commands);
+    const auto expiring_sends = make_expiring_sends(builder, commands);
     const auto root = fb::CreateCommandBatch(builder, time.ms, heads, sends, receives, deletes, changes,
                                              attributes_column, as_of_column, owners_column, homes_column, adoptions,
-                                             labels, attempts, transfers, errors, error_places, level);
+                                             labels, attempts, transfers, errors, error_places, level, expiring_sends);
     return finish(builder, root, command_batch_identifier);
 }
 

@@ -89,6 +89,10 @@ void Courier::forward(const Known& queue, const wire::Forward& request, Answered
     call_.forward(options_for(queue.record.group), request,
                   [this, &queue, request, answered](Result<GroupReply> result) {
                       const ErrorCode code = result ? result->answer.summary.error.code : result.error().code;
+                      // No target takes so old a batch any more, and a copy that it once took has expired.
+                      if (result && code == ErrorCode::cancelled && batch_is_too_old_ && &queue == &target_) {
+                          return tell_source(queue::EndTransfer{work_.batch});
+                      }
                       if (code != ErrorCode::ok) return refused(queue, request, answered, code);
                       const wire::Encoded& message = result->answer.message;
                       BufferChain body(message.head);
@@ -142,6 +146,7 @@ void Courier::on_work(wire::TransferResponse& answer, ClusterTime now) {
     errors_ = std::move(answer.errors);
     if (work_.batch != 0) {
         given_up_ = ErrorCode::ok;
+        batch_is_too_old_ = work_.begun < now.plus_ms(-queue::batch_life_ms);
         if (!batch_.empty()) return admit();
         return std::exchange(looked_again_, true) ? give_up_batch(ErrorCode::corrupt) : ask_for_work();
     }

@@ -72,6 +72,7 @@ private:
     std::vector<wire::ReceivedMessage> batch_;
     std::vector<std::string> errors_;  // see wire::TransferResponse
     bool looked_again_ = false;        // for the contents of the present batch
+    bool batch_is_too_old_ = false;
     bool hurried_ = false;
     ErrorCode given_up_ = ErrorCode::ok;   // why the present batch is offered without its messages
     std::array<Instant, 2> held_until_{};  // after an obstacle: the dead letters, and the redrive

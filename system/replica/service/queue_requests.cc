@@ -233,11 +233,16 @@ void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
         options_.traffic->note_refused(response.group, response.queue, results);
         response.body = wire::SendResponse{std::move(results)};
     };
-    if (const queue::Attributes& attributes = *state_.attributes(call.base.queue);
-        attributes.fifo || wire::has_labels(send)) {
+    const queue::Attributes& attributes = *state_.attributes(call.base.queue);
+    if (attributes.fifo || wire::has_labels(send)) {
         for (queue::SendEntry& entry : send.entries) queue::hash_label(entry, attributes);
     }
-    call.base.operation = queue::Send{std::move(send.entries)};
+    // The flag takes room in the log only where it matters.
+    const auto expires_first = [&attributes](const queue::SendEntry& entry) {
+        return queue::delay_of(entry, attributes) >= attributes.retention_ms;
+    };
+    const bool may_expire_unseen = send.may_expire_unseen && std::ranges::any_of(send.entries, expires_first);
+    call.base.operation = queue::Send{std::move(send.entries), may_expire_unseen};
     const bool alone = call.first_attempt || PLANTED(repetition_refused_as_full);
     if (!alone || !refusal(state_, answers_.clock(), host_.env(), call.base))
         return submit_call(std::move(call), fill_sent);

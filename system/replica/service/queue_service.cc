@@ -45,6 +45,8 @@ std::vector<queue::Reply> QueueService::apply_commands(const raft::Entry& entry)
     if (PLANTED(apply_by_local_clock)) batch.time = answers_.clock().time(now()).value_or(batch.time);
     transfers_.cuts().before_entry(batch.time);
     state_.begin_entry(entry.index, batch.time, batch.level);
+    if (batch.level != 0 && host_.observer() != nullptr)
+        host_.observer()->level_raised(replica_->group(), entry.index, batch.level);
     std::vector<queue::Reply> replies;
     replies.reserve(batch.commands.size());
     UserId last;
