@@ -1,5 +1,8 @@
 cmake_minimum_required(VERSION 3.25)
-project(quern VERSION 0.1.0 LANGUAGES CXX)
+file(STRINGS system/base/version.h version REGEX "program_version =")
+string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+" version "${version}")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS system/base/version.h)
+project(quern VERSION ${version} LANGUAGES CXX)
 
 option(BUILD_TESTING "build the tests and benchmarks" ON)
 option(QUERN_FULL_TESTS "add the tests of `./quern test --full`" ON)

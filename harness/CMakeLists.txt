@@ -31,7 +31,7 @@ quern_precompiled(quern_sim_main product)
 target_compile_options(quern_sim_main PRIVATE ${tools_options})
 set_source_files_properties(main/fast_malloc.cc PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>
                             SKIP_PRECOMPILE_HEADERS ON)
-target_link_libraries(quern_sim_main PUBLIC quern_shrink quern_explain quern_drawn quern_backups)
+target_link_libraries(quern_sim_main PUBLIC quern_shrink quern_explain quern_drawn quern_backups quern_commit)
 add_executable(quern-sim ${planted_switch})
 target_link_libraries(quern-sim PRIVATE quern_sim_main)
 quern_optimise_whole(quern-sim)

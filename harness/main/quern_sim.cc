@@ -16,6 +16,7 @@
 #include "harness/main/commands.h"
 #include "harness/main/hunt_command.h"
 #include "harness/main/program_beside.h"
+#include "system/base/version.h"
 
 namespace quern::harness {
 
@@ -126,6 +127,7 @@ CLI::App* add_run_command(CLI::App& app, RunCommand& running, bool& no_canary) {
 int main(int argc, char** argv) {
     CLI::App app{"Runs whole Quern clusters in a simulated world, from seeds."};
     app.require_subcommand(1);
+    app.set_version_flag("--version", std::string("quern-sim ") + program_version_and_commit);
     RunCommand running;
     CampaignOptions& campaign = running.campaign;
     bool no_faults = false;

@@ -127,7 +127,7 @@ int run(int argc, char** argv) {
     CLI::App app{"quern: a distributed message queue", "quern"};
     app.footer(footer);
     app.require_subcommand(1);
-    app.set_version_flag("--version", std::string("quern ") + program_version);
+    app.set_version_flag("--version", std::string("quern ") + program_version_and_commit);
     GlobalOptions options;
     Commands commands;
     add_global_options(app, options);
@@ -150,7 +150,11 @@ int run(int argc, char** argv) {
     add_manual_commands(app, commands);
     CLI::App* show_version = commands.add(app, "version", "Show the version", "  quern version\n");
     commands.run(show_version, [](const GlobalOptions& global) -> Result<int> {
-        fmt::print(fmt::runtime(global.json ? "{{\"version\":\"{}\"}}\n" : "quern {}\n"), program_version);
+        if (global.json) {
+            fmt::print("{{\"version\":\"{}\",\"commit\":\"{}\"}}\n", program_version, program_commit);
+        } else {
+            fmt::print("quern {}\n", program_version_and_commit);
+        }
         return 0;
     });
     try {

@@ -10,7 +10,8 @@ install(FILES system/sdk/client.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/quern 
 
 set(package_folder ${CMAKE_INSTALL_LIBDIR}/cmake/quern)
 install(EXPORT quern NAMESPACE quern:: FILE quern-targets.cmake DESTINATION ${package_folder} COMPONENT development)
-write_basic_package_version_file(${CMAKE_BINARY_DIR}/quern-config-version.cmake COMPATIBILITY SameMinorVersion)
+# A project that asks for an earlier version still builds: the API only grows.
+write_basic_package_version_file(${CMAKE_BINARY_DIR}/quern-config-version.cmake COMPATIBILITY SameMajorVersion)
 install(FILES system/cmake/quern-config.cmake ${CMAKE_BINARY_DIR}/quern-config-version.cmake
         DESTINATION ${package_folder} COMPONENT development)
 # The folder of the .pc file is known to pkg-config, so the installed tree may be moved.

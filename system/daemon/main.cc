@@ -229,7 +229,7 @@ int start(const CommandLine& line, const Supervision& supervision) {
 
 int run(int argc, char** argv) {
     CLI::App app{"quernd: runs one node of a Quern cluster, or one per core"};
-    app.set_version_flag("--version", std::string("quernd ") + program_version);
+    app.set_version_flag("--version", std::string("quernd ") + program_version_and_commit);
     CommandLine line;
     app.add_option("--config", line.path, "TOML configuration file (docs/reference/configuration.md)")->required();
     app.add_option("--set", line.set, "override a field of the file and the variable QUERND_FIELD")

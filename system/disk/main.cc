@@ -61,7 +61,7 @@ int run(const std::vector<std::string>& words) {
     if (words.size() == 2 && words[0] == "check" && !words[1].starts_with('-')) return check(words[1]);
     const bool asks = !words.empty() && (words.back() == "--help" || words.back() == "-h");
     if (words.size() == 1 && words[0] == "--version") {
-        fmt::print("quern-disk {}\n", program_version);
+        fmt::print("quern-disk {}\n", program_version_and_commit);
         return 0;
     }
     fmt::print(asks ? stdout : stderr, "{}", usage);

@@ -15,6 +15,7 @@
 #include "harness/chaos/own_mounts.h"
 #include "harness/chaos/report.h"
 #include "harness/chaos/round_plan.h"
+#include "system/base/version.h"
 #include "system/os/process/signals.h"
 
 namespace quern::harness::chaos {
@@ -214,6 +215,7 @@ int hold_back(const std::vector<std::string>& arguments) {
 int main(int argc, char** argv) {
     CLI::App app{"Runs real Quern nodes under faults, with the simulator's workload and checkers."};
     app.require_subcommand(1);
+    app.set_version_flag("--version", std::string("quern-chaos ") + program_version_and_commit);
     RunCommand command;
     add_run(app, command);
     JobCommands jobs(app);
