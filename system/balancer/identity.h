@@ -9,6 +9,7 @@
 
 #include "system/balancer/budget.h"
 #include "system/balancer/catalogue_client.h"
+#include "system/wire/client_release.h"
 
 namespace quern::balancer {
 
@@ -45,6 +46,7 @@ public:
     Tenant tenant;        // what the connection holds
     Buffer asker;         // see wire::ForwardHeader
     Instant noted_until;  // see KeyUses
+    wire::ClientRelease release;
 
     // Looks up the user's record. If `found`, user() is the record as of version(). If `unknown`, it has to be fetched.
     metadata::Lookup look_up(CatalogueClient& catalogue, Instant now) {

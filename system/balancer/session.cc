@@ -50,6 +50,7 @@ Session::Session(const Context& context, SessionOwner& owner, uint64_t number,
     connection_->set_handler(*this);
     connection_->set_body_bytes_max(limits::frame_bytes_max_client);
     identity_.tenant.connection = this;
+    identity_.release = {connection_->protocol_version(), !connection_->channel().binding.empty()};
     if (!context.options.names_askers) return;
     identity_.asker =
         Buffer::copy_of(identity_.user_name() + " " + identity_.key_id() + " " + connection_->peer().host);
@@ -176,6 +177,7 @@ void Session::handle(wire::Frame frame) {
 void Session::answer_ping(const wire::Frame& frame) {
     Result<wire::Ping> ping = wire::decode_ping(frame);
     if (!ping) return end(std::move(ping.error()));
+    identity_.release.note_ping();
     if (connection_->queued_bytes() > 0) return;  // the answers on their way show as much
     connection_->send_answer(
         wire::encode_frame(wire::FrameKind::pong, frame.request_id, wire::encode(wire::Pong{ping->sent, {}, {}}).head));
@@ -198,6 +200,7 @@ void Session::on_request(wire::Frame frame) {
         return refuse(id, nullptr, std::move(request.error()));
     }
     if (!request) return end(request.error());
+    identity_.release.note(*request);
     ++context_.load.requests;
     Arrived arrived;
     arrived.id = id;
@@ -251,6 +254,7 @@ void Session::refuse(uint64_t id, const wire::Operation* operation, Error error)
 }
 
 void Session::send(uint64_t id, wire::Encoded response) {
+    if (identity_.release.may_be_first()) response = identity_.release.readable(std::move(response));
     BufferChain frame =
         wire::encode_frame(wire::FrameKind::response, id, std::move(response.head), std::move(response.attachments));
     connection_->send_answer(std::move(frame));

@@ -124,6 +124,7 @@ private:
         connection_->send(wire::encode(welcome));
         timer_.cancel();
         connection_->set_out_bytes_max(acceptor_.env_.tuning.connection_out_bytes_max);
+        connection_->set_protocol_version(reply_.version);
         acceptor_.handler_.on_session(std::move(connection_), message_.name);
         acceptor_.finished(*this);
     }

@@ -84,10 +84,14 @@ public:
     const Endpoint& peer() const;
     // Returns the TLS channel of the connection. Call it only after a frame has come.
     const Channel& channel() const;
+    // The version that the handshake chose, on a connection that an Acceptor has handed over; otherwise 0.
+    uint16_t protocol_version() const { return protocol_version_; }
+    void set_protocol_version(uint16_t version) { protocol_version_ = version; }
 
 private:
     class Impl;
     std::shared_ptr<Impl> impl_;
+    uint16_t protocol_version_ = 0;
 };
 
 }  // namespace quern::link

@@ -27,7 +27,7 @@
 namespace quern::wire {
 
 constexpr uint16_t protocol_version_min = 1;
-constexpr uint16_t protocol_version_max = 1;
+constexpr uint16_t protocol_version_max = 2;  // the same messages; see client_release.h
 
 // Of a list of balancers. With the longest addresses it still fits into a frame of the handshake.
 constexpr size_t balancers_named_max = 16;

@@ -18,6 +18,13 @@ bool DataRequest::check_parts() {
         if (!version || !new_send || !queue.parts->is_closing(queue.id) || PLANTED(closing_part_takes_sends))
             return true;
     }
+    if (identity_.release.may_be_first() && queue.parts) {
+        if (wire::first_partition_suffices(request.operation, *queue.parts)) return true;
+        if (identity_.release.is_first()) {
+            refuse(wire::client_too_old("queues with several partitions"));
+            return false;
+        }
+    }
     wire::Response response;
     response.time = context_.catalogue.time();
     if (request.parts_known > queue.version) {

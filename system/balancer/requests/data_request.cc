@@ -136,6 +136,10 @@ void DataRequest::permitted(Result<Granted> granted) {
     if (Result<void> fits = check_granted(arrived_.request, *granted, context_.catalogue.level()); !fits) {
         return refuse(std::move(fits.error()));
     }
+    if (identity_.release.may_be_first() && granted->queue.attributes.fifo &&
+        std::holds_alternative<wire::SendRequest>(arrived_.request.operation)) {
+        return refuse(wire::client_too_old("message groups, which a FIFO queue needs"));
+    }
     granted_ = std::move(*granted);
     // Only a status needs the record from here on. A parked poll would hold its tags at nobody's cost.
     if (!std::holds_alternative<wire::QueueStatusRequest>(arrived_.request.operation)) granted_.record.reset();

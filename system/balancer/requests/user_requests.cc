@@ -188,7 +188,8 @@ public:
     using UserChange::UserChange;
 
     void start() override {
-        const auto& request = std::get<wire::GrantRequest>(arrived_.request.operation);
+        auto& request = std::get<wire::GrantRequest>(arrived_.request.operation);
+        request.grant = identity_.release.intended_grant(request, context_.catalogue.level());
         Result<void> valid = metadata::validate_user_name(request.user);
         if (valid) valid = metadata::validate_grant(request.grant);
         if (valid) valid = check_administer(request);

@@ -87,7 +87,7 @@ TEST(Handshake, frames_out_of_place_are_refused) {
     EXPECT_FALSE(decode_hello(decode(encode(Hello{3, 1, Port::client, ""}))));
     EXPECT_FALSE(decode_hello(decode(encode(Hello{1, 1, static_cast<Port>(0), ""}))));
     EXPECT_FALSE(decode_hello(decode(encode(Hello{1, 1, static_cast<Port>(3), ""}))));
-    EXPECT_FALSE(decode_hello_reply(decode(encode(HelloReply{2, {}, {}, {}, {}}))));
+    EXPECT_FALSE(decode_hello_reply(decode(encode(HelloReply{protocol_version_max + 1, {}, {}, {}, {}}))));
 }
 
 TEST(Handshake, versions_meet_or_the_error_names_both_ranges) {
