@@ -147,7 +147,7 @@ void add_user_grant(CLI::App& group, Commands& commands) {
     command->add_flag("--deny", options->deny, "deny");
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         // "all" makes nobody an administrator. But denying "all" on all queues includes the right to administer.
-        const bool everything = options->deny && options->prefix.empty();
+        const bool everything = options->deny && options->names().empty();
         const metadata::ActionSet all = everything ? metadata::all_actions : metadata::queue_actions;
         const wire::GrantRequest grant{
             options->user, {options->effect(), options->action_set(all), options->names()}, false};
@@ -173,12 +173,12 @@ void add_user_revoke(CLI::App& group, Commands& commands) {
     commands.run(command, [options, prefix](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
-        Revocation revocation{options->effect(), options->action_set(metadata::all_actions), {}};
+        Revocation revocation{options->effect(), options->action_set(metadata::known_actions), {}};
         // An empty prefix counts as given: it names only the grant on all queues.
         if (prefix->count() > 0 || !options->queue.empty()) revocation.prefix = options->names();
-        auto left = revoke(**session, options->user, revocation);
-        if (!left) return fail(std::move(left.error()));
-        print_revoked(options->user, *left, global.json);
+        Result<Revoked> revoked = revoke(**session, options->user, revocation);
+        if (!revoked) return fail(std::move(revoked.error()));
+        print_revoked(options->user, revoked->left, revoked->changed, global.json);
         return 0;
     });
 }

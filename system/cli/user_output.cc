@@ -67,11 +67,12 @@ std::string granted_text(const std::string& name, const metadata::Grant& grant) 
     return name + " may now " + may;
 }
 
-void print_revoked(const std::string& name, const std::vector<metadata::Grant>& left, bool json) {
+void print_revoked(const std::string& name, const std::vector<metadata::Grant>& left, bool changed, bool json) {
     if (json) {
-        fmt::print("{}\n", Json{{"revoked", name}, {"grants", json::of_grants(left)}}.dump());
+        fmt::print("{}\n", Json{{"revoked", name}, {"grants", json::of_grants(left)}, {"changed", changed}}.dump());
         return;
     }
+    if (!changed) return fmt::print("nothing revoked: {} has no such grant; it has: {}\n", name, grants_text(left));
     fmt::print("revoked; {} still has: {}\n", name, grants_text(left));
 }
 

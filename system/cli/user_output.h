@@ -12,7 +12,7 @@ void print_new_user(const std::string& name, const wire::CreateUserResponse& cre
 void print_new_key(const std::string& name, const wire::CreateUserResponse& created, bool json);
 void print_users(const wire::ListUsersResponse& list, bool json);
 // Prints after a revocation which grants the user has left.
-void print_revoked(const std::string& name, const std::vector<metadata::Grant>& left, bool json);
+void print_revoked(const std::string& name, const std::vector<metadata::Grant>& left, bool changed, bool json);
 // Prints after a deletion which queues the user leaves behind, or why they could not be listed.
 void print_deleted(const std::string& name, const Result<std::vector<std::string>>& left, bool json);
 // Returns "receive delete_message on jobs*; denied purge on all queues", or "nothing".

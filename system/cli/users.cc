@@ -76,7 +76,7 @@ Result<std::optional<User>> find_user(Session& session, UserId id) {
     return std::optional<User>();
 }
 
-Result<std::vector<metadata::Grant>> revoke(Session& session, const std::string& name, const Revocation& revocation) {
+Result<Revoked> revoke(Session& session, const std::string& name, const Revocation& revocation) {
     Result<User> user = find_user(session, name);
     if (!user) return fail(std::move(user.error()));
     std::vector<metadata::Grant>& grants = user->grants;
@@ -94,12 +94,8 @@ Result<std::vector<metadata::Grant>> revoke(Session& session, const std::string&
             revoked.push_back(std::move(taken));
         }
     }
-    if (revoked.empty()) {
-        return fail(ErrorCode::invalid_argument,
-                    fmt::format("nothing revoked: {} has no such grant; it has: {}", name, grants_text(grants)));
-    }
     std::erase_if(grants, [](const metadata::Grant& grant) { return grant.actions == 0; });
-    return std::move(grants);
+    return Revoked{std::move(grants), !revoked.empty()};
 }
 
 Result<size_t> remove_key(Session& session, const wire::RemoveKeyRequest& request) {

@@ -25,9 +25,12 @@ struct Revocation {
     metadata::ActionSet actions = 0;
     std::optional<std::string> prefix;  // only grants with this prefix; nothing: grants with any prefix
 };
-// Takes the actions away from each grant that `revocation` describes, and returns the grants that are left. Fails
-// with invalid_argument if no such grant has any of the actions.
-Result<std::vector<metadata::Grant>> revoke(Session& session, const std::string& name, const Revocation& revocation);
+struct Revoked {
+    std::vector<metadata::Grant> left;
+    bool changed = false;  // false: no such grant had any of the actions
+};
+// Takes the actions away from each grant that `revocation` describes.
+Result<Revoked> revoke(Session& session, const std::string& name, const Revocation& revocation);
 
 // Removes a key and returns how many the user has left. Fails with invalid_argument if the user has no such key.
 Result<size_t> remove_key(Session& session, const wire::RemoveKeyRequest& request);

@@ -23,9 +23,9 @@ void revocations(const DevCluster& cluster) {
     const std::string all =
         "receive delete_message on jobs*; send receive on all queues; denied purge "
         "on all queues";
-    expect_refusal(cluster.run({"user", "revoke", "worker", "all", "--prefix", "job"}),
-                   "nothing revoked: worker has no such grant; it has: " + all);
-    expect_refusal(cluster.run({"user", "revoke", "worker", "purge"}), "nothing revoked");
+    const std::string unchanged = "nothing revoked: worker has no such grant; it has: " + all + "\n";
+    EXPECT_EQ(cluster.ok({"user", "revoke", "worker", "all", "--prefix", "job"}), unchanged);
+    EXPECT_EQ(cluster.ok({"user", "revoke", "worker", "purge"}), unchanged);
     expect_refusal(cluster.run({"user", "revoke", "nobody", "all"}), "user_does_not_exist");
 
     EXPECT_EQ(cluster.ok({"user", "revoke", "worker", "receive", "peek", "--prefix", ""}),
