@@ -49,6 +49,7 @@ public:
     os::OsEnv& os() { return *os_; }
     client::Client& client() { return *client_; }
     Duration timeout() const { return timeout_; }
+    size_t endpoint_count() const { return endpoints_.size(); }
     bool encrypted() const { return encrypted_; }
 
 private:

@@ -7,6 +7,7 @@
 #include "system/cli/cluster/cluster_members.h"
 #include "system/cli/command.h"
 #include "system/cli/job/checkup.h"
+#include "system/cli/job/cluster_level.h"
 #include "system/cli/output.h"
 #include "system/cli/private_file.h"
 #include "system/json/answers.h"
@@ -23,18 +24,19 @@ struct Seen {
     bool encrypted = false;
 };
 
-Action with_cluster(std::function<Result<int>(const GlobalOptions&, const Seen&)> action) {
-    return [action = std::move(action)](const GlobalOptions& global) -> Result<int> {
+Action with_cluster(std::function<Result<int>(const GlobalOptions&, const Seen&)> action, bool needs_reports = true) {
+    return [action = std::move(action), needs_reports](const GlobalOptions& global) -> Result<int> {
         const Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(session.error());
         Result<wire::ClusterStatusResponse> status =
-            observe_cluster(**session, {.events_max = metadata::observed_events_max});
+            observe_cluster(**session, {.events_max = metadata::observed_events_max}, needs_reports);
         if (!status) return fail(status.error());
         return action(global, {std::move(*status), (*session)->client().cluster_time(), (*session)->encrypted()});
     };
 }
 
 const HealthReport* report_of(const Seen& seen, NodeId node) {
+    if (seen.status.observation == nullptr) return nullptr;
     const auto found = std::ranges::find(seen.status.observation->nodes, node, &HealthReport::node);
     return found == seen.status.observation->nodes.end() ? nullptr : &*found;
 }
@@ -174,9 +176,10 @@ Result<int> examine(const GlobalOptions& global, const std::string& bundle_file)
 }
 
 Result<int> check_upgrade(const GlobalOptions& global, const Seen& seen) {
-    if (!seen.status.settings)
+    const std::optional<uint32_t> known_level = feature_level_of(seen.status);
+    if (!known_level)
         return fail(ErrorCode::unavailable, "the catalogue has no leader, so the cluster's feature level is unknown");
-    const int64_t level = seen.status.settings->level;
+    const int64_t level = *known_level;
     int64_t possible = INT64_MAX;
     std::vector<std::vector<std::string>> rows{{"node", "host", "version", "highest level"}};
     json::Json nodes = json::Json::array();
@@ -184,7 +187,8 @@ Result<int> check_upgrade(const GlobalOptions& global, const Seen& seen) {
         if (node.record.state == metadata::NodeStateKind::removed) continue;
         const HealthReport* report = report_of(seen, node.record.id);
         const int64_t highest = report == nullptr ? 0 : report->level_max;
-        const std::string version = report == nullptr         ? "silent"
+        const std::string version = !node.reachable           ? "silent"
+                                    : report == nullptr       ? "unknown"
                                     : report->version.empty() ? "earlier"
                                                               : report->version;
         possible = std::min(possible, highest);
@@ -196,6 +200,11 @@ Result<int> check_upgrade(const GlobalOptions& global, const Seen& seen) {
     }
     std::vector<std::string> notes{fmt::format(
         "The cluster is at level {0}. A node can be downgraded to any version that supports level {0}.", level)};
+    if (seen.status.observation == nullptr) {
+        notes.emplace_back(
+            "Every endpoint runs the first release, which reports no versions. If they are dedicated balancers, "
+            "upgrade them and check again: the level may be higher.");
+    }
     if (possible > level) {
         notes.push_back(fmt::format(
             "The level rises to {} when no node has restarted for ten minutes. That cannot be undone.", possible));
@@ -240,7 +249,7 @@ void add_care_commands(CLI::App& app, Commands& commands) {
         commands.add(*group, "check",
                      "Show versions, feature levels and irreversible steps; fails unless all replicas are healthy",
                      "  quern upgrade check\n"),
-        with_cluster(check_upgrade));
+        with_cluster(check_upgrade, false));
 }
 
 }  // namespace quern::cli

@@ -14,6 +14,13 @@ namespace {
 
 using Status = wire::ClusterStatusResponse;
 
+constexpr Duration other_endpoint_patience = Duration::seconds(2);
+
+bool has_observation(const wire::Response& response) {
+    const auto* status = std::get_if<Status>(&response.body);
+    return status != nullptr && status->observation != nullptr;
+}
+
 size_t groups_that_need(const Status& status, NodeId node) {
     return static_cast<size_t>(std::ranges::count_if(status.groups, [node](const Status::Group& group) {
         return std::ranges::count(group.replicas, node, &Status::Replica::node) > 0;
@@ -42,10 +49,27 @@ Result<Status> ask_cluster_status(Session& session) {
     return session.ask_for<Status>(std::move(request));
 }
 
+Result<wire::Response> ask_to_observe(Session& session, const metadata::Look& look) {
+    const wire::Request request = on_queue("", wire::ClusterStatusRequest{std::make_shared<metadata::Look>(look)});
+    Result<wire::Response> first = session.ask(request);
+    if (!first || has_observation(*first)) return first;
+    for (size_t endpoint = 0; session.endpoint_count() > 1 && endpoint < session.endpoint_count(); ++endpoint) {
+        Result<wire::Response> other =
+            ask_and_wait(session.os(), session.client(), request, {other_endpoint_patience, endpoint},
+                         [&session] { return session.interrupted(); });
+        if (other && has_observation(*other)) return other;
+        // That took time, in which a node may have stopped.
+        if (other) first = std::move(other);
+    }
+    return first;
+}
+
 Result<Status> observe_cluster(Session& session, const metadata::Look& look, bool needed) {
-    Result<Status> status =
-        session.ask_for<Status>(on_queue("", wire::ClusterStatusRequest{std::make_shared<metadata::Look>(look)}));
-    if (!status || status->observation != nullptr || !needed) return status;
+    Result<wire::Response> response = ask_to_observe(session, look);
+    if (!response) return fail(std::move(response.error()));
+    Status* status = std::get_if<Status>(&response->body);
+    if (status == nullptr) return fail(ErrorCode::protocol_error, "the cluster's response is not a status");
+    if (status->observation != nullptr || !needed) return std::move(*status);
     return fail(ErrorCode::unsupported_operation, "the responding balancer runs an older version");
 }
 

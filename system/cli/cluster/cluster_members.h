@@ -14,6 +14,8 @@ constexpr Duration change_known_within = Duration::seconds(3);
 constexpr Duration silent_when_gone = Duration::seconds(5);
 
 Result<wire::ClusterStatusResponse> ask_cluster_status(Session& session);
+// Asks for a status with an observation. If a balancer of the first release gives none, the other endpoints are tried.
+Result<wire::Response> ask_to_observe(Session& session, const metadata::Look& look);
 // Returns a status with an observation. A cluster of an earlier version gives none; that is an error if it is `needed`.
 Result<wire::ClusterStatusResponse> observe_cluster(Session& session, const metadata::Look& look, bool needed = true);
 // Returns a status in which a suspect is not reachable only if it stays silent for `silent_when_gone`. Returns as soon

@@ -6,6 +6,7 @@
 
 #include "system/base/secret_fingerprints.h"
 #include "system/base/telemetry/log.h"
+#include "system/cli/job/cluster_level.h"
 #include "system/cli/output.h"
 #include "system/cli/units.h"
 #include "system/json/answers.h"
@@ -173,6 +174,8 @@ void print_cluster_plan(const Status& status, bool json) {
         fmt::print("level={} replication={} metadata_replicas={} replace_after={} balance={}\n", settings->level,
                    settings->replication, settings->metadata_replicas, typed_duration(settings->replace_after_ms),
                    balance());
+    } else if (feature_level_of(status)) {
+        fmt::print("waits: {}, so nothing is planned\n", why_no_settings(status));
     } else {
         fmt::print("waits: group 0 has no responding leader, so nothing is planned\n");
     }

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <set>
 
+#include "system/cli/job/cluster_level.h"
+
 namespace quern::cli {
 
 namespace {
@@ -32,6 +34,7 @@ Result<void> check_host_drain(const ClusterStatus& status, const std::string& ho
         hosts.insert(node.record.host);
     }
     if (leaving == 0) return {};
+    if (!status.settings && feature_level_of(status)) return fail(ErrorCode::unavailable, why_no_settings(status));
     if (!status.settings) return fail(ErrorCode::unavailable, "the leader of the metadata group does not answer");
     const uint32_t replication = status.settings->replication;
     if (staying >= replication && hosts.size() == replication) {

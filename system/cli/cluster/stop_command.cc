@@ -88,7 +88,7 @@ Result<std::string> StopWait::reserve(const wire::ClusterStatusResponse& status,
     if (turn.are_down) return "it is already down";
     const std::string outage =
         turn.stops_queues ? "; queues will be unavailable, since they have no majority without it" : "";
-    if (status.settings->level < upkeep_level)
+    if (!status.settings || status.settings->level < upkeep_level)
         return "the cluster's feature level has no reservations, so do not stop another node" + outage;
     const Result<wire::Response> answer = session_.ask(
         on_queue("", wire::UpkeepRequest{{Step::reserve_stop, status.settings->upkeep.stop_reserved, 0, nodes_}}));
@@ -99,8 +99,7 @@ Result<std::string> StopWait::reserve(const wire::ClusterStatusResponse& status,
 
 Result<std::string> StopWait::look() {
     if (now() >= all_stop_at_) return "all nodes are being stopped";
-    const Result<wire::Response> answer =
-        session_.ask(on_queue("", wire::ClusterStatusRequest{std::make_shared<metadata::Look>()}));
+    const Result<wire::Response> answer = ask_to_observe(session_, {});
     if (!answer) return not_now(answer.error());
     const auto* status = std::get_if<wire::ClusterStatusResponse>(&answer->body);
     if (status == nullptr || status->nodes.empty()) return not_now(Error(ErrorCode::unavailable, "it is starting"));

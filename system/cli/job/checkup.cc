@@ -6,6 +6,7 @@
 
 #include "system/base/client_limits.h"
 #include "system/base/number_text.h"
+#include "system/cli/job/cluster_level.h"
 #include "system/io/network.h"
 
 namespace quern::cli {
@@ -79,7 +80,7 @@ struct Patient {
     }
     Found backup() {
         Found found = problems({"backup_old", "restore_unfinished"});
-        if (!status.settings) return {"The catalogue has no leader, so the backup status is unknown."};
+        if (!status.settings) return {"The backup status is unknown: " + why_no_settings(status) + "."};
         if (status.settings->upkeep.backup.ms == 0) found.emplace_back("No backup has been taken.");
         return found;
     }

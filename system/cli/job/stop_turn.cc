@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "system/cli/job/cluster_level.h"
+
 namespace quern::cli {
 
 namespace {
@@ -57,7 +59,7 @@ NodeId node_not_back(const StopStatus& status, ClusterTime now) {
 
 StopTurn judge_stop(const StopStatus& status, ClusterTime now, const metadata::Nodes& nodes) {
     StopTurn turn;
-    if (!status.settings) return {"the catalogue has no leader"};
+    if (!feature_level_of(status)) return {why_no_settings(status)};
     turn.are_down = std::ranges::none_of(status.nodes, [&nodes](const StopStatus::Node& node) {
         return node.reachable && metadata::has(nodes, node.record.id);
     });
@@ -67,6 +69,7 @@ StopTurn judge_stop(const StopStatus& status, ClusterTime now, const metadata::N
         std::ranges::any_of(status.observation->needed, is_asked)) {
         turn.wait_for = "another replica is not ready, so a group would stop";
     }
+    if (!status.settings) return turn;
     const metadata::Upkeep& upkeep = status.settings->upkeep;
     const NodeId away = turn.are_down || upkeep.stopping == nodes ? NodeId{} : node_not_back(status, now);
     if (!away) return turn;
