@@ -28,9 +28,14 @@ void add_balancer(Node& node, const Gauges& gauges) {
         .set_thousandths(node.storing() ? node.host()->membership().meter().busy() : stats.busy);
     gauges.metrics.counter("balancer_requests_total").value = stats.requests;
     gauges.metrics.counter("balancer_retries_total").value = stats.retries;
+    // The names of the first release.
+    gauges.set("balancer_sessions", stats.sessions);
+    gauges.set("balancer_polls_parked", stats.parked);
+    for (const std::string name : {"balancer_nodes_suspected", "balancer_nodes_quiet", "balancer_deletions_finished"})
+        gauges.metrics.counter(name) = gauges.metrics.counter(name + "_total");
 }
 
-void add_replicas(const replica::ReplicaHost& host, const Gauges& gauges) {
+void add_replicas(const replica::ReplicaHost& host, GroupSeries series, const Gauges& gauges) {
     size_t leading = 0;
     size_t leaderless = 0;
     size_t queues = 0;
@@ -48,8 +53,12 @@ void add_replicas(const replica::ReplicaHost& host, const Gauges& gauges) {
                 behind = std::max(behind, status.commit.value - std::min(peer.match, status.commit).value);
         }
     }
-    gauges.set("groups", "role", "leader", leading);
-    gauges.set("groups", "role", "follower", host.groups().size() - leading);
+    if (series != GroupSeries::total) {
+        gauges.set("groups", "role", "leader", leading);
+        gauges.set("groups", "role", "follower", host.groups().size() - leading);
+    }
+    if (series != GroupSeries::by_role) gauges.set("groups", host.groups().size());
+    gauges.set("groups_leading", leading);
     gauges.set("groups_without_leader", leaderless);
     gauges.set("group_entries_unapplied", unapplied);
     gauges.set("group_queues", queues);
@@ -87,6 +96,7 @@ void add_report(const metadata::HealthReport& report, const Gauges& gauges) {
     gauges.set("disk_bytes", "kind", "log", report.log_bytes);
     gauges.set("disk_bytes", "kind", "spare", report.spare_bytes);
     gauges.set("disk_bytes", "kind", "snapshots", report.snapshot_bytes);
+    gauges.set("disk_free_bytes", report.free_bytes);
     gauges.metrics.gauge("clock_offset_seconds").set_thousandths(report.clock_offset_us / 1000);
     int64_t oldest_ms = 0;
     for (const metadata::QueueReport& queue : report.queues) oldest_ms = std::max(oldest_ms, queue.oldest_ms);
@@ -95,7 +105,7 @@ void add_report(const metadata::HealthReport& report, const Gauges& gauges) {
 
 }  // namespace
 
-void add_gauges(Node& node, WallTime now, Metrics& metrics) {
+void add_gauges(Node& node, WallTime now, GroupSeries groups, Metrics& metrics) {
     const Gauges gauges{metrics};
     const uint32_t level = node.storing()               ? node.host()->view().level()
                            : node.balancer() != nullptr ? node.balancer()->stats().level
@@ -106,7 +116,7 @@ void add_gauges(Node& node, WallTime now, Metrics& metrics) {
     if (node.balancer() != nullptr) add_balancer(node, gauges);
     metadata::Survey survey;
     if (node.storing()) {
-        add_replicas(*node.host(), gauges);
+        add_replicas(*node.host(), groups, gauges);
         add_membership(*node.host(), gauges);
         survey = node.host()->reporter().survey();
         add_report(survey.reports.front(), gauges);

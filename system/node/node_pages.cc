@@ -1,5 +1,6 @@
 #include "system/node/node_pages.h"
 
+#include "system/http/fields.h"
 #include "system/node/departure.h"
 #include "system/node/gauges.h"
 #include "system/node/host_departure.h"
@@ -13,6 +14,15 @@ http::Response verdict(const std::string& reason_against, std::string_view yes) 
     return reason_against.empty() ? http::plain(200, yes) : http::plain(503, reason_against);
 }
 
+std::optional<GroupSeries> group_series_of(std::string_view query) {
+    const std::string wanted =
+        http::find_field(http::parse_fields(query).value_or(http::Fields{}), "groups").value_or("both");
+    if (wanted == "both") return GroupSeries::both;
+    if (wanted == "total") return GroupSeries::total;
+    if (wanted == "by_role") return GroupSeries::by_role;
+    return std::nullopt;
+}
+
 }  // namespace
 
 void NodePages::answer(http::Request request, const http::Visitor& visitor, http::Reply reply) {
@@ -23,14 +33,14 @@ void NodePages::answer(http::Request request, const http::Visitor& visitor, http
         return reply(node_.config().role == Role::balancer ? metrics_page({})
                                                            : http::plain(503, node_.reason_not_ready()));
     }
-    std::optional<http::Response> own = request.method == "GET" ? page(request.path) : std::nullopt;
+    std::optional<http::Response> own = request.method == "GET" ? page(request.path, request.query) : std::nullopt;
     if (own) return reply(std::move(*own));
     if (http::Pages* console = node_.console()) return console->answer(std::move(request), visitor, std::move(reply));
     reply(http::plain(request.method == "GET" ? 404 : 405,
                       "Available: GET /metrics, /health and /ready. The console is on nodes that serve clients."));
 }
 
-std::optional<http::Response> NodePages::page(std::string_view path) {
+std::optional<http::Response> NodePages::page(std::string_view path, std::string_view query) {
     if (path == "/health") return http::plain(200, "alive");
     if (path == "/ready") return verdict(node_.reason_not_ready(), "ready");
     if (path == "/drained") return verdict(of_storage(reason_not_drained), "drained");
@@ -38,9 +48,11 @@ std::optional<http::Response> NodePages::page(std::string_view path) {
     if (path == "/host/drained") return verdict(of_storage(reason_own_host_not_drained), "drained");
     if (path == "/host/safe-to-stop") return verdict(of_storage(reason_own_host_not_safe_to_stop), "safe to stop");
     if (path != "/metrics") return std::nullopt;
+    const std::optional<GroupSeries> groups = group_series_of(query);
+    if (!groups) return http::plain(400, "The parameter groups must be both, total or by_role.");
     Metrics now = env_.metrics;  // the gauges go into a copy, so that no label outlives its value
     now.gauge("node_safe_to_stop").set(of_storage(reason_not_safe_to_stop).empty() ? 1 : 0);
-    add_gauges(node_, env_.clock.wall().latest, now);
+    add_gauges(node_, env_.clock.wall().latest, *groups, now);
     return metrics_page(now);
 }
 

@@ -19,7 +19,7 @@ public:
     NodePages(Env& env, Node& node) : env_(env), node_(node), queues_(env) {}
     void answer(http::Request request, const http::Visitor& visitor, http::Reply reply) override;
     // Returns nothing for a path that is none of the above, or is /metrics/queues.
-    std::optional<http::Response> page(std::string_view path);
+    std::optional<http::Response> page(std::string_view path, std::string_view query = {});
 
 private:
     // Returns what `reason` says of the storage role. A node without one has no reason.

@@ -109,7 +109,11 @@ class Often(Watched):
         for node in self.site.nodes:
             for path in "/metrics", "/metrics/queues":
                 text = fetch(node.url() + path)[1]
-                self.site.run("promtool", "check", "metrics", stdin=text)
+                # The counters of the first release keep their names, which lack "_total".
+                older = re.findall(r"# HELP quern_(\w+) Older name .*\n# TYPE \w+ counter", text)
+                checked = self.site.run("promtool", "check", "metrics", stdin=text, check=not older)
+                self.assertEqual(sorted(checked.stderr.splitlines()), [f'quern_{name} counter metrics should have "_total" suffix' for name in sorted(older)])
+                text = re.sub(r"# HELP \w+ Older name of one code.*\n# TYPE \w+", "# TYPE quern_balancer_requests_CODE", text)
                 self.assertEqual([name for name in re.findall(r"# TYPE quern_(\w+)", text) if not re.search(f"`{name}[`{{]", documented)], [])
 
 

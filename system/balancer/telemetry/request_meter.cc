@@ -27,7 +27,7 @@ size_t result_of(ErrorCode code) {
 
 }  // namespace
 
-RequestMeter::RequestMeter(Metrics& metrics) : metrics_(metrics) {
+RequestMeter::RequestMeter(Metrics& metrics) : metrics_(metrics), all_ok_(metrics.counter("balancer_requests_ok")) {
     for (size_t kind = 0; kind < kinds_.size(); ++kind) {
         const std::string name = labelled("requests_total", "operation", kind_names[kind]);
         for (size_t result = 0; result < std::size(result_names); ++result)
@@ -42,7 +42,11 @@ void RequestMeter::count(const wire::Operation* operation, ErrorCode code, Durat
     if (code == ErrorCode::stale_catalogue || code == ErrorCode::parts_changed) return;
     const Kind& kind = operation == nullptr ? kinds_.back() : kinds_[kind_of(*operation)];
     kind.results[result_of(code)]->add();
-    if (code != ErrorCode::ok) return metrics_.counter(labelled("errors_total", "code", error_name(code))).add();
+    if (code != ErrorCode::ok) {
+        metrics_.counter("balancer_requests_" + std::string(error_name(code))).add();
+        return metrics_.counter(labelled("errors_total", "code", error_name(code))).add();
+    }
+    all_ok_.add();
     if (kind.times != nullptr) kind.times->record(took);
 }
 

@@ -20,6 +20,7 @@ private:
         TimeBuckets* times = nullptr;       // null for receives, which the leader times
     };
     Metrics& metrics_;
+    Counter& all_ok_;
     std::array<Kind, 5> kinds_;
 };
 

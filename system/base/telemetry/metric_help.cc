@@ -22,7 +22,7 @@ constexpr std::pair<std::string_view, std::string_view> help_texts[] = {
     {"messages_held", "Messages in all replicas on this node; each takes about 96 bytes of message_memory_mib."},
     {"message_wait_seconds", "Time from a message's send to its first receive, including its delay."},
     {"oldest_message_seconds", "Age of the oldest message in the queues led here that have ready messages."},
-    {"groups", "Replicas on this node, by their role."},
+    {"groups", "Replicas on this node: by their role, and without a label their total."},
     {"groups_without_leader", "Replicas on this node that have no known leader."},
     {"groups_short_of_replicas", "Groups of the cluster that still have a replica on a lost node."},
     {"group_entries_unapplied", "Committed entries that this node has yet to apply."},
@@ -81,6 +81,14 @@ constexpr std::pair<std::string_view, std::string_view> help_texts[] = {
     {"queue_bytes", "Bytes of the queue's messages."},
     {"queue_consumers", "Keys and addresses that hold leases or tried to receive in the last minute."},
     {"queues_left_out", "1 if this page omits queues; choose a longer prefix."},
+    {"groups_leading", "Older name of the leaders in groups."},
+    {"disk_free_bytes", "Older name of the free bytes in disk_bytes."},
+    {"balancer_sessions", "Older name of the client connections in connections."},
+    {"balancer_polls_parked", "Older name of polls_parked."},
+    {"balancer_requests_ok", "Older name of the successful responses in requests_total."},
+    {"balancer_nodes_suspected", "Older name of balancer_nodes_suspected_total."},
+    {"balancer_nodes_quiet", "Older name of balancer_nodes_quiet_total."},
+    {"balancer_deletions_finished", "Older name of balancer_deletions_finished_total."},
 };
 
 }  // namespace
@@ -89,7 +97,7 @@ std::string_view metric_help(std::string_view name) {
     for (const auto& [known, text] : help_texts) {
         if (known == name) return text;
     }
-    return {};
+    return name.starts_with("balancer_requests_") ? "Older name of one code in errors_total." : "";
 }
 
 }  // namespace quern

@@ -41,13 +41,12 @@ std::string lines_of(const std::string& name, const TimeBuckets& times) {
 
 template <typename Metric>
 void add_all(const std::map<std::string, Metric>& metrics, std::string_view type, std::string& out) {
-    std::string_view last;
-    for (const auto& [name, metric] : metrics) {
-        if (const std::string_view family = family_of(name); std::exchange(last, family) != family) {
-            if (!metric_help(family).empty()) out += fmt::format("# HELP quern_{} {}\n", family, metric_help(family));
-            out += fmt::format("# TYPE quern_{} {}\n", family, type);
-        }
-        out += lines_of(name, metric);
+    // The lines of a family must stand together, but "a_b" sorts between "a" and "a{...}".
+    std::map<std::string_view, std::string> families;
+    for (const auto& [name, metric] : metrics) families[family_of(name)] += lines_of(name, metric);
+    for (const auto& [family, lines] : families) {
+        if (!metric_help(family).empty()) out += fmt::format("# HELP quern_{} {}\n", family, metric_help(family));
+        out += fmt::format("# TYPE quern_{} {}\n{}", family, type, lines);
     }
 }
 

@@ -72,5 +72,20 @@ TEST_F(StopTurns, all_may_follow_after_a_minute_only_while_all_say_that_they_wai
     EXPECT_FALSE(turn(2, metadata::stop_wish_ms).all_stop_at);
 }
 
+TEST_F(StopTurns, a_catalogue_leader_of_the_first_release_is_judged_without_settings) {
+    with_nodes(3);
+    status.groups[0].id = metadata_group;
+    status.settings.reset();
+    EXPECT_EQ(turn(2).wait_for, "the catalogue has no leader");  // a later release, just elected
+    seen->nodes[0].version.clear();
+    EXPECT_TRUE(may(2));
+    status.observation = nullptr;  // the balancer is of the first release, too
+    EXPECT_TRUE(may(2));
+    status.groups[0].replicas[2].reachable = false;
+    EXPECT_EQ(turn(2).wait_for, "node 3 is down or behind, so group 0 would stop");
+    status.groups[0].leader = {};
+    EXPECT_EQ(turn(3).wait_for, "the catalogue has no leader");
+}
+
 }  // namespace
 }  // namespace quern::cli

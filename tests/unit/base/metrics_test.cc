@@ -5,6 +5,13 @@
 namespace quern {
 namespace {
 
+TEST(Metrics, a_family_with_and_without_labels_has_one_type_line) {
+    Metrics metrics;
+    for (const char* name : {"a", "a_b", "a{x=\"1\"}"}) metrics.gauge(name).set(1);
+    EXPECT_EQ(metrics.to_prometheus(),
+              "# TYPE quern_a gauge\nquern_a 1\nquern_a{x=\"1\"} 1\n# TYPE quern_a_b gauge\nquern_a_b 1\n");
+}
+
 TEST(Metrics, series_of_one_name_share_their_heading) {
     Metrics metrics;
     metrics.gauge(labelled(labelled("a", "x", "1"), "y", "2")).set_thousandths(-80);
