@@ -11,6 +11,9 @@ namespace quern::queue {
 
 constexpr size_t page_messages_max = limits::batch_entries_max;
 
+// No queue's id has this bit. An id that has it stands for a run of `quern backup send`, or for a queue's name.
+constexpr uint64_t stand_in_bit = uint64_t{1} << 63;
+
 struct SavedMessage {
     MessageId id;
     ClusterTime sent{};
@@ -18,7 +21,8 @@ struct SavedMessage {
     uint32_t receive_count = 0;
     ClusterTime first_received{};
     QueueId source{};  // of which it is a dead letter
-    // These two are set if the message is in a batch that is on its way to another queue.
+    // These two are set if the message is in a batch that is on its way to another queue. A `batch` without a `target`
+    // only says that the message was leaving its queue.
     QueueId target{};
     uint64_t batch = 0;
     uint32_t body_bytes = 0;

@@ -146,7 +146,7 @@ struct HoldCut {
     Step step = Step::begin;
 };
 // Appends the messages of a page (backup_page.h) to a paused queue. They bear their new ids, and those that the queue
-// has had already are left out. So a repetition changes nothing.
+// has had already are left out. So a repetition changes nothing. A page that names a target is admitted like a batch.
 struct RestoreMessages {
     ByteSpan page;
 };

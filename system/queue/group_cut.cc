@@ -28,6 +28,8 @@ SavedMessage saved_of(QueueId queue, const QueueData& data, MessageSeq seq) {
     if (data.is_in_batch(seq)) {
         saved.target = data.extras->batch->target;
         saved.batch = data.extras->batches;
+    } else if (is_leaving(record)) {
+        saved.batch = 1;
     }
     return saved;
 }

@@ -224,6 +224,7 @@ private:
     bool sift(ClusterTime now);
     // queue_restore.cc
     void restore_one(ApplyContext& ctx, const SavedMessage& message, const Label& label);
+    Reply admit_page(ApplyContext& ctx, const std::vector<SavedMessage>& messages);
     // Removes a live message and counts it in `gone`.
     void take_out(ApplyContext& ctx, MessageSeq seq, uint64_t& gone);
     // queue_sweep.cc. These return no_message if there is none.

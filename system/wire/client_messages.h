@@ -371,7 +371,7 @@ struct RedriveResponse {  // start, cancel
     uint64_t id = 0;
     uint64_t moved = 0;
 };
-// For a courier. No client gets it.
+// For a courier. A client gets only `admitted`, for a RestoreMessagesRequest whose page is a batch.
 struct TransferResponse {
     queue::TransferWork work{};            // from the source
     std::vector<ReceivedMessage> batch{};  // likewise: the messages of its batch, as far as they can be read

@@ -149,7 +149,10 @@ void QueueService::handle(IncomingRequest call, wire::Operation& operation) {
             return respond_error(call.id, call.base.queue, std::move(*full));
         call.base.token = {};
         call.base.operation = queue::RestoreMessages{restore->page.span()};
-        return submit_call(std::move(call), [](queue::Reply&, wire::Response&) {});
+        return submit_call(std::move(call), [](queue::Reply& reply, wire::Response& response) {
+            if (const auto* admitted = std::get_if<queue::AdmitReply>(&reply.result))
+                response.body = wire::TransferResponse{.admitted = *admitted};
+        });
     }
     respond_error(call.id, call.base.queue,
                   Error(ErrorCode::unsupported_operation, "not an operation of a storage node"));
