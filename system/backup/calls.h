@@ -28,6 +28,10 @@ public:
         run_until_([this] { return interrupted_(); }, length);
     }
     Instant now() const { return client_.env().clock.now(); }
+    uint64_t random_number() const { return client_.env().entropy.next(); }
+    bool interrupted() const { return interrupted_(); }
+    // Returns calls that wait for their responses despite an interruption, so that their outcome is known.
+    Calls uninterruptible() const { return {client_, run_until_}; }
 
 private:
     client::Client& client_;

@@ -50,19 +50,20 @@ Result<void> Contents::visit(const Visit& visit, const metadata::QueueRecord* on
     return {};
 }
 
-Result<std::map<QueueId, ClusterTime>> Contents::verify(const OnProgress& on_progress) const {
-    std::map<QueueId, ClusterTime> oldest;
+Result<std::map<QueueId, Contents::Backlog>> Contents::verify(const OnProgress& on_progress) const {
+    std::map<QueueId, Backlog> backlogs;
     uint64_t count = 0;
     const Result<void> read = visit([&](const std::vector<queue::SavedMessage>& messages) {
         for (const queue::SavedMessage& message : messages) {
-            ClusterTime& sent = oldest.try_emplace(whole_of(message.id.queue).id, message.sent).first->second;
-            sent = std::min(sent, message.sent);
+            Backlog& backlog = backlogs[whole_of(message.id.queue).id];
+            backlog.oldest = std::min(backlog.oldest, message.sent);
+            backlog.usage += {1, message.content.size()};
         }
         on_progress(count += messages.size());
         return Result<void>();
     });
     if (!read) return fail(read.error());
-    return oldest;
+    return backlogs;
 }
 
 }  // namespace quern::backup

@@ -23,8 +23,12 @@ public:
     // Visits the messages page by page, always in the same order, in which those of a part rise. With `only`, it reads
     // just those of that queue. Stops at the first error; corrupt is that of a damaged backup.
     Result<void> visit(const Visit& visit, const metadata::QueueRecord* only = nullptr) const;
-    // Reads all files. Returns when the oldest message of each queue was sent, for those that have any.
-    Result<std::map<QueueId, ClusterTime>> verify(const OnProgress& on_progress) const;
+    struct Backlog {
+        ClusterTime oldest = ClusterTime::never();  // when the oldest message was sent
+        queue::Usage usage{};
+    };
+    // Reads all files. Returns the backlog of each queue that has messages.
+    Result<std::map<QueueId, Backlog>> verify(const OnProgress& on_progress) const;
 
 private:
     Contents(Store& store, Manifest manifest, metadata::Catalogue catalogue)

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "system/backup/cut.h"
 #include "system/metadata/catalogue.h"
 #include "system/queue/backup_page.h"
@@ -19,8 +21,14 @@ constexpr int damage_waited_for_seconds = 10;
 // Copies one cut into the store.
 class Copy {
 public:
-    Copy(Calls& calls, Store& store, const CreateOptions& options, Created& created)
-        : calls_(calls), store_(store), options_(options), created_(created), cut_(calls, options.cutter) {}
+    // `written` holds the checksums of the files that this command has written, also for cuts that were lost.
+    Copy(Calls& calls, Store& store, const CreateOptions& options, Created& created, std::set<std::string>& written)
+        : calls_(calls),
+          store_(store),
+          options_(options),
+          created_(created),
+          written_(written),
+          cut_(calls, options.cutter) {}
 
     Result<void> run(Duration lead);
     // True if the error is the store's, so that another cut would not help.
@@ -46,6 +54,7 @@ private:
     Store& store_;
     const CreateOptions& options_;
     Created& created_;
+    std::set<std::string>& written_;
     Cut cut_;
     metadata::Catalogue catalogue_;
     std::map<QueueId, MessageSeq> arrived_;  // of each queue that has a batch under way
@@ -61,7 +70,8 @@ Result<std::string> Copy::add(std::string_view bytes) {
     store_failed_ = !written;
     if (!written) return fail(written.error());
     created_.manifest.bytes += bytes.size();
-    created_.bytes_written += *written ? bytes.size() : 0;
+    if (*written) written_.insert(sha256);
+    created_.bytes_written += written_.contains(sha256) ? bytes.size() : 0;
     if (options_.bytes_per_second > 0) {
         next_read_ =
             next_read_ + Duration{static_cast<int64_t>(bytes.size() * 1'000'000'000 / options_.bytes_per_second)};
@@ -127,7 +137,7 @@ Result<void> Copy::copy_page(GroupId group, ByteSpan page) {
         if (!arrived) return fail(arrived.error());
         if (*arrived) continue;
         message.target = {};
-        message.batch = 0;
+        message.batch = message.batch != 0 ? 1 : 0;
         queue::append_saved(message, bytes);
         listed.last = message.id.queue;
         if (!listed.first) listed.first = listed.last;
@@ -217,9 +227,10 @@ Result<Created> create(Calls& calls, Store& store, const CreateOptions& options)
     const Result<Manifest> begun = begin_manifest(status->cluster, store);
     if (!begun) return fail(begun.error());
     Created created;
+    std::set<std::string> written;
     for (int tried = 0;; ++tried) {
-        created.manifest = *begun;
-        Copy copy(calls, store, options, created);
+        created = {*begun};
+        Copy copy(calls, store, options, created, written);
         const Result<void> copied = copy.run(options.lead * (1 << tried));
         if (copied) break;
         const bool is_lost = copied.error().code == ErrorCode::not_found;

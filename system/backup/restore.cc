@@ -8,8 +8,24 @@ namespace quern::backup {
 namespace {
 
 constexpr size_t records_restored_at_once = 1000;
-// Consumers get at least so long for a restored message, unless it had less left at the cut.
 constexpr int64_t retention_left_ms_min = 24LL * 3600 * 1000;
+// The ids that a cluster gives out once a restore has begun are more than this above the backup's catalogue version.
+constexpr uint64_t restored_ids_gap = 1'000'000;
+
+// Returns how long each restored message has left to live, at least, when its queue is created.
+int64_t least_life_ms(const QueueAttributes& attributes) {
+    return std::min(retention_left_ms_min, attributes.retention_ms / 2);
+}
+
+// Raises the size limits that would make a queue drop some of these messages. Returns true if it has raised one.
+bool enlarge_for(queue::Usage usage, QueueAttributes& attributes) {
+    if (attributes.overflow != Overflow::drop_oldest) return false;
+    const QueueAttributes before = attributes;
+    if (before.queue_messages_max != 0)
+        attributes.queue_messages_max = std::max(before.queue_messages_max, usage.messages);
+    if (before.queue_bytes_max != 0) attributes.queue_bytes_max = std::max(before.queue_bytes_max, usage.bytes);
+    return attributes != before;
+}
 
 Result<void> without_answers(const Result<Calls::Answers>& answers) {
     return answers ? Result<void>() : fail(answers.error());
@@ -28,15 +44,20 @@ public:
 private:
     // A queue that has messages, in the new cluster.
     struct Filling {
-        ClusterTime oldest{};  // when its oldest message was sent
+        Contents::Backlog backlog{};
         QueueId id{};
         ClusterTime created{};
         MessageSeq last{};
         int64_t younger_ms = 0;
-        int64_t longer_ms = 0;  // is added to its retention
+        ClusterTime earliest{};  // no message counts as sent before this
+        int64_t longer_ms = 0;   // is added to its retention
+        bool is_closed = false;  // no earlier run has opened it
+
+        ClusterTime new_send_time(ClusterTime sent) const { return std::max(sent.plus_ms(younger_ms), earliest); }
     };
     Result<std::vector<wire::Request>> user_requests();
     Result<void> look_at_cluster();
+    Result<void> find_kept_users(bool resumes);
     Result<void> tell(metadata::ChangeUpkeep::Step step);
     Result<void> make_queues(bool with_messages, bool opens);
     Result<void> fill(std::vector<queue::SavedMessage>& messages);
@@ -60,15 +81,25 @@ Result<void> Restore::look_at_cluster() {
     const auto status = body_of<wire::ClusterStatusResponse>(answer);
     if (!status) return fail(status.error());
 
-    if (status->queues > 0 && status->settings && status->settings->upkeep.restoring != cut_)
-        return tell(metadata::ChangeUpkeep::Step::begin_restore);
-    if (status->queues > 0 || options_.old_keys == nullptr) return {};
-    const auto users = body_of<wire::ListUsersResponse>(calls_.ask(wire::ListUsersRequest{}));
-    if (!users) return fail(users.error());
-    for (const wire::ListUsersResponse::User& user : users->users) {
-        if (catalogue_.find_user(user.name) != nullptr) restored_.users_kept.push_back(user.name);
+    const bool resumes = !status->settings || status->settings->upkeep.restoring == cut_;
+    if (status->queues > 0 && !resumes) {
+        if (Result<void> begun = tell(metadata::ChangeUpkeep::Step::begin_restore); !begun) return begun;
     }
-    return {};
+    return options_.old_keys == nullptr ? Result<void>() : find_kept_users(resumes);
+}
+
+// Users whom an earlier run of this restore has created count as restored.
+Result<void> Restore::find_kept_users(bool resumes) {
+    for (wire::ListUsersRequest list;;) {
+        const auto page = body_of<wire::ListUsersResponse>(calls_.ask(list));
+        if (!page) return fail(page.error());
+        for (const wire::ListUsersResponse::User& user : page->users) {
+            const bool is_restored = resumes && user.id.value > catalogue_.version().value + restored_ids_gap;
+            if (!is_restored && catalogue_.find_user(user.name) != nullptr) restored_.users_kept.push_back(user.name);
+        }
+        if (!page->more || page->users.empty()) return {};
+        list.after = page->users.back().name;
+    }
 }
 
 Result<std::vector<wire::Request>> Restore::user_requests() {
@@ -108,7 +139,10 @@ void Restore::take_record(const metadata::QueueRecord& was, const metadata::Queu
     Filling& filling = fillings_.at(was.id);
     filling.id = is.id;
     filling.created = is.created;
-    if (filling.oldest.ms + retention_ms - is.created.ms >= std::min(retention_left_ms_min, retention_ms / 2)) return;
+    filling.is_closed = is.attributes.paused == (sends_paused | receives_paused) &&
+                        is.attributes.retention_ms == metadata::retention_ms_max;
+    filling.earliest = is.created.plus_ms(least_life_ms(was.attributes) - retention_ms);
+    if (filling.backlog.oldest >= filling.earliest) return;
     filling.younger_ms = std::max<int64_t>(is.created.ms - cut_.ms, 0);
     ++restored_.queues_made_younger;
 }
@@ -126,7 +160,12 @@ Result<void> Restore::make_queues(bool with_messages, bool opens) {
         for (const metadata::QueueRecord* record : records) {
             const metadata::UserRecord* owner = catalogue_.find_user(record->owner);
             metadata::RestoreQueue restore{cut_, *record, owner != nullptr ? owner->name : "", opens};
-            if (with_messages) restore.queue.attributes.retention_ms += fillings_.at(record->id).longer_ms;
+            if (with_messages) {
+                const Filling& filling = fillings_.at(record->id);
+                restore.queue.attributes.retention_ms += filling.longer_ms;
+                if (enlarge_for(filling.backlog.usage, restore.queue.attributes) && opens)
+                    restored_.queues_enlarged.push_back(record->name.name);
+            }
             requests.push_back(
                 request_of(wire::RestoreQueueRequest{std::make_shared<metadata::RestoreQueue>(std::move(restore))}));
         }
@@ -147,8 +186,9 @@ Result<void> Restore::fill(std::vector<queue::SavedMessage>& messages) {
         Filling& filling = fillings_.at(contents_.whole_of(message.id.queue).id);
         filling.last = filling.last.next();
         message.id = {filling.id, filling.last};
-        message.sent = message.sent.plus_ms(filling.younger_ms);
-        if (message.receive_count > 0) message.first_received = message.first_received.plus_ms(filling.younger_ms);
+        message.target = {};
+        message.sent = filling.new_send_time(message.sent);
+        if (message.receive_count > 0) message.first_received = filling.new_send_time(message.first_received);
         queue::append_saved(message, pages[filling.id]);
     }
     std::vector<wire::Request> requests;
@@ -164,11 +204,13 @@ Result<void> Restore::make_up_for_waiting() {
     const Result<wire::Response> answer = calls_.ask(wire::ClusterStatusRequest{});
     if (!answer) return fail(answer.error());
     for (auto& [id, filling] : fillings_) {
-        const int64_t retention_ms = catalogue_.find_queue(id)->attributes.retention_ms;
+        const metadata::QueueRecord& record = *catalogue_.find_queue(id);
+        const int64_t retention_ms = record.attributes.retention_ms;
         const int64_t closed_ms = answer->time.ms - filling.created.ms;
-        const int64_t left_ms = filling.oldest.ms + filling.younger_ms + retention_ms - answer->time.ms;
-        if (closed_ms > retention_ms / 10 && left_ms <= closed_ms)
+        const int64_t left_ms = filling.new_send_time(filling.backlog.oldest).ms + retention_ms - answer->time.ms;
+        if (left_ms <= closed_ms)
             filling.longer_ms = std::min((closed_ms / 1000 + 1) * 1000, metadata::retention_ms_max - retention_ms);
+        if (filling.is_closed && left_ms + filling.longer_ms <= 0) restored_.queues_expired.push_back(record.name.name);
     }
     return {};
 }
@@ -178,9 +220,9 @@ Result<Restored> Restore::run() {
     Result<std::vector<wire::Request>> users = user_requests();
     if (!users) return fail(users.error());
     if (Result<void> empty = look_at_cluster(); !empty) return fail(empty.error());
-    const Result<std::map<QueueId, ClusterTime>> oldest = contents_.verify([](uint64_t) {});
-    if (!oldest) return fail(oldest.error());
-    for (const auto& [id, sent] : *oldest) fillings_[id].oldest = sent;
+    const Result<std::map<QueueId, Contents::Backlog>> backlogs = contents_.verify([](uint64_t) {});
+    if (!backlogs) return fail(backlogs.error());
+    for (const auto& [id, backlog] : *backlogs) fillings_[id].backlog = backlog;
     Result<void> done = tell(Step::begin_restore);
     if (!done) return fail(done.error());
     done = without_answers(calls_.ask_all(std::move(*users)));
@@ -194,7 +236,7 @@ Result<Restored> Restore::run() {
     Error error = done.error();
     if (error.code != ErrorCode::not_found)
         error.detail += "; the restore is incomplete; run the same command again to resume it";
-    return fail(std::move(error).with_advice());
+    return fail(std::move(error).with_outcome(Outcome::unknown).with_advice());
 }
 
 }  // namespace

@@ -14,10 +14,14 @@ struct RestoreOptions {
 struct Restored {
     uint64_t users = 0;
     std::vector<std::string> users_kept;  // the cluster had users of these names, and they stay as they are
-    // So many queues would have lost messages to their retention at once. Their messages are as old as at the cut.
+    // So many queues would soon have lost messages to their retention. Their messages are at most as old as at the cut.
     uint64_t queues_made_younger = 0;
     // These were closed for so long that they have got a longer retention.
     std::vector<std::string> queues_kept_longer;
+    // These were closed for longer than any retention can make up for, so messages have expired in them.
+    std::vector<std::string> queues_expired;
+    // These held more than their size limit and would have dropped the excess, so they have got a higher limit.
+    std::vector<std::string> queues_enlarged;
 };
 
 // Reads the whole backup before it changes anything. After an error that comes later, each queue is missing, paused or
@@ -26,10 +30,19 @@ Result<Restored> restore(Calls& calls, const Contents& contents, const RestoreOp
 
 struct SentAgain {
     uint64_t messages = 0;
-    uint64_t dead_letters = 0;  // among them; only the cluster may write an origin, so they have none now
+    uint64_t dead_letters = 0;  // among them
+    bool origins_kept = false;  // the dead letters still have their source queue and last error
+    uint64_t never_due = 0;     // among them; they are delayed beyond the longest retention, as they were in the backup
 };
-// Sends the messages that `queue` had to the queue `target`, as new ones.
+struct SendAgainOptions {
+    uint64_t skip = 0;  // an earlier run has sent so many messages
+    // Is told why the target takes no more for now: queue_full, queue_paused or insufficient_storage.
+    std::function<void(ErrorCode)> on_wait = [](ErrorCode) {};
+};
+// Sends the messages that `queue` had to the queue `target`, as new ones and in their order. It refuses before the first
+// write if the target cannot take them all, and waits if that changes later. An error says how many were sent.
 Result<SentAgain> send_again(Calls& calls, const Contents& contents, const metadata::QueueRecord& queue,
-                             const std::string& target, const OnProgress& on_progress);
+                             const std::string& target, const OnProgress& on_progress,
+                             const SendAgainOptions& options = {});
 
 }  // namespace quern::backup

@@ -35,6 +35,7 @@ struct BackupOptions {
     bool skip_damaged = false;
     std::string queue;
     std::string target;
+    uint64_t skip = 0;
 };
 
 // What a command works with.
@@ -50,6 +51,10 @@ struct Work {
         return [&progress](uint64_t done) { progress.update(done, os::SystemClock({}).now()); };
     }
 };
+
+bool is_digit_string(const std::string& text) {
+    return !text.empty() && text.find_first_not_of("0123456789") == text.npos;
+}
 
 std::optional<int64_t> rate_of(const std::string& text) {
     return parse_bytes(text.ends_with("/s") ? text.substr(0, text.size() - 2) : text);
@@ -103,11 +108,13 @@ Result<int> create_backup(const Work& work) {
 Result<int> list_backups(const Work& work) {
     std::vector<std::vector<std::string>> rows{{"cut", "time", "queues", "messages", "size"}};
     json::Json list = json::Json::array();
+    bool is_complete = true;
     for (ClusterTime cut; list.empty() || cut.ms != 0;) {
         const Result<backup::Manifest> manifest = backup::get_manifest(work.store, cut);
         if (!manifest && !list.empty()) {
             fmt::print(stderr, "quern: {}; the file names in manifests/ are the --cut values of earlier backups\n",
                        manifest.error().detail);
+            is_complete = false;
             break;
         }
         if (!manifest) return fail(manifest.error());
@@ -117,7 +124,7 @@ Result<int> list_backups(const Work& work) {
         cut = manifest->previous;
     }
     work.global.json ? fmt::print("{}\n", json::text_of({{"backups", list}})) : print_table(rows);
-    return 0;
+    return is_complete ? 0 : 1;
 }
 
 Result<int> verify_backup(const Work& work) {
@@ -129,6 +136,23 @@ Result<int> verify_backup(const Work& work) {
     if (!read) return fail(read.error());
     return print_result(work, contents->manifest(), {{"sound", true}},
                         "the backup is intact: " + summary_of(contents->manifest()));
+}
+
+// Returns a line for each way in which the restored cluster differs from the backup.
+std::string notes_on(const backup::Restored& restored) {
+    std::string text;
+    const auto note = [&text](std::string_view what, const std::vector<std::string>& names) {
+        if (!names.empty()) text += fmt::format("\n{}: {}", what, fmt::join(names, ", "));
+    };
+    note("these users already existed and keep their keys", restored.users_kept);
+    if (restored.queues_made_younger > 0) {
+        text += fmt::format("\nmessages in {} were about to expire; their send times were advanced",
+                            counted_text(restored.queues_made_younger, "queue"));
+    }
+    note("the restore took so long that the retention of these queues was extended", restored.queues_kept_longer);
+    note("these queues held more than their size limit, which was raised so that they drop nothing",
+         restored.queues_enlarged);
+    return text;
 }
 
 Result<int> restore_backup(const Work& work) {
@@ -151,29 +175,27 @@ Result<int> restore_backup(const Work& work) {
         backup::restore(*work.calls, *contents, {keys ? &*keys : nullptr, work.shown_in(progress)});
     progress.clear();
     if (!restored) return fail(restored.error());
+    if (!restored->queues_expired.empty()) {
+        return fail(
+            Error(ErrorCode::timed_out,
+                  fmt::format("the restore has finished, but took so long that messages expired in these queues: "
+                              "{}; restore into a new cluster, or purge them and use `quern backup send`",
+                              fmt::join(restored->queues_expired, ", ")))
+                .with_outcome(Outcome::applied)
+                .with_advice());
+    }
     const uint64_t users = restored->users - restored->users_kept.size();
     std::string text =
         fmt::format("restored {}, and {}", summary_of(contents->manifest()), counted_text(users, "user"));
-    if (!restored->users_kept.empty())
-        text +=
-            fmt::format("\nthese users already existed and keep their keys: {}", fmt::join(restored->users_kept, ", "));
-    if (restored->queues_made_younger > 0) {
-        text += fmt::format(
-            "\n"
-            "messages in {} were about to expire; their send times were advanced by the backup's age",
-            counted_text(restored->queues_made_younger, "queue"));
-    }
-    if (!restored->queues_kept_longer.empty()) {
-        text += fmt::format("\nthe restore took so long that the retention of these queues was extended: {}",
-                            fmt::join(restored->queues_kept_longer, ", "));
-    }
+    text += notes_on(*restored);
     if (users > 0)
         text += "\nkeys and grants that were revoked after the backup are valid again; see `quern user list`";
     return print_result(work, contents->manifest(),
                         {{"users", users},
                          {"users_kept", restored->users_kept},
                          {"queues_made_younger", restored->queues_made_younger},
-                         {"queues_kept_longer", restored->queues_kept_longer}},
+                         {"queues_kept_longer", restored->queues_kept_longer},
+                         {"queues_enlarged", restored->queues_enlarged}},
                         text);
 }
 
@@ -188,15 +210,31 @@ Result<int> send_from_backup(const Work& work) {
                         .with_advice());
     }
     Progress progress("messages", 0, !work.global.json);
-    const Result<backup::SentAgain> sent =
-        backup::send_again(*work.calls, *contents, *queue, work.options.target, work.shown_in(progress));
+    const auto on_wait = [&](ErrorCode why) {
+        progress.clear();
+        fmt::print(stderr, "quern: waiting until {} accepts more messages ({}); Ctrl-C stops and says how to resume\n",
+                   work.options.target, error_name(why));
+    };
+    const Result<backup::SentAgain> sent = backup::send_again(*work.calls, *contents, *queue, work.options.target,
+                                                              work.shown_in(progress), {work.options.skip, on_wait});
     progress.clear();
     if (!sent) return fail(sent.error());
     std::string text = fmt::format("sent {} to {}, as of {}", counted_text(sent->messages, "message"),
                                    work.options.target, time_text(contents->manifest().cut));
-    if (sent->dead_letters > 0)
+    if (const uint64_t left_out = contents->manifest().left_out; left_out > 0)
+        text +=
+            fmt::format("\nthe backup lacks {}, in this or other queues", counted_text(left_out, "damaged message"));
+    if (sent->never_due > 0) {
+        text += fmt::format("\n{} will expire before becoming due, since no retention is as long as the delay",
+                            counted_text(sent->never_due, "message"));
+    }
+    if (sent->dead_letters > 0 && !sent->origins_kept)
         text += "\ndead letters among them lost their source queue and last error, so a redrive needs --to";
-    return print_result(work, contents->manifest(), {{"sent", sent->messages}, {"dead_letters", sent->dead_letters}},
+    return print_result(work, contents->manifest(),
+                        {{"sent", sent->messages},
+                         {"dead_letters", sent->dead_letters},
+                         {"origins_kept", sent->origins_kept},
+                         {"never_due", sent->never_due}},
                         text);
 }
 
@@ -249,9 +287,7 @@ void add_backup_commands(CLI::App& app, Commands& commands) {
         if (action != create_backup && action != list_backups)
             command->add_option("--cut", options->cut, "use an earlier backup, as numbered by `quern backup list`")
                 ->check([](const std::string& text) {
-                    return !text.empty() && text.find_first_not_of("0123456789") == text.npos
-                               ? ""
-                               : "must be a number from the first column of `quern backup list`";
+                    return is_digit_string(text) ? "" : "must be a number from the first column of `quern backup list`";
                 });
         commands.run(command, [=](const GlobalOptions& global) {
             return run_backup_command(global, *options, needs_cluster, action);
@@ -294,6 +330,8 @@ void add_backup_commands(CLI::App& app, Commands& commands) {
                   send_from_backup);
     command->add_option("queue", options->queue, "the queue's name in the backup")->required();
     command->add_option("--to", options->target, "the destination queue; it must exist")->required();
+    command->add_option("--skip", options->skip, "resume an interrupted run that has sent this many messages")
+        ->check([](const std::string& text) { return is_digit_string(text) ? "" : "must be a number of messages"; });
 }
 
 }  // namespace quern::cli
