@@ -11,12 +11,15 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     std::string again;
     for (const queue::SavedMessage& message : *messages) queue::append_saved(message, again);
     if (again != as_text({data, size})) std::abort();
-    for (const bool fifo : {false, true}) {
+    for (const auto& [fifo, level] :
+         {std::pair(false, 0u), {true, 0u}, {false, lossless_level}, {true, lossless_level}}) {
         queue::EnsureQueue ensure;
-        ensure.attributes.paused = sends_paused | receives_paused;
+        const bool is_batch = !messages->empty() && messages->front().target;
+        ensure.attributes.paused = is_batch ? 0 : sends_paused | receives_paused;
+        ensure.attributes.receives_max = 1;
         ensure.attributes.fifo = fifo;
         queue::GroupState state;
-        state.begin_entry(LogIndex(1), ClusterTime{100});
+        state.begin_entry(LogIndex(1), ClusterTime{100}, level);
         state.apply({QueueId(1), CatalogueVersion(1), {}, {}, ensure}, data);
         state.apply({QueueId(1), CatalogueVersion(1), {}, {}, queue::RestoreMessages{{data, size}}}, data);
         state.check_invariants();

@@ -82,6 +82,32 @@ class Backups(SiteTest):
         return bodies
 
 
+class Send(Backups):
+    def test_a_fifo_queue_with_a_size_limit_gets_all_its_messages_back(self):
+        site = self.site_of(1).start()
+        lines = "".join(f"{number:020}\n" for number in range(100))
+        queues = {"drop_oldest": "dropping.fifo", "reject": "rejecting.fifo"}
+        for overflow, queue in queues.items():
+            site.quern("queue", "create", queue, "--content-deduplication", "on", "--max-bytes", "4KiB", "--overflow", overflow)
+            site.quern("send", queue, "--group", "g", "--lines", "-", stdin=lines)
+        site.quern("backup", "create", "b")
+        for queue in queues.values():
+            self.refused(site.quern("backup", "send", "b", queue, "--to", queue, check=False), 1, "nothing was sent")
+            site.quern("queue", "purge", queue)
+            self.assertIn("sent 100 messages", site.quern("backup", "send", "b", queue, "--to", queue).stdout)
+            self.assertEqual(self.drain(site, queue), list(range(100)))
+            self.assertEqual(site.json("backup", "send", "b", queue, "--to", queue, "--skip", 98)["sent"], 2)
+            self.assertEqual(self.drain(site, queue), [98, 99])
+
+    def test_a_list_that_lacks_a_backup_fails(self):
+        site = self.site_of(1).start()
+        first, second = (site.json("backup", "create", "b")["cut"] for _ in range(2))
+        (site.folder / f"b/manifests/{first}.json").unlink()
+        done = site.quern("backup", "list", "b", check=False)
+        self.refused(done, 1, f"{first}.json is missing")
+        self.assertIn(str(second), done.stdout)
+
+
 class UnderLoad(Backups):
     def test_a_backup_of_three_busy_nodes_comes_back_on_four(self):
         """The numbers are sent and deleted in order, so the counters before and after the cut say which must be there."""

@@ -144,7 +144,7 @@ TEST_F(Backup, without_an_interval_the_last_one_holds) {
 
 TEST_F(Backup, messages_are_sent_again_as_often_as_is_asked_with_their_group_or_not_at_all) {
     old.make("jobs.fifo");
-    old.make("small.fifo", {{.message_bytes_max = 1024}, {}});
+    old.make("small.fifo", {{.queue_bytes_max = 1024}, {}});
     old.send("jobs.fifo", "short", {"group", "a"});
     old.send("jobs.fifo", std::string(1025, 'x'), {"group", "b"});
     take();

@@ -1,0 +1,391 @@
+// A restore and `backup send` together with each feature of a queue.
+#include "harness/backups/aftercare.h"
+#include "system/metadata/validate.h"
+#include "tests/unit/backup/place.h"
+
+namespace quern::backup {
+namespace {
+
+using Bodies = std::vector<std::string>;
+
+constexpr int64_t one_day_ms = 24LL * 3600 * 1000;
+const sim::ClusterShape single_node{.storage_nodes = 1};
+const sim::ClusterShape single_node_at_level_6{.storage_nodes = 1, .first_level = upkeep_level};
+
+// Returns bodies that differ, and whose lengths go up and down.
+Bodies numbered_bodies(size_t count) {
+    Bodies bodies;
+    for (size_t i = 0; i < count; ++i) bodies.push_back(std::to_string(i) + std::string(i % 100 == 0 ? 300 : 0, 'x'));
+    return bodies;
+}
+
+// A cluster and the place where its backups go.
+struct BackedUp : Place {
+    explicit BackedUp(const sim::ClusterShape& shape = single_node) : Place(shape) {}
+
+    wire::QueueStatusResponse status(const std::string& queue) {
+        return get<wire::QueueStatusResponse>(queue, wire::QueueStatusRequest{});
+    }
+    void set(const std::string& queue, std::string_view attribute, const QueueAttributes& from) {
+        ASSERT_EQ(code(queue, wire::SetAttributesRequest{from, metadata::attribute_bit(attribute)}), ErrorCode::ok);
+    }
+    void purge(const std::string& queue) { ASSERT_EQ(code(queue, wire::PurgeRequest{}), ErrorCode::ok); }
+    void send_all(const std::string& queue, const Bodies& bodies, const queue::Label& label = {}) {
+        for (size_t from = 0; from < bodies.size(); from += limits::batch_entries_max) {
+            std::vector<client::OutgoingMessage> kept;
+            wire::SendRequest request;
+            for (size_t i = from; i < std::min(bodies.size(), from + limits::batch_entries_max); ++i) {
+                const client::OutgoingMessage& one = kept.emplace_back(client::OutgoingMessage::of(bodies[i], label));
+                request.entries.push_back({one.content.span(), one.body_bytes, -1, one.label_bytes});
+            }
+            for (const queue::SendResult& result : get<wire::SendResponse>(queue, request).results)
+                ASSERT_EQ(result.error, ErrorCode::ok);
+        }
+    }
+    Bodies bodies(const std::string& queue) {
+        const auto messages = harness::peek_all(calls, queue).value();
+        Bodies all;
+        for (const wire::ReceivedMessage& message : messages) all.emplace_back(message.body());
+        return all;
+    }
+    std::vector<wire::ReceivedMessage> receive(const std::string& queue, int64_t visibility_ms, uint32_t count = 1) {
+        return get<wire::ReceiveResponse>(queue, wire::ReceiveRequest{count, 0, visibility_ms}).messages;
+    }
+    // Makes "jobs" and its dead-letter queue "dead", and lets one message fail with the error "broken".
+    void make_dead_letter(const QueueAttributes& of_dead = {}) {
+        make("dead", {of_dead, {}});
+        make("jobs", {{.receives_max = 1, .retention_ms = 60'000}, {}, metadata::QueuePolicies{"dead"}});
+        send("jobs", "poison");
+        const wire::ReceiptBytes receipt = receive("jobs", 5000).at(0).receipt;
+        ASSERT_EQ(code("jobs", wire::ChangeVisibilityRequest{{{receipt, 0, "broken"}}}), ErrorCode::ok);
+        ASSERT_TRUE(receive("jobs", 0).empty());
+    }
+    Manifest back_up() { return create(calls, store, {.lead = Duration::milliseconds(300)}).value().manifest; }
+    Result<SentAgain> resend(const std::string& from, const std::string& to, const SendAgainOptions& options = {}) {
+        const Contents contents = Contents::open(store, {}).value();
+        const metadata::QueueName name{metadata::default_account, from};
+        return send_again(asker ? *asker : calls, contents, *contents.catalogue().find_queue(name), to, on_progress,
+                          options);
+    }
+    // Runs `action` once, when a send has stored its first batch.
+    void after_first_batch(const std::function<void()>& action) {
+        on_progress = [action, is_first = true](uint64_t) mutable {
+            if (std::exchange(is_first, false)) action();
+        };
+    }
+    void expect_refusal(const std::string& from, const std::string& to, std::string_view sentence) {
+        const uint64_t before = status(to).counters.sent;
+        const Result<SentAgain> sent = resend(from, to);
+        ASSERT_FALSE(sent) << sentence;
+        EXPECT_TRUE(sent.error().detail.starts_with("nothing was sent")) << sent.error().detail;
+        EXPECT_NE(sent.error().detail.find(sentence), std::string::npos) << sent.error().detail;
+        EXPECT_EQ(status(to).counters.sent, before);
+    }
+
+    harness::MemoryStore store;
+    OnProgress on_progress = [](uint64_t) {};
+};
+
+TEST(BackupSend, a_fifo_queue_that_was_exactly_full_gets_all_its_messages_back) {
+    for (const Overflow overflow : {Overflow::reject, Overflow::drop_oldest}) {
+        BackedUp place;
+        place.make("q.fifo", {{.overflow = overflow, .content_deduplication = 1}, {}});
+        place.send_all("q.fifo", numbered_bodies(100), {"group"});
+        place.send("q.fifo", "1", {"group", "the-same-body-again"});
+        const Bodies all = place.bodies("q.fifo");
+        place.set("q.fifo", "queue_bytes_max", {.queue_bytes_max = place.status("q.fifo").counters.live_bytes});
+        place.back_up();
+        place.expect_refusal("q.fifo", "q.fifo", "has no room for 101 more messages");
+        place.purge("q.fifo");
+        EXPECT_EQ(place.resend("q.fifo", "q.fifo").value().messages, 101u);
+        EXPECT_EQ(place.bodies("q.fifo"), all);
+    }
+}
+
+TEST(BackupSend, it_waits_when_others_fill_the_target_and_evicts_nothing) {
+    for (const Overflow overflow : {Overflow::reject, Overflow::drop_oldest}) {
+        BackedUp place;
+        const Bodies all = numbered_bodies(1100);
+        place.make("jobs");
+        place.send_all("jobs", all);
+        place.back_up();
+        place.make("tight", {{.queue_messages_max = 1100, .overflow = overflow}, {}});
+        place.after_first_batch([&] { place.send_all("tight", Bodies(60, "rival")); });
+        Bodies seen;
+        const auto consume = [&](ErrorCode why) {
+            EXPECT_EQ(why, ErrorCode::queue_full);
+            wire::DeleteRequest deletion;
+            for (const wire::ReceivedMessage& message : place.receive("tight", 5000, 60)) {
+                seen.emplace_back(message.body());
+                deletion.receipts.push_back(message.receipt);
+            }
+            EXPECT_EQ(place.code("tight", deletion), ErrorCode::ok);
+        };
+        EXPECT_EQ(place.resend("jobs", "tight", {.on_wait = consume}).value().messages, 1100u);
+        for (const std::string& body : place.bodies("tight")) seen.push_back(body);
+        EXPECT_EQ(std::erase(seen, "rival"), 60u);
+        EXPECT_EQ(seen, all);
+    }
+}
+
+TEST(BackupSend, no_message_overtakes_one_that_did_not_fit) {
+    for (const sim::ClusterShape& shape : {single_node, single_node_at_level_6}) {
+        BackedUp place(shape);
+        const Bodies all = numbered_bodies(1100);
+        place.make("jobs.fifo", {{.content_deduplication = 1}, {}});
+        place.send_all("jobs.fifo", all, {"group"});
+        place.back_up();
+        place.make("tight.fifo", {{.queue_bytes_max = 1 << 20}, {}});
+        place.after_first_batch([&] {
+            const uint64_t held = place.status("tight.fifo").counters.live_bytes;
+            place.set("tight.fifo", "queue_bytes_max", {.queue_bytes_max = held + 200});
+        });
+        int waits = 0;
+        const auto make_room = [&](ErrorCode) { ++waits, place.set("tight.fifo", "queue_bytes_max", {}); };
+        EXPECT_EQ(place.resend("jobs.fifo", "tight.fifo", {.on_wait = make_room}).value().messages, 1100u);
+        EXPECT_EQ(waits, 1);
+        EXPECT_EQ(place.bodies("tight.fifo"), all);
+    }
+}
+
+TEST(BackupSend, the_rules_for_senders_do_not_apply) {
+    BackedUp place;
+    const std::string largest(limits::message_bytes_max, 'x');
+    const std::string tenant(limits::label_id_bytes_max, 't');
+    place.make("jobs", {{.priority_levels = 8}, {}});
+    place.send("jobs", "low");
+    place.send("jobs", largest, {.group = tenant, .priority = 7});
+    place.receive("jobs", 0);
+    place.back_up();
+    place.make("strict",
+               {{.message_bytes_max = 1024, .priority_levels = 2, .delay_ms = 5 * one_day_ms, .partitions = 2}, {}});
+    EXPECT_EQ(place.resend("jobs", "strict").value().messages, 2u);
+    const auto messages = place.receive("strict", 5000, 2);
+    ASSERT_EQ(messages.size(), 2u);
+    EXPECT_TRUE(messages[0].body() == largest && messages[0].label().group == tenant);
+    EXPECT_EQ(messages[0].receive_count, 1u);
+    EXPECT_EQ(messages[1].body(), "low");
+}
+
+TEST(BackupSend, a_delayed_message_stays_delayed_and_never_expires_first_unannounced) {
+    BackedUp place;
+    place.make("jobs");
+    place.send("jobs", "later", {}, 100'000);
+    const auto never = client::OutgoingMessage::of("never", {});
+    wire::SendRequest as_by_sqs{{{never.content.span(), never.body_bytes, 20 * one_day_ms}}};
+    as_by_sqs.may_expire_unseen = true;
+    ASSERT_EQ(place.code("jobs", as_by_sqs), ErrorCode::ok);
+    place.back_up();
+    place.make("brief", {{.retention_ms = 60'000}, {}});
+    place.expect_refusal("jobs", "brief", "has a retention of 60 s, so a message that is delayed for another 99 s");
+    place.purge("jobs");
+    place.pass(Duration::seconds(50));
+    EXPECT_EQ(place.resend("jobs", "jobs").value().never_due, 1u);
+    place.pass(Duration::seconds(45));
+    EXPECT_TRUE(place.receive("jobs", 0).empty());
+    place.pass(Duration::seconds(6));
+    EXPECT_EQ(place.receive("jobs", 0).at(0).body(), "later");
+}
+
+TEST(BackupSend, a_pause_refuses_it_at_the_start_and_holds_it_up_later) {
+    BackedUp place;
+    place.make("jobs");
+    place.send_all("jobs", numbered_bodies(1100));
+    place.back_up();
+    place.make("other", {{.paused = sends_paused}, {}});
+    place.expect_refusal("jobs", "other", "is paused");
+    place.set("other", "paused", {.paused = receives_paused});
+    place.after_first_batch([&] { place.set("other", "paused", {.paused = sends_paused}); });
+    const auto resume = [&](ErrorCode why) {
+        EXPECT_EQ(std::pair(why, place.status("other").counters.sent),
+                  std::pair(ErrorCode::queue_paused, uint64_t{999}));
+        place.set("other", "paused", {});
+    };
+    EXPECT_TRUE(place.resend("jobs", "other", {.on_wait = resume}));
+    EXPECT_EQ(place.bodies("other"), numbered_bodies(1100));
+}
+
+TEST(BackupSend, an_interrupted_run_counts_exactly_and_can_be_resumed) {
+    BackedUp place;
+    place.make("jobs");
+    place.send_all("jobs", numbered_bodies(2100));
+    place.back_up();
+    place.purge("jobs");
+    // The interruption comes while the second batch is in flight.
+    uint64_t stored = 0;
+    bool interrupted = false;
+    place.on_progress = [&stored](uint64_t count) { stored = count; };
+    const auto run_until = [&](Callback<bool()> done, Duration within) {
+        interrupted = stored > 0;
+        place.site.world().run_until(std::move(done), within);
+    };
+    place.ask_through(Calls(place.site.add_client(), run_until, [&interrupted] { return interrupted; }));
+    const Error error = place.resend("jobs", "jobs").error();
+    place.asker.reset();
+    EXPECT_TRUE(error.detail.starts_with("1999 of 2100 messages were sent; ")) << error.detail;
+    EXPECT_NE(error.detail.find("--skip 1999"), std::string::npos) << error.detail;
+    EXPECT_NE(error.outcome, Outcome::not_applied);
+    EXPECT_EQ(place.resend("jobs", "jobs", {.skip = 1999}).value().messages, 101u);
+    EXPECT_EQ(place.bodies("jobs"), numbered_bodies(2100));
+}
+
+TEST(BackupSend, a_page_that_comes_twice_or_late_is_stored_once) {
+    BackedUp place;
+    place.make("jobs");
+    const QueueId id = place.status("jobs").record.id;
+    const auto offer = [&](uint64_t run, uint64_t batch) {
+        std::string page;
+        queue::append_saved({.id = {QueueId(run), MessageSeq(1)}, .target = id, .batch = batch}, page);
+        return place.code("jobs", wire::RestoreMessagesRequest{Buffer::copy_of(page)});
+    };
+    for (const uint64_t batch : {1, 1, 2, 2}) EXPECT_EQ(offer(queue::stand_in_bit, batch), ErrorCode::ok);
+    EXPECT_EQ(offer(queue::stand_in_bit, 1), ErrorCode::cancelled);
+    EXPECT_EQ(offer(id.value + 1, 3), ErrorCode::invalid_argument) << "it would be taken for a batch of that queue";
+    EXPECT_EQ(place.status("jobs").counters.sent, 2u);
+}
+
+TEST(BackupSend, dead_letters_keep_their_history_in_their_own_queue) {
+    BackedUp place;
+    place.make_dead_letter();
+    place.pass(Duration::seconds(2));
+    place.back_up();
+    place.make("other");
+    EXPECT_FALSE(place.resend("dead", "other").value().origins_kept);
+    EXPECT_FALSE(place.peek("other").at(0).message.label().origin);
+    ASSERT_EQ(place.code("dead", wire::DeleteQueueRequest{}), ErrorCode::ok);
+    place.make("dead");
+    EXPECT_TRUE(place.resend("dead", "dead").value().origins_kept);
+    ASSERT_EQ(place.code("dead", wire::StartRedriveRequest{{"", 0, {"jobs", "broken"}}}), ErrorCode::ok);
+    place.pass(Duration::seconds(3));
+    EXPECT_EQ(place.bodies("jobs"), Bodies{"poison"});
+}
+
+TEST(BackupSend, ordinary_sends_are_refused_beforehand_if_they_could_lose_a_message) {
+    for (const bool as_administrator : {true, false}) {
+        BackedUp place(as_administrator ? single_node_at_level_6 : single_node);
+        const Bodies all{"one", "two", std::string(2000, 'x')};
+        place.make("q.fifo", {{.content_deduplication = 1}, {}});
+        place.send_all("q.fifo", all, {"group"});
+        place.make("urgent", {{.priority_levels = 4}, {}});
+        place.send("urgent", "first", {.priority = 3});
+        place.set("urgent", "priority_levels", {});
+        place.back_up();
+        place.make("exact.fifo", {{.queue_bytes_max = place.status("q.fifo").counters.live_bytes}, {}});
+        place.make("dropping.fifo", {{.queue_messages_max = 100, .overflow = Overflow::drop_oldest}, {}});
+        place.make("small.fifo", {{.message_bytes_max = 1024}, {}});
+        if (!as_administrator) {
+            const auto key = place.get<wire::CreateUserResponse>("", wire::CreateUserRequest{"team", ""});
+            ASSERT_EQ(
+                place.code("", wire::GrantRequest{"team", {metadata::Effect::allow, metadata::queue_actions, ""}}),
+                ErrorCode::ok);
+            place.ask_through(place.site.calls_of(place.site.add_client(key.key_id, key.secret)));
+        }
+        place.expect_refusal("q.fifo", "exact.fifo", "has no room");
+        place.expect_refusal("q.fifo", "dropping.fifo", "would drop messages");
+        place.expect_refusal("q.fifo", "small.fifo", "does not accept messages of 2000 bytes");
+        place.expect_refusal("q.fifo", "urgent", "is of a different type");
+        EXPECT_TRUE(place.resend("q.fifo", "q.fifo") && place.resend("q.fifo", "q.fifo"));
+        EXPECT_EQ(place.bodies("q.fifo").size(), 9u);
+        EXPECT_TRUE(place.resend("urgent", "urgent"));
+        EXPECT_EQ(place.bodies("urgent"), Bodies(2, "first"));
+    }
+}
+
+TEST(BackupRestore, a_dead_letter_that_has_waited_beyond_the_retention_waits_again) {
+    BackedUp old;
+    old.make_dead_letter({.paused = sends_paused});
+    old.pass(Duration::seconds(100));
+    old.send("jobs", "used up, but not yet a dead letter");
+    old.receive("jobs", 0);
+    EXPECT_EQ(old.back_up().messages, 2u);
+    BackedUp fresh;
+    fresh.pass(Duration::seconds(110));
+    ASSERT_TRUE(fresh.restore_from(old.store));
+    EXPECT_EQ(fresh.status("jobs").counters.ready, 1u);
+    fresh.pass(Duration::seconds(100));
+    fresh.set("dead", "paused", {});
+    fresh.pass(Duration::seconds(30));
+    EXPECT_EQ(fresh.bodies("dead"), Bodies{"poison"});
+}
+
+TEST(BackupRestore, a_message_with_little_or_no_retention_left_gets_time_to_be_received) {
+    BackedUp old;
+    old.make("held.fifo", {{.retention_ms = 60'000}, {}});
+    old.make("jobs", {{.retention_ms = 60'000}, {}});
+    old.send("held.fifo", "leased", {"group", "id"});
+    old.receive("held.fifo", 300'000);
+    old.pass(Duration::seconds(40));
+    old.send("jobs", "nearly expired");
+    old.pass(Duration::seconds(59));
+    EXPECT_EQ(old.back_up().messages, 2u);
+    BackedUp fresh;
+    fresh.pass(Duration::seconds(110));
+    EXPECT_EQ(fresh.restore_from(old.store).value().queues_made_younger, 2u);
+    fresh.pass(Duration::seconds(28));
+    EXPECT_EQ(fresh.receive("held.fifo", 0).at(0).receive_count, 1u);
+    EXPECT_EQ(fresh.bodies("jobs"), Bodies{"nearly expired"});
+}
+
+TEST(BackupRestore, a_queue_that_was_over_its_lowered_limit_keeps_all_its_messages) {
+    BackedUp old;
+    const std::map<std::string, QueueAttributes> lowered{
+        {"by-count", {.queue_messages_max = 2, .overflow = Overflow::drop_oldest}},
+        {"by-size", {.queue_bytes_max = 10, .overflow = Overflow::drop_oldest}},
+        {"rejecting", {.queue_messages_max = 2}}};
+    for (const auto& [name, attributes] : lowered) {
+        old.make(name);
+        old.send_all(name, numbered_bodies(5));
+        old.receive(name, 60'000, 5);
+        ASSERT_EQ(old.code(name, wire::SetAttributesRequest{attributes, metadata::attribute_mask_all()}),
+                  ErrorCode::ok);
+    }
+    old.back_up();
+    BackedUp fresh;
+    EXPECT_EQ(fresh.restore_from(old.store).value().queues_enlarged, (Bodies{"by-count", "by-size"}));
+    fresh.pass(Duration::seconds(2));
+    for (const auto& [name, attributes] : lowered) EXPECT_EQ(fresh.bodies(name), numbered_bodies(5)) << name;
+    EXPECT_EQ(fresh.status("by-count").record.attributes.queue_messages_max, 5u);
+    EXPECT_EQ(fresh.status("rejecting").record.attributes.queue_messages_max, 2u);
+}
+
+TEST(BackupRestore, the_users_are_counted_alike_wherever_an_earlier_run_was_interrupted) {
+    BackedUp old;
+    ASSERT_EQ(old.code("", wire::CreateUserRequest{"team", ""}), ErrorCode::ok);
+    old.make("jobs");
+    old.send("jobs", "one");
+    old.back_up();
+    for (const bool has_queue : {false, true}) {
+        BackedUp fresh;
+        const auto is_far_enough = [&] {
+            const metadata::Catalogue& catalogue = fresh.site.cluster().leader_of(metadata_group)->catalogue();
+            return catalogue.user_count() == 2 && catalogue.queue_count() == (has_queue ? 1 : 0);
+        };
+        const auto run_until = [&](Callback<bool()> done, Duration within) {
+            fresh.site.world().run_until(std::move(done), within);
+        };
+        Calls interrupted(fresh.site.add_client(), run_until, is_far_enough);
+        const ClusterKeys keys(old.site.cluster().config_of(*old.site.cluster().machines().front()).cluster_secrets);
+        ASSERT_FALSE(restore(interrupted, Contents::open(old.store, {}).value(), {&keys}));
+        EXPECT_EQ(fresh.restore_from(old.store).value().users_kept, Bodies{"admin"}) << has_queue;
+    }
+}
+
+TEST(BackupRestore, messages_that_expire_in_a_closed_queue_are_reported) {
+    BackedUp old;
+    old.make("jobs", {{.retention_ms = metadata::retention_ms_max}, {}});
+    old.send_all("jobs", numbered_bodies(1100));
+    old.back_up();
+    BackedUp fresh;
+    const auto rest = [&fresh](uint64_t done) {
+        if (done < 1000) return;
+        for (sim::Machine* machine : fresh.site.cluster().machines())
+            machine->clock().jump_wall(Duration::milliseconds(15 * one_day_ms));
+        fresh.pass(Duration::seconds(60));
+    };
+    const Result<Restored> restored = restore(fresh.calls, Contents::open(old.store, {}).value(), {nullptr, rest});
+    EXPECT_EQ(restored.value().queues_expired, Bodies{"jobs"});
+    EXPECT_TRUE(fresh.bodies("jobs").empty());
+}
+
+}  // namespace
+}  // namespace quern::backup
