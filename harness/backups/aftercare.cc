@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "system/backup/restore.h"
+
 namespace quern::harness {
 
 namespace {
@@ -43,6 +45,10 @@ std::multiset<std::string> bodies_in(BackupSite& site, backup::Calls& calls, con
     return bodies;
 }
 
+const metadata::QueueRecord& saved_record(const backup::Contents& contents, const std::string& queue) {
+    return *contents.catalogue().find_queue(metadata::QueueName{metadata::default_account, queue});
+}
+
 }  // namespace
 
 Result<std::vector<wire::ReceivedMessage>> peek_all(backup::Calls& calls, const std::string& queue) {
@@ -54,6 +60,59 @@ Result<std::vector<wire::ReceivedMessage>> peek_all(backup::Calls& calls, const 
         if (page->messages.empty()) return all;
         for (const wire::PeekResponse::Message& one : page->messages) all.push_back(one.message);
     }
+}
+
+Result<void> await_dead_letters(BackupSite& site, const std::string& source) {
+    backup::Calls calls = site.calls_of(site.add_client());
+    const bool have_left = comes_true(site, [&] {
+        const auto status = ask<wire::QueueStatusResponse>(calls, source, wire::QueueStatusRequest{});
+        return status && status->transfers.leaving == 0;
+    });
+    return have_left ? Result<void>() : wrong("restored dead letters do not leave " + source);
+}
+
+Result<std::vector<std::string>> saved_bodies(const backup::Contents& contents, const std::string& queue) {
+    std::vector<std::string> bodies;
+    const auto gather = [&bodies](const std::vector<queue::SavedMessage>& messages) {
+        for (const queue::SavedMessage& message : messages)
+            bodies.emplace_back(as_text(message.content.first(message.body_bytes)));
+        return Result<void>();
+    };
+    if (Result<void> read = contents.visit(gather, &saved_record(contents, queue)); !read) return fail(read.error());
+    return bodies;
+}
+
+Result<void> check_backup_send(BackupSite& site, const backup::Contents& contents, const std::string& queue) {
+    const std::string target = "again.fifo";
+    const Result<std::vector<std::string>> saved = saved_bodies(contents, queue);
+    const auto backlogs = contents.verify([](uint64_t) {});
+    if (!saved || !backlogs) return wrong("the backup cannot be read");
+    if (saved->empty()) return {};
+    const metadata::QueueRecord& source = saved_record(contents, queue);
+    const wire::CreateQueueRequest create{
+        {.queue_bytes_max = backlogs->at(source.id).usage.bytes, .overflow = Overflow::drop_oldest}, {}};
+    backup::Calls calls = site.calls_of(site.add_client());
+    if (!comes_true(site, [&] { return ask<wire::QueueResponse>(calls, target, create).has_value(); }))
+        return wrong("no queue can be created");
+    site.strike(Duration::seconds(1));
+    site.world().run_for(Duration::milliseconds(300));
+    uint64_t reported = 0;
+    const Result<backup::SentAgain> sent =
+        backup::send_again(calls, contents, source, target, [&reported](uint64_t count) { reported = count; });
+    site.heal();
+    if (!sent && (site.is_quiet() || sent.error().code == ErrorCode::invalid_argument))
+        return wrong("backup send has failed: " + sent.error().detail);
+    Result<std::vector<wire::ReceivedMessage>> found;
+    if (!comes_true(site, [&] { return (found = peek_all(calls, target)).has_value(); })) return fail(found.error());
+    const size_t least = sent ? saved->size() : reported;
+    const size_t most = !sent && sent.error().outcome == Outcome::not_applied ? 0 : saved->size();
+    const auto is_same = [](const wire::ReceivedMessage& one, const std::string& body) { return one.body() == body; };
+    if (found->size() < least || found->size() > most ||
+        !std::equal(found->begin(), found->end(), saved->begin(), is_same))
+        return wrong(
+            fmt::format("backup send has reported {} of {} messages, but the target's {} are not the first ones",
+                        reported, saved->size(), found->size()));
+    return {};
 }
 
 Result<void> check_last_errors(BackupSite& site, const std::set<std::string>& reported) {

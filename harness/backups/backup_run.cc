@@ -178,12 +178,18 @@ Result<QueueContents> BackupRun::restore(uint32_t nodes) {
         if (!done) return fail(done.error());
         site.heal();
     }
+    if (Result<void> moved = await_dead_letters(site, "poison"); !moved) return fail(moved.error());
     Result<QueueContents> found;
     uint64_t repeated = 0;
     (void)persist(site, repeated, [&] { return (found = read_back(site)) ? Result<void>() : fail(found.error()); });
     if (!found) return found;
+    // A backup has the last errors only of messages that had reached the dead-letter queue.
+    const Result<std::vector<std::string>> not_moved = saved_bodies(*contents, "poison");
+    if (!not_moved) return fail(not_moved.error());
+    for (const std::string& body : *not_moved) ledger_.reported.erase(body);
     Result<void> cared = check_last_errors(site, kept_errors_ ? ledger_.reported : std::set<std::string>());
     if (cared) cared = check_chosen_redrive(site, "poison");
+    if (cared) cared = check_backup_send(site, *contents, "order.fifo");
     if (cared) cared = check_spare_node(site, busy_queues, prng_);
     if (!cared) result_.violations.push_back("after the restore: " + cared.error().detail);
     return found;
