@@ -58,7 +58,7 @@ for ((run = 0; run < runs; ++run)); do
         wait_healthy "$side"
         if [ "$operation" = idle ]; then measure_idle "$side"; else measure_load "$side"; fi
         kill_nodes "$side" 1 2 3
-        rm -rf "$folder/$side"/data?
+        rm -rf "$folder/$side"/{data?,member-*}
         sync --file-system "$folder" # the next run shall not pay for the removal
     done
 done

@@ -86,5 +86,5 @@ for ((cores = 1; cores <= most; cores *= 2)); do
     kill -TERM "${nodes[@]}"
     for parent in "${nodes[@]}"; do timeout 20 tail --pid "$parent" -s 0.1 -f /dev/null; done
     nodes=()
-    rm -rf "$home"/data? "$folder"/result*
+    rm -rf "$home"/{data?,member-*} "$folder"/result*
 done

@@ -13,7 +13,7 @@ read_options "bin runs apart" "$@"
 
 make_cluster main "$bin"
 for ((run = 0; run < runs; ++run)); do
-    rm -rf "$folder"/main/data?
+    rm -rf "$folder"/main/{data?,member-*}
     for kind in first again; do
         for node in 1 2; do
             start_nodes main $node

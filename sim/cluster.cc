@@ -121,6 +121,7 @@ void Cluster::boot(Place& place) {
     node::Config config = p->config;
     // An operator gives a founder `join` only once the cluster runs.
     if (!config.nodes.empty() && config.role != node::Role::balancer && p->started_on == 0) config.join.clear();
+    if (shape_.founding_ordered && p->started_on == 0) config.founding = node::Founding::ordered;
     p->node = std::make_unique<node::Node>(p->machine->env(), std::move(config),
                                            [this, p](const Error& error) { stopped(*p, error); });
     p->node->start([this, p](Result<void> started) {

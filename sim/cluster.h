@@ -25,7 +25,10 @@ struct ClusterShape {
     uint32_t first_level = newest_level;
     metadata::Balance balance = metadata::Balance::repair;
     Duration founding_pause{};  // see node::Config
-    uint32_t balancers = 2;     // 0: the storage nodes run both roles
+    // Founders are told to create the cluster until they have run once, so a majority of them is enough. The timing of
+    // kept plans rests on that.
+    bool founding_ordered = true;
+    uint32_t balancers = 2;  // 0: the storage nodes run both roles
     // See node::Config. It makes watches and logins longer, and the timing of kept plans rests on their lengths.
     bool announce = false;
     bool names_askers = false;  // likewise, for receives and deletes

@@ -359,6 +359,7 @@ void add_extras(RunPlan& plan, uint32_t hostile, const SwarmWeights& weights) {
     if (plan.founders == 0 && plan.queue_moves == 0 && plan.features == 0) add_attacks(plan, hostile);
     const Swarm w(plan.seed, Concern::extras);
     plan.probes = 1;
+    plan.whole_list = w.one_of(30, {0, 1});
     // The longest runs wait for retention, which they would not reach as calm ones.
     const bool usual = plan.founders == 0 && !plan.faults.faults.empty() && plan.attacks.empty() && plan.drill == 0 &&
                        plan.chaos_ms < 90'000;

@@ -58,6 +58,7 @@ std::vector<Knob> knobs_of(RunPlan& p) {
         {"drill", &p.drill},
         {"core_size", &p.core_size},
         {"founders", &p.founders},
+        {"whole_list", &p.whole_list},
         {"zones", &p.zones},
         {"member_changes", &p.member_changes},
         {"queue_moves", &p.queue_moves},

@@ -24,6 +24,7 @@ struct RunPlan {
     // The cluster.
     int64_t storage_nodes = 3;
     int64_t founders = 0;  // so many storage nodes begin the cluster, and the others may join; 0: all, and it stays so
+    int64_t whole_list = 0;  // 1: the cluster begins only when all founders have answered, as without --new-cluster
     int64_t zones = 0;
     int64_t member_changes = 0;  // that an operator asks for while faults strike
     int64_t queue_moves = 0;     // likewise

@@ -39,6 +39,7 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
     sim::ClusterShape shape;
     shape.storage_nodes = static_cast<uint32_t>(plan.storage_nodes);
     shape.founders = static_cast<uint32_t>(plan.founders);
+    shape.founding_ordered = plan.whole_list == 0;
     shape.zones = static_cast<uint32_t>(plan.zones);
     shape.doors = plan.features != 0;
     if (plan.member_changes > 0) shape.balance = metadata::Balance::on;  // drills switch it on when they begin

@@ -6,7 +6,6 @@
 #include <fstream>
 
 #include "system/daemon/cores.h"
-#include "system/storage/superblock_file.h"
 
 namespace quern::daemon {
 
@@ -14,23 +13,38 @@ namespace {
 
 std::string removal_note(const std::string& directory) { return directory + "/REMOVED"; }
 
-// Returns 0 if the directory has no node, or one that never got an id and so holds nothing.
 Result<NodeId> node_in(const std::string& directory) {
+    return identity_in(directory).map([](const storage::Superblock& found) { return found.node; });
+}
+
+}  // namespace
+
+Result<storage::Superblock> identity_in(const std::string& directory) {
     const std::string path = directory + "/" + storage::superblock_path;
     std::error_code error;
     // Where the directory itself cannot be seen, the node that is started says why.
-    if (!std::filesystem::is_directory(directory, error)) return NodeId{};
-    if (!std::filesystem::exists(path, error) && !error) return NodeId{};
+    if (!std::filesystem::is_directory(directory, error)) return storage::Superblock{};
+    if (!std::filesystem::exists(path, error) && !error) {
+        if (!std::filesystem::exists(directory + "/wal", error) || std::filesystem::is_empty(directory + "/wal", error))
+            return storage::Superblock{};
+        return fail(ErrorCode::corrupt, "there is a log, but no superblock");
+    }
     std::ifstream file(path, std::ios::binary);
     std::vector<uint8_t> bytes(storage::superblock_file_bytes);
     file.read(reinterpret_cast<char*>(bytes.data()), std::ssize(bytes));
     bytes.resize(static_cast<size_t>(file.gcount()));
     const Result<storage::PickedSuperblock> picked = storage::pick_superblock(bytes);
     if (!picked) return fail(picked.error());
-    return picked->superblock.node;
+    return picked->superblock;
 }
 
-}  // namespace
+Result<storage::Superblock> first_identity_below(const std::string& data) {
+    for (uint32_t child = 1; child <= cores_max; ++child) {
+        Result<storage::Superblock> found = identity_in(child_directory(data, child));
+        if (!found || found->node) return found;
+    }
+    return storage::Superblock{};
+}
 
 void note_removal(const std::string& directory) {
     if (const Result<NodeId> node = node_in(directory)) std::ofstream(removal_note(directory)) << node->value << "\n";
@@ -53,8 +67,10 @@ Result<void> check_none_left_out(const DaemonConfig& config, uint32_t count) {
                        "drain {0} --wait` and `quern cluster remove {0}` are done",
                        node->value, directory, child)
                  : fmt::format(
-                       "the node in {}, whose superblock cannot be read: delete that directory once `quern "
-                       "cluster remove --lost` has removed its node",
+                       "the node in {}, whose superblock cannot be read: move that directory aside, but only once "
+                       "`quern "
+                       "cluster remove --lost` has removed its node; until then it may hold the last copy of messages, "
+                       "which `quern-disk salvage` can read",
                        directory);
         return fail(Error(ErrorCode::invalid_argument,
                           fmt::format("{}: cores resolves to {}, which would abandon {}", config.file, count, what))

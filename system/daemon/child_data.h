@@ -7,8 +7,15 @@
 #include <string>
 
 #include "system/daemon/config_file.h"
+#include "system/storage/superblock_file.h"
 
 namespace quern::daemon {
+
+// Returns the superblock. Its node is 0 if the directory has no node, or one that never got an id and so holds nothing.
+// An error means that it may hold anything.
+Result<storage::Superblock> identity_in(const std::string& directory);
+// Does the same for the first node in a host's data directory or in those of its children.
+Result<storage::Superblock> first_identity_below(const std::string& data);
 
 // Notes that the node in this directory was removed. The note is not synced: a node that lacks it is told again.
 void note_removal(const std::string& directory);

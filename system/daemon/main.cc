@@ -15,6 +15,7 @@
 #include "system/daemon/config_file.h"
 #include "system/daemon/cores.h"
 #include "system/daemon/exit_status.h"
+#include "system/daemon/founding.h"
 #include "system/daemon/loop_watch.h"
 #include "system/daemon/parent.h"
 #include "system/daemon/reload.h"
@@ -91,6 +92,20 @@ os::OsOptions os_options(const DaemonConfig& config, const Supervision& supervis
     return options;
 }
 
+void log_start(const DaemonConfig& config, const node::Node& node, Log& log) {
+    log.write(LogLevel::info, {"quernd", "up"},
+              node.id() ? fmt::format("node {} is up", node.id().value) : "the balancer is up");
+    if (const std::optional<Endpoint>& at = config.node.sqs_at) {
+        log.write(LogLevel::info, {"quernd", "sqs_port"},
+                  fmt::format("SQS at {}://{}/", config.tls ? "https" : "http", at->to_string()));
+    }
+    if (node.admin() != nullptr) {
+        log.write(LogLevel::info, {"quernd", "admin_port"},
+                  fmt::format("console, health and metrics at {}://{}/", config.tls ? "https" : "http",
+                              node.admin()->local().to_string()));
+    }
+}
+
 // Runs the node until a signal or a fatal error, and returns the exit status.
 int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, const Supervision& supervision) {
     Result<std::unique_ptr<os::OsEnv>> opened = os::OsEnv::open(os_options(config, supervision));
@@ -114,6 +129,7 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
     node_config.audit = &audit;
     node_config.spans = &trace;
     node_config.notes_key_uses = true;
+    node_config.founding = take_founding(config, env.log);
     int status = 0;
     bool draining = false;
     node::Node node(env, std::move(node_config), [&](const Error& error) {
@@ -136,20 +152,12 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
             status = supervision.failed(started.error(), Phase::starting, config);
             return os_env.stop();
         }
+        note_membership(config, env.log);
         supervision.ready();
-        env.log.write(LogLevel::info, {"quernd", "up"},
-                      node.id() ? fmt::format("node {} is up", node.id().value) : "the balancer is up");
-        if (const std::optional<Endpoint>& at = config.node.sqs_at) {
-            env.log.write(LogLevel::info, {"quernd", "sqs_port"},
-                          fmt::format("SQS at {}://{}/", config.tls ? "https" : "http", at->to_string()));
-        }
-        if (node.admin() != nullptr) {
-            env.log.write(LogLevel::info, {"quernd", "admin_port"},
-                          fmt::format("console, health and metrics at {}://{}/", config.tls ? "https" : "http",
-                                      node.admin()->local().to_string()));
-        }
+        log_start(config, node, env.log);
     };
     node.start(ready, waits);
+    FoundingWatch founding(env, config, node);
     os_env.run();
     return status;
 }
@@ -177,6 +185,7 @@ struct CommandLine {
     std::string console_files;
     bool check = false;
     bool print = false;
+    bool new_cluster = false;
 };
 
 Result<DaemonConfig> configuration(const CommandLine& line) {
@@ -193,6 +202,16 @@ auto files_of(const std::string& folder) {
     };
 }
 
+int new_cluster(const DaemonConfig& config, const Supervision& supervision) {
+    if (Result<void> ordered = order_new_cluster(config); !ordered)
+        return supervision.complain(ordered.error(), status_usage);
+    fmt::print(
+        "node {} may create a new, empty cluster, once. Start it unless it is waiting already; at least {} of the {} "
+        "initial members need this command\n",
+        config.node.self.value, config.node.nodes.size() / 2 + 1, config.node.nodes.size());
+    return 0;
+}
+
 int start(const CommandLine& line, const Supervision& supervision) {
     const bool check = line.check;
     Result<DaemonConfig> config = configuration(line);
@@ -201,6 +220,7 @@ int start(const CommandLine& line, const Supervision& supervision) {
         fmt::print("{}", settings_text(config->settings));
         return 0;
     }
+    if (line.new_cluster) return new_cluster(*config, supervision);
     if (!line.console_files.empty()) config->node.console_files = files_of(line.console_files);
     const Result<os::CertificateFacts> certificate = check_certificate(*config);
     if (!certificate) return supervision.complain(certificate.error(), status_usage);
@@ -236,6 +256,9 @@ int run(int argc, char** argv) {
         ->type_name("FIELD=VALUE");
     app.add_flag("--check", line.check, "validate the configuration and exit");
     app.add_flag("--print", line.print, "show each effective value and its source, and exit")->excludes("--check");
+    app.add_flag("--new-cluster", line.new_cluster,
+                 "let this empty initial member create a new cluster once, even without the others, and exit")
+        ->excludes("--check", "--print");
     app.add_option("--console-files", line.console_files,
                    "serve the console's files from this directory, for development")
         ->type_name("DIR");

@@ -10,6 +10,43 @@
 
 namespace quern::daemon {
 
+namespace {
+
+std::string node_text(const DaemonConfig& config) {
+    const Result<storage::Superblock> found = identity_in(config.data_directory);
+    const NodeId node = found ? found->node : config.node.self;
+    return node ? fmt::format("node {}", node.value) : "this node";
+}
+
+// The data directory of the first child has those of the others in it.
+std::string contents_text(const DaemonConfig& config, const Supervision& supervision) {
+    if (supervision.child != 1) return config.data_directory;
+    return fmt::format("everything in {} except the child-* directories", config.data_directory);
+}
+
+// Adds what to do with a data directory that the node cannot run from. Nothing here shows that its data is elsewhere.
+Error with_advice_on_data(Error error, const DaemonConfig& config, const Supervision& supervision) {
+    if (error.code != ErrorCode::corrupt && error.code != ErrorCode::data_foreign) return error;
+    if (const Result<storage::Superblock> found = identity_in(config.data_directory); found && !found->node)
+        return error;
+    if (error.code == ErrorCode::data_foreign && !error.advises) {
+        error.detail += fmt::format("; {}", error_info(error.code).next_step);
+    }
+    error.detail += fmt::format(
+        ". Keep {0}, the data directory of {1}: it may hold the last copy of messages, and `quern-disk salvage {0} "
+        "--to "
+        "FOLDER` makes a backup of it",
+        config.data_directory, node_text(config));
+    if (error.code == ErrorCode::corrupt) {
+        error.detail += fmt::format(
+            ". If `quern cluster status` shows a leader for every group, move {} aside, and the node will join again",
+            contents_text(config, supervision));
+    }
+    return std::move(error).with_advice();
+}
+
+}  // namespace
+
 std::string Supervision::speaker() const { return is_child() ? fmt::format("child {}", child) : std::string(); }
 
 // Starting the node by hand works as well, so the notifier's result does not matter.
@@ -29,23 +66,19 @@ int Supervision::complain(const Error& error, int status) const {
 
 int Supervision::failed(const Error& error, Phase phase, const DaemonConfig& config) const {
     const int status = status_after(error, phase);
-    if (!is_child()) return complain(error, status == status_removed ? status_removed : status_failed);
-    if (status == status_hopeless && child == 1) {
-        complain(error, status);
-        fmt::print(stderr, "[{}] quernd: if you empty {}, keep the child-* directories: they hold other nodes\n",
-                   speaker(), config.data_directory);
-        return status;
+    if (status == status_removed) {
+        if (is_child()) note_removal(config.data_directory);
+        return was_removed(config);
     }
-    if (status != status_removed) return complain(error, status);
-    note_removal(config.data_directory);
-    return was_removed(config);
+    return complain(with_advice_on_data(error, config, *this), is_child() ? status : status_failed);
 }
 
+// A node is removed only once all of its groups have settled without it, so its data is provably elsewhere.
 int Supervision::was_removed(const DaemonConfig& config) const {
-    // The data directory of the first child has those of the others in it.
     const std::string text = fmt::format(
-        "its node was removed from the cluster; to start a new one, delete everything in {}{} and restart quernd",
-        config.data_directory, child == 1 ? " except the child-* directories," : "");
+        "{} was removed from the cluster, and other nodes hold its data; to start a new node here, move {} aside{}",
+        node_text(config), contents_text(config, *this),
+        is_child() ? " and restart quernd" : " and name a running node in `join`");
     return complain(Error(ErrorCode::data_foreign, text).with_advice(), status_removed);
 }
 

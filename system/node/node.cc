@@ -10,6 +10,7 @@
 #include "system/link/node_name.h"
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
+#include "system/node/waiting_port.h"
 
 namespace quern::node {
 
@@ -165,6 +166,7 @@ replica::HostOptions host_options(Env& env, const Config& config, const ClusterK
     options.replication = config.replication;
     options.own = own_record(config);
     options.founding_pause = config.founding_pause;
+    options.founding = config.founding;
     options.level_max = config.level_max;
     options.first_level = config.first_level;
     options.first_balance = config.first_balance;
@@ -244,6 +246,7 @@ void Node::start(Callback<void(Result<void>)> ready, Callback<void()> waits) {
     joiner_ = std::make_unique<replica::Joiner>(env_, options, config_.join, std::move(waits));
     auto known = [this, options, running = std::move(running)](Result<replica::Joiner::Identity> identity) mutable {
         joiner_.reset();
+        waiting_port_.reset();
         if (!identity) return running(fail(std::move(identity.error())));
         options.self = identity->node;
         options.known = std::move(identity->known);
@@ -253,6 +256,26 @@ void Node::start(Callback<void(Result<void>)> ready, Callback<void()> waits) {
         start_roles(std::move(options), std::move(running));
     };
     stores ? joiner_->start(std::move(known)) : joiner_->find_nodes(std::move(known));
+}
+
+void Node::order_new_cluster() {
+    if (joiner_ != nullptr) joiner_->order_new_cluster();
+}
+
+void Node::explain_wait() {
+    const std::string reason = joiner_ != nullptr ? joiner_->obstacle() : std::string();
+    if (std::exchange(explained_, reason) == reason) return;
+    if (reason.empty()) return waiting_port_.reset();
+    env_.log.write(LogLevel::warning, {"join", "no_cluster_found"}, reason);
+    // A node that only joins may share its client port with nodes that work.
+    if (config_.role != Role::all || config_.nodes.empty()) return;
+    if (waiting_port_ == nullptr) {
+        const link::Acceptor::Options port{config_.client_at, wire::Port::client, greetings(env_, config_)};
+        waiting_port_ = std::make_unique<WaitingPort>(env_, port, config_.cluster);
+        // If the port is taken, the balancer will report that.
+        if (!waiting_port_->open()) return waiting_port_.reset();
+    }
+    waiting_port_->set_reason(reason);
 }
 
 void Node::start_roles(replica::HostOptions options, Callback<void(Result<void>)> ready) {
@@ -398,7 +421,10 @@ void Node::drain_roles(Duration limit, Callback<void()> done) {
 }
 
 std::string Node::reason_not_ready() const {
-    if (joiner_ != nullptr) return "starting: the node is waiting for other nodes; its log says which";
+    if (joiner_ != nullptr) {
+        const std::string reason = joiner_->obstacle();
+        return "starting: " + (reason.empty() ? "the node is waiting for other nodes; its log says which" : reason);
+    }
     if (!started_) return "starting: the data directory is being read";
     if (draining_) return "draining: the node is about to stop";
     if (host_ != nullptr && !host_->healthy()) {

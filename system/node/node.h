@@ -24,6 +24,9 @@ class Door;
 
 namespace quern::node {
 
+class WaitingPort;
+using replica::Founding;
+
 enum class Role : uint8_t { all, balancer, storage };
 
 struct Config {
@@ -52,7 +55,8 @@ struct Config {
     // Of a new cluster.
     uint32_t first_level = newest_level;
     metadata::Balance first_balance = metadata::Balance::on;
-    // How long a founder waits for members to call, unless its whole list answers. They dial twice in this time.
+    Founding founding = Founding::if_all_are_empty;
+    // How long a founder waits for members to call. They dial twice in this time.
     Duration founding_pause = Duration::milliseconds(1200);
     uint32_t data_groups = 4;
     uint32_t replication = 3;
@@ -97,6 +101,12 @@ public:
 
     // `waits` runs first if the start depends on other nodes, which may take any time.
     void start(Callback<void(Result<void>)> ready, Callback<void()> waits = {});
+    // True from start() until the node knows who it is.
+    bool is_joining() const { return joiner_ != nullptr; }
+    // Lets a node that waits with an empty data directory create a new cluster (Founding::ordered).
+    void order_new_cluster();
+    // If the node cannot create or join its cluster, says why in the log and at the client port. Call it regularly.
+    void explain_wait();
     // Returns the id under which the node runs, once it has started.
     NodeId id() const { return host_ != nullptr ? host_->self() : config_.self; }
     // Refuses new work, finishes work under way and transfers leaderships. Calls `done` within `limit`.
@@ -134,7 +144,9 @@ private:
     bool draining_ = false;
     std::unique_ptr<NodePages> pages_;
     std::unique_ptr<http::Port> admin_;
-    std::unique_ptr<replica::Joiner> joiner_;  // until the node knows who it is
+    std::unique_ptr<replica::Joiner> joiner_;    // until the node knows who it is
+    std::unique_ptr<WaitingPort> waiting_port_;  // likewise
+    std::string explained_;                      // the reason for waiting that was logged last
     std::unique_ptr<replica::ReplicaHost> host_;
     std::unique_ptr<Local> local_;
     std::unique_ptr<balancer::Balancer> balancer_;

@@ -136,7 +136,7 @@ TEST(Elastic, what_would_do_harm_is_refused) {
     cluster.ok({"cluster", "remove", "1"});
     expect_end(cluster.node(1), "was removed from the cluster", status_removed);
 
-    expect_end(cluster.start(1), "empty its data directory", status_removed);
+    expect_end(cluster.start(1), "aside and name a running node", status_removed);
     expect_one_sentence(cluster.run({"cluster", "undrain", "1"}), "never comes back");
     cluster.wipe(1);
     EXPECT_TRUE(cluster.start(1).wait_for("node 5 is up", 30)) << cluster.node(1).output();

@@ -10,7 +10,14 @@ namespace quern::metadata {
 
 namespace {
 
-Error was_removed(NodeId node) {
+Error was_removed(NodeId node, uint32_t level) {
+    if (level >= lossless_level) {
+        return Error(
+            ErrorCode::invalid_argument,
+            fmt::format("node {} was removed from the cluster, and never comes back; its machine can only join "
+                        "as a new node",
+                        node.value));
+    }
     return Error(ErrorCode::invalid_argument,
                  fmt::format("node {} was removed from the cluster, and never comes back: empty its data directory "
                              "and name a running node in `join`",
@@ -136,7 +143,7 @@ CatalogueState::Result CatalogueState::run(const UpdateNode& command) {
     record.client_port = command.node.client_port;
     if (settings.level >= elastic_level) record.zone = command.node.zone;
     if (record == stored) return stored;
-    if (stored.state == NodeStateKind::removed) return was_removed(stored.id);
+    if (stored.state == NodeStateKind::removed) return was_removed(stored.id, settings.level);
     const NodeRecord* same = find_by_uuid(*this, record.uuid);
     if (same != nullptr && same->id != record.id) return Error(ErrorCode::already_exists, "another node has this uuid");
     raise_version();
@@ -150,7 +157,7 @@ CatalogueState::Result CatalogueState::run(const Join& command) {
     }
     if (auto valid = validate_place(record); !valid) return valid.error();
     if (const NodeRecord* known = find_by_uuid(*this, record.uuid)) {
-        return known->state == NodeStateKind::removed ? Result(was_removed(known->id)) : Result(*known);
+        return known->state == NodeStateKind::removed ? Result(was_removed(known->id, settings.level)) : Result(*known);
     }
     const auto present =
         std::ranges::count_if(nodes, [](const auto& node) { return node.second.state != NodeStateKind::removed; });
@@ -180,7 +187,7 @@ CatalogueState::Result CatalogueState::run(const SetNodeState& command) {
     if (found == nodes.end()) return unknown_node(command.node);
     NodeRecord record = found->second;
     if (record.state == command.state) return record;
-    if (record.state == NodeStateKind::removed) return was_removed(record.id);
+    if (record.state == NodeStateKind::removed) return was_removed(record.id, settings.level);
     std::optional<Error> refused;
     if (command.state == NodeStateKind::draining) refused = refuses_drain(*this, record);
     if (command.state == NodeStateKind::removed) refused = refuses_removal(*this, record, command.gone);

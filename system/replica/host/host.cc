@@ -64,6 +64,10 @@ void ReplicaHost::opened(std::unique_ptr<storage::NodeStorage> storage, Callback
     Result<void> listening = port_.open();
     if (!listening) return ready(std::move(listening));
     std::vector<storage::RecoveredGroup> recovered = storage_->take_recovered();
+    const auto has_log = [](const storage::RecoveredGroup& group) {
+        return group.snapshot_index || !group.entries.empty();
+    };
+    if (std::ranges::any_of(recovered, has_log)) requests_.note_stored_data();
     links_.connect(storage_->superblock().node_uuid);
     groups_.start(std::move(recovered), guard_.wrap([this, ready = std::move(ready)](Result<void> started) mutable {
         if (started) {

@@ -127,7 +127,7 @@ private:
     void on_pong() override;
     void on_peer_met(NodeId peer) override { membership_.on_peer_met(peer); }
     void on_stranger(const link::Link& link) override { membership_.on_stranger(link); }
-    void on_expelled(const Error& reason) override { storage_failed(Error(reason).with_advice()); }
+    void on_expelled(const Error& reason) override { storage_failed(was_expelled(options_.self, reason)); }
     bool heard_from(NodeId peer, Instant since) const override { return port_.heard_from(peer, since); }
 
     Env& env_;

@@ -107,8 +107,10 @@ Result<void> PeerPort::admit(const std::string& name) {
     QUERN_ASSERT(node.has_value());  // find_secret() knew it
     const metadata::NodeRecord* known = view_.node(storage_node(name));
     if (known == nullptr) return {};
-    if (known->state == metadata::NodeStateKind::removed) return fail(was_removed(known->id));
-    if (known->uuid && known->uuid != node->uuid) {
+    // A removal says something only about the disk that was removed. Another one may be the last of another cluster.
+    const bool removed = known->state == metadata::NodeStateKind::removed;
+    if (removed && known->uuid == node->uuid) return fail(was_removed(known->id));
+    if (removed || (known->uuid && known->uuid != node->uuid)) {
         Error reason = has_another_disk(known->id);
         env_.log.write(LogLevel::error, {"host", "peer_refused"}, "refused " + printable(name) + ": " + reason.detail);
         return fail(std::move(reason));

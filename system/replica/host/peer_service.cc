@@ -107,6 +107,11 @@ std::optional<wire::QueryReply> PeerService::answer_here(const wire::Query& quer
         return reply;
     }
     if (const auto* meet = std::get_if<wire::Meet>(&query)) {
+        // Without its file of nodes, it learns them only once group 0 has a leader.
+        if (meet->nodes.empty() && has_stored_data_ && !membership_.view().shows_a_cluster()) {
+            reply.error = Error(ErrorCode::unavailable, "it has data of the cluster, but does not know its nodes yet");
+            return reply;
+        }
         membership_.meet(meet->nodes);
         reply.answer = wire::MeetAnswer{membership_.view().node_list()};
         return reply;

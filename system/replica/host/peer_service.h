@@ -44,6 +44,9 @@ public:
     void snapshot_chunk(wire::SnapshotChunk chunk, SnapshotExchange::Answer done) override;
     void repair(const wire::RepairRequest& request, RepairServer::Answer done) override;
 
+    // Notes that the node has started with a log, so that it never passes for an empty one.
+    void note_stored_data() { has_stored_data_ = true; }
+
     void list_work(OpenWork& work) const { routes_.list_work(work); }
 
 private:
@@ -64,6 +67,7 @@ private:
     CourierCalls& couriers_;
     RepairServer repairs_;
     RequestRoutes routes_;
+    bool has_stored_data_ = false;
     LifeGuard guard_;
 };
 

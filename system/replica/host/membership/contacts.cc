@@ -88,9 +88,14 @@ void Contacts::on_answer(link::Link& link, const Result<wire::Frame>& frame) {
     const Result<wire::QueryReply> reply = frame ? wire::decode_query_reply(*frame) : fail(frame.error());
     if (const auto* answer = reply ? std::get_if<wire::MeetAnswer>(&reply->answer) : nullptr) {
         contact.answered = true;
+        contact.has_data = false;
         contact.failure.reset();
         view_.take(answer->nodes);
         level_ = std::max(level_, reply->level);
+    } else if (reply && reply->error.code == ErrorCode::unavailable) {
+        contact.answered = false;
+        contact.has_data = true;
+        contact.failure = reply->error;
     } else if (link.up()) {
         contact.failure = reply ? Error(ErrorCode::protocol_error, "its response is invalid") : reply.error();
         // The connection may be half-open.

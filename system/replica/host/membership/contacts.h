@@ -22,6 +22,7 @@ public:
         NodeId node{};         // who answers there; 0: nobody, or a node without an id
         bool ours = false;     // its last greeting named this cluster
         bool answered = false;
+        bool has_data = false;           // it has a log of this cluster, but cannot name the nodes yet
         bool asking = false;             // a question is under way
         std::optional<Error> failure{};  // of the last attempt to ask it
     };

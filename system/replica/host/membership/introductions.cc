@@ -1,5 +1,7 @@
 #include "system/replica/host/membership/introductions.h"
 
+#include <fmt/format.h>
+
 #include "system/base/tuning.h"
 #include "system/link/node_name.h"
 
@@ -10,6 +12,11 @@ void Introductions::call(const link::Link& refused, const NodeUuid& own) {
     // Founders that start together refuse each other, too. But the catalogue knows no disk of theirs.
     const metadata::NodeRecord* known = view_.node(options.node);
     if (known == nullptr || !known->uuid || calls_.contains(known->id)) return;
+    log_.write(
+        env_.clock.now(), LogLevel::warning, {"host", "peer_is_empty"},
+        fmt::format("the node at {}, the address of node {}, has an empty data directory. It can join as a new "
+                    "node once a majority of the others is running. Keep this node's data: it may be the last copy",
+                    options.endpoint.to_string(), known->id.value));
     options.name = link::to_string({NodeId{}, own});
     link::LinkHandler& handler = *this;
     calls_.emplace(known->id, std::make_unique<link::Link>(env_, std::move(options), handler)).first->second->start();

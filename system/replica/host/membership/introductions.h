@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 
+#include "system/base/telemetry/seldom_log.h"
 #include "system/link/link.h"
 #include "system/replica/host/registry/cluster_view.h"
 
@@ -15,7 +16,7 @@ namespace quern::replica {
 class Introductions final : private link::LinkHandler {
 public:
     // Both arguments outlive this object.
-    Introductions(Env& env, const ClusterView& view) : env_(env), view_(view) {}
+    Introductions(Env& env, const ClusterView& view) : env_(env), view_(view), log_(env.log) {}
 
     // Calls at the place where `refused` was just refused. Does nothing while an earlier call there is under way.
     void call(const link::Link& refused, const NodeUuid& own);
@@ -29,6 +30,7 @@ private:
     Env& env_;
     const ClusterView& view_;
     std::map<NodeId, std::unique_ptr<link::Link>> calls_;
+    SeldomLog log_;
     LifeGuard guard_;
 };
 

@@ -27,10 +27,10 @@ const char* advice_on(ErrorCode code) {
     }
 }
 
-// Only records of the catalogue have a version.
-bool shows_a_cluster(const ClusterView& view) {
-    return std::ranges::any_of(view.nodes(), [](const auto& node) { return static_cast<bool>(node.second.version); });
-}
+constexpr const char* advice_on_lost_nodes =
+    "if nodes have lost their data, keep every remaining data directory: `quern-disk salvage DIR... --to FOLDER` makes "
+    "a backup of them. To create a new, empty cluster, run `quernd --config FILE --new-cluster` on a majority of the "
+    "initial members";
 
 Error is_no_founder(NodeId node) {
     return Error(ErrorCode::data_foreign,
@@ -59,6 +59,30 @@ void Joiner::start(Done done) {
 void Joiner::find_nodes(Done done) {
     done_ = std::move(done);
     ask_others();
+}
+
+void Joiner::order_new_cluster() {
+    options_.founding = Founding::ordered;
+    if (contacts_ == nullptr || !uuid_) return;
+    contacts_.reset();
+    timer_.cancel();
+    joining_ = lacks_majority_ = false;
+    ask_others();
+}
+
+std::string Joiner::obstacle() const {
+    if (contacts_ == nullptr || !uuid_) return {};
+    if (lacks_majority_) {
+        return fmt::format(
+            "this node is empty, and the cluster exists; joining it needs a majority of the metadata group. Start the "
+            "nodes that are down; {} once all old nodes are stopped",
+            advice_on_lost_nodes);
+    }
+    if (options_.nodes.empty() || contacts_->view().shows_a_cluster()) return {};
+    const std::string reason = obstacle_to_founding();
+    if (reason.empty()) return {};
+    return fmt::format("node {} is empty and does not create a cluster: {}; {}", options_.self.value, reason,
+                       advice_on_lost_nodes);
 }
 
 void Joiner::on_superblock(Result<storage::Superblock> found) {
@@ -133,25 +157,52 @@ void Joiner::decide() {
         contacts_->add_known(options_.own);
         return join();
     }
-    if (listed && shows_a_cluster(view) && (holder == nullptr || !holder->version)) {
+    if (listed && view.shows_a_cluster() && (holder == nullptr || !holder->version)) {
         return finish(fail(is_no_founder(options_.self)));
     }
-    if (listed && may_take_listed_id()) {
-        if (!shows_a_cluster(view) && !std::ranges::all_of(contacts_->all(), &Contacts::Contact::founder)) {
-            log_.write(env_.clock.now(), LogLevel::warning, {"join", "no_cluster_found"},
-                       "no node in `join` knows the cluster yet; this node will wait, because it creates a new cluster "
-                       "only when `join` is not set");
-            return;
-        }
+    const bool hindered = listed && !view.shows_a_cluster() && !obstacle_to_founding().empty();
+    if (listed && !hindered && may_take_listed_id()) {
         if (!waits_for_members()) return take_id(options_.self, true);
         return timer_.start(began_ + options_.founding_pause, [this] { decide(); });
     }
-    if (Result<void> hopeful = check_refusals(); !hopeful) finish(fail(std::move(hopeful.error())));
+    if (hindered) ask_again_later();
+    if (Result<void> hopeful = check_refusals(hindered); !hopeful) finish(fail(std::move(hopeful.error())));
+}
+
+// Returns an empty text if the answers so far allow a new cluster.
+std::string Joiner::obstacle_to_founding() const {
+    std::vector<std::string> silent;
+    for (const Contacts::Contact& contact : contacts_->all()) {
+        const std::string address = contact.link->options().endpoint.to_string();
+        if (contact.has_data) return fmt::format("the node at {} has data of this cluster. Start its peers", address);
+        if (!contact.answered) silent.push_back(address);
+    }
+    if (options_.founding == Founding::ordered) return {};
+    if (options_.founding == Founding::never) {
+        return "it has been a member of this one before. Put its data directory back, or start the nodes that have "
+               "theirs";
+    }
+    if (!std::ranges::all_of(contacts_->all(), &Contacts::Contact::founder)) {
+        return "`join` says that one exists, though no node there knows it yet. Start those nodes";
+    }
+    if (silent.empty()) return {};
+    return fmt::format("{}{} has not answered, and may hold its data. Start all initial members", silent.front(),
+                       silent.size() > 1 ? fmt::format(" (and {} more)", silent.size() - 1) : "");
+}
+
+// Those who have answered may create the cluster, or find their leader, and would not tell this node.
+void Joiner::ask_again_later() {
+    const auto is_there = [](const Contacts::Contact& contact) { return contact.answered || contact.has_data; };
+    if (std::ranges::none_of(contacts_->all(), is_there)) return;
+    timer_.start_by(env_.clock.now() + env_.tuning.join_answer_timeout, [this] {
+        if (contacts_ != nullptr) contacts_->ask_again();
+        decide();
+    });
 }
 
 bool Joiner::may_take_listed_id() const {
     // In a cluster that runs, this node may have forgotten what it knew, so only the others count.
-    size_t answers = shows_a_cluster(contacts_->view()) ? 0 : 1;
+    size_t answers = contacts_->view().shows_a_cluster() ? 0 : 1;
     for (const Contacts::Contact& contact : contacts_->all()) {
         if (!contact.answered && !contact.failure) return false;
         answers += contact.founder && contact.answered ? 1 : 0;
@@ -160,13 +211,14 @@ bool Joiner::may_take_listed_id() const {
 }
 
 bool Joiner::waits_for_members() const {
-    if (shows_a_cluster(contacts_->view()) || env_.clock.now() >= began_ + options_.founding_pause) return false;
+    if (contacts_->view().shows_a_cluster() || env_.clock.now() >= began_ + options_.founding_pause) return false;
+    if (options_.founding != Founding::ordered) return true;
     return options_.nodes.size() == 1 || !std::ranges::all_of(contacts_->all(), &Contacts::Contact::answered);
 }
 
 // Says in the log what this node waits for. Fails if it is refused wherever anybody answers. A founder goes on, since
-// the mistake may be the other one's.
-Result<void> Joiner::check_refusals() {
+// the mistake may be the other one's. `explained`: obstacle() says what it waits for.
+Result<void> Joiner::check_refusals(bool explained) {
     std::string waits;
     std::optional<Error> refused;
     bool hopeful = false;
@@ -186,7 +238,7 @@ Result<void> Joiner::check_refusals() {
     if (refused)
         log_.write(env_.clock.now(), LogLevel::warning, {"join", "join_refused"},
                    std::move(*refused).with_advice().to_string());
-    if (refused || waits.empty() || env_.clock.now() < began_ + env_.tuning.join_answer_timeout) return {};
+    if (refused || explained || waits.empty() || env_.clock.now() < began_ + env_.tuning.join_answer_timeout) return {};
     const char* whom = options_.nodes.empty() ? "a node of the cluster" : "a majority of the listed nodes";
     log_.write(env_.clock.now(), LogLevel::info, {"join", "join_waits"},
                fmt::format("this node is waiting for {} ({})", whom, waits));
@@ -231,6 +283,7 @@ void Joiner::on_join_answer(const Result<wire::Frame>& frame) {
         return finish(fail(Error(error).with_advice()));
     }
     leader_ = reply ? reply->leader : NodeId{};
+    lacks_majority_ = error.code != ErrorCode::already_exists;
     // The leader may be at an address that nobody has named yet, or behind a connection that only seems to be open.
     if (!patient) contacts_->ask_again();
     if (error.code == ErrorCode::already_exists) {

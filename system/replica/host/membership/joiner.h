@@ -6,10 +6,13 @@
 //
 // After a crash at any arrow it asks again under the same uuid, and gets the same id.
 //
-// A founder with an empty disk cannot tell a new cluster from one in which it has lost its disk. So it takes its listed
-// id only when a majority of the list has answered, all others have failed to, and nobody knows another disk under that
-// id. Otherwise it joins as a new node, and the cluster replaces the old one. Unless a whole list of several has
-// answered, it also waits a moment for members that the list does not name: they keep dialling its address.
+// An initial member with an empty disk cannot tell a new cluster from one in which it has lost its disk.
+// * If an answer shows a running cluster, it takes its listed id only when a majority of the others has answered, the
+//   rest has failed to, and nobody knows another disk under that id. Otherwise it joins as a new node, and the cluster
+//   replaces the old one.
+// * If no answer does, it creates the cluster only when the whole list has answered, since a silent member may hold the
+//   only copy of the data. It also waits a moment for members that the list does not name: they keep dialling its
+//   address. HostOptions::founding can forbid this, or make a majority enough.
 #pragma once
 
 #include <memory>
@@ -36,15 +39,21 @@ public:
     void start(Done done);
     // Only asks for the cluster's nodes, as a balancer does that has no storage.
     void find_nodes(Done done);
+    // Switches to Founding::ordered, and forgets all answers: the nodes that gave them may have been stopped since.
+    void order_new_cluster();
+    // Says why a node with an empty data directory cannot go on, and what to do; empty if nothing is known against it.
+    std::string obstacle() const;
 
 private:
     void on_superblock(Result<storage::Superblock> found);
     Result<void> check(const storage::Superblock& found) const;
     void ask_others();
     void decide();
+    std::string obstacle_to_founding() const;
+    void ask_again_later();
     bool may_take_listed_id() const;
     bool waits_for_members() const;
-    Result<void> check_refusals();
+    Result<void> check_refusals(bool explained);
     void join();
     void on_join_answer(const Result<wire::Frame>& frame);
     void take_id(NodeId node, bool founder);
@@ -59,7 +68,8 @@ private:
     NodeId id_;      // of the superblock
     std::unique_ptr<Contacts> contacts_;
     Instant began_;
-    bool joining_ = false;  // Join is under way, or waits to be sent again
+    bool joining_ = false;         // Join is under way, or waits to be sent again
+    bool lacks_majority_ = false;  // the last Join found no leader of group 0
     NodeId leader_;
     size_t turn_ = 0;
     SeldomLog log_;

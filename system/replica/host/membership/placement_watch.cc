@@ -29,7 +29,8 @@ void PlacementWatch::read() {
 void PlacementWatch::on_reply(uint64_t number, const Result<wire::QueryReply>& reply) {
     reading_ = false;
     const auto* answer = reply && reply->version ? std::get_if<wire::WatchAnswer>(&reply->answer) : nullptr;
-    if (answer == nullptr) return rest();
+    // Records of another cluster with the same id could make this node erase its replicas.
+    if (answer == nullptr || view_.is_contradicted_by(*answer)) return rest();
     const bool changed = view_.take(*reply, *answer);
     far_behind_ = answer->more;
     if (!far_behind_) confirmed_ = number;

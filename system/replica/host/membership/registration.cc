@@ -36,8 +36,8 @@ void Registration::register_node(const ClusterView& view, Callback<void()> done)
     if (known == nullptr || !known->version) return;
     metadata::NodeRecord record = *known;
     record.uuid = host_.storage().superblock().node_uuid;
-    if (known->state == metadata::NodeStateKind::removed) return host_.storage_failed(was_removed(options_.self));
     if (known->uuid && known->uuid != record.uuid) return host_.storage_failed(has_another_disk(options_.self));
+    if (known->state == metadata::NodeStateKind::removed) return host_.storage_failed(was_removed(options_.self));
     if (view.level() >= elastic_level) record.zone = options_.own.zone;
     if (std::ranges::count(options_.nodes, options_.self, &metadata::NodeRecord::id) == 0) {
         record.host = options_.own.host;

@@ -75,6 +75,25 @@ metadata::Nodes ClusterView::with_other_disks(const std::vector<metadata::NodeRe
     return disputed;
 }
 
+bool ClusterView::is_contradicted_by(const wire::WatchAnswer& answer) const {
+    const auto is_foreign = [this](const metadata::GroupRecord& told) {
+        const metadata::GroupRecord* known = group(told.id);
+        return known != nullptr && known->incarnation != told.incarnation;
+    };
+    for (const metadata::Change& change : answer.changes) {
+        const auto* told_node = std::get_if<metadata::NodeRecord>(&change.record);
+        if (told_node != nullptr && !with_other_disks({*told_node}).empty()) return true;
+        const auto* told_group = std::get_if<metadata::GroupRecord>(&change.record);
+        if (told_group != nullptr && is_foreign(*told_group)) return true;
+    }
+    return !with_other_disks(answer.nodes).empty() || std::ranges::any_of(answer.groups, is_foreign);
+}
+
+// Only records of the catalogue have a version.
+bool ClusterView::shows_a_cluster() const {
+    return std::ranges::any_of(nodes_, [](const auto& entry) { return static_cast<bool>(entry.second.version); });
+}
+
 std::vector<metadata::NodeRecord> ClusterView::node_list() const {
     std::vector<metadata::NodeRecord> list;
     for (const auto& [id, node] : nodes_) list.push_back(node);
@@ -85,27 +104,34 @@ const metadata::NodeRecord* ClusterView::node(NodeId id) const { return find_in(
 const metadata::GroupRecord* ClusterView::group(GroupId id) const { return find_in(groups_, id); }
 
 Error was_removed(NodeId node) {
-    return Error(ErrorCode::data_foreign,
-                 fmt::format("node {} was removed from the cluster; to use this machine again, empty its data "
-                             "directory and name a running node in `join`",
-                             node.value))
+    return Error(
+               ErrorCode::data_foreign,
+               fmt::format("node {} was removed from the cluster, after other nodes had taken over all of its replicas",
+                           node.value))
         .with_advice();
 }
 
 Error has_another_disk(NodeId node) {
-    return Error(ErrorCode::data_foreign,
-                 fmt::format(
-                     "node {} joined the cluster with another disk; empty this data directory to join as a new node",
-                     node.value))
+    return Error(
+               ErrorCode::data_foreign,
+               fmt::format("node {} is known with another disk, so two clusters may have the same id and secret; keep "
+                           "the data directories of both, and stop all nodes of the one that you do not want",
+                           node.value))
         .with_advice();
 }
 
 Error has_a_double(NodeId node) {
-    return Error(ErrorCode::data_foreign,
-                 fmt::format("a peer knows node {} with another disk, so two clusters have the same id and secret; "
-                             "stop all nodes of the one that you do not want, and start the others again",
-                             node.value))
+    return Error(
+               ErrorCode::data_foreign,
+               fmt::format("a peer knows node {} with another disk, so two clusters have the same id and secret; keep "
+                           "the data directories of both, and stop all nodes of the one that you do not want",
+                           node.value))
         .with_advice();
+}
+
+Error was_expelled(NodeId node, const Error& refusal) {
+    const bool removed = refusal.detail.find(" was removed from the cluster") != std::string::npos;
+    return removed ? was_removed(node) : has_another_disk(node);
 }
 
 Result<void> check_level(uint32_t level, uint32_t level_max) {

@@ -20,6 +20,10 @@ public:
 
     // Returns the nodes that have one disk in the view, and another in these records. A catalogue never changes that.
     metadata::Nodes with_other_disks(const std::vector<metadata::NodeRecord>& nodes) const;
+    // True if these records come from another cluster with the same id.
+    bool is_contradicted_by(const wire::WatchAnswer& answer) const;
+    // True if any record comes from a catalogue, and not just from a configuration.
+    bool shows_a_cluster() const;
     const std::map<NodeId, metadata::NodeRecord>& nodes() const { return nodes_; }
     std::vector<metadata::NodeRecord> node_list() const;
     const std::map<GroupId, metadata::GroupRecord>& groups() const { return groups_; }
@@ -44,10 +48,13 @@ private:
 };
 
 // These return the errors with which a node stops: it was removed; its id belongs to another disk; or another
-// cluster has the same id, and a node with the same number.
+// cluster has the same id, and a node with the same number. Peers log them too, so they give no advice about a data
+// directory: quernd adds that for its own.
 Error was_removed(NodeId node);
 Error has_another_disk(NodeId node);
 Error has_a_double(NodeId node);
+// Returns one of the first two for a peer's refusal, whose own text may advise erasing the data directory.
+Error was_expelled(NodeId node, const Error& refusal);
 // Fails if this program is too old for a cluster at that level.
 Result<void> check_level(uint32_t level, uint32_t level_max);
 

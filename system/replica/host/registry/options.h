@@ -21,6 +21,13 @@ struct ScrubOptions {
     uint64_t bytes_per_second = 16u << 20;
 };
 
+// When an initial member with an empty data directory may create the cluster (membership/joiner.h).
+enum class Founding : uint8_t {
+    if_all_are_empty,  // nothing says that the cluster has existed before
+    never,             // this node has been a member of it
+    ordered,           // an operator wants a new cluster, so a majority of the initial members is enough
+};
+
 struct HostOptions {
     ClusterId cluster;
     NodeId self;
@@ -32,6 +39,7 @@ struct HostOptions {
     std::vector<metadata::NodeRecord> known;  // nodes that this one has heard of before it started
     metadata::NodeRecord own;                 // its address, zone and certificate
     Duration founding_pause{};                // see joiner.h
+    Founding founding = Founding::if_all_are_empty;
     uint32_t data_groups = 4;
     uint32_t replication = 3;
     uint32_t level_max = newest_level;  // tests lower it, to play a node of an earlier version
