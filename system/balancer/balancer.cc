@@ -242,7 +242,7 @@ std::optional<KeyOwner> Balancer::Impl::owner_of(const std::string& key_id, cons
 
 void Balancer::Impl::begin_session(std::unique_ptr<link::FrameConnection> connection, const std::string& name,
                                    bool prepaid) {
-    Identity identity(name, catalogue_.cache().last_known_user(name));
+    Identity identity(name, catalogue_.cache().last_known_user(name), *options_.keys);
     identity.tenant.prepaid = prepaid;
     const uint64_t number = ++last_session_;
     Session& session = *sessions_

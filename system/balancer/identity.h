@@ -9,6 +9,7 @@
 
 #include "system/balancer/budget.h"
 #include "system/balancer/catalogue_client.h"
+#include "system/base/cluster_keys.h"
 #include "system/wire/client_release.h"
 
 namespace quern::balancer {
@@ -29,8 +30,11 @@ struct QueueTarget {
 class Identity {
 public:
     // `user` is the last known record of the key's user; null if there is none.
-    Identity(std::string key_id, const metadata::UserRecord* user) : key_id_(std::move(key_id)) {
+    // `keys` outlive this object.
+    Identity(std::string key_id, const metadata::UserRecord* user, const ClusterKeys& keys)
+        : key_id_(std::move(key_id)), keys_(&keys) {
         if (user == nullptr) return;
+        (void)has_same_secret(*user);
         user_name_ = user->name;
         tenant.user = user->id;
         tenant.weight = weight_of(*user);
@@ -41,8 +45,10 @@ public:
     const std::string& user_name() const { return user_name_; }
     // The error for a key that was removed, alone or with its user.
     static Error gone() { return Error(ErrorCode::unauthenticated, "the access key was deleted"); }
-    // False if the key's id has passed to another user since the login. He may have taken it over with another secret.
-    bool is(const metadata::UserRecord& user) const { return !tenant.user || user.id == tenant.user; }
+    // False if the key's id has passed to another user since the login, or has got another secret.
+    bool is(const metadata::UserRecord& user) {
+        return (!tenant.user || user.id == tenant.user) && has_same_secret(user);
+    }
     Tenant tenant;        // what the connection holds
     Buffer asker;         // see wire::ForwardHeader
     Instant noted_until;  // see KeyUses
@@ -90,7 +96,12 @@ private:
         metadata::ActionSet allowed = 0;
     };
 
+    // Also follows the secret when it is encrypted again under a new cluster secret.
+    bool has_same_secret(const metadata::UserRecord& user);
+
     std::string key_id_;
+    const ClusterKeys* keys_;
+    Buffer sealed_;  // the secret of the login, as the catalogue had it last
     std::string user_name_;
     std::shared_ptr<const metadata::UserRecord> user_;
     CatalogueVersion version_;

@@ -19,6 +19,7 @@
 #include "system/daemon/loop_watch.h"
 #include "system/daemon/parent.h"
 #include "system/daemon/reload.h"
+#include "system/daemon/reset_admin.h"
 #include "system/daemon/room_to_join.h"
 #include "system/daemon/supervision.h"
 #include "system/os/append_file.h"
@@ -144,7 +145,8 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
         supervision.stopping();
         node.drain(config.drain_limit, [&] { os_env.stop(); });
     });
-    os::ReloadSignal hang_up(os_env, [&] { reload(config, node, os_env.log(), trace); });
+    node::AdminSecretCheck admin_secret(env, node);
+    os::ReloadSignal hang_up(os_env, [&] { reload(config, node, os_env.log(), trace, admin_secret); });
     // Whoever starts the first nodes one after another must not wait for each of them.
     const auto waits = [&] { supervision.ready(); };
     const auto ready = [&](Result<void> started) {
@@ -155,6 +157,7 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
         note_membership(config, env.log);
         supervision.ready();
         log_start(config, node, env.log);
+        admin_secret.check(config.node.admin_key_id, config.node.admin_secret);
     };
     node.start(ready, waits);
     FoundingWatch founding(env, config, node);
@@ -186,6 +189,8 @@ struct CommandLine {
     bool check = false;
     bool print = false;
     bool new_cluster = false;
+    bool reset_admin = false;
+    std::string admin_user = "admin";
 };
 
 Result<DaemonConfig> configuration(const CommandLine& line) {
@@ -212,6 +217,12 @@ int new_cluster(const DaemonConfig& config, const Supervision& supervision) {
     return 0;
 }
 
+int print_reset(const Result<std::string>& done, const Supervision& supervision) {
+    if (!done) return supervision.complain(done.error(), status_failed);
+    fmt::print("{}", *done);
+    return 0;
+}
+
 int start(const CommandLine& line, const Supervision& supervision) {
     const bool check = line.check;
     Result<DaemonConfig> config = configuration(line);
@@ -224,6 +235,7 @@ int start(const CommandLine& line, const Supervision& supervision) {
     if (!line.console_files.empty()) config->node.console_files = files_of(line.console_files);
     const Result<os::CertificateFacts> certificate = check_certificate(*config);
     if (!certificate) return supervision.complain(certificate.error(), status_usage);
+    if (line.reset_admin) return print_reset(reset_admin(*config, line.admin_user), supervision);
     config->node.certificate = node::certified_node(config->node, certificate->names);
     // For a child the parent's count holds, whatever the file says by now.
     uint32_t count = supervision.children;
@@ -259,6 +271,13 @@ int run(int argc, char** argv) {
     app.add_flag("--new-cluster", line.new_cluster,
                  "let this empty initial member create a new cluster once, even without the others, and exit")
         ->excludes("--check", "--print");
+    CLI::Option* reset =
+        app.add_flag("--reset-admin", line.reset_admin,
+                     "make admin_secret_file the administrator's only secret in the running cluster, and exit")
+            ->excludes("--check", "--print", "--new-cluster");
+    app.add_option("--admin-user", line.admin_user, "the user to reset, or to create (default: admin)")
+        ->type_name("NAME")
+        ->needs(reset);
     app.add_option("--console-files", line.console_files,
                    "serve the console's files from this directory, for development")
         ->type_name("DIR");

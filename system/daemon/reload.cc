@@ -28,7 +28,8 @@ std::string secrets_text(const node::Config& config) {
     return fingerprints_text(secret_fingerprints(ClusterKeys(config.cluster_secrets)));
 }
 
-void reload(const DaemonConfig& started_with, node::Node& node, os::ProcessLog& log, TraceFile& trace) {
+void reload(const DaemonConfig& started_with, node::Node& node, os::ProcessLog& log, TraceFile& trace,
+            node::AdminSecretCheck& admin_secret) {
     Result<DaemonConfig> fresh = load_config(started_with.file, started_with.overrides);
     if (!fresh) {
         return log.write(LogLevel::error, {"quernd", "configuration_refused"},
@@ -37,11 +38,13 @@ void reload(const DaemonConfig& started_with, node::Node& node, os::ProcessLog& 
     }
     log.set_style(fresh->log_level, fresh->log_format);
     take_secrets(std::move(fresh->node.cluster_secrets), node, log);
+    admin_secret.check(fresh->node.admin_key_id, fresh->node.admin_secret);
     if (const Result<void> used = trace.use(fresh->trace_file); !used)
         log.write(LogLevel::error, {"quernd", "trace_file_refused"},
                   "SIGHUP: tracing is unchanged: " + used.error().to_string());
     std::set<std::string> changed = changed_fields(started_with.settings, fresh->settings);
     for (const char* taken : {"log_level", "log_format", "secret_file", "trace_file"}) changed.erase(taken);
+    for (const char* ignored : {"admin_key_id", "admin_secret_file"}) changed.erase(ignored);  // also after a restart
     if (changed.empty()) return;
     log.write(LogLevel::warning, {"quernd", "restart_needed"},
               fmt::format("SIGHUP: these changes need a restart: {}", fmt::join(changed, ", ")));

@@ -26,13 +26,19 @@ client::Options client_options(const std::string& key_id, const balancer::KeyOwn
 
 class ClientPool::Pooled final : public LocalClient {
 public:
-    Pooled(ClientPool& pool, Index::iterator place, Endpoint from, client::Options options)
-        : LocalClient(pool.env_, pool.balancer_, std::move(from), std::move(options)), pool_(pool), place_(place) {}
+    Pooled(ClientPool& pool, Index::iterator place, Endpoint from, const client::Options& options)
+        : LocalClient(pool.env_, pool.balancer_, std::move(from), options),
+          pool_(pool),
+          place_(place),
+          secret_(options.secret) {}
     ~Pooled() override { pool_.clients_.erase(place_); }
+    // False once the key has got another secret.
+    bool logs_in_as(const balancer::KeyOwner& owner) const { return secret_ == as_text(owner.secret); }
 
 private:
     ClientPool& pool_;
     const Index::iterator place_;
+    const std::string secret_;
 };
 
 std::shared_ptr<client::Client> ClientPool::take(const std::string& key_id, const balancer::KeyOwner& owner,
@@ -41,6 +47,7 @@ std::shared_ptr<client::Client> ClientPool::take(const std::string& key_id, cons
     std::shared_ptr<Pooled> pooled;
     for (auto [one, end] = clients_.equal_range(key); one != end && pooled == nullptr; ++one) {
         if (one->second.use_count() < connections_per_client_max) pooled = one->second.lock();
+        if (pooled != nullptr && !pooled->logs_in_as(owner)) pooled.reset();
     }
     if (pooled == nullptr) {
         const Index::iterator place = clients_.emplace(key, std::weak_ptr<Pooled>());

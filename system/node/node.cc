@@ -10,6 +10,7 @@
 #include "system/link/node_name.h"
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
+#include "system/node/admin_reset.h"
 #include "system/node/waiting_port.h"
 
 namespace quern::node {
@@ -241,6 +242,7 @@ void Node::start(Callback<void(Result<void>)> ready, Callback<void()> waits) {
         ready(std::move(started));
     };
     replica::HostOptions options = host_options(env_, config_, *keys_);
+    options.audit = [this](const replica::UserChange& change) { audit_admin_reset(env_, config_.audit, id(), change); };
     const bool stores = config_.role != Role::balancer;
     if (!stores && config_.join.empty()) return start_roles(std::move(options), std::move(running));
     joiner_ = std::make_unique<replica::Joiner>(env_, options, config_.join, std::move(waits));

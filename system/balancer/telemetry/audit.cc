@@ -10,11 +10,6 @@ namespace quern::balancer {
 
 namespace {
 
-std::string time_text(WallTime at) {
-    const int64_t ms = at.ns / 1'000'000;
-    return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z", fmt::gmtime(static_cast<std::time_t>(ms / 1000)), ms % 1000);
-}
-
 // Decodes the answer to a change. The secret of a new user is wiped from it.
 wire::Response read_response(const Buffer& head) {
     Result<wire::Response> response = wire::decode_response(head, static_cast<uint32_t>(head.size()));
@@ -38,6 +33,11 @@ JsonFields who(const Identity& identity) {
 }
 
 }  // namespace
+
+std::string audit_time_text(WallTime at) {
+    const int64_t ms = at.ns / 1'000'000;
+    return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z", fmt::gmtime(static_cast<std::time_t>(ms / 1000)), ms % 1000);
+}
 
 void Audit::record(const Identity& identity, const Endpoint& from, const wire::Request& request, ErrorCode code,
                    const Buffer& response) {
@@ -118,7 +118,7 @@ void Audit::login_refused(std::string_view key_id, const Endpoint& from) {
 }
 
 void Audit::write(const std::string& fields, const std::string& more) {
-    std::string line = fmt::format("{{\"time\":\"{}\",\"node\":{},{}{}}}", time_text(env_.clock.wall().earliest),
+    std::string line = fmt::format("{{\"time\":\"{}\",\"node\":{},{}{}}}", audit_time_text(env_.clock.wall().earliest),
                                    options_.self.value, fields, more);
     if (options_.audit != nullptr) return options_.audit->write(std::move(line));
     env_.log.write(LogLevel::info, {"audit", "audited"}, line);

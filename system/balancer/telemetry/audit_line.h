@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "system/io/clock.h"
 #include "system/wire/client_messages.h"
 
 namespace quern::balancer {
@@ -28,6 +29,9 @@ private:
     JsonFields& add(std::string_view name, std::string_view json);
     std::string fields_;
 };
+
+// Returns the value of the field "time".
+std::string audit_time_text(WallTime at);
 
 // True if the operation changes queues, users or the cluster, or destroys a queue's messages.
 bool is_change(const wire::Operation& operation);

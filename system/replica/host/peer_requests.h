@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "system/base/callback.h"
+#include "system/io/network.h"
 #include "system/wire/peer_messages.h"
 #include "system/wire/relay_messages.h"
 #include "system/wire/repair_messages.h"
@@ -26,6 +27,10 @@ public:
     // answered.
     virtual void cancel(uint64_t request) = 0;
     virtual void query(wire::Query query, Callback<void(wire::QueryReply)> done) = 0;
+    // Does the same for a Change that came over the network, and audits it if no balancer has.
+    virtual void change(wire::Query asked, const Endpoint& /*from*/, Callback<void(wire::QueryReply)> done) {
+        query(std::move(asked), std::move(done));
+    }
 
     // --- what peers ask: `done` runs in the call or later, at most once ---------------------------
     // Takes Raft messages for groups of this node, and passes on those for other nodes. Messages that nobody here can

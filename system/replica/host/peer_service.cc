@@ -4,6 +4,25 @@
 
 namespace quern::replica {
 
+namespace {
+
+// Returns nothing if a user has asked for the command, or it changes no user's keys or grants.
+std::optional<UserChange> unaudited_change(const metadata::Command& command) {
+    if (command.principal) return std::nullopt;
+    const auto& operation = command.operation;
+    if (const auto* one = std::get_if<metadata::CreateUser>(&operation))
+        return UserChange{"create_user", one->name, one->key.id};
+    if (const auto* one = std::get_if<metadata::AddAccessKey>(&operation))
+        return UserChange{"add_key", one->user, one->key.id};
+    if (const auto* one = std::get_if<metadata::RemoveAccessKey>(&operation))
+        return UserChange{"remove_key", one->user, one->key_id};
+    if (const auto* one = std::get_if<metadata::AddGrant>(&operation)) return UserChange{"grant", one->user};
+    if (const auto* one = std::get_if<metadata::RemoveGrant>(&operation)) return UserChange{"revoke", one->user};
+    return std::nullopt;
+}
+
+}  // namespace
+
 GroupReplica* PeerService::started_replica(GroupId group) const {
     GroupReplica* replica = groups_.replica(group);
     return replica != nullptr && replica->started() ? replica : nullptr;
@@ -86,6 +105,21 @@ void PeerService::query(wire::Query query, QueryDone done) {
     if (!reply) return groups_.metadata().query(std::move(query), std::move(done));
     host_.env().loop.post(
         guard_.wrap([reply = std::move(*reply), done = std::move(done)]() mutable { done(std::move(reply)); }));
+}
+
+// The record is written even if the sender has hung up meanwhile.
+void PeerService::change(wire::Query asked, const Endpoint& from, QueryDone done) {
+    std::optional<UserChange> record = unaudited_change(std::get<wire::Change>(asked).command);
+    if (!record || !options_.audit) return query(std::move(asked), std::move(done));
+    record->from = from;
+    query(std::move(asked),
+          guard_.wrap([this, record = std::move(*record), done = std::move(done)](wire::QueryReply reply) mutable {
+              const auto* answer = std::get_if<wire::ChangeAnswer>(&reply.answer);
+              const auto* refusal = answer != nullptr ? std::get_if<Error>(&answer->reply.result) : nullptr;
+              record.result = refusal != nullptr ? refusal->code : reply.error.code;
+              if (record.result != ErrorCode::not_leader) options_.audit(record);
+              done(std::move(reply));
+          }));
 }
 
 // Returns the answer, unless the query is for the catalogue on this node.

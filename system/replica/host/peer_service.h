@@ -38,6 +38,7 @@ public:
     uint64_t relay(wire::Relay relay, Callback<void(Result<wire::Frame>)> done) override;
     void cancel(uint64_t request) override { routes_.cancel(request); }
     void query(wire::Query query, QueryDone done) override;
+    void change(wire::Query asked, const Endpoint& from, QueryDone done) override;
     void receive_raft(std::vector<wire::RaftMessage> messages) override;
     wire::Pong answer_ping(const wire::Ping& ping) const override;
     void snapshot_offer(const wire::SnapshotOffer& offer, SnapshotExchange::Answer done) override;

@@ -133,9 +133,14 @@ bool PeerSession::refuse_for_room(UserId user, uint64_t id, wire::ForwardHeader:
 Result<void> PeerSession::query(const wire::Frame& frame) {
     Result<wire::Query> query = wire::decode_query(frame);
     if (!query) return fail(std::move(query.error()));
-    node_.query(std::move(*query), guard_.wrap([this, id = frame.request_id](wire::QueryReply answer) {
+    auto done = guard_.wrap([this, id = frame.request_id](wire::QueryReply answer) {
         reply(wire::FrameKind::query_reply, id, wire::encode(answer));
-    }));
+    });
+    if (std::holds_alternative<wire::Change>(*query)) {
+        node_.change(std::move(*query), connection_->peer(), std::move(done));
+    } else {
+        node_.query(std::move(*query), std::move(done));
+    }
     return {};
 }
 

@@ -1,6 +1,8 @@
 // What a node's storage role is started with.
 #pragma once
 
+#include <functional>
+#include <string>
 #include <vector>
 
 #include "system/base/client_limits.h"
@@ -26,6 +28,15 @@ enum class Founding : uint8_t {
     if_all_are_empty,  // nothing says that the cluster has existed before
     never,             // this node has been a member of it
     ordered,           // an operator wants a new cluster, so a majority of the initial members is enough
+};
+
+// A change to a user that no user has asked for, and so no balancer has audited (node/admin_reset.h).
+struct UserChange {
+    std::string_view step;  // such as "add_key"
+    std::string user;
+    std::string key_id{};  // empty unless a key is added or removed
+    Endpoint from{};
+    ErrorCode result = ErrorCode::ok;
 };
 
 struct HostOptions {
@@ -54,7 +65,8 @@ struct HostOptions {
     ScrubOptions scrub;
     uint64_t message_memory_bytes = message_memory_default;
     TableSizes tables{};
-    size_t greetings_max = limits::greetings_max;  // on the peer port
+    size_t greetings_max = limits::greetings_max;    // on the peer port
+    std::function<void(const UserChange&)> audit{};  // runs on the leader of group 0; may be null
     ReplicaObserver* observer = nullptr;
 };
 
