@@ -140,14 +140,20 @@ void read_node(ConfigReader& reader, node::Config& config) {
     read_test_fields(reader, config);
 }
 
+// Needs the node's identity and the list of nodes.
+void read_data_directory(ConfigReader& reader, DaemonConfig& config) {
+    const Result<PathChoice> choice = choose_data_directory(reader.places("data"), config);
+    if (!choice) return reader.complain("data", choice.error().detail);
+    config.data_directory = reader.choose("data", *choice);
+}
+
 void read_process(ConfigReader& reader, DaemonConfig& config) {
     config.cores = static_cast<uint32_t>(reader.number("cores", 0, cores_max, 1));
-    config.data_directory = reader.path("data");
     config.log_level = parse_level(reader);
     config.log_format = parse_log_format(reader);
-    config.log_file = reader.path("log_file", "");
-    config.audit_file = reader.path("audit_file", "");
-    config.trace_file = reader.path("trace_file", "");
+    config.log_file = reader.output_path("log_file");
+    config.audit_file = reader.output_path("audit_file");
+    config.trace_file = reader.output_path("trace_file");
     config.core_files = reader.flag("core_files", false);
     config.wall_uncertainty = Duration::milliseconds(reader.number("clock_uncertainty_ms", 1, 10'000, 50));
 }
@@ -196,11 +202,12 @@ Result<DaemonConfig> load_config(const std::string& path, const Overrides& overr
     const bool unencrypted = reader.flag("unencrypted", false);
     Result<std::optional<os::TlsFiles>> tls = parse_tls(reader, *table);
     Result<std::vector<metadata::NodeRecord>> nodes = parse_nodes(path, reader, *table);
+    if (nodes) config.node.nodes = std::move(*nodes);
+    read_data_directory(reader, config);
     Result<void> valid = reader.finish();
     if (!valid) return fail(std::move(valid.error()));
     if (!nodes) return fail(std::move(nodes.error()));
     if (!tls) return fail(std::move(tls.error()));
-    config.node.nodes = std::move(*nodes);
     config.tls = std::move(*tls);
     valid = node::validate(config.node);
     if (valid) valid = check_encryption(config, unencrypted);

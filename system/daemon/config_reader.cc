@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <charconv>
-#include <filesystem>
 
 #include "system/base/telemetry/log.h"
 
@@ -61,12 +60,18 @@ std::string ConfigReader::text(std::string_view field, std::optional<std::string
     return value.value_or("");
 }
 
-std::string ConfigReader::path(std::string_view field, std::optional<std::string> fallback) {
-    std::string value = text(field, std::move(fallback));
-    if (value.empty() || override_of(field) != nullptr) return value;
-    value = (std::filesystem::path(file_).parent_path() / value).string();
-    settings_.back().value = in_quotes(value);
-    return value;
+PathPlaces ConfigReader::places(std::string_view field, std::optional<std::string> fallback) {
+    return places_of(text(field, std::move(fallback)), file_, override_of(field) != nullptr);
+}
+
+std::string ConfigReader::choose(std::string_view field, const PathChoice& choice) {
+    for (Setting& setting : settings_) {
+        if (setting.field != prefix_ + std::string(field)) continue;
+        setting.value = in_quotes(choice.path);
+        if (choice.warning.empty()) continue;
+        setting.warning = printable(fmt::format("{}: {} {}", setting.source, setting.field, choice.warning), 8192);
+    }
+    return choice.path;
 }
 
 int64_t ConfigReader::number(std::string_view field, int64_t low, int64_t high, std::optional<int64_t> fallback) {

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "system/daemon/relative_paths.h"
 #include "system/daemon/settings.h"
 #include "system/io/network.h"
 #include "system/os/toml.h"
@@ -26,8 +27,12 @@ public:
     // True if the field is given. For the name of a table, true if any of its fields is.
     bool has(std::string_view field);
     std::string text(std::string_view field, std::optional<std::string> fallback = std::nullopt);
-    // A relative path in the file begins at the file's folder.
-    std::string path(std::string_view field, std::optional<std::string> fallback = std::nullopt);
+    // These return the path of a file that is read, and of an optional one that is written (relative_paths.h).
+    std::string path(std::string_view field) { return choose(field, choose_file_to_read(places(field))); }
+    std::string output_path(std::string_view field) { return choose(field, choose_file_to_write(places(field, ""))); }
+    // The two steps of those: reading what a path may mean, and noting what it does mean.
+    PathPlaces places(std::string_view field, std::optional<std::string> fallback = std::nullopt);
+    std::string choose(std::string_view field, const PathChoice& choice);
     int64_t number(std::string_view field, int64_t low, int64_t high, std::optional<int64_t> fallback = std::nullopt);
     bool flag(std::string_view field, bool fallback);
     Endpoint endpoint(std::string_view field);

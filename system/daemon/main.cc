@@ -93,6 +93,18 @@ os::OsOptions os_options(const DaemonConfig& config, const Supervision& supervis
     return options;
 }
 
+void log_warnings(const DaemonConfig& config, Log& log) {
+    for (const Setting& setting : config.settings) {
+        if (!setting.warning.empty()) log.write(LogLevel::warning, {"quernd", "relative_path"}, setting.warning);
+    }
+}
+
+void print_warnings(const DaemonConfig& config) {
+    for (const Setting& setting : config.settings) {
+        if (!setting.warning.empty()) fmt::print(stderr, "quernd: warning: {}\n", setting.warning);
+    }
+}
+
 void log_start(const DaemonConfig& config, const node::Node& node, Log& log) {
     log.write(LogLevel::info, {"quernd", "up"},
               node.id() ? fmt::format("node {} is up", node.id().value) : "the balancer is up");
@@ -116,6 +128,7 @@ int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, c
     os::OsEnv& os_env = **opened;
     os_env.log().set_style(config.log_level, config.log_format);
     Env env = os_env.env();
+    if (supervision.child <= 1) log_warnings(config, env.log);
     const LoopWatch loop_watch(env, supervision.is_child());
     node::Config node_config = config.node;
     node_config.descriptors_max = raise_limits(env.log);
@@ -227,6 +240,9 @@ int start(const CommandLine& line, const Supervision& supervision) {
     const bool check = line.check;
     Result<DaemonConfig> config = configuration(line);
     if (!config) return supervision.complain(config.error(), status_usage);
+    // A node logs them instead, but its log file may be one of the paths in question.
+    const bool serves = !check && !line.print && !line.new_cluster && !line.reset_admin;
+    if (!supervision.is_child() && (!serves || !config->log_file.empty())) print_warnings(*config);
     if (line.print) {
         fmt::print("{}", settings_text(config->settings));
         return 0;

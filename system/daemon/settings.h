@@ -27,6 +27,7 @@ struct Setting {
     std::string field;
     std::string value;  // as in TOML
     std::string source;
+    std::string warning{};  // a sentence for the operator; empty: none
 };
 using Settings = std::vector<Setting>;
 
