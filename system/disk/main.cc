@@ -42,8 +42,12 @@ int check(const std::string& directory) {
     const Result<Findings> found = check_directory(**os);
     if (!found) {
         const bool is_lost = found.error().code == ErrorCode::corrupt;
-        return complain(found.error().detail +
-                        (is_lost ? "; the node cannot start from this disk, so give it an empty one" : ""));
+        return complain(
+            found.error().detail +
+            (is_lost
+                 ? "; the node cannot start from " + directory +
+                       ". Keep it until the cluster is healthy without it: `quern-disk salvage` can read what is left"
+                 : ""));
     }
     for (const std::string& note : found->notes) fmt::print("note: {}\n", note);
     for (const std::string& damage : found->damage) fmt::print("damage: {}\n", damage);
