@@ -60,6 +60,65 @@ TEST(Founder, is_not_healthy_before_there_is_a_catalogue) {
     EXPECT_FALSE(leader()->healthy());
 }
 
+// As without --new-cluster.
+ClusterShape whole_list(uint32_t founders) {
+    return {.storage_nodes = founders, .founding_ordered = false, .balancers = 0};
+}
+
+TEST(Founder, begins_a_cluster_only_when_the_whole_list_has_answered) {
+    Site site(whole_list(3));
+    site.machine(3).kill();
+    site.world.run_for(Duration::seconds(20));
+    EXPECT_EQ(site.cluster.node_on(site.machine(1)), nullptr);
+    site.machine(3).start();
+    EXPECT_TRUE(site.settle());
+}
+
+// Any majority loses its disks, and all nodes then come and go in a random order.
+TEST(Founder, never_begins_a_second_cluster_while_one_disk_is_left) {
+    for (uint64_t seed = 1; seed <= 12; ++seed) {
+        const uint32_t count = seed % 2 == 0 ? 3 : 5;
+        Site site(whole_list(count), seed);
+        ASSERT_TRUE(site.settle());
+        const auto survivor = static_cast<uint32_t>(seed % count + 1);
+        for (uint32_t number = 1; number <= count; ++number) {
+            site.machine(number).power_loss();
+            if (number != survivor) site.machine(number).disk().platter().wipe();
+        }
+        if (seed % 3 == 0) site.machine(survivor).start();
+        for (uint64_t turn = 0; turn < 20; ++turn) {
+            const uint64_t random = mix64(seed * 100 + turn);
+            Machine& machine = site.machine(static_cast<uint32_t>(random % count + 1));
+            if (machine.running() && turn % 3 == 0) machine.kill();
+            if (!machine.running() && turn % 3 != 0) machine.start();
+            site.world.run_for(Duration::milliseconds(static_cast<int64_t>((random >> 32) % 2000)));
+            for (uint32_t number = 1; number <= count; ++number) {
+                ASSERT_TRUE(number == survivor || site.cluster.node_on(site.machine(number)) == nullptr)
+                    << "seed " << seed << ": node " << number << " runs";
+            }
+        }
+        EXPECT_TRUE(site.cluster.fatal_stops().empty());
+    }
+}
+
+TEST(Founder, that_has_been_a_member_follows_those_that_are_ordered_to_begin_again) {
+    Site site(whole_list(3));
+    ASSERT_TRUE(site.settle());
+    for (const uint32_t number : {1u, 2u, 3u}) {
+        site.machine(number).power_loss();
+        site.machine(number).disk().platter().wipe();
+        site.cluster.config_of(site.machine(number)).founding = node::Founding::never;
+    }
+    for (const uint32_t number : {1u, 2u, 3u}) site.machine(number).start();
+    site.world.run_for(Duration::seconds(20));
+    EXPECT_EQ(site.cluster.node_on(site.machine(1)), nullptr);
+    for (const uint32_t number : {1u, 2u})
+        site.cluster.config_of(site.machine(number)).founding = node::Founding::ordered;
+    site.restart({1, 2});
+    EXPECT_EQ(site.started(3), NodeId(3));
+    EXPECT_TRUE(site.settle());
+}
+
 // A cluster that one node has founded, and that has grown to three replicas.
 struct GrownFromOne : testing::Test, Site {
     static ClusterShape shape() {

@@ -136,6 +136,14 @@ TEST_F(PeerPortTest, a_removed_node_loses_its_session_and_is_told_why_when_it_co
     EXPECT_EQ(came, Nodes{NodeId(2)});
 }
 
+// It may be the last disk of another cluster with the same id.
+TEST_F(PeerPortTest, another_disk_than_the_removed_one_is_not_told_that_it_was_removed) {
+    learn(metadata::NodeStateKind::removed);
+    const auto other = dial(name_of(2, 5));
+    ASSERT_FALSE(other->downs.empty());
+    EXPECT_EQ(other->downs[0].detail, has_another_disk(NodeId(2)).detail);
+}
+
 TEST_F(PeerPortTest, a_node_comes_in_only_with_the_certificate_that_its_record_names) {
     learn(metadata::NodeStateKind::active, NodeId(7));
     EXPECT_TRUE(dial(link::to_string({NodeId(2), NodeUuid{77, 2}, NodeId(7)}))->link.up());
