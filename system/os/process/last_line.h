@@ -18,7 +18,8 @@ public:
     LastLine& operator=(const LastLine&) = delete;
 
     int descriptor() const;  // for ChildOptions::errors
-    // Returns the last line that is not blank, without the blanks around it. Call it when the child has ended.
+    // Returns the last line that is not blank, without the blanks around it. Call it when the child has ended,
+    // and not from a callback: it runs the loop until the child's output has been written.
     std::string take();
 
 private:
