@@ -76,11 +76,14 @@ void Consumer::deliver(std::vector<wire::ReceivedMessage> messages) {
         std::erase_if(messages, [this](const wire::ReceivedMessage& message) { return leases_.outdated(message); });
     leases_.hold(messages);
     poll_more();
-    // The handler may destroy this object; each message is handed over in a turn of its own.
-    for (wire::ReceivedMessage& message : messages) {
-        client_.env().loop.post(guard_.wrap([this, message = std::move(message)] {
-            if (leases_.holds(id_of(message))) handler_.on_message(*this, message);
-        }));
+    const bool in_order = options_.keep_group_order && metadata::is_fifo_name(options_.queue);
+    for (size_t i = 0; i < messages.size(); ++i) {
+        followers_.erase(id_of(messages[i]));  // of an earlier delivery
+        if (in_order && i > 0 && messages[i].label().group == messages[i - 1].label().group) {
+            followers_.emplace(id_of(messages[i - 1]), messages[i]);
+        } else {
+            hand_over_soon(messages[i]);
+        }
     }
     if (late == 0) return;
     Error error(ErrorCode::timed_out,
@@ -89,7 +92,15 @@ void Consumer::deliver(std::vector<wire::ReceivedMessage> messages) {
     handler_.on_error(*this, error);
 }
 
+// The handler may destroy this object, so each message is handed over in a turn of its own.
+void Consumer::hand_over_soon(wire::ReceivedMessage message) {
+    client_.env().loop.post(guard_.wrap([this, message = std::move(message)] {
+        if (leases_.holds(id_of(message))) handler_.on_message(*this, message);
+    }));
+}
+
 void Consumer::lease_lost(queue::MessageId id) {
+    if (!leases_.holds(id)) release_from(id, std::nullopt);
     poll_more();
     handler_.on_lease_lost(*this, id);  // may destroy this object
 }
@@ -99,6 +110,9 @@ void Consumer::lease_lost(queue::MessageId id) {
 void Consumer::done(queue::MessageId id) {
     const std::optional<wire::ReceiptBytes> receipt = leases_.release(id);
     if (!receipt) return;
+    if (auto next = followers_.extract(id); next && leases_.holds(id_of(next.mapped()), next.mapped().receipt)) {
+        hand_over_soon(std::move(next.mapped()));
+    }
     to_delete_.emplace(id, *receipt);
     if (to_delete_.size() >= options_.delete_batch_max) {
         send_deletes();
@@ -143,6 +157,7 @@ void Consumer::deleted(const std::vector<queue::MessageId>& ids, Result<std::vec
 bool Consumer::let_go(queue::MessageId id, const wire::ReceiptBytes& receipt) {
     if (!leases_.holds(id, receipt)) return false;
     leases_.release(id);
+    release_from(id, std::nullopt);
     poll_more();
     return true;
 }
@@ -150,9 +165,23 @@ bool Consumer::let_go(queue::MessageId id, const wire::ReceiptBytes& receipt) {
 void Consumer::give_back(queue::MessageId id) {
     const std::optional<wire::ReceiptBytes> receipt = leases_.release(id);
     if (!receipt) return;
-    // Nobody waits for the result. If this fails, the message is ready when its lease ends.
-    client_.change_visibility(options_.queue, {{*receipt, 0}}, [](Result<std::vector<ErrorCode>>) {});
+    release_from(id, receipt);
     poll_more();
+}
+
+// Gives back the messages that wait behind `id`, and with `receipt` that message itself.
+void Consumer::release_from(queue::MessageId id, const std::optional<wire::ReceiptBytes>& receipt) {
+    std::vector<wire::ChangeVisibilityRequest::Entry> entries;
+    if (receipt) entries.push_back({*receipt, 0});
+    while (const auto next = followers_.extract(id)) {
+        id = id_of(next.mapped());
+        if (!leases_.holds(id, next.mapped().receipt)) continue;
+        leases_.release(id);
+        entries.push_back({next.mapped().receipt, 0});
+    }
+    if (entries.empty()) return;
+    // Nobody waits for the result. If this fails, the messages are ready when their leases end.
+    client_.change_visibility(options_.queue, std::move(entries), [](Result<std::vector<ErrorCode>>) {});
 }
 
 }  // namespace quern::client

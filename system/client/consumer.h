@@ -4,6 +4,9 @@
 // Each message is held until one of three things happens. done() deletes it. give_back() makes it ready again at once.
 // Or its lease ends, and it is forgotten here: another receive may have it, and done() then changes nothing.
 // The handler does not get a message whose answer was so late that its lease is long over.
+//
+// In a FIFO queue the handler gets a message only after done() for the one before it in its group. If that one ends
+// in any other way, the rest of the group is given back unseen.
 #pragma once
 
 #include <map>
@@ -28,6 +31,8 @@ struct ConsumerOptions {
     size_t delete_batch_max = 100;
     // How long no receive begins after one that failed.
     Duration pause_after_error = Duration::seconds(1);
+    // If false, the handler gets a whole FIFO batch at once, and must keep each group in order itself.
+    bool keep_group_order = true;
 };
 
 class Consumer;
@@ -71,6 +76,8 @@ private:
     void poll_more();
     void received(uint64_t poll, Result<wire::ReceiveResponse> response);
     void deliver(std::vector<wire::ReceivedMessage> messages);
+    void hand_over_soon(wire::ReceivedMessage message);
+    void release_from(queue::MessageId id, const std::optional<wire::ReceiptBytes>& receipt);
     void send_deletes();
     void deleted(const std::vector<queue::MessageId>& ids, Result<std::vector<ErrorCode>> results);
     void lease_lost(queue::MessageId id);
@@ -88,6 +95,7 @@ private:
     size_t asked_ = 0;                                               // how many messages the polls may bring
     Leases leases_;                                                  // of the messages that are held
     std::multimap<queue::MessageId, wire::ReceiptBytes> to_delete_;  // a message may have come again meanwhile
+    std::map<queue::MessageId, wire::ReceivedMessage> followers_;    // FIFO: by the message that each waits for
     OwnedTimer pause_timer_;
     OwnedTimer delete_timer_;
     LifeGuard guard_;

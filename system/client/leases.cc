@@ -79,6 +79,13 @@ bool Leases::holds(queue::MessageId id, const wire::ReceiptBytes& receipt) const
     return found != held_.end() && found->second.receipt == receipt;
 }
 
+int64_t Leases::shortest_ms() const {
+    const ClusterTime now = time();
+    int64_t shortest = INT64_MAX;
+    for (const auto& [id, held] : held_) shortest = std::min(shortest, held.until.ms - now.ms);
+    return shortest;
+}
+
 // The leases that restart in one turn of the loop share a request.
 void Leases::restart(queue::MessageId id, bool extend) {
     Held& held = held_.at(id);

@@ -43,6 +43,8 @@ public:
     bool holds(queue::MessageId id, const wire::ReceiptBytes& receipt) const;
     bool holds(queue::MessageId id) const { return held_.contains(id); }
     size_t size() const { return held_.size(); }
+    // Returns the least time that any lease has left, in ms; INT64_MAX if none is held.
+    int64_t shortest_ms() const;
     // True if the last extension was refused for lack of the permission.
     bool is_denied() const { return denied_; }
 

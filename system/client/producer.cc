@@ -1,8 +1,34 @@
 #include "system/client/producer.h"
 
+#include <algorithm>
+#include <iterator>
+
 #include "system/base/planted/planted_bug.h"
 
 namespace quern::client {
+
+namespace {
+
+queue::Label label_of(const OutgoingMessage& message) {
+    return queue::decode_label(message.content.span(), message.label_bytes).value_or(queue::Label{});
+}
+
+// A request is refused as a whole if one message lacks a group or deduplication ID that the queue needs, or has the
+// wrong sender. Messages of one kind are all right or all wrong in these respects.
+bool of_one_kind(const OutgoingMessage& first, const OutgoingMessage& second) {
+    const queue::Label a = label_of(first);
+    const queue::Label b = label_of(second);
+    return a.group.empty() == b.group.empty() && a.deduplication.empty() == b.deduplication.empty() &&
+           a.sender == b.sender;
+}
+
+bool is_fault_of_message(const Error& error) {
+    return error.outcome == Outcome::not_applied &&
+           (error.code == ErrorCode::invalid_argument || error.code == ErrorCode::message_too_large ||
+            error.code == ErrorCode::batch_too_large);
+}
+
+}  // namespace
 
 Producer::Producer(Client& client, ProducerOptions options)
     : client_(client), options_(std::move(options)), timer_(client.env().timers) {
@@ -59,16 +85,20 @@ void Producer::send_ready(bool all) {
 
 void Producer::send_batch() {
     Batch batch;
+    size_t bytes = 0;
     std::vector<OutgoingMessage> messages;
-    while (!gathered_.empty() && messages.size() < options_.batch_entries_max) {
-        const size_t size = gathered_.front().message.content.size();
-        if (!messages.empty() && batch.bytes + size > options_.batch_bytes_max) break;
-        batch.bytes += size;
-        messages.push_back(std::move(gathered_.front().message));
-        batch.done.push_back(std::move(gathered_.front().done));
+    messages.reserve(std::min(gathered_.size(), options_.batch_entries_max));
+    batch.reserve(messages.capacity());
+    while (!gathered_.empty() && batch.size() < options_.batch_entries_max) {
+        const OutgoingMessage& next = gathered_.front().message;
+        if (!batch.empty() && bytes + next.content.size() > options_.batch_bytes_max) break;
+        if (!batch.empty() && batch.front().apart && !of_one_kind(batch.front().message, next)) break;
+        bytes += next.content.size();
+        messages.push_back(next);  // shares the bytes
+        batch.push_back(std::move(gathered_.front()));
         gathered_.pop_front();
     }
-    gathered_bytes_ -= batch.bytes;
+    gathered_bytes_ -= bytes;
     ++batches_under_way_;
     CallOptions options;
     options.timeout = options_.timeout;
@@ -82,21 +112,60 @@ void Producer::send_batch() {
 // Runs the callbacks of a batch. They run last, since one may destroy the producer.
 void Producer::on_answer(Batch batch, Result<Client::BatchSent> sent) {
     --batches_under_way_;
-    messages_ -= batch.done.size();
-    bytes_ -= batch.bytes;
-    send_ready(false);
-    tell_room();
-    for (size_t i = 0; i < batch.done.size(); ++i) {
+    if (!sent && is_fault_of_message(sent.error()) && send_apart(batch)) return;
+    Results results;
+    results.reserve(batch.size());
+    for (size_t i = 0; i < batch.size(); ++i) {
         if (!sent) {
-            batch.done[i](fail(sent.error()));
+            results.emplace_back(fail(sent.error()));
             continue;
         }
         const queue::SendResult& result = sent->results[PLANTED(results_of_a_batch_alike) ? 0 : i];
         if (result.error == ErrorCode::ok) {
-            batch.done[i](queue::MessageId{sent->queue, result.seq});
+            results.emplace_back(queue::MessageId{sent->queue, result.seq});
         } else {
-            batch.done[i](fail(Error(result.error, "the message was refused", result.limit, result.actual)));
+            results.emplace_back(fail(Error(result.error, "the message was refused", result.limit, result.actual)));
         }
+    }
+    if (metadata::is_fifo_name(options_.queue)) fail_followers(batch, results);
+    messages_ -= batch.size();
+    for (const Pending& one : batch) bytes_ -= one.message.content.size();
+    send_ready(false);
+    tell_room();
+    for (size_t i = 0; i < batch.size(); ++i) batch[i].done(std::move(results[i]));
+}
+
+// Sends a refused batch again, in its order, as runs of one kind. Returns false if it has only one kind.
+bool Producer::send_apart(Batch& batch) {
+    const auto like_first = [&batch](const Pending& one) { return of_one_kind(batch.front().message, one.message); };
+    if (std::ranges::all_of(batch, like_first)) return false;
+    for (Pending& one : batch) {
+        one.apart = true;
+        gathered_bytes_ += one.message.content.size();
+    }
+    gathered_.insert(gathered_.begin(), std::make_move_iterator(batch.begin()), std::make_move_iterator(batch.end()));
+    flush();
+    return true;
+}
+
+// Moves the waiting messages of each group that has just had a failure to the end of `batch`, with their errors.
+void Producer::fail_followers(Batch& batch, Results& results) {
+    std::map<std::string, ErrorCode, std::less<>> failed;
+    for (size_t i = 0; i < batch.size(); ++i) {
+        if (results[i] || is_fault_of_message(results[i].error())) continue;
+        failed.emplace(label_of(batch[i].message).group, results[i].error().code);
+    }
+    if (failed.empty()) return;
+    for (Pending& one : std::exchange(gathered_, {})) {
+        const auto found = failed.find(label_of(one.message).group);
+        if (found == failed.end()) {
+            gathered_.push_back(std::move(one));
+            continue;
+        }
+        gathered_bytes_ -= one.message.content.size();
+        batch.push_back(std::move(one));
+        const char* why = "not sent, because an earlier message of its group failed; send both again, in their order";
+        results.emplace_back(fail(Error(found->second, why).with_outcome(Outcome::not_applied).with_advice()));
     }
 }
 

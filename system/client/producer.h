@@ -4,6 +4,9 @@
 //
 // If more than one batch is under way (batches_under_way_max), or the queue has parts, messages may be received in
 // another order than they were sent. To a FIFO queue only one batch is under way at a time.
+//
+// A message that is wrong in itself fails alone. If a message to a FIFO queue fails for any other reason, the messages
+// of its group that wait behind it fail too, unsent, so that sending them all again keeps their order.
 #pragma once
 
 #include <deque>
@@ -54,16 +57,17 @@ private:
     struct Pending {
         OutgoingMessage message;
         Done done;
+        bool apart = false;  // its batch was refused as a whole, so it now goes only with messages of its kind
     };
-    struct Batch {
-        std::vector<Done> done;
-        size_t bytes = 0;
-    };
+    using Batch = std::vector<Pending>;
+    using Results = std::vector<Result<queue::MessageId>>;
     bool batch_full() const;
     void schedule();
     void send_ready(bool all);
     void send_batch();
     void on_answer(Batch batch, Result<Client::BatchSent> sent);
+    bool send_apart(Batch& batch);
+    void fail_followers(Batch& batch, Results& results);
     void tell_room();
 
     Client& client_;

@@ -24,6 +24,7 @@ ConsumerOptions consumer_options(const SubscriptionOptions& given) {
     options.polls_max = metadata::is_fifo_name(given.queue) ? standing_fifo_receives : standing_receives;
     options.visibility_ms = given.visibility_ms;
     options.extend_leases = true;
+    options.keep_group_order = false;  // it never fetches two messages of a group
     return options;
 }
 

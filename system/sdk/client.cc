@@ -1,7 +1,7 @@
 #include "system/sdk/client.h"
 
 #include <algorithm>
-#include <iterator>
+#include <map>
 
 #include "system/metadata/validate.h"
 #include "system/sdk/client_impl.h"
@@ -191,20 +191,39 @@ namespace {
 
 using Sent = std::vector<Result<std::string>>;
 
-// Returns the messages of the request that begins with this one. It ends before one that no queue would take.
-std::vector<client::OutgoingMessage> next_request(size_t begin, size_t end, const MessageAt& message_at,
-                                                  const TraceSource& trace) {
-    std::vector<client::OutgoingMessage> messages;
-    for (size_t bytes = 0; begin < end && messages.size() < limits::batch_entries_max; ++begin) {
-        const auto [body, options] = message_at(begin);
-        quern::Result<client::OutgoingMessage> message = outgoing(body, options, trace);
-        if (!message) break;
-        bytes += message->content.size();
-        if (bytes > limits::batch_bytes_max) break;
-        messages.push_back(std::move(*message));
+// The state of one call of send_all().
+struct SendingAll {
+    Sent sent;
+    size_t next = 0;                             // the first message that was not looked at yet
+    std::map<std::string, Error> failed_groups;  // FIFO: the error for the remaining messages of each
+    std::vector<size_t> places;                  // of the messages in the current request
+
+    // Returns the messages of the next request. It ends before one that no queue would take.
+    std::vector<client::OutgoingMessage> next_request(const MessageAt& message_at, const TraceSource& trace) {
+        std::vector<client::OutgoingMessage> messages;
+        places.clear();
+        for (size_t bytes = 0; next < sent.size() && messages.size() < limits::batch_entries_max; ++next) {
+            const auto [body, options] = message_at(next);
+            quern::Result<client::OutgoingMessage> message = outgoing(body, options, trace);
+            if (!message && !messages.empty()) break;
+            const auto failed = failed_groups.find(options.group);
+            if (!message || failed != failed_groups.end()) {
+                sent[next] = message ? failed->second : to_api(message.error());
+                continue;
+            }
+            bytes += message->content.size();
+            if (bytes > limits::batch_bytes_max) break;
+            places.push_back(next);
+            messages.push_back(std::move(*message));
+        }
+        return messages;
     }
-    return messages;
-}
+
+    void fail_group(const std::string& group, Error error) {
+        error.text = error.code + ": not sent, because an earlier message of its group failed";
+        failed_groups.emplace(group, std::move(error));
+    }
+};
 
 Sent results_of(const client::Client::BatchSent& batch) {
     Sent sent;
@@ -236,31 +255,28 @@ Sent Client::send_each(const std::string& queue, const std::vector<Outgoing>& me
 }
 
 Sent Client::Impl::send_all(const std::string& queue, size_t count, const MessageAt& message_at) const {
-    Sent sent;
-    sent.reserve(count);
-    while (sent.size() < count) {
-        std::vector<client::OutgoingMessage> messages = next_request(sent.size(), count, message_at, trace_context);
-        if (messages.empty()) {
-            const auto [body, options] = message_at(sent.size());
-            sent.emplace_back(to_api(outgoing(body, options, trace_context).error()));
-            continue;
-        }
-        const size_t end = sent.size() + messages.size();
+    SendingAll all;
+    all.sent.resize(count, std::string());
+    for (;;) {
+        std::vector<client::OutgoingMessage> messages = all.next_request(message_at, trace_context);
+        if (messages.empty()) return std::move(all.sent);
         Result<Sent> answer = wait<Sent>([&](Callback<Sent> callback) {
             start(std::move(callback), [queue, messages = std::move(messages)](Engine& engine, Completion<Sent> done) {
                 engine.send_batch(queue, messages, answer_to(std::move(done), results_of));
             });
         });
-        if (answer) {
-            std::move(answer->begin(), answer->end(), std::back_inserter(sent));
-            continue;
+        for (size_t i = 0; i < all.places.size(); ++i) {
+            Result<std::string>& result = all.sent[all.places[i]];
+            result = answer ? std::move((*answer)[i]) : Result<std::string>(answer.error());
+            if (!result && result.error().retryable && metadata::is_fifo_name(queue))
+                all.fail_group(message_at(all.places[i]).second.group, result.error());
         }
+        if (answer) continue;
         Error error = answer.error();
-        sent.resize(end, error);
         error.outcome = Outcome::not_applied;  // the others were not sent
-        sent.resize(count, error);
+        for (; all.next < count; ++all.next) all.sent[all.next] = error;
+        return std::move(all.sent);
     }
-    return sent;
 }
 
 // --- receiving and finishing ------------------------------------------------------------------------------

@@ -201,7 +201,8 @@ public:
     Client(Client&& other) noexcept;
     Client& operator=(Client&& other) noexcept;
 
-    // Creates a queue. Also succeeds if the queue exists and has these options.
+    // Creates a queue. Also succeeds, changing nothing, if the queue exists and agrees with each option that is not
+    // left at its default.
     Result<Done> create_queue(const std::string& queue, const QueueOptions& options = {});
     void create_queue(const std::string& queue, const QueueOptions& options, Callback<Done> callback);
     // Gives a queue all of these options, also those that are left at their defaults.
@@ -216,14 +217,16 @@ public:
 
     // Sends a message and returns its id. Messages that several threads or callbacks send at the same time share
     // requests. Up to 10,000 messages and 32 MiB to one queue may be under way; beyond that a call fails with the
-    // code "overloaded".
+    // code "overloaded". A wrong message fails alone. If a message to a FIFO queue fails for another reason, so do the
+    // messages of its group that wait behind it in this client.
     Result<std::string> send(const std::string& queue, std::string_view body);
     void send(const std::string& queue, std::string_view body, Callback<std::string> callback);
     Result<std::string> send(const std::string& queue, std::string_view body, const SendOptions& options);
     void send(const std::string& queue, std::string_view body, const SendOptions& options,
               Callback<std::string> callback);
     // Sends any number of messages in this order, and returns a result for each. If the cluster cannot be reached,
-    // the rest is not tried. In a queue with parts, order holds only within each part.
+    // the rest is not tried. In a queue with parts, order holds only within each part. In a FIFO queue, the rest of a
+    // group is not sent after a retryable error.
     std::vector<Result<std::string>> send_all(const std::string& queue, const std::vector<std::string>& bodies,
                                               const SendOptions& options = {});
     // Does the same for messages that have options of their own. If one of them lacks the group or id that a FIFO

@@ -45,9 +45,11 @@ Result<void> Engine::check(const client::OutgoingMessage& message) {
 void Engine::send(const std::string& queue, client::OutgoingMessage message, Done<queue::MessageId> done) {
     client::ProducerOptions options;
     options.queue = queue;
-    const size_t bytes = message.content.size();
+    // When memory runs short, a small message to a FIFO queue must not overtake a large one that was refused.
+    const size_t bytes =
+        std::max(message.content.size(), metadata::is_fifo_name(queue) ? limits::message_bytes_max : 0);
     if (Result<void> sound = check(message); !sound) return done(fail(std::move(sound.error())));
-    // Without a group, or with a wrong sender, the whole request is refused, with the messages of other threads.
+    // Without a group, or with a wrong sender, a whole request would be refused, and would have to be sent again.
     const queue::Label label = *queue::decode_label(message.content.span(), message.label_bytes);
     if (metadata::is_fifo_name(queue) && label.group.empty()) {
         return done(fail(ErrorCode::invalid_argument, "a message to a FIFO queue needs a group"));

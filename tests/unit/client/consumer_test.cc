@@ -19,6 +19,7 @@ struct ConsumerTest : testing::Test, ConsumerHandler {
     uint32_t asked_max = 0;
     int64_t lease_ms = 30'000;
     uint32_t receive_count = 1;
+    bool has_groups = false;  // messages 10 to 19 are one group, 20 to 29 the next
     ErrorCode extend_result = ErrorCode::ok;
     FakeBalancer balancer{w.b1, [this](FakeBalancer&, const Seen& seen) { serve(seen); }};
     Client client{w.host.env(), w.options()};
@@ -73,7 +74,9 @@ struct ConsumerTest : testing::Test, ConsumerHandler {
             message.seq = MessageSeq(ready.front());
             message.receipt[0] = static_cast<uint8_t>(ready.front());
             message.leased_until = now().plus_ms(lease_ms);
-            message.content = Buffer::copy_of("body");
+            std::string content = "body";
+            if (has_groups) message.label_bytes = queue::append_label({std::to_string(ready.front() / 10)}, content);
+            message.content = Buffer::copy_of(content);
             message.body_bytes = 4;
             message.receive_count = receive_count;
             body.messages.push_back(message);
@@ -95,7 +98,7 @@ struct ConsumerTest : testing::Test, ConsumerHandler {
     }
 
     void on_message(Consumer& consumer, const wire::ReceivedMessage& message) override {
-        EXPECT_EQ(message.content.text(), "body");
+        EXPECT_EQ(message.body(), "body");
         got.push_back(message.seq.value);
         handle(consumer, message.seq.value);
     }
@@ -146,6 +149,39 @@ TEST_F(ConsumerTest, never_holds_more_than_its_bound) {
     consumer.done({{}, MessageSeq(3)});
     w.world.run_for(Duration::seconds(1));
     EXPECT_EQ(got.size(), 8u);
+}
+
+struct FifoConsumerTest : ConsumerTest {
+    using Numbers = std::vector<uint64_t>;
+    FifoConsumerTest() {
+        has_groups = true;
+        handle = [](Consumer&, uint64_t) {};
+        ready = {11, 12, 13, 14, 21, 22};
+        consumer.start();
+    }
+    Numbers handed_over() {
+        w.world.run_for(Duration::seconds(1));
+        return got;
+    }
+    Consumer consumer{client, {.queue = "q.fifo"}, *this};
+};
+
+TEST_F(FifoConsumerTest, the_rest_of_a_group_goes_back_with_a_message_that_is_given_back) {
+    EXPECT_EQ(handed_over(), (Numbers{11, 21}));
+    consumer.done({{}, MessageSeq(11)});
+    EXPECT_EQ(handed_over(), (Numbers{11, 21, 12}));
+    consumer.give_back({{}, MessageSeq(12)});
+    consumer.done({{}, MessageSeq(21)});
+    EXPECT_EQ(handed_over(), (Numbers{11, 21, 12, 22}));
+    EXPECT_EQ(released, (std::vector<uint8_t>{12, 13, 14}));
+    EXPECT_EQ(consumer.held(), 1u);
+}
+
+TEST_F(FifoConsumerTest, a_group_does_not_go_on_after_a_lost_lease) {
+    ASSERT_TRUE(w.wait([&] { return !lost.empty(); }));
+    consumer.done({{}, MessageSeq(11)});
+    EXPECT_EQ(handed_over(), (Numbers{11, 21}));
+    EXPECT_EQ(consumer.held(), 0u);
 }
 
 TEST_F(ConsumerTest, gives_back) {

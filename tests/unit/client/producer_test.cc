@@ -130,6 +130,88 @@ TEST_F(ProducerTest, a_batch_that_fails_fails_all_its_messages_honestly) {
     }
 }
 
+// Sends to a FIFO queue. A message is named by its group and a number: "a1".
+struct FifoProducerTest : ProducerTest {
+    std::vector<std::string> stored;
+    std::map<std::string, Error> errors;
+
+    static ProducerOptions fifo(size_t batch_entries_max) {
+        ProducerOptions o;
+        o.queue = "q.fifo";
+        o.batch_entries_max = batch_entries_max;
+        o.timeout = Duration::seconds(3);
+        return o;
+    }
+    void send_named(Producer& producer, const std::string& name, bool with_id = true) {
+        const std::string group = name.substr(0, 1);
+        const queue::Label label{group, with_id ? std::string_view(name) : ""};
+        ASSERT_TRUE(producer.send(OutgoingMessage::of(name, label), [this, name](Result<queue::MessageId> r) {
+            if (!r) errors[name] = r.error();
+            results.push_back(std::move(r));
+        }));
+    }
+    // Stores all messages but the one named.
+    void answer(const Seen& seen, const std::string& refused = "", ErrorCode why = ErrorCode::ok) {
+        wire::SendResponse body;
+        for (const std::string& content : seen.contents) {
+            const std::string name = content.substr(0, 2);
+            if (name != refused) stored.push_back(name);
+            body.results.push_back({name == refused ? why : ErrorCode::ok, MessageSeq(stored.size()), -1, -1});
+        }
+        balancer.answer_body(seen, std::move(body));
+    }
+};
+
+TEST_F(FifoProducerTest, a_message_without_its_deduplication_id_fails_alone) {
+    balancer.behaviour_ = [this](FakeBalancer& b, const Seen& seen) {
+        const auto lacks_id = [](const std::string& content) {
+            return content.find(content.substr(0, 2), 2) == content.npos;
+        };
+        if (std::ranges::none_of(seen.contents, lacks_id)) return answer(seen);
+        b.answer_error(seen, Error(ErrorCode::invalid_argument), LogIndex(1));
+    };
+    Producer producer(client, fifo(4));
+    for (const std::string name : {"a1", "b1", "a2", "a3", "b2"}) send_named(producer, name, name != "a2");
+    ASSERT_TRUE(wait_for(5));
+    EXPECT_EQ(stored, (std::vector<std::string>{"a1", "b1", "a3", "b2"}));
+    ASSERT_EQ(errors.size(), 1u);
+    EXPECT_EQ(errors["a2"].code, ErrorCode::invalid_argument);
+    EXPECT_EQ(producer.bytes_under_way(), 0u);
+}
+
+TEST_F(FifoProducerTest, a_group_does_not_go_on_behind_a_message_that_found_the_queue_full) {
+    balancer.behaviour_ = [this](FakeBalancer&, const Seen& seen) { answer(seen, "a2", ErrorCode::queue_full); };
+    Producer producer(client, fifo(2));
+    for (const char* name : {"a1", "a2", "b1", "a3", "b2"}) send_named(producer, name);
+    ASSERT_TRUE(wait_for(5));
+    EXPECT_EQ(stored, (std::vector<std::string>{"a1", "b1", "b2"}));
+    EXPECT_EQ(errors["a3"].code, ErrorCode::queue_full);
+    EXPECT_EQ(producer.messages_under_way() + producer.bytes_under_way(), 0u);
+    send_named(producer, "a3");
+    ASSERT_TRUE(wait_for(6));
+    EXPECT_EQ(stored.back(), "a3") << "a send that begins after the failure is reported goes out";
+}
+
+TEST_F(FifoProducerTest, a_group_does_not_go_on_behind_a_batch_of_unknown_outcome) {
+    balancer.behaviour_ = [this](FakeBalancer&, const Seen& seen) {
+        if (!seen.contents[0].starts_with("a1")) answer(seen);
+    };
+    Producer producer(client, fifo(1));
+    for (const char* name : {"a1", "a2", "b1"}) send_named(producer, name);
+    ASSERT_TRUE(wait_for(3));
+    EXPECT_EQ(stored, std::vector<std::string>{"b1"});
+    EXPECT_EQ(errors["a1"].outcome, Outcome::unknown);
+    EXPECT_EQ(errors["a2"].outcome, Outcome::not_applied);
+}
+
+TEST_F(FifoProducerTest, a_message_that_is_too_large_does_not_hold_up_its_group) {
+    balancer.behaviour_ = [this](FakeBalancer&, const Seen& seen) { answer(seen, "a1", ErrorCode::message_too_large); };
+    Producer producer(client, fifo(1));
+    for (const char* name : {"a1", "a2"}) send_named(producer, name);
+    ASSERT_TRUE(wait_for(2));
+    EXPECT_EQ(stored, std::vector<std::string>{"a2"});
+}
+
 TEST_F(ProducerTest, may_be_destroyed_in_a_callback) {
     auto producer = std::make_unique<Producer>(client, options());
     int answered = 0;

@@ -209,5 +209,26 @@ TEST(Client, many_messages_go_out_in_order_and_the_rest_stays_after_a_failure) {
     EXPECT_TRUE(client.send_all("jobs", {}).empty());
 }
 
+TEST(Client, many_messages_do_not_overtake_one_of_their_group_that_found_the_queue_full) {
+    RealBalancer balancer([](FakeBalancer& b, const Seen& seen) {
+        wire::SendResponse body;
+        for (const std::string& content : seen.contents)
+            body.results.push_back({content.starts_with("full") ? ErrorCode::queue_full : ErrorCode::ok, {}, -1, -1});
+        b.answer_body(seen, std::move(body));
+    });
+    api::Client client(options_for(balancer));
+    std::vector<api::Outgoing> all(1003, {"x", {"a"}});
+    all[999].body = "full";
+    all[1001].options.group = "b";
+    const auto sent = client.send_each("jobs.fifo", all);
+    EXPECT_TRUE(sent[998] && sent[1001]);
+    for (const size_t refused : {999, 1000, 1002}) {
+        ASSERT_FALSE(sent[refused]) << refused;
+        EXPECT_EQ(sent[refused].error().code, "queue_full");
+    }
+    balancer.run([&] { EXPECT_EQ(balancer.balancer().seen.back().contents.size(), 1u); });
+    EXPECT_TRUE(client.send_each("jobs", all)[1000]) << "a standard queue has no order to keep";
+}
+
 }  // namespace
 }  // namespace quern::sdk

@@ -85,6 +85,15 @@ TEST_F(EngineTest, what_is_too_much_is_refused_at_once) {
     EXPECT_TRUE(*sent[room - 1].result);
 }
 
+TEST_F(EngineTest, a_small_fifo_message_does_not_overtake_a_large_one_that_found_no_memory) {
+    const auto large = client::OutgoingMessage::of(std::string(1'000'000, 'x'), {"group"});
+    std::vector<Answer<queue::MessageId>> sent(41);
+    for (size_t i = 0; i < 40; ++i) engine.send("q.fifo", large, sent[i].callback());
+    engine.send("q.fifo", client::OutgoingMessage::of("small", {"group"}), sent[40].callback());
+    ASSERT_TRUE(sent[39].done() && sent[40].done());
+    EXPECT_EQ(sent[40].error().code, ErrorCode::overloaded);
+}
+
 TEST_F(EngineTest, deletes_of_one_turn_share_a_request_and_each_has_its_result) {
     Answer<void> good, bad;
     engine.finish({"q", MessageSeq(1), {1}}, good.callback());
