@@ -75,6 +75,8 @@ void Tours::records() {
                changed.created == made.created && changed.modified >= made.modified &&
                (changed.version > made.version) == (expected != made.attributes),
            "a change of one attribute gives another record");
+    expect(ask<wire::QueueResponse>(wire::CreateQueueRequest{}).record == changed,
+           "a create that names no attribute does not give the existing queue");
     metadata::set_attribute_value(asked, attribute, value == most && most < INT64_MAX ? most + 1 : least - 1);
     const bool encodable = attribute.name != "overflow";
     if (encodable) refused(wire::SetAttributesRequest{asked, attribute.bit}, ErrorCode::invalid_attribute);

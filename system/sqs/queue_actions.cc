@@ -9,8 +9,8 @@ namespace quern::sqs {
 
 namespace {
 
-// The cluster compares all attributes with those of a queue that exists, and SQS only the given ones. So after a
-// refusal this looks at the queue.
+// SQS compares exactly the given attributes with those of a queue that exists. The cluster cannot tell a given default
+// from an omitted attribute, so whether it accepts or refuses, this compares them with the queue's record.
 class CreateQueue final : public Action {
 public:
     using Action::Action;
@@ -33,13 +33,17 @@ public:
                    wire::CreateQueueRequest{given_.values, read_tags(input, {"tags", "Tag", "Key"}), given_.policies});
     }
     Step answered(const wire::Response& response) override {
+        std::string_view other;
         if (const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body)) {
-            const std::string_view other = first_difference(given_, status->record);
-            if (!other.empty()) {
-                exists_->message = fmt::format(
-                    "A queue already exists with the same name and a different value for attribute {}", other);
-                return *exists_;
-            }
+            other = first_difference(given_, status->record);
+        } else if (const auto* queue = std::get_if<wire::QueueResponse>(&response.body); queue && given_.mask != 0) {
+            other = first_difference(given_, queue->record);
+        }
+        if (!other.empty()) {
+            Fault fault = fault_of(Error(ErrorCode::queue_already_exists));
+            fault.message =
+                fmt::format("A queue already exists with the same name and a different value for attribute {}", other);
+            return fault;
         }
         output_.text("QueueUrl", caller_.url_of(name_));
         return Done{};

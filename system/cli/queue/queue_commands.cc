@@ -30,6 +30,24 @@ Result<wire::Response> ask_for_attributes(const GlobalOptions& global, wire::Req
     return fail(in_typed_units(std::move(response.error())));
 }
 
+// The cluster accepts a create of an existing queue without comparing tags, or attributes given with their defaults.
+Result<void> check_created(const metadata::QueueRecord& queue, const wire::SetAttributesRequest& given,
+                           const std::map<std::string, std::string>& tags) {
+    std::string difference = metadata::describe_difference(
+        queue.attributes, metadata::merge_attributes(queue.attributes, given.attributes, given.mask));
+    if (difference.empty() && *queue.policies != metadata::merge_policies(*queue.policies, *given.policies, given.mask))
+        difference = "its dead-letter queue, its allowed sources or its policy differ";
+    if (!difference.empty()) {
+        return fail(ErrorCode::queue_already_exists,
+                    fmt::format("queue \"{}\" exists with other attributes: {}", queue.name.name, difference));
+    }
+    if (std::ranges::includes(queue.tags, tags)) return {};
+    return fail(
+        Error(ErrorCode::queue_already_exists,
+              fmt::format("queue \"{}\" exists without these tags; set them with `quern queue tag`", queue.name.name))
+            .with_advice());
+}
+
 void add_queue_create(CLI::App& group, Commands& commands) {
     struct Options {
         std::string name;
@@ -57,8 +75,13 @@ void add_queue_create(CLI::App& group, Commands& commands) {
         const wire::CreateQueueRequest create{given.attributes, pairs_of(options->tags), given.policies};
         Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, create));
         if (!response) return fail(std::move(response.error()));
+        const metadata::QueueRecord& record = std::get<wire::QueueResponse>(response->body).record;
+        if (const Result<void> agrees = check_created(record, given, create.tags); !agrees)
+            return fail(global.json ? agrees.error() : in_typed_units(agrees.error()));
         if (global.json) {
-            print_queue_json(std::get<wire::QueueResponse>(response->body).record, nullptr);
+            print_queue_json(record, nullptr);
+        } else if (record.attributes != create.attributes || *record.policies != *create.policies) {
+            fmt::print("queue {} already exists, and keeps its other attributes\n", options->name);
         } else {
             fmt::print("created queue {}\n", options->name);
         }

@@ -20,12 +20,33 @@ Error another_incarnation(const QueueName& name) {
                  "queue \"" + name.name + "\" was deleted and created again since it was looked up");
 }
 
-// A pause does not count: a program that creates its queue at each start must still start.
-std::string difference_to(const QueueRecord& existing, const CreateQueue& asked) {
+// Returns the mask of what a create names. A request carries all attributes, so those at their defaults are not named.
+uint32_t named_by(const CreateQueue& asked) {
+    uint32_t mask = 0;
+    for (const AttributeInfo& info : attribute_table()) {
+        if (attribute_value(asked.attributes, info) != attribute_value({}, info)) mask |= info.bit;
+    }
+    const QueuePolicies& policies = *asked.policies;
+    if (!policies.dead_letter_queue.empty()) mask |= dead_letter_queue_bit;
+    if (policies.sources != Sources::unsaid) mask |= sources_bit;
+    if (!policies.statements.empty() || !policies.document.empty()) mask |= policy_bit;
+    if (policies.throughput_per_group) mask |= throughput_bit;
+    return mask;
+}
+
+// A program that creates its queue at each start must still start after an operator has changed the queue. So a pause
+// does not count, and from lossless_level on neither does anything that the request does not name.
+std::string difference_to(const QueueRecord& existing, const CreateQueue& asked, uint32_t level) {
     QueueAttributes attributes = asked.attributes;
+    QueuePolicies policies = *asked.policies;
+    if (level >= lossless_level) {
+        const uint32_t named = named_by(asked);
+        attributes = merge_attributes(existing.attributes, attributes, named);
+        policies = merge_policies(*existing.policies, policies, named);
+    }
     attributes.paused = existing.attributes.paused;
     std::string text = describe_difference(existing.attributes, attributes);
-    if (existing.policies == asked.policies) return text;
+    if (*existing.policies == policies) return text;
     return text + (text.empty() ? "" : "; ") + "its dead-letter queue, its allowed sources or its policy differ";
 }
 
@@ -128,7 +149,7 @@ void CatalogueState::add_queue(QueueRecord record) {
 CatalogueState::Result CatalogueState::run(const CreateQueue& command, UserId principal) {
     if (auto valid = validate_creation(command); !valid) return valid.error();
     if (const QueueRecord* existing = find_queue(command.name)) {
-        const std::string difference = difference_to(*existing, command);
+        const std::string difference = difference_to(*existing, command, settings.level);
         if (difference.empty()) return *existing;
         return Error(ErrorCode::queue_already_exists,
                      "queue \"" + command.name.name + "\" exists with other attributes: " + difference);

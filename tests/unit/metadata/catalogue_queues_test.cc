@@ -36,6 +36,41 @@ TEST_F(CatalogueQueues, creation_twice_is_one_queue_when_the_attributes_agree) {
     EXPECT_EQ(state.version, version);
 }
 
+class CatalogueCreateAgain : public CatalogueTest {
+protected:
+    // Creates a queue in which much differs from the defaults.
+    QueueRecord tuned_queue_at(uint32_t level) {
+        Bootstrap founding = make_bootstrap();
+        founding.level = level;
+        EXPECT_EQ(error_of(run(founding)), ErrorCode::ok);
+        queue_of(run(make_queue("dead")));
+        CreateQueue tuned = make_queue("hot");
+        tuned.attributes = {.priority_levels = 3, .receives_max = 5, .visibility_ms = 1000, .partitions = 8};
+        tuned.policies = QueuePolicies{.dead_letter_queue = "dead", .sources = Sources::none};
+        return queue_of(run(tuned));
+    }
+};
+
+TEST_F(CatalogueCreateAgain, compares_only_what_it_names) {
+    const QueueRecord tuned = tuned_queue_at(lossless_level);
+    CreateQueue again = make_queue("hot");
+    EXPECT_EQ(queue_of(run(again)), tuned);
+    again.attributes.visibility_ms = 1000;
+    EXPECT_EQ(queue_of(run(again)), tuned);
+    again.attributes.partitions = 2;
+    EXPECT_EQ(std::get<Error>(run(again).result).detail,
+              "queue \"hot\" exists with other attributes: partitions is 8, not 2");
+    again = make_queue("hot");
+    again.attributes.receives_max = 5;
+    again.policies = QueuePolicies{.dead_letter_queue = "other"};
+    EXPECT_EQ(error_of(run(again)), ErrorCode::queue_already_exists);
+}
+
+TEST_F(CatalogueCreateAgain, compares_everything_in_older_logs) {
+    tuned_queue_at(upkeep_level);
+    EXPECT_EQ(error_of(run(make_queue("hot"))), ErrorCode::queue_already_exists);
+}
+
 TEST_F(CatalogueQueues, names_are_scoped_by_account) {
     const QueueRecord first = queue_of(run(make_queue("a")));
     const QueueRecord second = queue_of(run(CreateQueue{{"123456789012", "a"}, {}, {}}));
