@@ -26,7 +26,7 @@ std::string grant_text(const metadata::Grant& grant) {
                                                : " on " + prefix + "*");
 }
 
-// Says what a command has done. An event without a kind is none.
+// Says what a command has done. An event without a kind is none. Readers append " by USER" to the text.
 struct Describe {
     const metadata::Reply& reply;
 
@@ -51,7 +51,7 @@ struct Describe {
         return said("queue_changed", "The settings of queue {} were changed", name_text(c.name));
     }
     Event operator()(const metadata::SetQueueOwner& c) const {
-        return said("queue_changed", "Queue {} now belongs to {}", name_text(c.name), c.user);
+        return said("queue_changed", "Queue {} was given to {}", name_text(c.name), c.user);
     }
     Event operator()(const metadata::CreateUser& c) const {
         return said("user_created", "User {} was created", c.name);
@@ -60,25 +60,25 @@ struct Describe {
         return said("user_deleted", "User {} was deleted", c.name);
     }
     Event operator()(const metadata::AddAccessKey& c) const {
-        return said("key_added", "User {} got the key {}", c.user, c.key.id);
+        return said("key_added", "User {} was given the key {}", c.user, c.key.id);
     }
     Event operator()(const metadata::RemoveAccessKey& c) const {
-        return said("key_removed", "User {} lost the key {}", c.user, c.key_id);
+        return said("key_removed", "The key {} of user {} was removed", c.key_id, c.user);
     }
     Event operator()(const metadata::AddGrant& c) const {
         return said("granted", "User {} was {} {}", c.user,
                     c.grant.effect == metadata::Effect::allow ? "allowed" : "denied", grant_text(c.grant));
     }
     Event operator()(const metadata::RemoveGrant& c) const {
-        return said("revoked", "User {} is no longer {} {}", c.user,
-                    c.grant.effect == metadata::Effect::allow ? "allowed" : "denied", grant_text(c.grant));
+        return said("revoked", "The rule that {} user {} {} was revoked",
+                    c.grant.effect == metadata::Effect::allow ? "allowed" : "denied", c.user, grant_text(c.grant));
     }
     Event operator()(const metadata::Join& c) const {
         const auto* node = std::get_if<metadata::NodeRecord>(&reply.result);
         return node == nullptr ? Event{} : said("node_joined", "Node {} joined from {}", node->id.value, c.node.host);
     }
     Event operator()(const metadata::SetNodeState& c) const {
-        return said("node_changed", "Node {} is {}", c.node.value, state_name(c.state));
+        return said("node_changed", "Node {} was marked {}", c.node.value, state_name(c.state));
     }
     Event operator()(const metadata::SettleGroup& c) const {
         std::vector<uint32_t> nodes;
@@ -92,16 +92,16 @@ struct Describe {
     }
     Event operator()(const metadata::ChangeUpkeep& c) const {
         using Step = metadata::ChangeUpkeep::Step;
-        if (c.step == Step::begin_cut) return said("backup_begun", "A backup has started");
-        if (c.step == Step::note_backup) return said("backup_completed", "A backup is complete");
-        if (c.step == Step::begin_restore) return said("restore_begun", "A backup is being restored");
-        if (c.step == Step::end_restore) return said("restore_completed", "The restore is complete");
+        if (c.step == Step::begin_cut) return said("backup_begun", "A backup was started");
+        if (c.step == Step::note_backup) return said("backup_completed", "A backup was completed");
+        if (c.step == Step::begin_restore) return said("restore_begun", "A restore was started");
+        if (c.step == Step::end_restore) return said("restore_completed", "The restore was completed");
         if (c.step != Step::reserve_stop) return {};
-        return said("stop_reserved", "Node {}{} may stop", c.nodes.front().value,
+        return said("stop_reserved", "Node {}{} may stop, as requested", c.nodes.front().value,
                     c.nodes.size() > 1 ? " and the others of its host" : "");
     }
     Event operator()(const metadata::SetCluster& c) const {
-        return said("cluster_changed", "The setting {} is now {}",
+        return said("cluster_changed", "The setting {} was changed to {}",
                     metadata::setting_names[static_cast<size_t>(c.setting)],
                     c.setting == metadata::Setting::balance ? std::string(metadata::balance_names[c.value])
                                                             : std::to_string(c.value));
