@@ -62,9 +62,10 @@ quern_tests(balancer tests/unit/balancer MODULES balancer simworld)
 quern_tests(client tests/unit/client MODULES client simworld)
 quern_tests(sdk tests/unit/sdk MODULES sdk simworld)
 target_compile_definitions(test_sdk PRIVATE QUERN_OWN_SOURCES)
-quern_tests(cli tests/unit/cli MODULES cli_job json simworld
+quern_tests(cli tests/unit/cli MODULES cli_job json os simworld
             SOURCES system/cli/queue/attribute_errors.cc system/cli/cluster/cluster_output.cc
                     system/cli/cluster/host_nodes.cc system/cli/queue/line_file.cc
+                    system/cli/queue/line_report.cc system/cli/queue/line_splitter.cc
                     system/cli/output.cc system/cli/queue/queue_owners.cc
                     system/cli/units.cc)
 quern_tests(daemon tests/unit/daemon MODULES node os

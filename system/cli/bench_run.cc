@@ -184,8 +184,8 @@ Result<int> run_bench(Session& session, const BenchOptions& options, const Globa
     Result<int> status = bench.run(global.json);
     if (bench.lost() > 0) {
         fmt::print(stderr, "quern: queue {} was kept so that you can investigate what is missing\n", queue);
-    } else {
-        (void)session.ask(on_queue(queue, wire::DeleteQueueRequest{}));
+    } else if (const auto deleted = session.finish(on_queue(queue, wire::DeleteQueueRequest{})); !deleted) {
+        fmt::print(stderr, "quern: queue {} may be left behind: {}\n", queue, deleted.error().to_string());
     }
     return status;
 }

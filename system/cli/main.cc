@@ -4,11 +4,13 @@
 
 #include <cstdio>
 #include <cstring>
+#include <system_error>
 
 #include "system/base/telemetry/log.h"
 #include "system/base/version.h"
 #include "system/cli/command.h"
 #include "system/cli/output.h"
+#include "system/os/process/streams.h"
 
 namespace quern::cli {
 
@@ -169,6 +171,22 @@ int run(int argc, char** argv) {
     return 1;
 }
 
+// A command has not succeeded if its output was lost.
+int run_and_flush(int argc, char** argv) {
+    os::reserve_standard_descriptors();
+    std::string why;
+    try {
+        const int status = run(argc, argv);
+        const Result<void> flushed = flush_output();
+        if (flushed || status != 0) return status;
+        why = flushed.error().detail + "; the command itself succeeded";
+    } catch (const std::system_error& error) {  // fmt::print() throws it
+        why = std::ferror(stdout) == 0 ? error.what() : "cannot write to standard output: " + error.code().message();
+    }
+    std::fprintf(stderr, "quern: io_failed: %s\n", why.c_str());
+    return 1;
+}
+
 }  // namespace quern::cli
 
-int main(int argc, char** argv) { return quern::cli::run(argc, argv); }
+int main(int argc, char** argv) { return quern::cli::run_and_flush(argc, argv); }

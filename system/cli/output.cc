@@ -3,14 +3,27 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
+#include <cstring>
 
 #include "system/json/answers.h"
 
 namespace quern::cli {
 
+Result<void> flush_output() {
+    const std::string why = std::fflush(stdout) == 0 ? "" : fmt::format(": {}", std::strerror(errno));
+    if (std::ferror(stdout) == 0) return {};
+    return fail(Error(ErrorCode::io_failed, "cannot write to standard output" + why).with_advice());
+}
+
+Result<void> print_line(const std::string& line) {
+    std::puts(line.c_str());
+    return flush_output();
+}
+
 void print_error(const Error& error, bool json) {
-    if (json) return fmt::print("{}\n", json::text_of(json::of_error(error)));
+    if (json && print_line(json::text_of(json::of_error(error)))) return;
     std::fflush(stdout);
     fmt::print(stderr, "quern: {}\n", error.to_string());
 }

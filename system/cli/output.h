@@ -11,8 +11,13 @@
 
 namespace quern::cli {
 
+// Flushes stdout. Fails with io_failed if anything that was printed so far could not be written.
+Result<void> flush_output();
+// Prints a line to stdout and flushes it. Unlike fmt::print(), it does not throw if that fails.
+Result<void> print_line(const std::string& line);
+
 // Prints the error to stderr as one sentence or, with `json`, to stdout as {"error": {"code", "outcome", "retryable",
-// "message", "limit", "actual"}}.
+// "message", "limit", "actual"}}. If stdout cannot be written, the sentence goes to stderr.
 void print_error(const Error& error, bool json);
 // Prints an error in the command line in the same way, with the code "usage".
 void print_usage_error(const std::string& message, const std::string& help_command, bool json);

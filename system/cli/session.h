@@ -38,6 +38,7 @@ public:
     // returns cancelled.
     void catch_interrupts();
     bool interrupted() const { return interrupts_ > 0; }
+    bool interrupted_twice() const { return interrupts_ > 1; }
     // Runs the loop until `done()` holds or the deadline is reached. Returns whether it holds.
     bool run_until(Callback<bool()> done, Instant deadline);
 

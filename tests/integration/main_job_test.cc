@@ -48,6 +48,15 @@ TEST(MainJob, a_short_file_claims_no_outage) {
     EXPECT_NE(output.out.find("outage not measured"), std::string::npos) << output.out;
 }
 
+TEST(MainJob, input_that_can_be_read_only_once_is_sent_whole) {
+    const TemporaryFolder folder;
+    const Output output = run_quern(
+        {"dev", "--data", folder / "data", "--nodes", "1", "--port", std::to_string(free_ports(3)), "--once", "-"},
+        many_lines(10), 240);
+    EXPECT_EQ(output.status, 0) << output.out << output.err;
+    EXPECT_NE(output.out.find("10 lines, sent 10, received 10, deleted 10"), std::string::npos) << output.out;
+}
+
 TEST(MainJob, a_file_that_cannot_be_sent_is_refused_before_anything_starts) {
     const TemporaryFolder folder;
     auto once = [&](const std::string& file) { return run_quern({"dev", "--data", folder / "data", "--once", file}); };

@@ -88,7 +88,7 @@ Result<int> top(Session& session, const WatchOptions& options, bool json) {
         if (options.once) break;
         if (is_screen)
             fmt::print("\nSort by r ready, l leased, e delayed, o oldest, s sent, d deleted, c consumers. q quits.\n");
-        std::fflush(stdout);
+        if (Result<void> flushed = flush_output(); !flushed) return fail(std::move(flushed.error()));
         std::optional<char> key;
         while (!key && !session.interrupted() && session.env().clock.now() < next) {
             session.run_until([&session] { return session.interrupted(); },
@@ -122,7 +122,7 @@ Result<int> events(Session& session, const WatchOptions& options, bool json) {
                                     : time_text(event.time) + "  " + printable(event.text, 400) +
                                           (event.by.empty() ? "" : " by " + printable(event.by)));
         }
-        std::fflush(stdout);
+        if (Result<void> flushed = flush_output(); !flushed) return fail(std::move(flushed.error()));
         const bool more = found.size() == look.events_max;
         if (!found.empty())
             look.events_after.ms =

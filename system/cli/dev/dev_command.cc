@@ -70,15 +70,17 @@ void print_welcome(DevSession& session, bool default_directory, const std::strin
 }
 
 Result<int> dev(const GlobalOptions& global, const DevOptions& options) {
+    std::optional<MainJobInput> input;
     if (!options.once.empty()) {
-        Result<void> readable = check_main_job_file(options.once);
-        if (!readable) return fail(std::move(readable.error()));
+        Result<MainJobInput> opened = open_main_job_input(options.once);
+        if (!opened) return fail(std::move(opened.error()));
+        input = std::move(*opened);
     }
     const bool quiet = global.json;
     Result<std::unique_ptr<DevSession>> session = DevSession::start(options.request, quiet);
     if (!session) return fail(std::move(session.error()));
-    if (!options.once.empty()) {
-        Result<int> status = run_main_job(**session, options.once, quiet);
+    if (input) {
+        Result<int> status = run_main_job(**session, *input, quiet);
         (*session)->stop();
         return status;
     }

@@ -1,14 +1,16 @@
 #include "system/cli/dev/main_job.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 
+#include <cerrno>
 #include <cstdio>
+#include <cstring>
 #include <optional>
 
 #include "system/cli/dev/main_job_report.h"
 #include "system/cli/job/line_job.h"
 #include "system/cli/progress.h"
-#include "system/cli/queue/line_file.h"
 
 namespace quern::cli {
 
@@ -17,27 +19,37 @@ namespace {
 constexpr Duration stuck_after = Duration::seconds(90);
 constexpr Duration restart_after = Duration::seconds(1);
 
-struct Scan {
-    uint64_t lines = 0;
-    uint64_t too_long = 0;
-    uint64_t first_too_long = 0;
-};
-
 // A line's number is stored with it, which limits its length.
 constexpr size_t line_bytes_max = limits::message_bytes_max - sizeof(uint64_t);
+constexpr uint64_t copied_input_bytes_max = uint64_t{1} << 30;
 
-Result<Scan> scan_file(const std::string& path) {
-    Result<LineFile> file = LineFile::open(path);
-    if (!file) return fail(std::move(file.error()));
-    Scan scan;
-    std::string_view line;
-    while (file->next(line)) {
-        ++scan.lines;
-        if (line.size() <= line_bytes_max) continue;
-        if (scan.too_long++ == 0) scan.first_too_long = file->number();
+struct CloseCopy {
+    void operator()(std::FILE* file) const { std::fclose(file); }
+};
+
+Failure cannot_copy_input() {
+    return fail(ErrorCode::io_failed,
+                fmt::format("cannot copy the input to a temporary file: {}", std::strerror(errno)));
+}
+
+// Reads all lines, and writes them to `copy` unless that is null.
+Result<void> check_lines(LineFile& file, std::FILE* copy) {
+    uint64_t bytes = 0;
+    for (std::string_view line; file.next(line);) {
+        if (copy == nullptr) continue;
+        bytes += line.size() + 1;
+        if (bytes > copied_input_bytes_max) {
+            return fail(ErrorCode::invalid_argument, "a pipe may supply at most 1 GiB; save the input to a file");
+        }
+        std::fwrite(line.data(), 1, line.size(), copy);
+        if (std::fputc('\n', copy) == EOF || std::ferror(copy) != 0) return cannot_copy_input();
     }
-    if (file->failed()) return fail(ErrorCode::io_failed, "cannot read " + path + " to its end");
-    return scan;
+    if (std::optional<Error> error = file.error()) {
+        error->detail.insert(0, fmt::format("line {}: ", file.lines().number() + 1));
+        return fail(std::move(*error));
+    }
+    if (copy != nullptr && std::fflush(copy) != 0) return cannot_copy_input();
+    return {};
 }
 
 // Calls `ask` and waits for its result.
@@ -109,24 +121,23 @@ void announce(const LineJob::Options& options, uint64_t lines) {
 
 }  // namespace
 
-Result<void> check_main_job_file(const std::string& path) {
-    Result<Scan> scan = scan_file(path);
-    if (!scan) return fail(std::move(scan.error()));
-    if (scan->lines == 0) return fail(ErrorCode::invalid_argument, path + " has no lines to send");
-    if (scan->too_long == 0) return {};
-    return fail(Error(ErrorCode::message_too_large,
-                      fmt::format("{} lines of {} are too long for a message, the first is line {}", scan->too_long,
-                                  path, scan->first_too_long),
-                      line_bytes_max, -1));
+Result<MainJobInput> open_main_job_input(const std::string& path) {
+    Result<LineFile> file = LineFile::open(path, line_bytes_max);
+    if (!file) return fail(std::move(file.error()));
+    struct stat kind {};
+    const bool needs_copy = path == "-" || ::fstat(file->descriptor(), &kind) != 0 || !S_ISREG(kind.st_mode);
+    const std::unique_ptr<std::FILE, CloseCopy> copy(needs_copy ? std::tmpfile() : nullptr);
+    if (needs_copy && !copy) return cannot_copy_input();
+    if (Result<void> sound = check_lines(*file, copy.get()); !sound) return fail(std::move(sound.error()));
+    const uint64_t lines = file->lines().number();
+    if (lines == 0) return fail(ErrorCode::invalid_argument, path + " has no lines to send");
+    file = LineFile::open(copy ? fmt::format("/proc/self/fd/{}", ::fileno(copy.get())) : path, line_bytes_max);
+    if (!file) return fail(std::move(file.error()));
+    return MainJobInput{std::move(*file), lines};
 }
 
-Result<int> run_main_job(DevSession& session, const std::string& path, bool json) {
+Result<int> run_main_job(DevSession& session, MainJobInput& input, bool json) {
     Env& env = session.env();
-    Result<Scan> scan = scan_file(path);
-    if (!scan) return fail(std::move(scan.error()));
-    Result<LineFile> file = LineFile::open(path);
-    if (!file) return fail(std::move(file.error()));
-
     LineJob::Options options;
     options.queue = fmt::format("main-job-{:016x}", env.entropy.next());
     options.client = session.client_options();
@@ -136,17 +147,17 @@ Result<int> run_main_job(DevSession& session, const std::string& path, bool json
     auto created = await<metadata::QueueRecord>(
         session, [&](auto done) { client.create_queue(options.queue, attributes, std::move(done)); });
     if (!created) return fail(std::move(created.error()));
-    if (!json) announce(options, scan->lines);
-    LineJob job(env, options, [&](std::string_view& line) { return file->next(line); });
+    if (!json) announce(options, input.lines);
+    LineJob job(env, options, [&](std::string_view& line) { return input.file.next(line); });
     LeaderKill leader_kill(session, client, options.queue);
-    Progress progress("received", scan->lines, !json);
+    Progress progress("received", input.lines, !json);
     const Instant began = env.clock.now();
     job.start();
     const auto stuck = [&] { return env.clock.now() - job.last_progress() > stuck_after; };
     const bool ran = session.run_until([&] {
         const LedgerTotals totals = job.ledger().totals();
         progress.update(totals.received, env.clock.now());
-        if (!leader_kill.begun() && totals.acked >= scan->lines / 2) leader_kill.begin(job);
+        if (!leader_kill.begun() && totals.acked >= input.lines / 2) leader_kill.begin(job);
         return (job.complete() && leader_kill.done()) || stuck();
     });
     progress.clear();
@@ -158,10 +169,14 @@ Result<int> run_main_job(DevSession& session, const std::string& path, bool json
     report.took = job.last_progress() - began;
     report.outage = job.longest_gap();
     report.killed = leader_kill.victim();
-    report.lines = scan->lines;
+    report.lines = input.lines;
     if (!job.complete()) {
         report.complaints.push_back("no progress for " + std::to_string(stuck_after.to_milliseconds() / 1000) +
                                     " s; the last error was: " + job.last_error().to_string());
+    }
+    if (job.complete() && (report.totals.lines != input.lines || input.file.error())) {
+        report.complaints.push_back(
+            fmt::format("the file changed or became unreadable: {} lines were read from it", report.totals.lines));
     }
     if (leader_kill.error().code != ErrorCode::ok) {
         report.complaints.push_back("node " + std::to_string(report.killed.value) +

@@ -3,48 +3,71 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
 
 #include "system/base/limits.h"
+#include "system/os/process/streams.h"
 
 namespace quern::cli {
 
-Result<LineFile> LineFile::open(const std::string& path) {
-    LineFile lines;
-    lines.file_.reset(path == "-" ? stdin : std::fopen(path.c_str(), "re"));
-    if (lines.file_ != nullptr) return lines;
+namespace {
+
+Error read_failure(const std::string& name, const Error& cause) {
+    return Error(cause.code, fmt::format("cannot read {}: {}", name, cause.detail))
+        .with_outcome(Outcome::not_applied)
+        .with_advice();
+}
+
+}  // namespace
+
+Result<LineFile> LineFile::open(const std::string& path, size_t line_bytes_max) {
+    if (path == "-") return LineFile(stdin, "standard input", line_bytes_max);
+    if (std::FILE* file = std::fopen(path.c_str(), "re")) return LineFile(file, path, line_bytes_max);
     const ErrorCode code = errno == ENOENT   ? ErrorCode::not_found
                            : errno == EACCES ? ErrorCode::permission_denied
                                              : ErrorCode::io_failed;
-    return fail(code, fmt::format("cannot read {}: {}", path, std::strerror(errno)));
+    return fail(read_failure(path, Error(code, std::strerror(errno))));
 }
 
 bool LineFile::next(std::string_view& line) {
-    char* raw = line_.release();
-    const ssize_t got = ::getline(&raw, &room_, file_.get());
-    line_.reset(raw);
-    if (got <= 0) return false;
-    auto size = static_cast<size_t>(got);
-    if (raw[size - 1] == '\n') --size;
-    line = {raw, size};
-    ++number_;
+    while (!next_buffered(line)) {
+        if (ended_) return false;
+        take(os::read_some(descriptor()));
+    }
     return true;
+}
+
+void LineFile::take(const Result<std::string>& bytes) {
+    if (bytes && !bytes->empty()) return lines_.add(*bytes);
+    input_ended_ = true;
+    if (bytes) return lines_.end();
+    error_ = read_failure(name_, bytes.error());
+}
+
+bool LineFile::next_buffered(std::string_view& line) {
+    if (lines_.next(line)) return true;
+    if (lines_.too_long()) {
+        input_ended_ = true;
+        // The line's length is not known: the rest of it is not read.
+        error_ = Error(ErrorCode::message_too_large,
+                       fmt::format("the line is too long for a message (limit {} bytes)", lines_.line_bytes_max()),
+                       static_cast<int64_t>(lines_.line_bytes_max()), -1)
+                     .with_advice();
+    }
+    ended_ = input_ended_;
+    return false;
 }
 
 Result<std::string> read_standard_input(const char* what) {
     if (::isatty(STDIN_FILENO) != 0) {
         fmt::print(stderr, "quern: type the {}, then Ctrl-D on a line of its own\n", what);
     }
-    std::string text;
-    std::array<char, 16 * 1024> chunk;
-    // After its end a terminal can be read again, and would wait for more.
-    while (std::feof(stdin) == 0) {
-        const size_t got = std::fread(chunk.data(), 1, chunk.size(), stdin);
-        if (std::ferror(stdin) != 0) return fail(ErrorCode::io_failed, "cannot read standard input");
-        text.append(chunk.data(), got);
+    for (std::string text;;) {
+        const Result<std::string> bytes = os::read_some(STDIN_FILENO);
+        if (!bytes) return fail(read_failure("standard input", bytes.error()));
+        if (bytes->empty()) return text;
+        text += *bytes;
         if (text.size() > limits::message_bytes_max) {
             // How much more there is, is not known: the rest is not read.
             return fail(Error(ErrorCode::message_too_large,
@@ -53,7 +76,6 @@ Result<std::string> read_standard_input(const char* what) {
                               limits::message_bytes_max, -1));
         }
     }
-    return text;
 }
 
 }  // namespace quern::cli

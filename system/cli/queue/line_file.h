@@ -3,24 +3,35 @@
 
 #include <cstdio>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "system/base/result.h"
+#include "system/cli/queue/line_splitter.h"
 
 namespace quern::cli {
 
 class LineFile {
 public:
-    // Opens a file; "-" is standard input. Fails with not_found or permission_denied.
-    static Result<LineFile> open(const std::string& path);
-    // Gets the next line, valid until the next call. Returns false at the end. After a line break that ends the file
-    // there is no further line.
+    // Opens a file; "-" is standard input. Fails with not_found, permission_denied or io_failed.
+    static Result<LineFile> open(const std::string& path, size_t line_bytes_max);
+    // Gets the next line, valid until the next call, and blocks until it has arrived. Returns false at the end, and
+    // after an error. After a line break that ends the file there is no further line.
     bool next(std::string_view& line);
-    // Returns the number of the line that next() got last, from 1.
-    uint64_t number() const { return number_; }
-    // True if a read failed, so that the end came too early.
-    bool failed() const { return std::ferror(file_.get()) != 0; }
+
+    // A caller that must not block reads descriptor() itself, and passes each result to take(). No bytes mean the end.
+    int descriptor() const { return ::fileno(file_.get()); }
+    void take(const Result<std::string>& bytes);
+    bool wants_input() const { return !input_ended_; }
+    // Like next(), but also returns false if the line has not arrived yet.
+    bool next_buffered(std::string_view& line);
+    const LineSplitter& lines() const { return lines_; }
+
+    // True once next() or next_buffered() has found that no further line will come.
+    bool ended() const { return ended_; }
+    // Once ended(), says why the line after the last one could not be read: io_failed or message_too_large.
+    const std::optional<Error>& error() const { return error_; }
 
 private:
     struct Close {
@@ -28,13 +39,15 @@ private:
             if (file != stdin) std::fclose(file);
         }
     };
-    struct Free {
-        void operator()(char* line) const { std::free(line); }
-    };
+    LineFile(std::FILE* file, std::string name, size_t line_bytes_max)
+        : file_(file), name_(std::move(name)), lines_(line_bytes_max) {}
+
     std::unique_ptr<std::FILE, Close> file_;
-    std::unique_ptr<char, Free> line_;
-    size_t room_ = 0;
-    uint64_t number_ = 0;
+    std::string name_;
+    LineSplitter lines_;
+    bool input_ended_ = false;
+    bool ended_ = false;
+    std::optional<Error> error_;
 };
 
 // Reads a message from standard input, to its end. On a terminal it first says how to end the message. Fails with

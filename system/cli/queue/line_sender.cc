@@ -2,89 +2,144 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "system/cli/progress.h"
+#include "system/os/process/streams.h"
 
 namespace quern::cli {
 
-LineSender::LineSender(Session& session, std::string queue, LineFile lines, int64_t delay_ms, const queue::Label& label)
-    : session_(session), queue_(std::move(queue)), lines_(std::move(lines)), delay_ms_(delay_ms), label_(label) {}
+namespace {
 
-Result<void> LineSender::run(bool show_progress) {
+// Ctrl-C also kills the program that writes the input, usually within a line, and the end of the input may be noticed
+// before the signal. So a last line without a line break waits this long.
+constexpr Duration wait_for_interrupt = Duration::milliseconds(20);
+
+}  // namespace
+
+Error refusal_of(const std::string& queue, const queue::SendResult& result, const queue::Label& label) {
+    const char* why = "";
+    if (result.error == ErrorCode::invalid_argument) {
+        if (result.limit >= static_cast<int64_t>(limits::priority_levels_max)) {
+            why = ": it would expire before it is due; its delay must be shorter than the queue's retention, in ms";
+        } else if (result.limit >= 0) {
+            why = ": it has no such priority; see --priorities of `quern queue set`";
+        } else if (!label.deduplication.empty()) {
+            why = ": only a FIFO queue takes a deduplication id";
+        }
+    }
+    return Error(result.error, fmt::format("queue {} refused the message{}", queue, why), result.limit, result.actual);
+}
+
+LineSender::LineSender(Session& session, std::string queue, LineFile input, int64_t delay_ms, const queue::Label& label)
+    : session_(session),
+      queue_(std::move(queue)),
+      fifo_(metadata::is_fifo_name(queue_)),
+      input_(std::move(input)),
+      delay_ms_(delay_ms),
+      label_(label),
+      last_line_timer_(session.env().timers) {}
+
+LineReport LineSender::run(bool show_progress) {
     Progress progress("sent", 0, show_progress);
-    fill();
+    if (fifo_) inspect_fifo_queue();
+    advance();
     session_.run_until(
         [&] {
-            if (session_.interrupted()) ended_ = true;
-            progress.update(sent_, session_.env().clock.now());
-            return ended_ && under_way_ == 0;
+            progress.update(report_.new_messages(), session_.env().clock.now());
+            return (in_flight_.empty() && (stopped() || input_.ended())) || session_.interrupted_twice();
         },
         Instant::never());
-    if (failed_line_ != 0) {
-        const uint64_t later = sent_ - (failed_line_ - 1);  // they were under way already
-        error_.detail = fmt::format("line {} was not sent (all lines before it were{}): {}", failed_line_,
-                                    later == 0 ? "" : fmt::format(", and {} after it", later), error_.detail);
-        return fail(error_);
+    for (const auto& [first_line, batch] : in_flight_) {
+        report_.add_failed(first_line, batch.last_line,
+                           Error(ErrorCode::cancelled, "interrupted before the cluster responded"));
     }
-    if (session_.interrupted()) {
-        return fail(Error(ErrorCode::cancelled, fmt::format("interrupted; the first {} lines were sent", sent_))
-                        .with_outcome(Outcome::applied));
-    }
-    if (lines_.failed()) return fail(ErrorCode::io_failed, "cannot read the input to its end");
-    return {};
+    const uint64_t next_line = input_.lines().number() + 1;
+    const std::optional<Error>& unreadable = input_.error();
+    if (input_.ended() && unreadable) report_.note_failure(next_line, *unreadable);
+    if (!input_.ended() || unreadable) report_.unsent_from = next_line;
+    return report_;
 }
 
-void LineSender::fill() {
-    while (!ended_ && under_way_ < (metadata::is_fifo_name(queue_) ? 1 : batches_under_way_max)) send_batch();
+// A user who may only send cannot do this, and sends all the same.
+void LineSender::inspect_fifo_queue() {
+    const auto status = session_.ask_for<wire::QueueStatusResponse>(on_queue(queue_, wire::QueueStatusRequest{}));
+    if (status) {
+        newest_ = {status->record.id, MessageSeq(status->counters.sent)};
+        accepted_bytes_ = status->record.attributes.message_bytes_max;
+    } else if (status.error().code == ErrorCode::access_denied ||
+               status.error().code == ErrorCode::queue_does_not_exist) {
+        knows_all_duplicates_ = false;
+    } else if (!session_.interrupted()) {
+        report_.note_failure(1, Error(status.error()).with_outcome(Outcome::not_applied));
+    }
 }
 
-void LineSender::send_batch() {
+// Sends the lines that have arrived, and reads at most one batch ahead.
+void LineSender::advance() {
+    if (stopped()) return;
+    bool has_lines = true;
+    while (has_lines && in_flight_.size() < (fifo_ ? 1 : batches_in_flight_max)) has_lines = send_batch();
+    if (reading_ || !input_.wants_input() || (has_lines && input_.lines().buffered_bytes() >= batch_bytes_max)) return;
+    reading_ = true;
+    os::read_in_background(session_.os(), input_.descriptor(), guard_.wrap([this](const Result<std::string>& bytes) {
+        if (!bytes || !bytes->empty() || !input_.lines().ends_within_line()) return on_input(bytes);
+        last_line_timer_.start(session_.env().clock.now() + wait_for_interrupt, [this] { on_input(std::string()); });
+    }));
+}
+
+void LineSender::on_input(const Result<std::string>& bytes) {
+    reading_ = false;
+    input_.take(bytes);
+    advance();
+}
+
+// Returns false if no complete line is left in the buffer.
+bool LineSender::send_batch() {
     std::vector<client::OutgoingMessage> messages;
-    const uint64_t first_line = lines_.number() + 1;
+    const uint64_t first_line = input_.lines().number() + 1;
     size_t bytes = 0;
-    std::string_view line;
-    while (messages.size() < batch_messages_max && bytes < batch_bytes_max) {
-        if (!lines_.next(line)) {
-            ended_ = true;
-            break;
-        }
-        if (line.size() > limits::message_bytes_max) {
-            note_failure(lines_.number(), Error(ErrorCode::message_too_large, "the line is too long for a message",
-                                                limits::message_bytes_max, static_cast<int64_t>(line.size())));
-            break;
-        }
+    size_t longest_bytes = 0;
+    bool has_lines = true;
+    // In a FIFO queue nothing may follow a line that could be refused for its length.
+    while (messages.size() < batch_messages_max && bytes < batch_bytes_max &&
+           (!fifo_ || longest_bytes <= accepted_bytes_)) {
+        std::string_view line;
+        has_lines = input_.next_buffered(line);
+        if (!has_lines) break;
         messages.push_back(client::OutgoingMessage::of(line, label_));
         messages.back().delay_ms = delay_ms_;
         bytes += line.size();
+        longest_bytes = std::max(longest_bytes, line.size());
     }
-    if (messages.empty()) return;
-    ++under_way_;
-    session_.client().send_batch(
-        queue_, std::move(messages),
-        [this, first_line](Result<client::Client::BatchSent> result) { batch_done(first_line, std::move(result)); });
+    if (messages.empty()) return false;
+    in_flight_[first_line] = {input_.lines().number(), longest_bytes};
+    session_.client().send_batch(queue_, std::move(messages),
+                                 guard_.wrap([this, first_line](const Result<client::Client::BatchSent>& result) {
+                                     batch_done(first_line, result);
+                                 }));
+    return has_lines;
 }
 
-void LineSender::batch_done(uint64_t first_line, Result<client::Client::BatchSent> result) {
-    --under_way_;
-    if (!result) {
-        note_failure(first_line, std::move(result.error()));
-    } else {
-        for (size_t i = 0; i < result->results.size(); ++i) {
-            const queue::SendResult& one = result->results[i];
-            if (one.error == ErrorCode::ok) {
-                ++sent_;
-            } else {
-                note_failure(first_line + i, Error(one.error, "the queue refused it", one.limit, one.actual));
-            }
+void LineSender::batch_done(uint64_t first_line, const Result<client::Client::BatchSent>& result) {
+    const Batch batch = in_flight_.at(first_line);
+    in_flight_.erase(first_line);
+    if (!result) return report_.add_failed(first_line, batch.last_line, result.error());
+    for (uint64_t line = first_line; line <= batch.last_line; ++line) {
+        const queue::SendResult& one = result->results[line - first_line];
+        if (one.error != ErrorCode::ok) {
+            report_.add_failed(line, line, refusal_of(queue_, one, label_));
+            continue;
+        }
+        report_.stored.add(line, line);
+        if (fifo_ && result->queue == newest_.queue && one.seq <= newest_.seq) {
+            ++report_.duplicates;
+        } else {
+            newest_ = {result->queue, one.seq};
         }
     }
-    fill();
-}
-
-void LineSender::note_failure(uint64_t line, Error error) {
-    ended_ = true;
-    if (failed_line_ != 0 && failed_line_ < line) return;
-    failed_line_ = line;
-    error_ = std::move(error);
+    accepted_bytes_ = std::max(accepted_bytes_, batch.longest_bytes);
+    advance();
 }
 
 }  // namespace quern::cli

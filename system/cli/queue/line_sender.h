@@ -1,44 +1,63 @@
-// Sends each line of a file as a message, in batches, several of which are under way at a time; to a FIFO queue one.
+// Sends each line of a file as a message, as soon as it has arrived. Lines that are waiting share a batch. Several
+// batches are in flight at a time; to a FIFO queue one, so that no line is stored after one that failed.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "system/cli/queue/line_file.h"
+#include "system/cli/queue/line_report.h"
 #include "system/cli/session.h"
 
 namespace quern::cli {
 
+// Returns the error for a message that the queue refused.
+Error refusal_of(const std::string& queue, const queue::SendResult& result, const queue::Label& label);
+
 class LineSender {
 public:
     // The label's texts must outlive this object.
-    LineSender(Session& session, std::string queue, LineFile lines, int64_t delay_ms, const queue::Label& label);
+    LineSender(Session& session, std::string queue, LineFile input, int64_t delay_ms, const queue::Label& label);
 
-    // Sends until the end of the file, the first error, or Ctrl-C, and waits for batches under way. The error names
-    // the first line that was not sent.
-    Result<void> run(bool show_progress);
-    uint64_t sent() const { return sent_; }
+    // Sends until the end of the file, the first error, or Ctrl-C, and waits for the batches in flight. A second Ctrl-C
+    // ends that wait.
+    LineReport run(bool show_progress);
+    // False if duplicates of messages that were sent before this command counted as new.
+    bool knows_all_duplicates() const { return knows_all_duplicates_; }
 
 private:
     static constexpr size_t batch_messages_max = 100;
     static constexpr size_t batch_bytes_max = 256 * 1024;
-    static constexpr size_t batches_under_way_max = 8;
+    static constexpr size_t batches_in_flight_max = 8;
 
-    void fill();
-    void send_batch();
-    void batch_done(uint64_t first_line, Result<client::Client::BatchSent> result);
-    void note_failure(uint64_t line, Error error);
+    struct Batch {
+        uint64_t last_line = 0;
+        size_t longest_bytes = 0;
+    };
+
+    void inspect_fifo_queue();
+    bool stopped() const { return report_.failed_line != 0 || session_.interrupted(); }
+    void advance();
+    void on_input(const Result<std::string>& bytes);
+    bool send_batch();
+    void batch_done(uint64_t first_line, const Result<client::Client::BatchSent>& result);
 
     Session& session_;
     std::string queue_;
-    LineFile lines_;
+    bool fifo_;
+    LineFile input_;
     int64_t delay_ms_;
     queue::Label label_;
-    bool ended_ = false;  // no more lines are read
-    size_t under_way_ = 0;
-    uint64_t sent_ = 0;
-    uint64_t failed_line_ = 0;  // 0: none
-    Error error_;
+    bool reading_ = false;
+    std::map<uint64_t, Batch> in_flight_;  // by their first line
+    // A FIFO queue answers a duplicate with the ID of the original, which is no higher than this one.
+    queue::MessageId newest_{};
+    bool knows_all_duplicates_ = true;
+    size_t accepted_bytes_ = limits::message_bytes_min_of_max;  // the queue is known to accept lines of this length
+    LineReport report_;
+    OwnedTimer last_line_timer_;
+    LifeGuard guard_;
 };
 
 }  // namespace quern::cli

@@ -96,10 +96,10 @@ void print_done(const std::string& verb, const std::string& name, const std::str
     fmt::print("{}\n", sentence);
 }
 
-void print_message(const wire::ReceivedMessage& message, QueueId queue, bool receipt, bool json) {
-    if (json) return print_json(json::of_message(message, queue, receipt));
-    if (receipt) fmt::print("receipt {}\n", queue::receipt_to_text(message.receipt));
-    fmt::print("{}\n", message.body());
+std::string message_text(const wire::ReceivedMessage& message, QueueId queue, bool receipt, bool json) {
+    if (json) return json::text_of(json::of_message(message, queue, receipt)) + '\n';
+    if (receipt) return fmt::format("receipt {}\n{}\n", queue::receipt_to_text(message.receipt), message.body());
+    return fmt::format("{}\n", message.body());
 }
 
 void print_findings(const std::vector<queue::Finding>& findings, bool json) {

@@ -19,7 +19,7 @@ void print_names(const std::string& field, const std::vector<std::string>& names
 void print_done(const std::string& verb, const std::string& name, const std::string& sentence, bool json);
 
 // Prints a whole message, as lines for people or as one line of JSON. `receipt` adds its receipt.
-void print_message(const wire::ReceivedMessage& message, QueueId queue, bool receipt, bool json);
+std::string message_text(const wire::ReceivedMessage& message, QueueId queue, bool receipt, bool json);
 
 void print_findings(const std::vector<queue::Finding>& findings, bool json);
 void print_redrives(const std::vector<queue::Redrive>& redrives, bool json);

@@ -3,6 +3,7 @@
 
 #include "system/cli/command.h"
 #include "system/cli/output.h"
+#include "system/cli/queue/counted_delete.h"
 #include "system/cli/queue/queue_output.h"
 #include "system/cli/queue/receiver.h"
 #include "system/queue/receipt.h"
@@ -19,7 +20,7 @@ void add_receive(CLI::App& app, Commands& commands) {
                                      "  quern receive jobs --follow --exec './work'  body on stdin; exit 0 deletes it\n"
                                      "  quern receive jobs --follow --delete --json | jq .body\n");
     command->add_option("queue", options->queue, "the queue")->required();
-    command->add_option("--max", options->messages_max, "messages to receive, 1 to 100000")
+    command->add_option("--max", options->messages_max, "messages to receive, 1 to 100000; none is taken twice")
         ->check(CLI::Range(1u, 100'000u))
         ->capture_default_str();
     add_duration(command, "--wait", options->wait_ms,
@@ -55,7 +56,7 @@ void add_receive(CLI::App& app, Commands& commands) {
             fmt::print(stderr, "quern: no message is available in {0}; `quern queue explain {0}` says why\n",
                        options->queue);
         }
-        return receiver.commands_failed() == 0 ? 0 : 1;
+        return receiver.unfinished() == 0 ? 0 : 1;
     });
 }
 
@@ -68,6 +69,26 @@ Result<void> check_part(Session& session, const wire::Request& request) {
     const std::string text = fmt::format("queue {0} has no partition {1}; `quern queue show {0}` lists its partitions",
                                          request.queue_name, request.queue.value);
     return fail(Error(ErrorCode::invalid_argument, text).with_advice());
+}
+
+// Returns the number of messages shown. One response holds only a few large ones, so this may take several requests.
+Result<size_t> print_peeked(Session& session, wire::Request request, bool json) {
+    auto& page = std::get<wire::PeekRequest>(request.operation);
+    size_t shown = 0;
+    while (page.messages_max > 0) {
+        const Result<wire::Response> response = session.ask(request);
+        if (!response) return fail(response.error());
+        const auto* peek = std::get_if<wire::PeekResponse>(&response->body);
+        if (peek == nullptr) return fail(ErrorCode::protocol_error, "the response contains no messages");
+        if (peek->messages.empty()) break;
+        for (const auto& one : peek->messages)
+            fmt::print("{}", message_text(one.message, response->queue, false, json));
+        shown += peek->messages.size();
+        request.queue = response->queue;
+        page.from = peek->messages.back().message.seq.next();
+        page.messages_max -= static_cast<uint32_t>(std::min<size_t>(page.messages_max, peek->messages.size()));
+    }
+    return shown;
 }
 
 void add_peek(CLI::App& app, Commands& commands) {
@@ -96,12 +117,9 @@ void add_peek(CLI::App& app, Commands& commands) {
             on_queue(options->queue, wire::PeekRequest{MessageSeq(options->from), options->messages_max});
         request.queue = QueueId(options->part);
         if (Result<void> own = check_part(**session, request); !own) return fail(std::move(own.error()));
-        Result<wire::Response> response = (*session)->ask(std::move(request));
-        if (!response) return fail(std::move(response.error()));
-        const auto* peek = std::get_if<wire::PeekResponse>(&response->body);
-        if (peek == nullptr) return fail(ErrorCode::protocol_error, "the response contains no messages");
-        for (const auto& message : peek->messages) print_message(message.message, response->queue, false, global.json);
-        if (peek->messages.empty() && !global.json) {
+        const Result<size_t> shown = print_peeked(**session, std::move(request), global.json);
+        if (!shown) return fail(shown.error());
+        if (*shown == 0 && !global.json) {
             fmt::print(stderr, "quern: {} has no messages{}\n", options->queue,
                        options->from == 0 ? "" : fmt::format(" from number {} on", options->from));
         }
@@ -126,22 +144,20 @@ void add_delete(CLI::App& app, Commands& commands) {
     command->add_option("queue", options->queue, "the queue")->required();
     command->add_option("receipt", options->receipts, "as `quern receive` printed it")->required();
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
-        wire::DeleteRequest remove;
+        std::vector<wire::ReceiptBytes> receipts;
         for (const std::string& text : options->receipts) {
             Result<wire::ReceiptBytes> receipt = parse_receipt(text);
             if (!receipt) return fail(std::move(receipt.error()));
-            remove.receipts.push_back(*receipt);
+            receipts.push_back(*receipt);
         }
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
-        auto removed = (*session)->ask_for<wire::DeleteResponse>(on_queue(options->queue, std::move(remove)));
-        if (!removed) return fail(std::move(removed.error()));
-        for (size_t i = 0; i < removed->results.size(); ++i) {
-            if (removed->results[i] == ErrorCode::ok) continue;
-            return fail(removed->results[i],
-                        fmt::format("receipt {} of {} deleted nothing", i + 1, removed->results.size()));
+        const Result<Deleted> done = delete_and_count(**session, options->queue, receipts);
+        if (!done) return fail(done.error());
+        if (global.json) {
+            fmt::print("{{\"deleted\":{}{}}}\n", done->messages,
+                       done->already_gone == 0 ? "" : fmt::format(",\"already_gone\":{}", done->already_gone));
         }
-        if (global.json) fmt::print("{{\"deleted\":{}}}\n", removed->results.size());
         return 0;
     });
 }

@@ -44,6 +44,26 @@ Result<int> list_redrives(Session& session, const RedriveOptions& options, bool 
     return 0;
 }
 
+// A cancelled redrive finishes its current batch. Returns how many messages it has moved after that.
+Result<uint64_t> wait_until_cancelled(Session& session, const std::string& queue, const wire::RedriveResponse& ended) {
+    constexpr Duration poll_interval = Duration::milliseconds(50);
+    const Instant deadline = session.env().clock.now() + session.timeout();
+    for (;; session.run_until([] { return false; }, session.env().clock.now() + poll_interval)) {
+        const auto all = redrives_of(session, queue);
+        if (all) {
+            const auto found = std::ranges::find(*all, ended.id, &queue::Redrive::id);
+            if (found == all->end()) return ended.moved;
+            if (!found->is_active()) return found->moved;
+        }
+        if (all && session.env().clock.now() < deadline) continue;
+        const std::string text = fmt::format(
+            "redrive {} is being cancelled, but its last batch may still move; `quern redrive list {}` shows it",
+            ended.id, queue);
+        return fail(
+            Error(all ? ErrorCode::timed_out : all.error().code, text).with_outcome(Outcome::applied).with_advice());
+    }
+}
+
 Result<int> cancel_redrive(Session& session, const RedriveOptions& options, bool json) {
     const auto all = redrives_of(session, options.queue);
     if (!all) return fail(all.error());
@@ -51,8 +71,10 @@ Result<int> cancel_redrive(Session& session, const RedriveOptions& options, bool
     const wire::CancelRedriveRequest cancel{all->back().id};
     auto ended = session.ask_for<wire::RedriveResponse>(on_queue(options.queue, cancel));
     if (!ended) return fail(std::move(ended.error()));
-    if (json) fmt::print("{{\"redrive\":{},\"moved\":{}}}\n", ended->id, ended->moved);
-    if (!json) fmt::print("redrive {} is cancelled; messages moved so far: {}\n", ended->id, grouped(ended->moved));
+    const Result<uint64_t> moved = wait_until_cancelled(session, options.queue, *ended);
+    if (!moved) return fail(moved.error());
+    if (json) fmt::print("{{\"redrive\":{},\"moved\":{}}}\n", ended->id, *moved);
+    if (!json) fmt::print("redrive {} is cancelled; messages moved so far: {}\n", ended->id, grouped(*moved));
     return 0;
 }
 

@@ -5,6 +5,7 @@
 #include "system/cli/output.h"
 #include "system/cli/queue/line_sender.h"
 #include "system/cli/session.h"
+#include "system/json/answers.h"
 #include "system/metadata/validate.h"
 #include "system/queue/receipt.h"
 #include "system/wire/message_attributes.h"
@@ -64,31 +65,53 @@ Result<int> send_one(const GlobalOptions& global, const SendOptions& options, bo
         return fail(ErrorCode::protocol_error, "the cluster's response is for a different operation");
     }
     const queue::SendResult& result = answer->results.front();
-    if (result.error != ErrorCode::ok) {
-        const char* why = result.error != ErrorCode::invalid_argument || label_bytes == 0 ? ""
-                          : result.limit >= 0 ? ": it has no such priority; see --priorities of `quern queue set`"
-                                              : ": only a FIFO queue takes a deduplication id";
-        return fail(Error(result.error, fmt::format("queue {} refused the message{}", options.queue, why), result.limit,
-                          result.actual));
-    }
+    if (result.error != ErrorCode::ok) return fail(refusal_of(options.queue, result, options.label()));
     const std::string id = queue::message_id_to_text({response->queue, result.seq});
     fmt::print(fmt::runtime(global.json ? "{{\"id\":\"{}\"}}\n" : "{}\n"), id);
     return 0;
 }
 
+json::Json json_of_ranges(const LineRanges& lines) {
+    json::Json all = json::Json::array();
+    for (const auto& [first, last] : lines.ranges()) all.push_back(json::Json::array({first, last}));
+    return all;
+}
+
+void print_line_failure(const Error& error, const LineReport& report, bool json) {
+    if (!json) return print_error(error, false);
+    json::Json object = json::of_error(error);
+    json::Json& lines = object["error"]["lines"];
+    lines["stored"] = json_of_ranges(report.stored);
+    lines["not_stored"] = json_of_ranges(report.not_stored);
+    lines["unknown"] = json_of_ranges(report.unknown);
+    lines["unsent_from"] = report.unsent_from == 0 ? json::Json() : json::Json(report.unsent_from);
+    if (!print_line(json::text_of(object))) print_error(error, false);
+}
+
 Result<int> send_lines(const GlobalOptions& global, const SendOptions& options) {
-    Result<LineFile> lines = LineFile::open(options.lines);
+    Result<LineFile> lines = LineFile::open(options.lines, limits::message_bytes_max);
     if (!lines) return fail(std::move(lines.error()));
     Result<std::unique_ptr<Session>> session = Session::open(global);
     if (!session) return fail(std::move(session.error()));
     (*session)->catch_interrupts();
     LineSender sender(**session, options.queue, std::move(*lines), options.delay_ms, options.label());
-    Result<void> done = sender.run(!global.json);
-    if (!done) return fail(std::move(done.error()));
+    const LineReport report = sender.run(!global.json);
+    if (const std::optional<Error> error = report.error((*session)->interrupted())) {
+        print_line_failure(*error, report, global.json);
+        return 1;
+    }
+    const uint64_t duplicates = report.duplicates;
     if (global.json) {
-        fmt::print("{{\"sent\":{}}}\n", sender.sent());
+        fmt::print("{{\"sent\":{}{}}}\n", report.new_messages(),
+                   duplicates == 0 ? "" : fmt::format(",\"duplicates\":{}", duplicates));
     } else {
-        fmt::print("sent {} messages to {}\n", grouped(sender.sent()), options.queue);
+        fmt::print("sent {} messages to {}{}\n", grouped(report.new_messages()), options.queue,
+                   duplicates == 0 ? "" : "; not stored again: " + counted_text(duplicates, "duplicate"));
+    }
+    if (!sender.knows_all_duplicates() && report.new_messages() > 0) {
+        fmt::print(stderr,
+                   "quern: the count includes any duplicates of messages that were sent before this command; telling "
+                   "them apart needs the get_attributes permission\n");
     }
     return 0;
 }
@@ -136,8 +159,8 @@ void add_send_command(CLI::App& app, Commands& commands) {
         ->check([](const std::string& account) {
             return std::string(metadata::validate_account(account) ? "" : "12 digits");
         });
-    commands.run(command, [options, body](const GlobalOptions& global) -> Result<int> {
-        if (!options->lines.empty()) return send_lines(global, *options);
+    commands.run(command, [options, body, lines](const GlobalOptions& global) -> Result<int> {
+        if (lines->count() > 0) return send_lines(global, *options);
         return send_one(global, *options, body->count() > 0);
     });
 }
