@@ -106,6 +106,7 @@ endif()
 
 include(campaign/campaign.cmake)
 include(clients/clients.cmake)
+include(compatibility/compatibility.cmake)
 include(determinism/determinism.cmake)
 include(fuzz/fuzz.cmake)
 include(histories/histories.cmake)

@@ -68,7 +68,7 @@ backup verify backups
 backup send backups jobs --to tasks
 certificate authority --directory certificates
 certificate node 1 --cluster 6f1d0c5a9b7e4c21a3d84e0f52b96c17 --host localhost --directory certificates
-init --nodes 127.0.0.1"""
+init --nodes 127.0.0.1 --directory made"""
 
 # Their fields fill in as the node gathers statistics.
 SETTLING = "cluster status", "cluster plan", "top --once", "events", "consumers jobs"
