@@ -191,6 +191,28 @@ std::vector<GroupId> NodeStorage::groups_pinning_oldest_segment() const {
     return groups;
 }
 
+uint64_t NodeStorage::wal_bytes_unneeded_by(GroupId group, LogIndex snapshot) const {
+    uint64_t needed = UINT64_MAX;
+    if (const auto found = groups_.find(group); found != groups_.end()) {
+        const GroupLog& log = found->second;
+        if (snapshot <= log.snapshot_index && log.oldest_segment() != 0) {
+            needed = log.oldest_segment();
+        } else if (const Position* next = log.at(snapshot.next())) {
+            needed = next->segment_number();
+        }
+    }
+    return writer_.segments().bytes_below(needed);
+}
+
+NodeStorage::BodyTotals NodeStorage::stored_totals(GroupId group) const {
+    const GroupBodies* bodies = bodies_.find(group);
+    return bodies == nullptr ? BodyTotals{} : BodyTotals{bodies->count(), bodies->body_bytes()};
+}
+
+void NodeStorage::drop_unused_segments() {
+    if (space() != SpaceState::ok) writer_.segments().keep_old(false);
+}
+
 // At least half of the room is reported, however little it is, so that users who hold next to nothing may go on until
 // the end.
 uint64_t NodeStorage::room_bytes() const {

@@ -132,6 +132,25 @@ public:
     uint64_t body_file_bytes() const { return bodies_.file_bytes(); }
     uint64_t spare_bytes() const { return writer_.segments().unused_bytes(); }
     uint64_t snapshot_file_bytes() const { return snapshots_.file_bytes(); }
+    uint64_t snapshot_file_bytes(GroupId group) const { return snapshots_.file_bytes(group); }
+    // Returns the bytes of the oldest WAL segments that the group would not need with a snapshot at `snapshot`. The
+    // current segment never counts. An index at or below the group's snapshot stands for the present state.
+    uint64_t wal_bytes_unneeded_by(GroupId group, LogIndex snapshot) const;
+    struct BodyTotals {
+        uint64_t count = 0;
+        uint64_t bytes = 0;
+    };
+    // Adds up the live bodies in the group's body segments.
+    BodyTotals stored_totals(GroupId group) const;
+    // Removes the WAL segments that were kept for reuse, if space is low.
+    void drop_unused_segments();
+    // While this is on, body segments are rewritten as soon as a quarter of them is garbage, rather than half. Repeat
+    // the call now and then, since only rewrites that fit into the present free space begin.
+    void compact_bodies(bool on) { bodies_.compact(on ? free_bytes() : 0); }
+    // The answer may be a few seconds old.
+    uint64_t free_bytes() const { return space_.free_bytes(); }
+    // False if no more WAL segments can be made, and entries of this size would nearly use up those that are left.
+    bool log_has_room_for(uint64_t payload_bytes) const { return writer_.has_room_for(payload_bytes); }
     SpaceState space() const;
     // Returns how many bytes are left for new messages before space() is `hard`. This does not include the room that
     // the next segments of the log and the bodies will take. The answer may be a few seconds old.

@@ -279,6 +279,13 @@ uint64_t SnapshotFiles::file_bytes() const {
     return bytes;
 }
 
+uint64_t SnapshotFiles::file_bytes(GroupId group) const {
+    uint64_t bytes = 0;
+    for (auto at = sizes_->lower_bound({group, {}}); at != sizes_->end() && at->first.first == group; ++at)
+        bytes += at->second;
+    return bytes;
+}
+
 void SnapshotFiles::remove_below(GroupId group, LogIndex index) {
     sizes_->erase(sizes_->lower_bound({group, {}}), sizes_->lower_bound({group, index}));
     env_.disk.list(snapshot_folder, guard_.wrap([this, group, index](Result<std::vector<std::string>> names) {

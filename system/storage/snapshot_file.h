@@ -30,6 +30,7 @@ public:
     // Removes the group's snapshots below `index`.
     void remove_below(GroupId group, LogIndex index);
     uint64_t file_bytes() const;
+    uint64_t file_bytes(GroupId group) const;
 
 private:
     Env& env_;

@@ -48,6 +48,7 @@ void SpaceWatch::on_space(const Result<DiskSpace>& space) {
                            "free bytes: " + std::to_string(space->free_bytes));
         }
         state_ = now;
+        free_bytes_ = space->free_bytes;
         room_bytes_ = space->free_bytes - std::min(space->free_bytes, hard_);
     }
     const Duration interval =

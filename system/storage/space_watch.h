@@ -23,6 +23,8 @@ public:
     }
     // Returns how many bytes may still be written before the state is `hard`.
     uint64_t room_bytes() const { return room_bytes_ - std::min(room_bytes_, grown_bytes()); }
+    // Returns how many bytes are free, including those that only the reserve may use.
+    uint64_t free_bytes() const { return free_bytes_ - std::min(free_bytes_, grown_bytes()); }
 
     void list_work(OpenWork& work) const { work.add("looks at the free space", looking_); }
 
@@ -37,6 +39,7 @@ private:
     uint64_t hard_;
     SpaceState state_ = SpaceState::ok;
     uint64_t room_bytes_ = UINT64_MAX;  // at the last look
+    uint64_t free_bytes_ = UINT64_MAX;  // likewise
     uint64_t log_bytes_ = 0;
     uint64_t looked_bytes_ = 0;  // at the last look
     uint64_t begun_bytes_ = 0;   // when the one under way began

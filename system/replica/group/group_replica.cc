@@ -104,8 +104,17 @@ void GroupReplica::mark_dirty() {
     host_.mark_dirty(*this);
 }
 
+// Entries that wait for room on the disk would also hold up the record of a received snapshot, which may be the only
+// way to get room: the deletes that it includes come after those entries.
+bool GroupReplica::has_room_for(const raft::Message& message) const {
+    if (message.entries.empty()) return true;
+    uint64_t bytes = 0;
+    for (const raft::Entry& entry : message.entries) bytes += entry.payload.size();
+    return host_.storage().log_has_room_for(bytes);
+}
+
 void GroupReplica::receive(raft::Message message) {
-    if (state_ != State::running) return;  // lost, as on a network
+    if (state_ != State::running || !has_room_for(message)) return;  // lost, as on a network
     if (ReplicaObserver* observer = host_.observer()) observer->message_arrives(host_.self(), message);
     raft_->set_lacks_bodies(lacks_bodies());
     raft_->step(std::move(message), now());

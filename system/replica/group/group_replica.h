@@ -122,6 +122,9 @@ public:
     void take_snapshot();
     // Does the same also if nothing is new, since the present snapshot is damaged.
     void replace_snapshot();
+    void set_snapshot_fits(bool fits) { snapshots_.set_fits(fits); }
+    // Drops the bodies that a failed local snapshot has copied. The log still has them.
+    void drop_copies_of_log();
     BodyHold& body_hold() { return snapshots_.hold(); }
     const raft::SnapshotMeta& applied_meta() const { return applier_.meta(); }
 
@@ -173,6 +176,7 @@ private:
 
     Instant now() const { return host_.env().clock.now(); }
     void mark_dirty();
+    bool has_room_for(const raft::Message& message) const;
     void restore_snapshot(Callback<void(Result<void>)> ready);
     void start_core(Callback<void(Result<void>)> ready);
     void install_first(std::vector<storage::GroupChange> changes, Callback<void(Result<void>)> done);

@@ -76,6 +76,14 @@ void GroupReplica::drop_unless_live(const std::vector<BodyRef>& bodies) {
     if (!lacks_snapshot()) bodies_.drop_unless_live(bodies);
 }
 
+void GroupReplica::drop_copies_of_log() {
+    if (state_ != State::running || snapshots_.writes() || log_damaged()) return;
+    const LogIndex snapshot = host_.storage().ends_of(group()).snapshot;
+    const LogIndex last = std::min(applier_.applied(), host_.storage().ends_of(group()).last);
+    if (last <= snapshot) return;
+    host_.storage().retain_bodies(group(), {snapshot, UINT32_MAX, UINT32_MAX}, {last, UINT32_MAX, UINT32_MAX}, {});
+}
+
 void GroupReplica::take_snapshot() {
     if (applier_.applied() != snapshots_.index()) replace_snapshot();
 }

@@ -5,6 +5,12 @@
 
 namespace quern::replica {
 
+bool OwnSnapshots::may_take() const {
+    const Instant now = host_.env().clock.now();
+    if (task_ != nullptr || !dropped_meanwhile_.empty() || !fits_ || now < not_before_) return false;
+    return now >= not_before_while_full_ || host_.storage().space() != storage::SpaceState::hard;
+}
+
 void OwnSnapshots::restored(LogIndex index) {
     QUERN_ASSERT(index >= index_);
     index_ = index;
@@ -49,6 +55,8 @@ void OwnSnapshots::ended(const Result<raft::SnapshotMeta>& result) {
     if (!result) {
         bodies_.repair_later();  // it may have found damage, and a quiet group takes no other snapshot
         not_before_ = host_.env().clock.now() + host_.env().tuning.snapshot_retry_pause;
+        if (result.error().code == ErrorCode::no_space)
+            not_before_while_full_ = host_.env().clock.now() + host_.env().tuning.snapshot_retry_pause * 20;
         host_.env().log.write(LogLevel::warning, {"replica", "snapshot_failed"},
                               "snapshot failed: " + result.error().to_string());
         if (host_.storage().failed()) host_.storage_failed(result.error());

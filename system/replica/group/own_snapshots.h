@@ -25,10 +25,10 @@ public:
           taken_(std::move(taken)),
           hold_(host.env(), [this](const BodyRef& body) { drop(body); }) {}
 
-    // True if a snapshot may begin: none is under way or being cleared up, and none has failed lately.
-    bool may_take() const {
-        return task_ == nullptr && dropped_meanwhile_.empty() && host_.env().clock.now() >= not_before_;
-    }
+    // True if a snapshot may begin: none is under way or being cleared up, none has failed lately, and it fits.
+    bool may_take() const;
+    // Sets whether the disk has room for the bodies that a snapshot would copy out of the log.
+    void set_fits(bool fits) { fits_ = fits; }
     bool writes() const { return task_ != nullptr; }
     void take(const raft::SnapshotMeta& meta, StateMachine& machine);
     // The index of the newest snapshot, whether written here or received from a peer.
@@ -59,6 +59,8 @@ private:
     std::set<BodyRef> dropped_meanwhile_;
     std::unique_ptr<LocalSnapshotTask> task_;
     Instant not_before_;
+    Instant not_before_while_full_;
+    bool fits_ = true;
     bool restored_meanwhile_ = false;
     BodyHold hold_;
     LifeGuard guard_;

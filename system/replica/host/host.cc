@@ -33,6 +33,7 @@ ReplicaHost::ReplicaHost(Env& env, HostOptions options, Callback<void(const Erro
       leadership_(*this, options_, groups_, links_),
       snapshots_(env, links_, options_.self, options_.heartbeat_interval * 4 + env.tuning.snapshot_resend_pause),
       membership_(*this, options_, groups_, links_, snapshots_, [this] { port_.nodes_changed(); }),
+      reclaimer_(*this, options_, groups_),
       scrubber_(*this, groups_, options_.scrub),
       reporter_(*this, options_, groups_, links_, membership_, scrubber_),
       couriers_(env, options_.self, groups_, membership_.calls()),
@@ -88,6 +89,7 @@ void ReplicaHost::every_ping() {
     leadership_.move_to_best_connected();
     leadership_.hand_over_if_time_lacks();
     leadership_.adapt_elections();
+    reclaimer_.every_ping();
     groups_.free_log_space();
     snapshots_.forget_overtaken();
     reporter_.measure();

@@ -13,6 +13,7 @@
 //   port         peers and balancers that come to this node          host/peer_port.h
 //   requests     what they ask, and who answers it                   host/peer_service.h
 //   reporter     how the node is, for people                         host/monitor/reporter.h
+//   reclaimer    frees space on a disk that is short of it           host/space_reclaimer.h
 //   scrubber     looks for damage on the disk                        host/scrubber.h
 //   couriers     finds dead-letter and redrive workers for queues    host/registry/courier_calls.h
 //   snapshots    between nodes                                       transfer/snapshot_exchange.h
@@ -31,6 +32,7 @@
 #include "system/replica/host/registry/options.h"
 #include "system/replica/host/registry/turn.h"
 #include "system/replica/host/scrubber.h"
+#include "system/replica/host/space_reclaimer.h"
 #include "system/replica/transfer/snapshot_exchange.h"
 
 namespace quern::replica {
@@ -140,6 +142,7 @@ private:
     Leadership leadership_;
     SnapshotExchange snapshots_;
     Membership membership_;
+    SpaceReclaimer reclaimer_;
     Scrubber scrubber_;
     Reporter reporter_;
     CourierCalls couriers_;

@@ -156,6 +156,7 @@ void SnapshotReceiver::reply(Done& done, Result<void> result, bool finished) {
     if (!result && result.error().code == ErrorCode::no_space) {
         met_full_disk_ = true;
         group_.drop_unless_live(take_stored());  // they may be what fills the disk
+        group_.drop_copies_of_log();
     }
     if (!busy_ || ended_) group_.set_activity(Activity::installing_snapshot, false);
     done(answer(result.has_value(), finished && result.has_value()));

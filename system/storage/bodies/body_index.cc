@@ -15,6 +15,7 @@ bool BodyIndex::insert(const BodySlot& slot) {
     if (it == chunks_.end()) {
         chunks_[key].push_back(slot);
         ++size_;
+        body_bytes_ += slot.size_bytes;
         return true;
     }
     Chunk& chunk = it->second;
@@ -22,6 +23,7 @@ bool BodyIndex::insert(const BodySlot& slot) {
                                      [](const BodySlot& s, const Key& k) { return key_of(s) < k; });
     if (at != chunk.end() && key_of(*at) == key) return false;
     ++size_;
+    body_bytes_ += slot.size_bytes;
     if (chunk.size() < chunk_slots_max_) {
         chunk.insert(at, slot);
     } else if (at == chunk.end()) {
@@ -54,12 +56,14 @@ void BodyIndex::erase(const BodyRef& body) {
     Chunk& chunk = it->second;
     chunk.erase(chunk.begin() + (slot - chunk.data()));
     --size_;
+    body_bytes_ -= body.size_bytes;
     if (chunk.empty()) chunks_.erase(it);
 }
 
 void BodyIndex::clear() {
     chunks_.clear();
     size_ = 0;
+    body_bytes_ = 0;
 }
 
 std::vector<BodyRef> BodyIndex::list(const BodyRef& after, size_t count_max) const {

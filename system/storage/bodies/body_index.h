@@ -32,6 +32,7 @@ public:
     void erase(const BodyRef& body);
     void clear();
     size_t size() const { return size_; }
+    uint64_t body_bytes() const { return body_bytes_; }
     // Calls `visit` with each slot, in order.
     template <typename Visit>
     void for_each(Visit visit) const {
@@ -52,6 +53,7 @@ public:
             std::erase_if(chunk, [&](const BodySlot& slot) {
                 if (slot.body() <= after || slot.body() > through || visit(slot)) return false;
                 --size_;
+                body_bytes_ -= slot.size_bytes;
                 return true;
             });
             it = chunk.empty() ? chunks_.erase(it) : std::next(it);
@@ -69,6 +71,7 @@ private:
     size_t chunk_slots_max_;
     Chunks chunks_;
     size_t size_ = 0;
+    uint64_t body_bytes_ = 0;
 };
 
 }  // namespace quern::storage

@@ -36,6 +36,15 @@ public:
     void on_bodies_failed(const Error& error) override { listener_.on_bodies_failed(error); }
     void on_rewrite_wanted(GroupId group) override;
 
+    void compact(uint64_t free_bytes) {
+        for (const auto& [group, bodies] : bodies_) bodies->compact(free_bytes);
+    }
+    // Returns null if the group has never stored a body.
+    const GroupBodies* find(GroupId group) const {
+        const auto at = bodies_.find(group);
+        return at != bodies_.end() ? at->second.get() : nullptr;
+    }
+
     uint64_t file_bytes() const {
         uint64_t bytes = 0;
         for (const auto& [group, bodies] : bodies_) bytes += bodies->file_bytes();

@@ -33,6 +33,7 @@ void GroupBodies::add_recovered(uint64_t number, std::shared_ptr<File> file, uin
     segment.unread = found == Found::unreadable;
     for (const BodyLine& line : lines) {
         const BodySlot slot{line.body.index.value, line.body.offset_bytes, line.body.size_bytes, n, line.unit};
+        segment.record_bytes += body_record_bytes(slot.size_bytes);
         if (!index_.insert(slot)) {
             BodySlot* other = index_.find(line.body);  // null if it has the same place and another size
             if (other == nullptr || other->segment > n) continue;
@@ -204,6 +205,7 @@ void GroupBodies::on_written(const std::vector<uint32_t>& units, uint64_t bytes,
     if (current_ != 0) {
         Segment& current = segments_.at(current_);
         current.bytes += bytes;
+        current.record_bytes += job.bytes;
         for (size_t i = 0; i < units.size(); ++i) {
             current.lines.push_back({job.items[i].body, units[i]});
             settle_item(job, job.items[i], units[i]);

@@ -69,10 +69,13 @@ public:
     bool wants_rewrite() const;
     // Copies the live bodies of the emptiest segment into the current one, and removes that segment.
     void rewrite(Callback<void()> done);
+    // See NodeStorage::compact_bodies. Rewrites may use up to `free_bytes`; 0 restores the usual rule.
+    void compact(uint64_t free_bytes);
 
     uint64_t file_bytes() const;
     uint64_t live_bytes() const;
     size_t count() const { return index_.size(); }
+    uint64_t body_bytes() const { return index_.body_bytes(); }
     std::vector<BodyRef> list(const BodyRef& after, size_t count_max) const { return index_.list(after, count_max); }
 
     void check_invariants() const;
@@ -84,6 +87,7 @@ private:
         uint32_t tag = 0;
         uint64_t bytes = 0;
         uint64_t live_bytes = 0;
+        uint64_t record_bytes = 0;  // alive or not, without header and footer
         bool sealed = false;
         bool dirty = false;           // written since the last sync
         bool unfit = false;           // has damaged bodies: cannot be rewritten
@@ -127,6 +131,7 @@ private:
     bool must_stay(const Segment& segment) const;
     void after_release(uint32_t number);
     void retire_current();
+    bool is_worth_compacting(const Segment& segment) const;
     std::optional<uint32_t> rewrite_candidate() const;
     void rewrite_read(const std::shared_ptr<Rewrite>& rewrite, Result<WholeFile> file);
     void rewrite_step(const std::shared_ptr<Rewrite>& rewrite);
@@ -153,6 +158,7 @@ private:
     std::set<BodyRef> missing_;
     bool damaged_ = false;
     uint32_t rewriting_ = 0;
+    uint64_t compaction_bytes_ = 0;  // the most live bytes of a segment that compact() may have copied
     LifeGuard guard_;
 };
 

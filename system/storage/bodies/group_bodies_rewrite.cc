@@ -17,12 +17,28 @@ struct GroupBodies::Rewrite {
     Callback<void()> done;
 };
 
+// A quarter must be garbage, so that a freed byte costs at most three copied ones. A little garbage is not worth a sync.
+bool GroupBodies::is_worth_compacting(const Segment& segment) const {
+    if (compaction_bytes_ == 0 || segment.live_bytes > compaction_bytes_) return false;
+    const uint64_t garbage = segment.record_bytes - segment.live_bytes;
+    return garbage * 4 >= segment.record_bytes && garbage > segment_bytes_ / 256;
+}
+
+// This also repeats rewrites that have failed for lack of space, once they fit.
+void GroupBodies::compact(uint64_t free_bytes) {
+    compaction_bytes_ = free_bytes / 2;
+    if (compaction_bytes_ == 0) return;
+    retire_current();
+    const std::optional<uint32_t> best = rewriting_ == 0 ? rewrite_candidate() : std::nullopt;
+    if (best && segments_.at(*best).live_bytes <= compaction_bytes_) listener_.on_rewrite_wanted(id_.group);
+}
+
 std::optional<uint32_t> GroupBodies::rewrite_candidate() const {
     std::optional<uint32_t> best;
     uint64_t best_live = 0;
     for (const auto& [number, segment] : segments_) {
         if (!segment.sealed || segment.unfit || must_stay(segment) || number == current_) continue;
-        if (segment.live_bytes * 2 >= segment.bytes) continue;
+        if (segment.live_bytes * 2 >= segment.bytes && !is_worth_compacting(segment)) continue;
         if (!best || segment.live_bytes < best_live) {
             best = number;
             best_live = segment.live_bytes;
@@ -37,7 +53,8 @@ void GroupBodies::retire_current() {
     if (busy_ || current_ == 0) return;
     Segment& current = segments_.at(current_);
     const bool large = current.bytes >= segment_bytes_ / 8;
-    if (current.live_bytes > 0 && !(large && current.live_bytes * 2 < current.bytes)) return;
+    if (current.live_bytes > 0 && !(large && current.live_bytes * 2 < current.bytes) && !is_worth_compacting(current))
+        return;
     if (current.bytes == 0 && PLANTED(empty_body_file_stays)) return;
     current.sealed = true;
     current.lines = {};
@@ -120,11 +137,15 @@ void GroupBodies::rewrite_end(const std::shared_ptr<Rewrite>& rewrite, const Res
 void GroupBodies::check_invariants() const {
     std::map<uint32_t, uint64_t> live_bytes;
     size_t slots = 0;
+    uint64_t body_bytes = 0;
     index_.for_each([&](const BodySlot& slot) {
         live_bytes[slot.segment] += body_record_bytes(slot.size_bytes);
         ++slots;
+        body_bytes += slot.size_bytes;
     });
     QUERN_ASSERT(slots == index_.size());
+    QUERN_ASSERT(body_bytes == index_.body_bytes());
+    for (const auto& [number, segment] : segments_) QUERN_ASSERT(segment.live_bytes <= segment.record_bytes);
     for (const auto& [number, segment] : segments_) QUERN_ASSERT(live_bytes[number] == segment.live_bytes);
     QUERN_ASSERT(live_bytes.size() == segments_.size());
 }

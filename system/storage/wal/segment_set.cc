@@ -202,6 +202,12 @@ void SegmentSet::keep_old(bool keep) {
     old_.clear();
 }
 
+uint64_t SegmentSet::bytes_below(uint64_t number) const {
+    uint64_t bytes = 0;
+    for (size_t i = 0; i + 1 < used_.size() && used_[i].number < number; ++i) bytes += used_[i].bytes;
+    return bytes;
+}
+
 uint64_t SegmentSet::used_bytes() const {
     uint64_t bytes = 0;
     for (const Segment& s : used_) bytes += s.bytes;

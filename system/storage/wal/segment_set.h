@@ -49,6 +49,7 @@ public:
     // Makes spares up to the reserve, one at a time.
     void fill_reserve();
     bool has_spare() const { return !spares_.empty(); }
+    size_t spare_count() const { return spares_.size(); }
     bool making_spare() const { return making_; }
     // True if the last attempt to make a spare found no space, and none has succeeded since.
     bool short_of_space() const { return short_of_space_; }
@@ -67,10 +68,12 @@ public:
     // Sets whether old files are kept to be used again. If not, they are removed, since others need the room.
     void keep_old(bool keep);
     uint64_t used_bytes() const;
+    // Returns the bytes that remove_below(number) would give up.
+    uint64_t bytes_below(uint64_t number) const;
     // Returns the bytes of the segments that the log does not use: spares, and those that wait to become one.
     uint64_t unused_bytes() const {
         uint64_t bytes = making_ ? segment_bytes_ : 0;
-        for (const std::deque<Segment>* segments : {&spares_, &doomed_}) {
+        for (const std::deque<Segment>* segments : {&spares_, &doomed_, &old_}) {
             for (const Segment& segment : *segments) bytes += segment.bytes;
         }
         return bytes;

@@ -60,6 +60,14 @@ uint64_t WalWriter::room_for_entries_bytes() const {
     return room - std::min(room, segments_.current().bytes / 8);
 }
 
+// The margin of half a segment is for the eighth that ordinary writes may not use, and for entries that were accepted
+// in this turn and are not queued yet.
+bool WalWriter::has_room_for(uint64_t payload_bytes) const {
+    if (!segments_.short_of_space()) return true;
+    const uint64_t left = room_bytes() + segments_.spare_count() * segments_.spare_bytes();
+    return left >= queue_.payload_bytes() + payload_bytes + segments_.spare_bytes() / 2;
+}
+
 void WalWriter::pump() {
     if (state_ != State::idle || queue_.empty()) return;
     // What is left of a full disk is for others.

@@ -46,6 +46,8 @@ public:
     bool failed() const { return state_ == State::failed; }
     // True if writes wait for room on the disk.
     bool holds_writes() const { return holds_; }
+    // See NodeStorage::log_has_room_for.
+    bool has_room_for(uint64_t payload_bytes) const;
     // Ends all writing: every write, pending and later, gets io_failed.
     void fail_for_good(const Error& error);
 

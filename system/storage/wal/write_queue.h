@@ -58,6 +58,12 @@ public:
     // Moves the writes that free space, or need next to none, ahead of all others.
     Eligible let_urgent_pass();
 
+    uint64_t payload_bytes() const {
+        uint64_t bytes = 0;
+        for (const Write& write : writes_) bytes += write.payload_bytes;
+        return bytes;
+    }
+
     struct Choice {
         size_t count = 0;
         uint64_t bytes = 0;  // of the batch, at most; 0: not even an empty one fits

@@ -196,6 +196,17 @@ void HostedGroups::free_log_space() {
     }
 }
 
+storage::NodeStorage::BodyTotals HostedGroups::bodies_in_log(GroupId group) const {
+    const QueueService* service = data(group);
+    if (service == nullptr) return {};
+    const storage::NodeStorage::BodyTotals stored = host_.storage().stored_totals(group);
+    const uint64_t live_bytes = service->state().live_bytes();
+    const uint64_t messages = service->state().messages();
+    const uint64_t bytes = std::min(live_bytes - std::min(live_bytes, stored.bytes), host_.storage().wal_bytes());
+    // Empty bodies are never stored.
+    return {std::min(messages - std::min(messages, stored.count), bytes), bytes};
+}
+
 GroupReplica* HostedGroups::replica(GroupId group) const {
     const auto found = replicas_.find(group);
     return found != replicas_.end() ? found->second.get() : nullptr;

@@ -41,6 +41,8 @@ public:
     // Has the groups that hold the oldest part of a long log take a snapshot now. Groups with little traffic take few
     // otherwise.
     void free_log_space();
+    // Adds up the bodies of the group's live messages that are only in the log. A snapshot has to copy them.
+    storage::NodeStorage::BodyTotals bodies_in_log(GroupId group) const;
 
     const Replicas& replicas() const { return replicas_; }
     GroupReplica* replica(GroupId group) const;  // null: not here
