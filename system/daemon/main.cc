@@ -14,13 +14,13 @@
 #include "system/daemon/child_data.h"
 #include "system/daemon/config_file.h"
 #include "system/daemon/cores.h"
+#include "system/daemon/disk_size.h"
 #include "system/daemon/exit_status.h"
 #include "system/daemon/founding.h"
 #include "system/daemon/loop_watch.h"
 #include "system/daemon/parent.h"
 #include "system/daemon/reload.h"
 #include "system/daemon/reset_admin.h"
-#include "system/daemon/room_to_join.h"
 #include "system/daemon/supervision.h"
 #include "system/os/append_file.h"
 #include "system/os/audit_file.h"
@@ -78,6 +78,15 @@ Result<void> check_paths(const DaemonConfig& config) {
     return writable;
 }
 
+// The first child's directory includes those of the others, so it speaks for all. A child that is added to a host is
+// checked by itself: if it joined and could not start, it would stay a member until it is removed.
+Result<void> check_own_disk(const DaemonConfig& config, const Supervision& supervision, Log& log) {
+    Result<void> size = check_disk_size(config, supervision.child == 1 ? supervision.children : 1);
+    if (size || !holds_node_data(config)) return size;
+    log.write(LogLevel::warning, {"quernd", "disk_too_small"}, size.error().detail);
+    return {};
+}
+
 os::OsOptions os_options(const DaemonConfig& config, const Supervision& supervision) {
     os::OsOptions options;
     options.data_directory = config.data_directory;
@@ -123,12 +132,12 @@ void log_start(const DaemonConfig& config, const node::Node& node, Log& log) {
 int serve(const DaemonConfig& config, const os::CertificateFacts& certificate, const Supervision& supervision) {
     Result<std::unique_ptr<os::OsEnv>> opened = os::OsEnv::open(os_options(config, supervision));
     if (!opened) return supervision.failed(opened.error(), Phase::starting, config);
-    if (Result<void> room = check_room_to_join(config); !room)
-        return supervision.failed(room.error(), Phase::starting, config);
     os::OsEnv& os_env = **opened;
     os_env.log().set_style(config.log_level, config.log_format);
     Env env = os_env.env();
     if (supervision.child <= 1) log_warnings(config, env.log);
+    if (Result<void> size = check_own_disk(config, supervision, env.log); !size)
+        return supervision.failed(size.error(), Phase::starting, config);
     const LoopWatch loop_watch(env, supervision.is_child());
     node::Config node_config = config.node;
     node_config.descriptors_max = raise_limits(env.log);
@@ -260,6 +269,10 @@ int start(const CommandLine& line, const Supervision& supervision) {
     if (valid && !supervision.is_child()) valid = check_none_left_out(*config, count);
     if (valid && check) valid = check_paths(*config);
     if (!valid) return supervision.complain(valid.error(), status_usage);
+    if (const Result<void> size = supervision.is_child() ? Result<void>() : check_disk_size(*config, count); !size) {
+        if (!holds_node_data(*config)) return supervision.complain(size.error(), check ? status_usage : status_failed);
+        if (check) fmt::print(stderr, "quernd: warning: {}\n", size.error().detail);
+    }
     if (check) return print_check(*config, *certificate, count);
     if (!config->core_files) {
         if (Result<void> forbidden = os::forbid_core_files(); !forbidden) {
