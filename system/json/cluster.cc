@@ -129,7 +129,9 @@ Json of_head(const Status& status) {
                 {"queues", status.queues},
                 {"users", status.users}};
     if (const metadata::Observation* seen = status.observation.get()) {
-        object.update({{"sentence", seen->sentence},
+        constexpr std::array services = {"normal", "degraded", "refusing_sends", "refusing_connections", "unavailable"};
+        object.update({{"service", services.at(static_cast<size_t>(service_of(status)))},
+                       {"sentence", seen->sentence},
                        {"problems", list_of(seen->problems, of_problem)},
                        {"problems_left_out", seen->problems_left_out}});
     }
@@ -159,6 +161,20 @@ Json of_busiest_groups(const Status& status) {
 }
 
 }  // namespace
+
+// It is worked out here, so that it is also right if the balancer runs an earlier version.
+metadata::Service service_of(const Status& status) {
+    metadata::Survey survey{.reports = status.observation->nodes};
+    for (const Status::Group& group : status.groups) {
+        metadata::GroupHealth& health = survey.groups.emplace_back();
+        health.id = group.id;
+        health.leader = group.leader;
+        for (const Status::Replica& replica : group.replicas) {
+            if (!metadata::has(group.leaving, replica.node)) health.voters.push_back(replica.node);
+        }
+    }
+    return metadata::service_of(survey, status.observation->problems);
+}
 
 Json of_event(const metadata::Event& event) {
     return {{"time", time_text(event.time)},

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "system/metadata/problems.h"
 #include "system/wire/client_messages.h"
 
 namespace quern::json {
@@ -22,6 +23,8 @@ std::string uuid_text(const Uuid& id);
 std::string address(const metadata::NodeRecord& node, uint16_t port);
 // Returns in how many per cent of the time the node works; nothing if the planner does not know.
 std::optional<uint32_t> busy_percent(const wire::ClusterStatusResponse& status, NodeId node);
+// Returns what clients experience. The status must have an observation.
+metadata::Service service_of(const wire::ClusterStatusResponse& status);
 
 struct NamedCount {
     const char* name;

@@ -55,6 +55,9 @@ struct ConsumerReport {
     int64_t silent_ms = 0;  // since its last request
 };
 
+// Why a queue's nodes refuse its sends, whatever the queue's own limits are. The worst comes last.
+enum class Shortage : uint8_t { not_reported = 0, none, memory, disk_share, disk_full };
+
 struct QueueReport {
     QueueId id{};      // of the whole queue
     QueueName name{};  // empty while the node does not know it
@@ -75,6 +78,7 @@ struct QueueReport {
     int64_t unknown = 0;             // 1: a leader has not reported it, so the numbers say nothing
     Series series{};
     std::vector<ConsumerReport> consumer_list{};
+    int64_t shortage = 0;  // a Shortage
 };
 
 struct Event {
@@ -92,7 +96,7 @@ struct ReplicaReport {
     int64_t entries_per_second = 0;
 };
 
-enum class LogKeptFor : uint8_t { nothing = 0, next_snapshot, unapplied_entries, backup };
+enum class LogKeptFor : uint8_t { nothing = 0, next_snapshot, unapplied_entries, backup, messages };
 
 struct HealthReport {
     NodeId node{};
@@ -103,8 +107,8 @@ struct HealthReport {
     int64_t delayed = 0;
     int64_t sent_per_second = 0;
     int64_t deleted_per_second = 0;
-    int64_t message_bytes = 0;  // on its disk, like the next two
-    int64_t log_bytes = 0;
+    int64_t message_bytes = 0;  // on its disk: body segments, and live bodies in the log
+    int64_t log_bytes = 0;      // the rest of the log
     int64_t free_bytes = 0;
     int64_t disk_state = 0;  // 0: there is room; 1: little; 2: sends are refused
     int64_t full_in_ms = 0;  // 0: the disk is not filling
@@ -128,6 +132,7 @@ struct HealthReport {
     std::vector<ReplicaReport> replicas{};
     std::vector<QueueReport> queues{};
     std::vector<Event> events{};
+    int64_t lacks_time = 0;  // 1: it has no cluster time, so the groups that it leads refuse all changes
 };
 
 // The worst comes first. problems.h says what each means.
@@ -152,9 +157,9 @@ enum class ProblemCode : uint8_t {
 struct Problem {
     std::string code{};  // its name; a newer node may know more of them
     std::string text{};
-    NodeId node{};      // that it is about, if any
-    QueueName queue{};  // likewise
-    bool urgent = false;
+    NodeId node{};        // that it is about, if any
+    QueueName queue{};    // likewise
+    bool urgent = false;  // its kind is, or clients are being refused because of it
 };
 
 struct Observation {

@@ -24,6 +24,8 @@ public:
         const ProblemKind& kind = problem_kinds()[static_cast<size_t>(code)];
         found_[code].push_back({std::string(kind.name), std::move(text), node, std::move(queue), kind.urgent});
     }
+    // Marks the problem of this code that was added last as one that makes requests fail.
+    void refuses_clients(ProblemCode code) { found_.at(code).back().urgent = true; }
     std::vector<Problem> worst_first() {
         std::vector<Problem> all;
         for (auto& [code, problems] : found_) std::ranges::move(problems, std::back_inserter(all));
@@ -47,6 +49,56 @@ std::string named(std::string_view noun, const Ids& ids) {
     for (auto id = ids.begin(); id != ids.end() && first.size() < named_max; ++id) first.push_back(id->value);
     return fmt::format("{}{} {}{}", noun, ids.size() == 1 ? "" : "s", fmt::join(first, ", "),
                        ids.size() > named_max ? fmt::format(" and {} more", ids.size() - named_max) : "");
+}
+
+bool is_of_kind(const Problem& problem, ProblemCode code) {
+    return problem.code == problem_kinds()[static_cast<size_t>(code)].name;
+}
+
+// The data groups that have a leader and still refuse requests.
+struct RefusingGroups {
+    std::set<GroupId> without_time;
+    std::set<GroupId> without_space;
+    std::set<NodeId> full_nodes;  // of the latter
+    size_t data_groups = 0;
+};
+
+// Follows the rule by which a leader refuses sends: it needs space itself, and on a majority of the replicas.
+RefusingGroups find_refusing_groups(const Survey& survey) {
+    std::set<NodeId> full;
+    std::set<NodeId> without_time;
+    for (const HealthReport& report : survey.reports) {
+        if (report.disk_state >= 2) full.insert(report.node);
+        if (report.lacks_time != 0) without_time.insert(report.node);
+    }
+    RefusingGroups refusing;
+    for (const GroupHealth& group : survey.groups) {
+        if (group.id == metadata_group) continue;
+        ++refusing.data_groups;
+        if (without_time.contains(group.leader)) refusing.without_time.insert(group.id);
+        Nodes full_voters = group.voters;
+        std::erase_if(full_voters, [&full](NodeId node) { return !full.contains(node); });
+        if (full_voters.empty() || (!full.contains(group.leader) && 2 * full_voters.size() < group.voters.size()))
+            continue;
+        refusing.without_space.insert(group.id);
+        refusing.full_nodes.insert(full_voters.begin(), full_voters.end());
+    }
+    return refusing;
+}
+
+std::string refusal_sentence(const RefusingGroups& refusing) {
+    const auto queues_of = [&](const std::set<GroupId>& groups) {
+        return groups.size() == refusing.data_groups ? "all queues" : "the queues of " + named("group", groups);
+    };
+    if (!refusing.without_time.empty()) {
+        return fmt::format("Requests to {} fail: there is no cluster time without a majority of clocks that agree.",
+                           queues_of(refusing.without_time));
+    }
+    if (refusing.without_space.empty()) return {};
+    const bool is_one = refusing.full_nodes.size() == 1;
+    return fmt::format("Sends to {} are refused: the disk{} of {} {} full. Deleting messages frees space.",
+                       queues_of(refusing.without_space), is_one ? "" : "s", named("node", refusing.full_nodes),
+                       is_one ? "is" : "are");
 }
 
 void find_stopped(const Survey& survey, Findings& findings) {
@@ -98,9 +150,15 @@ void find_missing(const Survey& survey, Findings& findings) {
         if (group.lacks_replicas || some_unheard) (group.lacks_replicas ? lacking : unheard).insert(group.id);
     }
     if (!lacking.empty()) {
-        findings.add(ProblemCode::replicas_missing,
-                     fmt::format("{} {} too few replicas, and none are being created.", named("Group", lacking),
-                                 lacking.size() == 1 ? "has" : "have"));
+        // A node receives only a few groups at a time, so the others wait their turn.
+        const auto moving = static_cast<size_t>(std::ranges::count_if(survey.groups, &GroupHealth::moves));
+        const size_t moves = std::max(moving, survey.moves_in_flight);
+        findings.add(
+            ProblemCode::replicas_missing,
+            fmt::format("{} {} too few replicas{}.", named("Group", lacking), lacking.size() == 1 ? "has" : "have",
+                        moves == 0 ? ", and none are being created"
+                                   : fmt::format("; {} in flight, and `quern cluster plan` shows what follows",
+                                                 counted_text(moves, "move") + (moves == 1 ? " is" : " are"))));
     }
     if (!unheard.empty()) {
         findings.add(ProblemCode::replicas_missing,
@@ -125,14 +183,17 @@ void find_of_node(const HealthReport& report, ClusterTime now, Findings& finding
             " has damage in " + counted_text(amount(report.damage_left), "place") + " that could not be repaired");
     if (report.sync_p99_us > slow_sync_us)
         add(ProblemCode::disk_slow, " takes about " + age_text(report.sync_p99_us / 1000) + " for a sync");
-    if (std::abs(report.clock_offset_us) * 2 > report.clock_allowed_us && report.clock_allowed_us > 0) {
+    if (report.lacks_time != 0) {
+        add(ProblemCode::clock_off, " has no cluster time, because it reaches no majority of clocks that agree");
+    } else if (std::abs(report.clock_offset_us) * 2 > report.clock_allowed_us && report.clock_allowed_us > 0) {
         add(ProblemCode::clock_off, fmt::format("'s clock is {} {}", age_text(std::abs(report.clock_offset_us) / 1000),
                                                 report.clock_offset_us > 0 ? "ahead" : "behind"));
     }
     const int64_t left_ms = report.certificate_ends_ms - now.ms;
     if (report.certificate_ends_ms > 0 && left_ms < certificate_warning_ms) {
-        add(ProblemCode::certificate_ends,
-            left_ms > 0 ? "'s certificate expires in " + age_text(left_ms) : "'s certificate has expired");
+        add(ProblemCode::certificate_ends, left_ms > 0 ? "'s certificate expires in " + age_text(left_ms)
+                                                       : "'s certificate has expired, so new connections to it fail");
+        if (left_ms <= 0) findings.refuses_clients(ProblemCode::certificate_ends);
     }
 }
 
@@ -165,14 +226,27 @@ void find_old_backup(const Survey& survey, Findings& findings) {
                                                       age_text(age_ms), age_text(interval_ms)));
 }
 
-void find_of_queue(const QueueReport& queue, Findings& findings) {
+// Earlier versions do not say why they refused a send. Beside a full disk, that is the likely reason.
+Shortage shortage_of(const QueueReport& queue, const Survey& survey) {
+    if (queue.shortage > 0)
+        return static_cast<Shortage>(std::min(queue.shortage, int64_t{uint8_t(Shortage::disk_full)}));
+    const auto is_full = [](const HealthReport& report) { return report.disk_state >= 2; };
+    return queue.refused > 0 && std::ranges::any_of(survey.reports, is_full) ? Shortage::disk_full : Shortage::none;
+}
+
+void find_of_queue(const QueueReport& queue, Shortage shortage, Findings& findings) {
     const std::string name = queue.name.account == default_account ? queue.name.name : queue.name.in_full();
     const auto add = [&](ProblemCode code, const std::string& rest) {
         findings.add(code, name + rest + ".", {}, queue.name);
     };
-    if (queue.refused > 0)
-        add(ProblemCode::sends_refused,
-            " is full: " + counted_text(amount(queue.refused), "send") + " refused in 5 min");
+    const std::string refused =
+        queue.refused > 0 ? ": " + counted_text(amount(queue.refused), "send") + " refused in 5 min" : "";
+    if (shortage == Shortage::none) {
+        if (queue.refused > 0) add(ProblemCode::sends_refused, " is full" + refused);
+    } else if (queue.refused > 0 || shortage != Shortage::disk_full) {  // a full disk is a problem of its own
+        add(ProblemCode::sends_refused, fmt::format(" refuses sends because {}{}", shortage_text(shortage), refused));
+        findings.refuses_clients(ProblemCode::sends_refused);
+    }
     if (queue.dead_letters > 0) {
         const uint64_t fresh = amount(std::min(queue.dead_letters_new, queue.dead_letters));
         add(ProblemCode::dead_letters, " has " + counted_text(amount(queue.dead_letters), "dead letter") +
@@ -197,7 +271,8 @@ std::vector<Problem> find_problems(const Survey& survey) {
     if (const int64_t cut = survey.upkeep.restoring.ms; cut != 0)
         findings.add(ProblemCode::restore_unfinished,
                      fmt::format("The restore of backup {} is not complete; queues are closed.", cut));
-    for (const QueueReport& queue : merged_queues(survey.reports)) find_of_queue(queue, findings);
+    for (const QueueReport& queue : merged_queues(survey.reports))
+        find_of_queue(queue, shortage_of(queue, survey), findings);
     return findings.worst_first();
 }
 
@@ -219,7 +294,38 @@ Nodes needed_nodes(const Survey& survey) {
     return {needed.begin(), needed.end()};
 }
 
+std::string_view shortage_text(Shortage shortage) {
+    switch (shortage) {
+        case Shortage::memory: return "a node's message memory is nearly full";
+        case Shortage::disk_share: return "a node's disk is nearly full";
+        case Shortage::disk_full: return "disk space has run out";
+        default: return {};
+    }
+}
+
+Service service_of(const Survey& survey, const std::vector<Problem>& problems) {
+    const RefusingGroups refusing = find_refusing_groups(survey);
+    if (!refusing.without_time.empty()) return Service::unavailable;
+    Service worst = refusing.without_space.empty() ? Service::normal : Service::refusing_sends;
+    for (const Problem& problem : problems) {
+        // A balancer of an earlier version does not mark an expired certificate as urgent.
+        const bool has_expired = problem.urgent || problem.text.ends_with("has expired.");
+        if (is_of_kind(problem, ProblemCode::group_stopped)) return Service::unavailable;
+        if (is_of_kind(problem, ProblemCode::disk_full)) worst = std::max(worst, Service::degraded);
+        if (is_of_kind(problem, ProblemCode::certificate_ends) && has_expired) worst = Service::refusing_connections;
+        if (is_of_kind(problem, ProblemCode::restore_unfinished) ||
+            (is_of_kind(problem, ProblemCode::sends_refused) && problem.urgent))
+            worst = std::max(worst, Service::refusing_sends);
+    }
+    return worst;
+}
+
 std::string health_sentence(const Survey& survey, const std::vector<Problem>& problems) {
+    if (!problems.empty() && is_of_kind(problems.front(), ProblemCode::group_stopped)) return problems.front().text;
+    if (std::string refusal = refusal_sentence(find_refusing_groups(survey)); !refusal.empty()) return refusal;
+    for (const Problem& problem : problems) {
+        if (problem.urgent && !is_of_kind(problem, ProblemCode::disk_full)) return problem.text;
+    }
     if (!problems.empty() && problems.front().queue.name.empty()) return problems.front().text;
     if (survey.groups.empty()) return "The cluster has not been created yet.";
     const Nodes needed = needed_nodes(survey);

@@ -29,6 +29,7 @@ struct GroupHealth {
     bool has_leader = false;
     bool lacks_replicas = false;  // some are lost, or it has fewer than the settings ask for
     bool moves = false;
+    NodeId leader{};  // 0: none, or not known
 };
 
 // What is known of a cluster. A balancer has the reports of all nodes that answer; a node has only its own.
@@ -37,7 +38,8 @@ struct Survey {
     std::vector<GroupHealth> groups{};
     Nodes silent{};  // nodes that do not answer, and are neither removed nor replaced
     std::vector<HealthReport> reports{};
-    Upkeep upkeep{};  // empty if the catalogue is not known
+    Upkeep upkeep{};             // empty if the catalogue is not known
+    size_t moves_in_flight = 0;  // as leaders report them, which may be sooner than `groups` shows them
 };
 
 // Returns the queues of all reports, with the parts of each added up, those that wait longest first.
@@ -48,7 +50,14 @@ std::vector<Problem> find_problems(const Survey& survey);
 bool catalogue_works(const Survey& survey);
 // Returns the nodes without any one of which a group that works would have no majority.
 Nodes needed_nodes(const Survey& survey);
-// Returns the text of the worst problem. Those of single queues leave the cluster healthy.
+// What clients experience, the worst last. `degraded`: they are served, but a node's disk is full.
+enum class Service : uint8_t { normal, degraded, refusing_sends, refusing_connections, unavailable };
+// The reports need no queues, since `problems` names those that are refused.
+Service service_of(const Survey& survey, const std::vector<Problem>& problems);
+// Returns a clause such as "disks are full"; empty if nothing is short.
+std::string_view shortage_text(Shortage shortage);
+// Says which requests are refused and why, or else returns the text of the worst problem. A queue that has reached its
+// own limits or is not served leaves the cluster healthy.
 std::string health_sentence(const Survey& survey, const std::vector<Problem>& problems);
 
 // Returns for how long the queue's messages may wait unserved: ten minutes, or what its tag `alert-after` says, such as

@@ -24,7 +24,8 @@ void add_part(QueueReport& sum, const QueueReport& part) {
                              &Q::dead_letters, &Q::dead_letters_new, &Q::refused}) {
         sum.*field = std::clamp(sum.*field + part.*field, -observed_number_max, observed_number_max);
     }
-    for (const auto field : {&Q::oldest_ms, &Q::consumers}) sum.*field = std::max(sum.*field, part.*field);
+    for (const auto field : {&Q::oldest_ms, &Q::consumers, &Q::shortage})
+        sum.*field = std::max(sum.*field, part.*field);
     sum.consumers_known_ms = std::min(sum.consumers_known_ms, part.consumers_known_ms);
     add_series(sum.series, part.series);
     for (const ConsumerReport& consumer : part.consumer_list) {

@@ -429,9 +429,14 @@ std::string Node::reason_not_ready() const {
     }
     if (!started_) return "starting: the data directory is being read";
     if (draining_) return "draining: the node is about to stop";
+    const int64_t expires = env_.metrics.gauge_value("certificate_expires_seconds");
+    if (expires > 0 && expires <= env_.clock.wall().latest.ns / 1'000'000'000)
+        return "certificate: it has expired, so new connections fail; renew it and send SIGHUP";
     if (host_ != nullptr && !host_->healthy()) {
         return "storage: the cluster has not been created yet, or a group on this node has no leader";
     }
+    if (host_ != nullptr && host_->reporter().is_without_time())
+        return "clock: there is no cluster time without a majority of clocks that agree";
     if (balancer_ != nullptr && !balancer_->stats().catalogue_fresh) {
         return "balancer: the metadata group cannot be reached";
     }

@@ -42,7 +42,11 @@ void NodePages::answer(http::Request request, const http::Visitor& visitor, http
 
 std::optional<http::Response> NodePages::page(std::string_view path, std::string_view query) {
     if (path == "/health") return http::plain(200, "alive");
-    if (path == "/ready") return verdict(node_.reason_not_ready(), "ready");
+    if (path == "/ready") {
+        // Another node would refuse the same requests, and consumers must get through to free space.
+        const std::string refusals = node_.storing() ? node_.host()->reporter().refusals() : "";
+        return verdict(node_.reason_not_ready(), refusals.empty() ? "ready" : "ready, but " + refusals);
+    }
     if (path == "/drained") return verdict(of_storage(reason_not_drained), "drained");
     if (path == "/safe-to-stop") return verdict(of_storage(reason_not_safe_to_stop), "safe to stop");
     if (path == "/host/drained") return verdict(of_storage(reason_own_host_not_drained), "drained");

@@ -1,6 +1,7 @@
 // The pages of a node's admin port that need no login, and change nothing:
 //   /health                  200 while the process works
-//   /ready                   200 while requests may be sent to the node, else 503 and the reason
+//   /ready                   200 while requests may be sent to the node, else 503 and the reason; the body of a 200
+//                            says which requests the cluster refuses, if any
 //   /drained, /safe-to-stop  likewise (departure.h), and both below /host
 //   /metrics                 for Prometheus; its size does not depend on what users do
 //   /metrics/queues          the queues that this node leads (queue_metrics.h)

@@ -28,7 +28,8 @@ constexpr std::array queue_numbers = {&QueueReport::ready,
                                       &QueueReport::dead_letters_new,
                                       &QueueReport::refused,
                                       &QueueReport::consumers_known_ms,
-                                      &QueueReport::unknown};
+                                      &QueueReport::unknown,
+                                      &QueueReport::shortage};
 constexpr std::array replica_numbers = {&ReplicaReport::queues, &ReplicaReport::entries_per_second};
 constexpr std::array node_numbers = {&HealthReport::up_ms,
                                      &HealthReport::ready,
@@ -56,7 +57,8 @@ constexpr std::array node_numbers = {&HealthReport::up_ms,
                                      &HealthReport::peers_unreached,
                                      &HealthReport::scrub_interval_ms,
                                      &HealthReport::scrub_finished_ms,
-                                     &HealthReport::damage_left};
+                                     &HealthReport::damage_left,
+                                     &HealthReport::lacks_time};
 
 int64_t cut_down(int64_t number) {
     return std::clamp(number, -metadata::observed_number_max, metadata::observed_number_max);

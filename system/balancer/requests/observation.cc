@@ -67,6 +67,7 @@ metadata::Survey survey_of(const wire::ClusterStatusResponse& status,
     using State = metadata::NodeStateKind;
     metadata::Survey survey;
     std::set<NodeId> lost;
+    survey.moves_in_flight = status.moves.under_way.size();
     if (status.settings) survey.upkeep = status.settings->upkeep;
     for (const wire::ClusterStatusResponse::Node& node : status.nodes) {
         const NodeId id = node.record.id;
@@ -85,6 +86,7 @@ metadata::Survey survey_of(const wire::ClusterStatusResponse& status,
         if (record.has_ended()) continue;
         metadata::GroupHealth health{group.id, record.replicas};
         health.has_leader = static_cast<bool>(group.leader);
+        health.leader = group.leader;
         health.moves = !record.target.empty();
         health.lacks_replicas =
             status.settings && metadata::lacks_replicas(*status.settings, group.id, record.replicas.size());

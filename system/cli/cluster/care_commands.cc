@@ -42,8 +42,8 @@ const HealthReport* report_of(const Seen& seen, NodeId node) {
 }
 
 std::string log_keeper_text(const HealthReport& report) {
-    constexpr std::array<std::string_view, 4> reasons = {"", "until its next snapshot", "until it has applied it",
-                                                         "for a backup"};
+    constexpr std::array<std::string_view, 5> reasons = {"", "until its next snapshot", "until it has applied it",
+                                                         "for a backup", "for its queued messages"};
     if (report.log_kept_for <= 0 || report.log_kept_for >= std::ssize(reasons)) return "-";
     return fmt::format("group {}, {}", report.log_keeper, reasons[report.log_kept_for]);
 }

@@ -129,6 +129,17 @@ void print_hidden_trouble(const Status& status) {
         moves ? "A moving group is still missing replicas, or a" : "A");
 }
 
+const char* verdict_text(const Status& status) {
+    if (!status.healthy) return "NOT HEALTHY";
+    switch (status.observation == nullptr ? metadata::Service::normal : json::service_of(status)) {
+        case metadata::Service::normal: return "healthy";
+        case metadata::Service::degraded: return "DEGRADED";
+        case metadata::Service::refusing_sends: return "REFUSING SENDS";
+        case metadata::Service::refusing_connections: return "REFUSING CONNECTIONS";
+        default: return "REFUSING REQUESTS";
+    }
+}
+
 }  // namespace
 
 void print_problems(const metadata::Observation& seen) {
@@ -141,8 +152,8 @@ void print_problems(const metadata::Observation& seen) {
 
 void print_cluster_status(const Status& status, bool json) {
     if (json) return (void)fmt::print("{}\n", json::text_of(json::of_status(status)));
-    fmt::print("cluster {} is {}: {} queues, {} users\n\n", uuid_text(status.cluster),
-               status.healthy ? "healthy" : "NOT HEALTHY", grouped(status.queues), grouped(status.users));
+    fmt::print("cluster {} is {}: {} queues, {} users\n\n", uuid_text(status.cluster), verdict_text(status),
+               grouped(status.queues), grouped(status.users));
     if (status.observation != nullptr) print_problems(*status.observation);
     print_nodes(status);
     fmt::print("\n");

@@ -8,6 +8,7 @@
 #include "system/base/number_text.h"
 #include "system/cli/job/cluster_level.h"
 #include "system/io/network.h"
+#include "system/json/texts.h"
 
 namespace quern::cli {
 
@@ -64,6 +65,15 @@ struct Patient {
                                          : fmt::format("Queues would stop without the {} {}.", kind, name));
         return found;
     }
+    Found replicas() {
+        Found found = problems({"group_stopped", "node_silent", "replicas_missing"});
+        const bool moves = std::ranges::any_of(status.groups, [](const auto& group) { return !group.target.empty(); });
+        if (found.empty() && !status.healthy && moves) found.emplace_back("Some replicas are still being created.");
+        return found;
+    }
+    Found refusals() const {
+        return json::service_of(status) > metadata::Service::degraded ? Found{status.observation->sentence} : Found{};
+    }
     Found secrets() const {
         std::set<std::vector<uint32_t>> lists;
         for (const auto& node : status.nodes) {
@@ -101,8 +111,8 @@ std::vector<Check> check_up(const wire::ClusterStatusResponse& status, ClusterTi
         std::ranges::all_of(status.nodes, [](const auto& node) { return is_loopback(node.record.host); });
     std::vector<Check> checks = {
         {"nodes", "all nodes answer, and all groups have their replicas",
-         "start the nodes that are down; see docs/runbooks.md",
-         cluster.problems({"group_stopped", "node_silent", "replicas_missing"})},
+         "start the nodes that are down, and wait for `quern cluster plan` to finish; see docs/runbooks.md",
+         cluster.replicas()},
         {"hosts", "any one machine may fail", "run at least three machines, with `quern cluster set replication=3`",
          cluster.needed("host", &metadata::NodeRecord::host)},
         {"zones", "any one zone may fail", "set `zone` in each node.toml, using three different zones",
@@ -142,6 +152,8 @@ std::vector<Check> check_up(const wire::ClusterStatusResponse& status, ClusterTi
         {"damage", "no damage is known", "see docs/runbooks.md", cluster.problems({"data_damaged"})},
         {"scrub", "the disks are scrubbed regularly", "check the node's log and `scrub_interval_ms`",
          cluster.of_nodes([&cluster](const Report& report) { return cluster.scrub_flaw(report); })},
+        {"clients", "the cluster accepts connections, sends and receives",
+         "`quern cluster status` lists the causes; see docs/runbooks.md", cluster.refusals()},
     };
     checks.push_back({"queues", "no queue needs attention", "see docs/runbooks.md", cluster.other_problems()});
     return checks;

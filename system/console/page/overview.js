@@ -19,6 +19,9 @@ const advice = {
   sends_refused: "It needs more consumers, or a higher limit.",
 };
 
+// A higher limit does not help a queue that is refused for lack of disk space or memory.
+const adviceFor = problem => problem.code === "sends_refused" && problem.urgent ? "Let its consumers catch up, purge it, or add capacity." : advice[problem.code];
+
 const hueOf = problem => problem.urgent || problem.code === "dead_letters" ? "dead" : "warn";
 
 function problemRow(problem) {
@@ -27,7 +30,7 @@ function problemRow(problem) {
     : [name ? linkTo(name) : "#/cluster", "Look"];
   const [, subject = "", rest] = problem.text.match(name ? /^(\S+)(.*)$/s : /^(Node \d+)?(.*)$/s);
   return h("li", { key: problem.code + (name ?? problem.node) }, dot(hueOf(problem)),
-    h("", h("b", subject), rest, " ", h("span.soft", advice[problem.code])), h("a.button", { href }, button));
+    h("", h("b", subject), rest, " ", h("span.soft", adviceFor(problem))), h("a.button", { href }, button));
 }
 
 function queueTable(queues, last) {
@@ -56,7 +59,7 @@ export const overview = () => ({
   needs: "observe",
   draw(live) {
     const worst = live.problems.find(problem => !problem.queue);
-    const hue = state.outage ? "dead" : worst ? hueOf(worst) : live.sentence.startsWith("Healthy") ? "good" : "warn";
+    const hue = state.outage || live.service !== "normal" ? "dead" : worst ? hueOf(worst) : live.sentence.startsWith("Healthy") ? "good" : "warn";
     const { ready, leased, delayed } = live.messages;
     return [
       h(".head", h(".health", dot(hue), h("", h("h1", { "aria-live": "polite" }, state.outage || live.sentence),

@@ -29,6 +29,7 @@ std::string grant_text(const metadata::Grant& grant) {
 // Says what a command has done. An event without a kind is none. Readers append " by USER" to the text.
 struct Describe {
     const metadata::Reply& reply;
+    const metadata::Catalogue& catalogue;
 
     template <typename... Values>
     static Event said(const char* kind, fmt::format_string<Values...> text, Values&&... values) {
@@ -85,9 +86,31 @@ struct Describe {
         for (const NodeId node : c.nodes) nodes.push_back(node.value);
         return said("group_moved", "Group {} moved to the nodes {}", c.group.value, fmt::join(nodes, ", "));
     }
+    Event operator()(const metadata::AddPart& c) const {
+        const auto* queue = std::get_if<metadata::QueueRecord>(&reply.result);
+        if (queue == nullptr) return {};
+        return said("queue_partition_added", "Queue {} gained a partition in group {}, and now has {}",
+                    name_text(queue->name), c.group.value, queue->parts.all.size());
+    }
+    Event operator()(const metadata::ClosePart& c) const {
+        const auto* queue = std::get_if<metadata::QueueRecord>(&reply.result);
+        if (queue == nullptr) return {};
+        if (!c.closing)
+            return said("queue_partition_reopened", "Queue {} reopened a partition", name_text(queue->name));
+        return said("queue_partition_closed", "Queue {} closed a partition to new sends", name_text(queue->name));
+    }
+    // The last step of removing a partition is a move that deletes it.
+    Event partition_removed(const metadata::QueueRecord& partition) const {
+        const metadata::QueueRecord* queue =
+            partition.is_further_part() ? catalogue.find_queue(partition.parts.all.front().id) : nullptr;
+        if (queue == nullptr || queue->state != metadata::QueueStateKind::active) return {};
+        return said("queue_partition_removed", "Queue {} lost its empty partition in group {}, and now has {}",
+                    name_text(queue->name), partition.group.value, std::max<size_t>(queue->parts.all.size(), 1));
+    }
     Event operator()(const metadata::DecideMove& c) const {
         const auto* queue = std::get_if<metadata::QueueRecord>(&reply.result);
-        if (queue == nullptr || !c.moved || queue->state != metadata::QueueStateKind::active) return {};
+        if (queue == nullptr || !c.moved) return {};
+        if (queue->state != metadata::QueueStateKind::active) return partition_removed(*queue);
         return said("queue_moved", "Queue {} moved to group {}", name_text(queue->name), queue->group.value);
     }
     Event operator()(const metadata::ChangeUpkeep& c) const {
@@ -120,7 +143,7 @@ void EventBook::add(Event event) {
 void EventBook::add(const metadata::Command& command, const metadata::Reply& reply,
                     const metadata::Catalogue& catalogue) {
     if (reply.repeated || std::holds_alternative<Error>(reply.result)) return;
-    Event event = std::visit(Describe{reply}, command.operation);
+    Event event = std::visit(Describe{reply, catalogue}, command.operation);
     if (event.kind.empty()) return;
     event.time = catalogue.time();
     if (const metadata::UserRecord* user = catalogue.find_user(command.principal)) event.by = user->name;

@@ -57,6 +57,7 @@ public:
     uint64_t work() const { return decoder_.work(); }
     QueueMeter& queue_meter() { return decoder_.queues(); }
     const LongPolls& polls() const { return polls_; }
+    const SpaceCheck& space() const { return space_; }
     const Ticks& ticks() const { return ticks_; }
     TransferService& transfers() { return transfers_; }
 

@@ -39,6 +39,33 @@ std::optional<Error> SpaceCheck::check_disks() const {
     if (host_.disk_full(host_.self())) {
         return Error(ErrorCode::insufficient_storage, "the leader's disk is full; deletes and purges are still served");
     }
+    return check_majority();
+}
+
+bool SpaceCheck::disks_are_full() const {
+    const NodeId leader = replica_->status().leader;
+    return (leader && host_.disk_full(leader)) || check_majority().has_value();
+}
+
+metadata::Shortage SpaceCheck::shortage(QueueId queue) const {
+    using metadata::Shortage;
+    if (disks_are_full()) return Shortage::disk_full;
+    const Room room = least_room();
+    if (room == Room{} || !state_.has_queue(queue)) return Shortage::none;
+    const UserId owner = state_.owner(queue);
+    if (check_shares({.messages = room.messages}, owner, state_.usage(queue))) return Shortage::memory;
+    return check_shares(room, owner, state_.usage(queue)) ? Shortage::disk_share : Shortage::none;
+}
+
+metadata::Shortage SpaceCheck::worst_shortage(size_t queues_max) const {
+    metadata::Shortage worst = shortage(QueueId{});
+    if (worst != metadata::Shortage::none || least_room() == Room{}) return worst;
+    state_.survey(QueueId{}, queues_max,
+                  [&](const queue::GroupState::Summary& one) { worst = std::max(worst, shortage(one.queue)); });
+    return worst;
+}
+
+std::optional<Error> SpaceCheck::check_majority() const {
     const raft::Configuration& members = replica_->configuration();
     for (const std::vector<NodeId>* voters : {&members.voters, &members.voters_old}) {
         const auto full = static_cast<size_t>(
@@ -55,6 +82,7 @@ std::optional<Error> SpaceCheck::check_disks() const {
 // as others have room.
 Room SpaceCheck::least_room() const {
     Room room = host_.room(host_.self());
+    if (host_.disk_full(host_.self())) room.disk_bytes = Room::plenty;
     const raft::Configuration& members = replica_->configuration();
     for (const std::vector<NodeId>* voters : {&members.voters, &members.voters_old}) {
         for (NodeId voter : *voters) {

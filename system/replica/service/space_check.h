@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "system/metadata/observation.h"
 #include "system/queue/group_state.h"
 #include "system/replica/group/group_replica.h"
 #include "system/replica/service/message_room.h"
@@ -23,11 +24,17 @@ public:
     std::optional<Error> refusal_of_image(UserId owner, uint64_t bytes) const;
     // Returns why the group takes no new message at all.
     std::optional<Error> check_disks() const;
+    // These two are for status reports, and also work on a follower that has started. The first says what refusal()
+    // would complain of at the leader. The second returns the worst answer for the first `queues_max` queues.
+    metadata::Shortage shortage(QueueId queue) const;
+    metadata::Shortage worst_shortage(size_t queues_max) const;
     // Counts the group's messages anew. Call it after each change of the state.
     void count_messages();
 
 private:
     std::optional<Error> check_shares(const Room& room, UserId owner, queue::Usage held) const;
+    std::optional<Error> check_majority() const;
+    bool disks_are_full() const;
     Room least_room() const;
 
     const GroupHost& host_;

@@ -21,11 +21,12 @@ Traffic::QueueNews* Traffic::news_of(GroupId group, QueueId queue) {
 }
 
 void Traffic::note_refused(GroupId group, QueueId queue, uint64_t sends) {
-    if (QueueNews* news = sends == 0 ? nullptr : news_of(group, queue)) news->refused += sends;
+    if (QueueNews* news = sends == 0 ? nullptr : news_of(group, queue)) news->unstored += sends;
 }
 
 void Traffic::note_refused(GroupId group, QueueId queue, const std::vector<queue::SendResult>& results) {
-    note_refused(group, queue, std::ranges::count(results, ErrorCode::queue_full, &queue::SendResult::error));
+    const auto sends = std::ranges::count(results, ErrorCode::queue_full, &queue::SendResult::error);
+    if (QueueNews* news = sends == 0 ? nullptr : news_of(group, queue)) news->refused += static_cast<uint64_t>(sends);
 }
 
 void Traffic::note_dead_letters(GroupId group, QueueId queue, uint64_t count) {

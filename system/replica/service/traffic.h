@@ -14,7 +14,8 @@ public:
 
     struct QueueNews {
         GroupId group;
-        uint64_t refused = 0;  // sends, since the queue or a disk is full
+        uint64_t refused = 0;   // sends, since the queue is full
+        uint64_t unstored = 0;  // sends, since disk space or memory is short
         uint64_t dead_letters = 0;
     };
     struct Purge {
@@ -28,6 +29,7 @@ public:
 
     // Counts what an entry has done that this node applied as its group's leader.
     void count(const queue::MessageEvents& events);
+    // The first is for sends that found no disk space or memory, the second for those that met the queue's limits.
     void note_refused(GroupId group, QueueId queue, uint64_t sends);
     void note_refused(GroupId group, QueueId queue, const std::vector<queue::SendResult>& results);
     void note_dead_letters(GroupId group, QueueId queue, uint64_t count);

@@ -42,7 +42,8 @@ int64_t RecentCount::total(Instant now) const {
     return static_cast<int64_t>(sum);
 }
 
-QueueWatch::Watched::Watched(Instant now) : served(now), refused(refusals_window), dead_letters(dead_letters_window) {}
+QueueWatch::Watched::Watched(Instant now)
+    : served(now), refused(refusals_window), unstored(refusals_window), dead_letters(dead_letters_window) {}
 
 QueueWatch::Candidate QueueWatch::candidate_of(GroupId group, const Summary& queue, ClusterTime time) const {
     Candidate candidate{group};
@@ -139,7 +140,9 @@ void QueueWatch::measure(Instant now, ClusterTime time) {
         queue.group = news.group;
         queue.refused.add(now, news.refused);
         queue.dead_letters.add(now, news.dead_letters);
+        queue.unstored.add(now, news.unstored);
         if (news.refused > 0) queue.refused_at = now;
+        if (news.unstored > 0) queue.unstored_at = now;
     }
     Candidates candidates;
     for (const auto& [id, queue] : watched_) {
@@ -148,7 +151,7 @@ void QueueWatch::measure(Instant now, ClusterTime time) {
         // A queue that is served makes room for one that may be stuck, however old its messages are.
         if (queue.last.queue && summary.counters.received != queue.last.counters.received) candidate.ranks[overdue] = 0;
         candidate.ranks[asked_for] = was_lately(queue.asked_at, now);
-        candidate.ranks[refusing] = was_lately(queue.refused_at, now);
+        candidate.ranks[refusing] = was_lately(queue.refused_at, now) || was_lately(queue.unstored_at, now);
     }
     survey(time, candidates);
     // Among equally overdue queues, those that are not watched take turns by lot.
@@ -190,6 +193,9 @@ metadata::QueueReport QueueWatch::report_of(const Watched& queue, Instant now, C
     report.dead_letters = static_cast<int64_t>(summary.dead_letters);
     report.dead_letters_new = queue.dead_letters.total(now);
     report.refused = was_lately(queue.refused_at, now) ? queue.refused.total(now) : 0;
+    const metadata::Shortage shortage = groups_.data(queue.group)->space().shortage(summary.queue);
+    report.shortage = static_cast<int64_t>(shortage);
+    if (shortage != metadata::Shortage::none) report.refused += queue.unstored.total(now);
     return report;
 }
 

@@ -40,8 +40,10 @@ private:
         queue::GroupState::Summary last{};
         Instant served;  // when it last handed out a message, or had none
         std::optional<Instant> refused_at;
+        std::optional<Instant> unstored_at;
         std::optional<Instant> asked_at;
-        RecentCount refused;
+        RecentCount refused;  // see Traffic::QueueNews
+        RecentCount unstored;
         RecentCount dead_letters;
         Pulse pulse;  // sent, deleted, live
     };

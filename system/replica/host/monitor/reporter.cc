@@ -82,6 +82,44 @@ void Reporter::measure_groups(Duration since, ClusterTime time) {
         {time, "leader_changed", fmt::format("Node {} leads {} now", host_.self().value, which)});
 }
 
+void Reporter::measure_shortage() {
+    shortage_ = metadata::Shortage::none;
+    const size_t queues = QueueWatch::surveyed_per_round / std::max<size_t>(groups_.replicas().size(), 1) + 1;
+    for (const auto& [id, replica] : groups_.replicas()) {
+        const QueueService* data = groups_.data(id);
+        if (data != nullptr && replica->started())
+            shortage_ = std::max(shortage_, data->space().worst_shortage(queues));
+    }
+}
+
+bool Reporter::is_without_time() const {
+    return links_.lacks_time(host_.self()) && std::ranges::all_of(groups_.replicas(), [this](const auto& group) {
+               return group.first == metadata_group || links_.lacks_time(group.second->status().leader);
+           });
+}
+
+std::string Reporter::refusals() const {
+    metadata::Shortage shortage = shortage_;
+    for (const auto& [id, record] : view_.groups()) {
+        if (record.has_ended() || record.replicas.empty()) continue;
+        const auto is_half = [&voters = record.replicas](const auto& holds) {
+            return 2 * static_cast<size_t>(std::ranges::count_if(voters, holds)) >= voters.size();
+        };
+        if (is_half([this](NodeId node) { return is_silent(node); }))
+            return fmt::format("some queues are unavailable because group {} has no majority", id.value);
+        if (id == metadata_group) continue;
+        const GroupReplica* replica = groups_.replica(id);
+        if (replica != nullptr && links_.lacks_time(replica->status().leader))
+            return fmt::format("some queues are unavailable because group {} has no cluster time", id.value);
+        if (is_half([this](NodeId node) { return host_.disk_full(node); })) shortage = metadata::Shortage::disk_full;
+    }
+    if (groups_.catalogue().settings().upkeep.restoring.ms != 0) return "queues are closed until a restore is complete";
+    if (shortage == metadata::Shortage::none) return {};
+    return fmt::format("sends {}are refused because {}",
+                       shortage == metadata::Shortage::disk_full ? "" : "to the largest queues ",
+                       metadata::shortage_text(shortage));
+}
+
 void Reporter::note_events(ClusterTime time) {
     EventBook& events = groups_.traffic().events;
     for (const Traffic::Purge& purge : groups_.traffic().take_purges()) {
@@ -114,6 +152,7 @@ void Reporter::measure() {
     const ClusterTime shown = time();
     measure_groups(now - std::exchange(measured_, now), shown);
     queues_.measure(now, shown);
+    measure_shortage();
     note_events(shown);
     Traffic& traffic = groups_.traffic();
     traffic.consumers.sweep(now, [this](GroupId group, QueueId queue) {
@@ -128,8 +167,15 @@ void Reporter::measure() {
 
 void Reporter::describe_disk(metadata::HealthReport& report) const {
     const storage::NodeStorage& storage = host_.storage();
-    report.message_bytes = static_cast<int64_t>(storage.body_file_bytes());
-    report.log_bytes = static_cast<int64_t>(storage.wal_bytes());
+    uint64_t queued_bytes = 0;  // in the log
+    std::pair<uint64_t, GroupId> most_queued;
+    for (const auto& [id, replica] : groups_.replicas()) {
+        const uint64_t bytes = groups_.bodies_in_log(id).bytes;
+        queued_bytes = std::min(queued_bytes + bytes, storage.wal_bytes());
+        most_queued = std::max(most_queued, {bytes, id});
+    }
+    report.message_bytes = static_cast<int64_t>(storage.body_file_bytes() + queued_bytes);
+    report.log_bytes = static_cast<int64_t>(storage.wal_bytes() - queued_bytes);
     report.free_bytes = host_.env().metrics.gauge_value(labelled("disk_bytes", "kind", "free"));
     report.disk_state = storage.space() == storage::SpaceState::ok     ? 0
                         : storage.space() == storage::SpaceState::hard ? 2
@@ -146,6 +192,12 @@ void Reporter::describe_disk(metadata::HealthReport& report) const {
                                                                               : LogKeptFor::unapplied_entries);
         if (reason > report.log_kept_for)
             std::tie(report.log_keeper, report.log_kept_for) = std::pair(id.value, reason);
+    }
+    // A snapshot would only copy them.
+    if (report.log_kept_for == static_cast<int64_t>(LogKeptFor::next_snapshot) &&
+        queued_bytes > storage.wal_bytes() / 2) {
+        report.log_keeper = most_queued.second.value;
+        report.log_kept_for = static_cast<int64_t>(LogKeptFor::messages);
     }
 }
 
@@ -177,6 +229,7 @@ metadata::HealthReport Reporter::report(const metadata::Look& look) {
         report.sync_p99_us = std::max(report.sync_p99_us, env.tuning.stuck_disk_patience.ns / 1000);
     const WallReading wall = env.clock.wall();
     report.clock_allowed_us = (wall.latest - wall.earliest).ns / 2000;
+    report.lacks_time = links_.lacks_time(host_.self()) ? 1 : 0;
     report.certificate_ends_ms = env.metrics.gauge_value("certificate_expires_seconds") * 1000;
     for (const auto& [id, known] : known_) {
         const QueueService* data = groups_.data(id);

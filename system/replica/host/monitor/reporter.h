@@ -22,6 +22,10 @@ public:
     metadata::Survey survey();
     // Names a group that would have no majority of ready voters without this node; empty if there is none.
     std::string reason_needed() const;
+    // Says which requests the cluster refuses now, as far as this node knows; empty if none.
+    std::string refusals() const;
+    // True if neither this node nor the leader of any of its data groups has a cluster time.
+    bool is_without_time() const;
     ClusterTime time() const;
 
 private:
@@ -34,6 +38,7 @@ private:
     metadata::Nodes silent_nodes() const;
     queue::MessageCounts led_messages() const;
     void measure_groups(Duration since, ClusterTime time);
+    void measure_shortage();
     void note_events(ClusterTime time);
     void describe_disk(metadata::HealthReport& report) const;
     void describe_upkeep(metadata::HealthReport& report) const;
@@ -51,6 +56,7 @@ private:
     Instant measured_;
     std::map<GroupId, Known> known_;
     metadata::Nodes silent_;
+    metadata::Shortage shortage_ = metadata::Shortage::none;  // the worst of its groups
 };
 
 }  // namespace quern::replica
