@@ -241,10 +241,7 @@ Result<Created> create(Calls& calls, Store& store, const CreateOptions& options)
     if (manifest.cut <= manifest.previous)
         return fail(ErrorCode::invalid_argument,
                     store.place() + " contains a backup dated later than the cluster's current time");
-    const std::string text = to_json(manifest);
-    Result<void> published = store.publish(manifest_name(manifest.cut), text);
-    if (published) published = store.publish(latest_manifest, text);
-    if (!published) return fail(published.error());
+    if (const Result<void> published = put_manifest(store, manifest); !published) return fail(published.error());
     // The backup is complete, whether or not the cluster hears of it.
     calls.clear_up(
         {request_of(wire::UpkeepRequest{{metadata::ChangeUpkeep::Step::note_backup, manifest.cut, interval_ms}})});

@@ -120,6 +120,12 @@ Result<Manifest> get_manifest(Store& store, ClusterTime cut) {
     return manifest;
 }
 
+Result<void> put_manifest(Store& store, const Manifest& manifest) {
+    const std::string text = to_json(manifest);
+    const Result<void> published = store.publish(manifest_name(manifest.cut), text);
+    return published ? store.publish(latest_manifest, text) : published;
+}
+
 Result<std::string> get_data(Store& store, const std::string& sha256) {
     Result<std::string> bytes = store.get(data_name(sha256));
     if (!bytes && bytes.error().code == ErrorCode::not_found) return damaged(store, data_name(sha256) + " is missing");

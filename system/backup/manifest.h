@@ -40,6 +40,8 @@ Result<Manifest> parse_manifest(std::string_view text);
 
 // Gets the manifest of this cut; with 0, the latest one. not_found: there is none.
 Result<Manifest> get_manifest(Store& store, ClusterTime cut = {});
+// Completes a backup whose other files were added, and makes it the latest.
+Result<void> put_manifest(Store& store, const Manifest& manifest);
 // Gets a file by its checksum. corrupt: it is missing, or has other bytes.
 Result<std::string> get_data(Store& store, const std::string& sha256);
 // Makes the error for a backup that cannot be used.

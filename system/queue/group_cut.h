@@ -23,6 +23,7 @@ public:
     // Returns the last message that `target` had taken in of this batch of `source`; 0 if it knew of no such batch.
     MessageSeq arrived(QueueId target, QueueId source, uint64_t batch) const;
     LogIndex index() const { return image_.index; }
+    const GroupImage& image() const { return image_; }
 
 private:
     GroupImage image_;
