@@ -9,9 +9,7 @@
 #include "system/queue/group_state.h"
 #include "system/raft/types.h"
 #include "system/storage/bodies/body_format.h"
-#include "system/storage/file_read.h"
 #include "system/storage/snapshot_file.h"
-#include "system/storage/superblock_file.h"
 #include "system/storage/wal/segment_set.h"
 #include "system/storage/wal/wal_replay.h"
 #include "system/wire/command_codec.h"
@@ -24,24 +22,10 @@ using namespace storage;
 
 class Check {
 public:
-    explicit Check(os::OsEnv& os) : os_(os), env_(os.env()) {}
+    explicit Check(NodeFiles& files) : files_(files) {}
     Result<Findings> run();
 
 private:
-    // Begins an operation of the disk, and waits for its result.
-    template <typename T, typename Begin>
-    Result<T> await(Begin begin) {
-        std::optional<Result<T>> result;
-        begin([&result](Result<T> done) { result = std::move(done); });
-        os_.run_until([&result] { return result.has_value(); }, Instant::never());
-        return std::move(*result);
-    }
-    Result<std::vector<std::string>> list(const char* folder) {
-        return await<std::vector<std::string>>([&](auto done) { env_.disk.list(folder, done); });
-    }
-    Result<std::unique_ptr<File>> open(const std::string& path) {
-        return await<std::unique_ptr<File>>([&](auto done) { env_.disk.open(path, OpenMode::existing, done); });
-    }
     Result<WholeFile> whole_file(const std::string& path);
     Result<GroupLogs> replay_log();
     Result<std::vector<Buffer>> snapshot_of(GroupId group, LogIndex index);
@@ -50,31 +34,26 @@ private:
     Result<std::vector<BodyRef>> sound_bodies(GroupId group, const GroupLog& log);
     Result<void> check_group(GroupId group, const GroupLog& log);
 
-    os::OsEnv& os_;
-    Env env_;
+    NodeFiles& files_;
     Uuid node_uuid_;
     std::vector<std::string> body_files_;
     Findings found_;
 };
 
 Result<WholeFile> Check::whole_file(const std::string& path) {
-    Result<std::unique_ptr<File>> file = open(path);
-    if (!file) return fail(file.error());
-    Result<WholeFile> read =
-        await<WholeFile>([&](auto done) { read_whole(env_, std::move(*file), segment_bytes_max, done); });
+    Result<WholeFile> read = files_.contents(path);
+    if (!read) return read;
     ++found_.files;
-    found_.bytes += read ? read->bytes.size() : 0;
+    found_.bytes += read->bytes.size();
     return read;
 }
 
 Result<GroupLogs> Check::replay_log() {
-    const Result<std::vector<std::string>> names = list(wal_folder);
-    if (!names) return fail(names.error());
+    const Result<std::vector<uint64_t>> numbers = files_.segments();
+    if (!numbers) return fail(numbers.error());
     PayloadCache cache(0);
     WalReplay replay(node_uuid_, cache);
-    for (const std::string& name : *names) {
-        const uint64_t number = segment_number(name, ".seg");
-        if (number == 0) continue;
+    for (const uint64_t number : *numbers) {
         Result<WholeFile> file = whole_file(segment_path(number));
         if (!file) return fail(file.error());
         const Result<void> added =
@@ -89,23 +68,15 @@ Result<GroupLogs> Check::replay_log() {
 
 // Returns the chunks of the state, without the header before them.
 Result<std::vector<Buffer>> Check::snapshot_of(GroupId group, LogIndex index) {
-    SnapshotFiles files(env_, node_uuid_);
-    const auto reader = await<std::unique_ptr<SnapshotReader>>([&](auto done) { files.read(group, index, done); });
-    if (!reader) return fail(reader.error());
+    Result<Snapshot> snapshot = files_.snapshot(node_uuid_, group, index);
+    if (!snapshot) return fail(snapshot.error());
     ++found_.files;
-    std::vector<Buffer> chunks;
-    for (bool is_header = true;; is_header = false) {
-        Result<Buffer> chunk = await<Buffer>([&](auto done) { (*reader)->next(done); });
-        if (!chunk) return fail(chunk.error());
-        if (chunk->empty()) return chunks;
-        found_.bytes += chunk->size();
-        if (!is_header) chunks.push_back(std::move(*chunk));
-    }
+    for (const Buffer& chunk : snapshot->chunks) found_.bytes += chunk.size();
+    return std::move(snapshot->chunks);
 }
 
 // Returns false if an entry cannot be read. The last ones may never be committed; that only hides a few bodies.
 bool Check::apply_log(const GroupLog& log, queue::GroupState& state) {
-    std::pair<uint64_t, std::unique_ptr<File>> segment;
     wire::CommandBatch batch;
     for (LogIndex index = log.snapshot_index.next(); index <= log.last(); index = index.next()) {
         const Position& at = *log.at(index);
@@ -114,13 +85,8 @@ bool Check::apply_log(const GroupLog& log, queue::GroupState& state) {
             state.begin_entry(index, {});
             continue;
         }
-        if (segment.first != at.segment_number()) {
-            Result<std::unique_ptr<File>> file = open(segment_path(at.segment_number()));
-            if (!file) return false;
-            segment = {at.segment_number(), std::move(*file)};
-        }
         const Result<Buffer> payload =
-            await<Buffer>([&](auto done) { segment.second->read_at(at.offset_bytes(), at.size_bytes, done); });
+            files_.range(segment_path(at.segment_number()), at.offset_bytes(), at.size_bytes);
         if (!payload || !wire::decode_commands(*payload, batch)) return false;
         state.begin_entry(index, batch.time, batch.level);
         for (const queue::Command& command : batch.commands) state.apply(command, payload->data());
@@ -188,7 +154,7 @@ Result<void> Check::check_group(GroupId group, const GroupLog& log) {
 }
 
 Result<Findings> Check::run() {
-    const auto picked = await<PickedSuperblock>([&](auto done) { read_superblock_file(env_, done); });
+    const Result<PickedSuperblock> picked = files_.superblock();
     if (!picked) return fail(picked.error());
     found_.node = picked->superblock.node;
     node_uuid_ = picked->superblock.node_uuid;
@@ -197,7 +163,7 @@ Result<Findings> Check::run() {
     if (!picked->wal_began) return found_;
     const Result<GroupLogs> logs = replay_log();
     if (!logs) return fail(logs.error());
-    const Result<std::vector<std::string>> names = list(body_folder);
+    const Result<std::vector<std::string>> names = files_.list(body_folder);
     if (!names) return fail(names.error());
     body_files_ = *names;
     for (const auto& [group, log] : *logs) {
@@ -209,6 +175,6 @@ Result<Findings> Check::run() {
 
 }  // namespace
 
-Result<Findings> check_directory(os::OsEnv& os) { return Check(os).run(); }
+Result<Findings> check_directory(NodeFiles& files) { return Check(files).run(); }
 
 }  // namespace quern::disk

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "system/os/os_env.h"
+#include "system/disk/reader/node_files.h"
 
 namespace quern::disk {
 
@@ -19,7 +19,7 @@ struct Findings {
     std::vector<std::string> notes;   // what is harmless
 };
 
-// `os` has the node's directory as its disk. An error means that the node cannot start on it.
-Result<Findings> check_directory(os::OsEnv& os);
+// An error means that the node cannot start on this directory.
+Result<Findings> check_directory(NodeFiles& files);
 
 }  // namespace quern::disk

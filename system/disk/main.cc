@@ -1,5 +1,4 @@
-// quern-disk, which checks the data directory of a stopped node. Its exit status is 0 if all is sound, 1 if not or if it
-// cannot tell, and 2 for a wrong command line.
+// quern-disk, which checks or salvages the data directories of stopped nodes.
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -8,6 +7,9 @@
 #include "system/base/size_text.h"
 #include "system/base/version.h"
 #include "system/disk/check.h"
+#include "system/disk/reader/read_only_disk.h"
+#include "system/disk/salvage_command.h"
+#include "system/os/os_env.h"
 
 namespace quern::disk {
 
@@ -15,10 +17,18 @@ namespace {
 
 constexpr const char* usage =
     "Usage: quern-disk check DIR\n"
-    "Reads all files in DIR, the data directory of a stopped node, and reports any damage. It changes no data.\n"
-    "Run it as the node's user: it locks the directory, which needs write access.\n"
-    "With several cores, each child-N directory is a separate node.\n"
-    "Exit status: 0 intact, 1 damaged or unreadable, 2 usage error.\n";
+    "       quern-disk salvage DIR... --to FOLDER\n"
+    "DIR is the data directory of a stopped node. Both commands only read it.\n"
+    "\n"
+    "check reads all files in DIR and reports any damage. With several cores, each child-N directory is a separate "
+    "node.\n"
+    "Exit status: 0 intact, 1 damaged or unreadable, 2 usage error.\n"
+    "\n"
+    "salvage turns the surviving directories of a cluster that has lost its majority into a backup, for\n"
+    "`quern backup restore`. Name all of them; child-N directories are included. FOLDER must be new or empty.\n"
+    "It needs no secret, and says what may be missing or come again.\n"
+    "Exit status: 0 complete, 3 the backup is usable but lacks damaged or missing data, 1 no backup, 2 usage error.\n"
+    "The runbook is \"A majority is lost\" in docs/operating/recovery.md.\n";
 
 int complain(const std::string& text) {
     fmt::print(stderr, "quern-disk: {}\n", text);
@@ -32,14 +42,17 @@ int check(const std::string& directory) {
         return complain(directory +
                         (error ? " cannot be read: " + error.message() : " is not a node's data directory"));
     os::OsOptions options;
-    options.data_directory = directory;
     options.log_level = LogLevel::error;
     const Result<std::unique_ptr<os::OsEnv>> os = os::OsEnv::open(options);
-    if (!os) {
-        const bool runs = os.error().code == ErrorCode::already_exists;
-        return complain(os.error().detail + (runs ? "; stop the node first, or rely on its background scrub" : ""));
+    if (!os) return complain(os.error().detail);
+    const Result<std::unique_ptr<Disk>> disk = open_read_only_disk((*os)->env().loop, directory);
+    if (!disk) {
+        const bool runs = disk.error().code == ErrorCode::already_exists;
+        return complain(disk.error().detail + (runs ? "; stop the node first, or rely on its background scrub" : ""));
     }
-    const Result<Findings> found = check_directory(**os);
+    NodeFiles files(directory, (*os)->env(), **disk,
+                    [&os](Callback<bool()> done) { (*os)->run_until(std::move(done), Instant::never()); });
+    const Result<Findings> found = check_directory(files);
     if (!found) {
         const bool is_lost = found.error().code == ErrorCode::corrupt;
         return complain(
@@ -63,6 +76,9 @@ int check(const std::string& directory) {
 
 int run(const std::vector<std::string>& words) {
     if (words.size() == 2 && words[0] == "check" && !words[1].starts_with('-')) return check(words[1]);
+    if (!words.empty() && words[0] == "salvage") {
+        if (const std::optional<int> status = run_salvage_command({words.begin() + 1, words.end()})) return *status;
+    }
     const bool asks = !words.empty() && (words.back() == "--help" || words.back() == "-h");
     if (words.size() == 1 && words[0] == "--version") {
         fmt::print("quern-disk {}\n", program_version_and_commit);

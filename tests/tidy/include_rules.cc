@@ -83,9 +83,10 @@ const std::vector<Room>& system_rooms() {
           "system/metadata/catalogue.h", "system/metadata/secret_box.h"},
          {"nlohmann/"}},
         {"system/disk",
-         {"system/base", "system/io", "system/os", "system/storage"},
-         {QUERN_RAFT_TYPES, "system/queue/group_state.h", "system/metadata/catalogue.h", "system/wire/command_codec.h"},
-         {}},
+         {"system/base", "system/io", "system/os", "system/storage", "system/queue", "system/metadata"},
+         {QUERN_RAFT_TYPES, "system/wire/command_codec.h", "system/replica/group/local_snapshot.h",
+          "system/backup/manifest.h", "system/json/texts.h", "system/cli/stores.h"},
+         {"posix"}},
     };
     return table;
 }

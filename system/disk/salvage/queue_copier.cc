@@ -1,0 +1,214 @@
+#include "system/disk/salvage/queue_copier.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "system/base/number_text.h"
+#include "system/metadata/validate.h"
+#include "system/queue/label.h"
+#include "system/queue/receipt.h"
+
+namespace quern::disk {
+
+namespace {
+
+std::string shown_name(const metadata::QueueRecord& record) {
+    const metadata::QueueName name{record.name.account, std::string(record.whole_name())};
+    return name.account == metadata::default_account ? name.name : name.in_full();
+}
+
+QueueAttributes attributes_of_unknown_queue() {
+    QueueAttributes attributes;
+    attributes.retention_ms = metadata::retention_ms_max;
+    return attributes;
+}
+
+class QueueCopier {
+public:
+    QueueCopier(SalvagedGroups& groups, CatalogueRemains& catalogue, ClusterTime cut, BackupWriter& writer,
+                Report& report)
+        : groups_(groups), catalogue_(catalogue), cut_(cut), writer_(writer), report_(report) {}
+    void run();
+
+private:
+    struct Copy {
+        GroupHistory* history = nullptr;
+        const QueueRemains* remains = nullptr;
+    };
+    // The queue that is being copied.
+    struct Progress {
+        QueueId id{};                                   // in the data groups
+        const metadata::QueueRecord* record = nullptr;  // null until its first message, if the catalogue has none
+        QueueAttributes attributes{};                   // for a record that has to be added
+        uint64_t saved = 0;
+        // The latest run of messages that cannot be read.
+        uint64_t lost = 0;
+        queue::MessageId lost_first{};
+        queue::MessageId lost_last{};
+    };
+
+    const metadata::QueueRecord* active(QueueId id) const;
+    const queue::Arrival* arrival(QueueId target, QueueId source) const;
+    void copy_queue(QueueId id, const std::vector<Copy>& copies);
+    void copy_departures(const Copy& copy);
+    void copy_message(GroupHistory& history, const KeptMessage& kept);
+    void report_lost();
+    void copy_orphans(GroupId group, GroupHistory& history);
+    void report_absent_queues();
+
+    SalvagedGroups& groups_;
+    CatalogueRemains& catalogue_;
+    const ClusterTime cut_;
+    BackupWriter& writer_;
+    Report& report_;
+    std::map<QueueId, std::vector<Copy>> copies_;  // the most advanced one first
+    Progress queue_;
+};
+
+const metadata::QueueRecord* QueueCopier::active(QueueId id) const {
+    const metadata::QueueRecord* record = catalogue_.record_of(id);
+    return record != nullptr && record->state == metadata::QueueStateKind::active ? record : nullptr;
+}
+
+const queue::Arrival* QueueCopier::arrival(QueueId target, QueueId source) const {
+    const auto found = copies_.find(target);
+    return found == copies_.end() ? nullptr : found->second.front().remains->arrival_from(source);
+}
+
+void QueueCopier::report_lost() {
+    if (queue_.lost == 0) return;
+    const std::string first = queue::message_id_to_text(queue_.lost_first);
+    const std::string which = queue_.lost == 1 ? "message " + first
+                                               : fmt::format("{} from {} to {}", counted_text(queue_.lost, "message"),
+                                                             first, queue::message_id_to_text(queue_.lost_last));
+    report_.damage(fmt::format("skipped {} of queue {}: no intact body is left", which, shown_name(*queue_.record)));
+    queue_.lost = 0;
+}
+
+void QueueCopier::copy_message(GroupHistory& history, const KeptMessage& kept) {
+    if (writer_.has_failed()) return;
+    if (queue_.record == nullptr)
+        queue_.record = &catalogue_.add_queue(fmt::format("salvaged-{}", queue_.id.value), queue_.attributes);
+    queue::SavedMessage message = kept.message;
+    const std::optional<Buffer> content = history.body(kept.content);
+    const auto label = content ? queue::decode_label(content->span(), message.label_bytes) : std::nullopt;
+    if (!content || !label) {
+        if (queue_.lost++ == 0) queue_.lost_first = message.id;
+        queue_.lost_last = message.id;
+        return writer_.leave_out();
+    }
+    report_lost();
+    // This can only be a send that followed a lost entry, and that the queue rejected.
+    if (metadata::is_fifo_name(queue_.record->whole_name()) && label->group.empty()) return;
+    if (label->origin && !message.source) {
+        const metadata::QueueRecord* source =
+            catalogue_.state().find_queue({queue_.record->name.account, std::string(label->origin->queue)});
+        message.source = source != nullptr ? source->id : label->origin->id.queue;
+    }
+    message.id.queue = queue_.record->id;
+    message.content = content->span();
+    writer_.add(message);
+    ++queue_.saved;
+}
+
+// Puts messages back into the queue that they have left, if what survives of their target does not have them.
+void QueueCopier::copy_departures(const Copy& copy) {
+    const uint64_t before = queue_.saved;
+    for (const Departure& departure : copy.remains->departures) {
+        const queue::Arrival* last = arrival(departure.target, queue_.id);
+        const bool may_be_forgotten = departure.begun < cut_.plus_ms(-queue::batch_life_ms);
+        if (active(departure.target) == nullptr || may_be_forgotten) continue;
+        if (last != nullptr && last->batch >= departure.batch) continue;
+        for (const KeptMessage& kept : departure.messages) copy_message(*copy.history, kept);
+    }
+    if (queue_.saved == before) return;
+    report_.may_come_again(fmt::format(
+        "{} that had left queue {} as dead letters or by a redrive; they are back in it, since no directory "
+        "shows their arrival",
+        counted_text(queue_.saved - before, "message"), shown_name(*queue_.record)));
+}
+
+void QueueCopier::copy_queue(QueueId id, const std::vector<Copy>& copies) {
+    const Copy& best = copies.front();
+    queue_ = {id, active(id), best.remains->attributes.value_or(attributes_of_unknown_queue())};
+    const bool has_record = queue_.record != nullptr;
+    if (has_record) {
+        if (best.remains->version > queue_.record->version)
+            catalogue_.extend_retention(*queue_.record, queue_.attributes.retention_ms);
+        for (const Copy& copy : copies) copy_departures(copy);
+    }
+    best.remains->visit(id, [&](const KeptMessage& kept) {
+        const queue::SavedMessage& message = kept.message;
+        const queue::Arrival* last = message.target ? arrival(message.target, id) : nullptr;
+        const bool has_arrived =
+            last != nullptr && last->batch == message.batch && message.id.seq <= last->reply.through;
+        if (!has_arrived) copy_message(*best.history, kept);
+    });
+    for (const Copy& copy : copies) {
+        for (const KeptMessage& kept : copy.remains->later) copy_message(*copy.history, kept);
+    }
+    report_lost();
+    if (has_record || queue_.record == nullptr) return;
+    const metadata::QueueRecord* deleted = catalogue_.record_of(id);
+    const std::string saved = counted_text(queue_.saved, "message") + " in queue " + queue_.record->name.name;
+    if (deleted != nullptr) {
+        report_.may_come_again(fmt::format("queue {} was being deleted; saved its {}", shown_name(*deleted), saved));
+    } else {
+        report_.missing(
+            fmt::format("the name, tags and policy of the queue with id {}; saved its {}", id.value, saved));
+    }
+}
+
+void QueueCopier::copy_orphans(GroupId group, GroupHistory& history) {
+    const std::vector<BodyRef> orphans = history.orphans();
+    if (orphans.empty()) return;
+    const metadata::QueueRecord& record =
+        catalogue_.add_queue(fmt::format("salvaged-group-{}", group.value), attributes_of_unknown_queue());
+    queue_ = {record.id, &record};
+    for (const BodyRef& body : orphans)
+        copy_message(history, {{.id = {record.id, {}}, .sent = cut_, .body_bytes = body.size_bytes}, body});
+    report_lost();
+    report_.missing(fmt::format("the queues of {} stored by group {}; saved them in queue {}",
+                                counted_text(queue_.saved, "message"), group.value, record.name.name));
+}
+
+// A group learns of a queue at its first use, so one that it does not know is empty, unless it has moved there.
+void QueueCopier::report_absent_queues() {
+    for (const auto& [id, record] : catalogue_.state().queues) {
+        if (active(id) == nullptr) continue;
+        const auto copies = copies_.find(id);
+        const bool has_copy = copies != copies_.end() && copies->second.front().remains->state;
+        const std::string what =
+            fmt::format("{}queue {}", record.parts.all.size() > 1 ? "a partition of " : "", shown_name(record));
+        if (!groups_.contains(record.group)) {
+            report_.missing(fmt::format("the {}messages of {}: no directory holds group {}", has_copy ? "latest " : "",
+                                        what, record.group.value));
+        } else if (record.home && !has_copy) {
+            report_.missing(fmt::format("the messages of {}: what is left of group {} lacks its move there", what,
+                                        record.group.value));
+        }
+    }
+}
+
+void QueueCopier::run() {
+    for (auto& [group_id, group] : groups_) {
+        for (const auto& [id, remains] : group.remains.queues()) {
+            std::vector<Copy>& copies = copies_[id];
+            copies.push_back({&group.history, &remains});
+            if (remains.is_ahead_of(*copies.front().remains)) std::swap(copies.front(), copies.back());
+        }
+    }
+    report_absent_queues();
+    for (const auto& [id, copies] : copies_) copy_queue(id, copies);
+    for (auto& [id, group] : groups_) copy_orphans(id, group.history);
+}
+
+}  // namespace
+
+void copy_queues(SalvagedGroups& groups, CatalogueRemains& catalogue, ClusterTime cut, BackupWriter& writer,
+                 Report& report) {
+    QueueCopier(groups, catalogue, cut, writer, report).run();
+}
+
+}  // namespace quern::disk

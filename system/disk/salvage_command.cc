@@ -1,0 +1,190 @@
+#include "system/disk/salvage_command.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <deque>
+#include <filesystem>
+
+#include "system/base/number_text.h"
+#include "system/base/size_text.h"
+#include "system/cli/stores.h"
+#include "system/disk/reader/read_only_disk.h"
+#include "system/disk/salvage/salvage.h"
+#include "system/json/texts.h"
+#include "system/os/os_env.h"
+
+namespace quern::disk {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int salvage_failed = 1;
+constexpr int salvage_incomplete = 3;
+
+volatile std::sig_atomic_t stop_signal = 0;
+
+// Output that cannot be written must not end the salvage.
+void print_line(std::FILE* to, const std::string& line) {
+    std::fputs((line + "\n").c_str(), to);
+    std::fflush(to);
+}
+
+Failure refuse(std::string why) { return fail(ErrorCode::invalid_argument, std::move(why)); }
+
+bool holds_node(const fs::path& directory) {
+    std::error_code error;
+    return std::ranges::any_of(std::array{"superblock", "wal", "snapshots"}, [&](const char* name) {
+        return fs::exists(directory / name, error) || error == std::errc::permission_denied;
+    });
+}
+
+Result<std::vector<fs::path>> entries_of(const fs::path& directory) {
+    std::vector<fs::path> entries;
+    std::error_code error;
+    for (fs::directory_iterator at(directory, error); !error && at != fs::directory_iterator(); at.increment(error))
+        entries.push_back(at->path());
+    if (error) return refuse(fmt::format("cannot read {}: {}", directory.string(), error.message()));
+    std::ranges::sort(entries);
+    return entries;
+}
+
+// Returns each node's directory once. With several cores, the other nodes of a host lie below the first.
+Result<std::vector<fs::path>> node_directories(const std::vector<std::string>& given) {
+    std::vector<fs::path> found;
+    for (const std::string& directory : given) {
+        Result<std::vector<fs::path>> nodes = entries_of(directory);
+        if (!nodes) return nodes;
+        std::erase_if(*nodes, [](const fs::path& path) { return !path.filename().string().starts_with("child-"); });
+        nodes->insert(nodes->begin(), directory);
+        std::erase_if(*nodes, std::not_fn(holds_node));
+        if (nodes->empty()) return refuse(directory + " is not a node's data directory");
+        for (const fs::path& node : *nodes) {
+            std::error_code error;
+            const auto is_same = [&](const fs::path& other) { return fs::equivalent(node, other, error); };
+            if (std::ranges::none_of(found, is_same)) found.push_back(node);
+        }
+    }
+    return found;
+}
+
+// The folder of the backup. It was empty before, so all that a failed salvage has left in it can go.
+class TargetFolder {
+public:
+    explicit TargetFolder(fs::path path) : path_(std::move(path)) {}
+
+    Result<void> prepare(const std::vector<fs::path>& sources) {
+        const std::string name = path_.string();
+        if (name.starts_with("s3://")) return refuse("--to must be a local folder; copy the backup to S3 afterwards");
+        std::error_code error;
+        for (fs::path above = fs::weakly_canonical(fs::absolute(path_, error), error); above.has_relative_path();
+             above = above.parent_path()) {
+            for (const fs::path& source : sources) {
+                if (!fs::equivalent(above, source, error)) continue;
+                return refuse(fmt::format("{} is inside {}, which must stay unchanged; choose another folder", name,
+                                          source.string()));
+            }
+        }
+        made_ = fs::create_directory(path_, error);
+        if (error) return refuse(fmt::format("cannot make the folder {}: {}", name, error.message()));
+        if (made_) fs::permissions(path_, fs::perms::owner_all, error);
+        const Result<std::vector<fs::path>> entries = entries_of(path_);
+        if (!entries) return fail(entries.error());
+        const auto is_of_file_system = [](const fs::path& entry) { return entry.filename() == "lost+found"; };
+        if (std::ranges::all_of(*entries, is_of_file_system)) return {};
+        return refuse(name + " is not empty; choose a new or empty folder");
+    }
+
+    void discard() const {
+        std::error_code error;
+        for (const char* name : {backup::latest_manifest, "manifests", "data"}) fs::remove_all(path_ / name, error);
+        if (made_) fs::remove(path_, error);
+    }
+
+private:
+    fs::path path_;
+    bool made_ = false;
+};
+
+void catch_stop_signals() {
+    std::signal(SIGXFSZ, SIG_IGN);  // the write fails instead
+    for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
+        if (std::signal(number, [](int which) { stop_signal = which; }) == SIG_IGN) std::signal(number, SIG_IGN);
+    }
+}
+
+void print_summary(const backup::Manifest& manifest, const std::string& target, bool is_complete) {
+    print_line(stdout, fmt::format("salvaged {} in {} and {} as of {}: {}", counted_text(manifest.messages, "message"),
+                                   counted_text(manifest.queues, "queue"), counted_text(manifest.users, "user"),
+                                   json::time_text(manifest.cut), size_text(manifest.bytes)));
+    if (!is_complete) print_line(stdout, "the backup is usable but incomplete; see `damage` and `missing` above");
+    print_line(stdout, fmt::format("next, with a new cluster: quern backup restore {} {}", target,
+                                   manifest.users > 0 ? "--old-secret-file OLD_CLUSTER_SECRET" : "--without-users"));
+}
+
+Result<int> salvage_into(const std::vector<std::string>& given, const std::string& target) {
+    Result<std::vector<fs::path>> nodes = node_directories(given);
+    if (!nodes) return fail(nodes.error());
+    os::OsOptions options;
+    options.log_level = LogLevel::error;
+    const Result<std::unique_ptr<os::OsEnv>> os = os::OsEnv::open(options);
+    if (!os) return fail(os.error());
+    TargetFolder folder(target);
+    // Every read passes here, so a signal is noticed at once.
+    const RunUntil run_until = [&](Callback<bool()> done) {
+        (*os)->run_until(std::move(done), Instant::never());
+        if (stop_signal == 0) return;
+        folder.discard();
+        print_line(stderr, "quern-disk: interrupted; no backup was written");
+        std::_Exit(128 + stop_signal);
+    };
+    std::vector<std::unique_ptr<Disk>> disks;
+    std::deque<NodeFiles> files;
+    std::vector<NodeFiles*> directories;
+    for (const fs::path& node : *nodes) {
+        Result<std::unique_ptr<Disk>> disk = open_read_only_disk((*os)->env().loop, node.string());
+        if (!disk && disk.error().code == ErrorCode::already_exists) disk.error().detail += "; stop the node first";
+        if (!disk) return fail(disk.error());
+        disks.push_back(std::move(*disk));
+        directories.push_back(&files.emplace_back(node.string(), (*os)->env(), *disks.back(), run_until));
+    }
+    catch_stop_signals();
+    nodes->insert(nodes->end(), given.begin(), given.end());
+    if (const Result<void> prepared = folder.prepare(*nodes); !prepared) return fail(prepared.error());
+    Report report([](const std::string& line) { print_line(stdout, line); });
+    const Result<backup::Manifest> manifest = salvage(directories, *cli::open_folder_store(target), report);
+    if (!manifest) {
+        folder.discard();
+        return fail(manifest.error().code, manifest.error().detail + "; no backup was written");
+    }
+    print_summary(*manifest, target, report.is_complete());
+    return report.is_complete() ? 0 : salvage_incomplete;
+}
+
+}  // namespace
+
+std::optional<int> run_salvage_command(const std::vector<std::string>& words) {
+    std::vector<std::string> directories;
+    std::vector<std::string> targets;
+    for (size_t i = 0; i < words.size(); ++i) {
+        if (words[i] == "--to" && i + 1 < words.size()) {
+            targets.push_back(words[++i]);
+        } else if (words[i].starts_with("--to=")) {
+            targets.push_back(words[i].substr(words[i].find('=') + 1));
+        } else if (words[i].empty() || words[i].starts_with('-')) {
+            return std::nullopt;
+        } else {
+            directories.push_back(words[i]);
+        }
+    }
+    if (directories.empty() || targets.size() != 1 || targets[0].empty() || targets[0].starts_with('-')) return {};
+    const Result<int> status = salvage_into(directories, targets[0]);
+    if (!status) print_line(stderr, "quern-disk: " + status.error().detail);
+    return status.value_or(salvage_failed);
+}
+
+}  // namespace quern::disk
