@@ -47,7 +47,9 @@ std::string_view meaning_of(ErrorCode code) {
         case not_leader: return "The node is not the leader of the queue's group. Balancers handle this.";
         case stale_catalogue: return "A queue or permission changed during the request. Balancers handle this.";
         case needs_attributes: return "The group does not have the queue's record yet. Balancers handle this.";
-        case unavailable: return "The group has no leader because too few of its nodes can reach each other.";
+        case unavailable:
+            return "The group has no leader because too few of its nodes can reach each other. If most of their disks "
+                   "are lost, see docs/operating/recovery.md.";
         case overloaded: return "A request, memory or rate limit was reached. Retry with backoff.";
         case deadline_exceeded: return "The request arrived after its deadline.";
         case outcome_unknown: return "The leader was lost while the request was in flight.";

@@ -16,13 +16,13 @@ import unittest
 from site_of_nodes import PROGRAMS, SOURCE, SiteTest, address
 
 
-def blocks(document):
+def blocks(document, runner=None):
     for comments, language, text in re.findall(r"^((?:<!--[^\n]*\n)*)```(\w*)\n(.*?)^```$", (SOURCE / document).read_text(), re.M | re.S):
         assert language, f"{document}: this block does not say its language: {text}"
         notes = re.findall(r"<!-- (before|with|run by): (.*) -->", comments)
         others = [value for kind, value in notes if kind == "run by"]
         assert all((SOURCE / other).exists() for other in others), others
-        if language in ("sh", "console") and not others:
+        if language in ("sh", "console") and others == ([runner] if runner else []):
             yield language, text, notes
 
 
