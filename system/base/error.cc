@@ -9,6 +9,8 @@ namespace {
 constexpr Outcome no = Outcome::not_applied;
 constexpr Outcome unknown = Outcome::unknown;
 
+constexpr std::string_view check_first = "the request may have been applied; check before you repeat it";
+
 struct Row {
     ErrorCode code;
     ErrorInfo info;
@@ -27,8 +29,8 @@ constexpr Row error_table[] = {
      {"address_in_use", no, false, "stop the process that is listening there or choose another port"}},
     {ErrorCode::connection_refused,
      {"connection_refused", no, true, "check that the cluster is running and the endpoint is correct"}},
-    {ErrorCode::connection_reset, {"connection_reset", unknown, true, "try again"}},
-    {ErrorCode::connection_closed, {"connection_closed", unknown, true, "try again"}},
+    {ErrorCode::connection_reset, {"connection_reset", unknown, true, check_first}},
+    {ErrorCode::connection_closed, {"connection_closed", unknown, true, check_first}},
     {ErrorCode::cancelled, {"cancelled", unknown, false, ""}},
     {ErrorCode::timed_out,
      {"timed_out", unknown, true, "it may have been applied; retrying is safe only with the same idempotency token"}},
@@ -55,8 +57,7 @@ constexpr Row error_table[] = {
     {ErrorCode::receipt_invalid, {"receipt_invalid", no, false, "use the receipt exactly as the receive returned it"}},
     {ErrorCode::receipt_stale, {"receipt_stale", no, false, "receive the message again for a new receipt"}},
     {ErrorCode::insufficient_storage, {"insufficient_storage", no, true, "free disk space, or delete messages"}},
-    {ErrorCode::session_expired,
-     {"session_expired", unknown, false, "check what was applied, then start a new session"}},
+    {ErrorCode::session_expired, {"session_expired", unknown, false, check_first}},
     {ErrorCode::queue_paused, {"queue_paused", no, true, "wait, or resume it with `quern queue resume`"}},
     {ErrorCode::queue_changed, {"queue_changed", no, false, "read the queue's attributes again"}},
     {ErrorCode::unauthenticated, {"unauthenticated", no, false, "check the access key and secret"}},
@@ -120,7 +121,15 @@ std::string Error::to_string() const {
     std::string text(info.name);
     if (!detail.empty()) text += ": " + detail;
     if (limit >= 0 && actual >= 0) text += fmt::format(" (limit {}, actual {})", limit, actual);
-    if (!info.next_step.empty() && !advises) text += fmt::format("; {}", info.next_step);
+    if (advises) return text;
+    // The table's advice is for the code's usual outcome, and this error may have another.
+    std::string_view next_step = info.next_step;
+    if (info.outcome == unknown && outcome == no && info.retryable) next_step = "nothing was changed; try again";
+    if (info.outcome == no && outcome == unknown) {
+        if (!info.retryable && !next_step.empty()) text += fmt::format("; {}", next_step);
+        next_step = check_first;
+    }
+    if (!next_step.empty()) text += fmt::format("; {}", next_step);
     return text;
 }
 

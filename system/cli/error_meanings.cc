@@ -52,7 +52,7 @@ std::string_view meaning_of(ErrorCode code) {
                    "are lost, see docs/operating/recovery.md.";
         case overloaded: return "A request, memory or rate limit was reached. Retry with backoff.";
         case deadline_exceeded: return "The request arrived after its deadline.";
-        case outcome_unknown: return "The leader was lost while the request was in flight.";
+        case outcome_unknown: return "The leader or its response was lost while the request was in flight.";
         case shutting_down: return "The balancer is stopping.";
         case group_does_not_exist: return "The node has no replica of that group. Balancers handle this.";
         case queue_moving: return "The queue is moving to another group. Balancers handle this.";
@@ -96,7 +96,7 @@ std::string_view meaning_of(sqs::FaultKind kind) {
         case resource_not_found: return "The specified queue or move task does not exist.";
         case serialization: return "The body is not valid JSON for this action.";
         case service_unavailable:
-            return "The request was not applied, and the cause may be temporary. See the X-Quern-Error header.";
+            return "This attempt was not applied, and the cause may be temporary. See the X-Quern-Error header.";
         case signature_does_not_match:
             return "The key is unknown, the secret is wrong, or the clock is more than five minutes off.";
         case too_many_entries_in_batch_request: return "A batch can have at most 10 entries.";
