@@ -22,6 +22,13 @@ struct Effects {
         ClusterTime time;  // of the entry
     };
     TokenMap<Effect> by_token;
+    struct SdkEffect {
+        QueueId queue;
+        CatalogueVersion record_version;
+        ClusterTime time;
+        std::vector<MessageSeq> sent;
+    };
+    std::map<std::pair<UserId, SessionId>, std::vector<SdkEffect>> of_sdk_calls;
     struct Seal {
         const GroupJudge* judge = nullptr;
         ClusterTime time;

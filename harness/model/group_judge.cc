@@ -102,8 +102,12 @@ bool GroupJudge::check_token(const queue::Command& command, const queue::Reply& 
         if (reply.repeated) found("Q10", "a request without a token was taken for a repetition");
         return true;
     }
-    if (hostile::of_hostile(command.token.session)) return check_reuse(command, reply);
     const TokenKey key{command.principal, command.token.session, command.token.seq};
+    // A call that began at a lower level stays with its session.
+    if (command.token.sdk_call && level_ >= lossless_level && !(reply.repeated && find_token(key, command.queue))) {
+        return check_sdk_call(command, reply);
+    }
+    if (hostile::of_hostile(command.token.session)) return check_reuse(command, reply);
     check_same_queue(command, key);
     const Remembered* known = find_token(key, command.queue);
     const auto* sent = std::get_if<queue::SendReply>(&reply.result);

@@ -67,6 +67,7 @@ private:
     void raise_level(uint32_t level);
     bool check_reuse(const queue::Command& command, const queue::Reply& reply);
     bool check_token(const queue::Command& command, const queue::Reply& reply);
+    bool check_sdk_call(const queue::Command& command, const queue::Reply& reply);
     void check_same_queue(const queue::Command& command, const TokenKey& key);
     void refused(const queue::Command& command, const Error& error);
     void ensure(const queue::Command& command, const queue::EnsureQueue& operation);

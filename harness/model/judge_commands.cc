@@ -13,11 +13,22 @@ namespace {
 constexpr int64_t twelve_hours_ms = 12LL * 3600 * 1000;
 constexpr int64_t delay_ms_max = int64_t{1} << 50;
 
+// Returns the size of the trace header that an SQS gateway has put last among a message's attributes.
+size_t bytes_of_trace(std::string_view message) {
+    constexpr std::string_view name = "AWSTraceHeader";
+    constexpr size_t prefix_bytes = 6;
+    const size_t at = message.rfind(name);
+    return at == std::string_view::npos ? 0 : message.size() - at + prefix_bytes;
+}
+
 // Returns the error that a message must get, however much room there is.
-ErrorCode error_of(const queue::SendEntry& entry, const QueueAttributes& attributes, bool must_come_due) {
+ErrorCode error_of(const queue::SendEntry& entry, const ReferenceQueue& queue, bool must_come_due) {
+    const QueueAttributes& attributes = queue.attributes;
     const std::optional<queue::Label> label = queue::decode_label(entry.content, entry.label_bytes);
     const size_t size = entry.content.size() - std::min<size_t>(entry.label_bytes, entry.content.size());
-    if (size > attributes.message_bytes_max) return ErrorCode::message_too_large;
+    const bool spares_trace = queue.lossless && size > attributes.message_bytes_max;
+    const size_t spared = spares_trace ? bytes_of_trace(as_text(entry.content.first(size))) : 0;
+    if (size > attributes.message_bytes_max + spared) return ErrorCode::message_too_large;
     const bool sound = entry.body_bytes <= size && entry.delay_ms >= -1 && entry.delay_ms <= delay_ms_max && label &&
                        !label->origin && label->priority < attributes.priority_levels &&
                        (attributes.fifo ? !label->group.empty() : label->deduplication.empty());
@@ -52,7 +63,7 @@ void GroupJudge::send(QueueId id, ReferenceQueue& queue, const queue::Send& send
     for (size_t i = 0; i < send.entries.size(); ++i) {
         const queue::SendEntry& entry = send.entries[i];
         const size_t size = entry.content.size();
-        ErrorCode expected = error_of(entry, queue.attributes, queue.lossless && !send.may_expire_unseen);
+        ErrorCode expected = error_of(entry, queue, queue.lossless && !send.may_expire_unseen);
         const MessageSeq original = expected == ErrorCode::ok ? original_of(queue, entry) : MessageSeq{};
         if (expected == ErrorCode::ok && !original) {
             expected = full_groups.contains(entry.group)

@@ -275,6 +275,8 @@ constexpr Limit all_limits[] = {
     QUERN_BOUND(group_session_bytes_max, group.sessions.bytes_max, 2048, true),
     QUERN_BOUND(group_session_idle_ms_max, group.sessions.idle_ms_max, 1000, true),
     QUERN_BOUND(group_sessions_expired_per_entry_max, group.sessions.expired_per_entry_max, 1, false),
+    QUERN_BOUND(sdk_calls_max, group.sdk_calls.calls_max, 8, true),
+    QUERN_BOUND(sdk_call_kept_ms, group.sdk_calls.kept_ms, 1000, true),
     QUERN_BOUND(queues_max, catalogue.queues_max, 32, true),
     QUERN_BOUND(queue_records_bytes_max, catalogue.queue_records_bytes_max, 32768, true),
     QUERN_BOUND(users_max, catalogue.users_max, 6, true),

@@ -101,6 +101,7 @@ private:
     Budget& budget() override { return budget_; }
     UserTurns& turns() override { return turns_; }
     ClusterTime time() const override { return catalogue_.time(); }
+    uint32_t level() const override { return catalogue_.level(); }
     std::optional<KeyOwner> owner_of(const std::string& key_id, const metadata::UserRecord* user) const;
     void lead_began(NodeId node, const wire::Leading& news);
     void end_polls();

@@ -42,6 +42,8 @@ public:
     virtual UserTurns& turns() = 0;
     // Returns cluster time as far as is known; 0 if it was never heard.
     virtual ClusterTime time() const = 0;
+    // Returns the cluster's feature level as far as is known.
+    virtual uint32_t level() const = 0;
 };
 
 }  // namespace quern::balancer

@@ -98,6 +98,9 @@ constexpr size_t sweep_sessions_per_entry_max = 1000;
 constexpr int64_t session_idle_ms_max = 10 * 60 * 1000;
 // A request may be applied until this long after its client stamped it; a token that says later is refused.
 constexpr int64_t request_horizon_ms_max = 2 * 60 * 1000;
+// Calls of AWS SDKs that a data group remembers, and for how long.
+constexpr size_t sdk_calls_max = 256 * 1024;
+constexpr int64_t sdk_call_ms_max = 10 * 60 * 1000;
 
 // Parked long polls per group; beyond it a receive is answered at once.
 constexpr size_t waiters_max = 64 * 1024;

@@ -14,6 +14,11 @@ struct SessionBounds {
     size_t expired_per_entry_max = limits::sweep_sessions_per_entry_max;
 };
 
+struct SdkCallBounds {
+    size_t calls_max = limits::sdk_calls_max;
+    int64_t kept_ms = limits::sdk_call_ms_max;
+};
+
 // Of one data group.
 struct GroupBounds {
     SessionBounds sessions{};
@@ -31,6 +36,7 @@ struct GroupBounds {
     // One batch to another queue. It takes at least one message, however large that is.
     size_t transfer_messages_max = limits::batch_entries_max;
     size_t transfer_bytes_max = 256 * 1024;
+    SdkCallBounds sdk_calls{};
 };
 
 struct CatalogueBounds {

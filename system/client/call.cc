@@ -87,6 +87,12 @@ Duration Call::attempt_time(Instant now) const {
     return std::max(options.attempt_timeout, std::min(longer, last_moment() - now));
 }
 
+// True if the call uses the session that its caller has named. A delete does no harm if it comes twice, so no group
+// need remember it for long. Only a partition does, since it must stay for as long as the delete may be retried.
+bool Call::has_named_session() const {
+    return options_.session && (by_id_ || !std::holds_alternative<wire::DeleteRequest>(request_.operation));
+}
+
 // Makes the token, once, when a connection has brought the time. It keeps its expiry on retries.
 void Call::stamp() {
     if (!outcome_.has_effect() || !options_.token || request_.token.session) return;
@@ -98,8 +104,10 @@ void Call::stamp() {
         stamped_ = context_.cluster_time().at(now);
         expires = stamped_.plus_ms(std::min(left_ms, token_ms_max));
     }
-    request_.token = options_.session ? Token{options_.session, 1 + refusals_remembered_, 1, expires}
-                                      : context_.tokens().begin(expires);
+    if (options_.expires.ms != 0) expires = options_.expires;
+    request_.token = has_named_session()
+                         ? Token{options_.session, 1 + refusals_remembered_, 1, expires, options_.sdk_call}
+                         : context_.tokens().begin(expires);
     stamped_at_ = now;
 }
 
@@ -121,7 +129,7 @@ void Call::restamp() {
 
 void Call::end_token() {
     const Token token = std::exchange(request_.token, {});
-    if (!options_.session) context_.tokens().end(token);
+    if (!has_named_session()) context_.tokens().end(token);
 }
 
 void Call::attempt() {
@@ -261,11 +269,13 @@ void Call::on_error_response(wire::Response response) {
     if (postponed_ && error.code == ErrorCode::over_limit && !outcome_.in_doubt())
         return go_on_in_parts(postponed_->told);
     if (ask_by_name(response)) return;
-    if (may_pass(error.code) && error.outcome == Outcome::not_applied) {
+    // Another attempt of this SDK call was refused, and has used up the token's numbers up to the limit.
+    const bool used_up = definite && request_.token.sdk_call && error.code == ErrorCode::cancelled;
+    if ((used_up || may_pass(error.code)) && error.outcome == Outcome::not_applied) {
         // The request came too late because its expiry was made from an old time. The answer brought a newer one. Where
         // nothing can have been applied, a new token does no harm.
         const bool late = error.code == ErrorCode::deadline_exceeded && !outcome_.in_doubt();
-        if (definite) ++refusals_remembered_;
+        if (definite) refusals_remembered_ = used_up ? static_cast<uint64_t>(error.limit) : refusals_remembered_ + 1;
         if (request_.token.session && (definite || late)) restamp();
         if (!definite) context_.links().failed(endpoint_);
         return retry(error);
@@ -329,10 +339,13 @@ bool Call::take_parts(wire::Response& response) {
     if (const auto known = context_.known_parts().find(told->parts.all.front().id)) known->learn(*told);
     const bool is_send = std::holds_alternative<wire::SendRequest>(request_.operation);
     const bool needs_one_part = by_id_ || is_send || std::holds_alternative<wire::ReceiveRequest>(request_.operation);
-    if (!needs_one_part || (is_send && !outcome_.in_doubt() && told->parts.is_closing(response.queue))) {
+    const bool closing = is_send && !outcome_.in_doubt() && told->parts.is_closing(response.queue);
+    // Another attempt of an SDK's send may have gone to a partition that this one has not asked yet.
+    const bool must_ask_others = is_send && request_.token.sdk_call && !request_.token.only_looks_up();
+    if (!needs_one_part || closing || must_ask_others) {
         response.error.outcome = outcome_.honest(Outcome::not_applied);
-        response.error.detail =
-            is_send ? "the partition is closing" : "the queue has been partitioned in the meantime; try again";
+        response.error.detail = closing ? "the partition is closing" : "the queue's partitions have changed";
+        if (outcome_.in_doubt()) response.error.detail += ", and the request may have been applied before that";
         response.error.advises = true;
         finish(std::move(response));
         return true;
@@ -411,7 +424,9 @@ void Call::deadline_passed() {
         error = Error(ErrorCode::timed_out,
                       fmt::format("no final response in time; last: {}: {}", error_name(error.code), error.detail));
     }
-    error.outcome = outcome_.honest(Outcome::not_applied);
+    // Only the queue can tell what became of an earlier call in the same session.
+    const bool repeats_change = options_.repeats && outcome_.has_effect() && error.code != ErrorCode::over_limit;
+    error.outcome = outcome_.honest(repeats_change ? Outcome::unknown : Outcome::not_applied);
     if (error.code == ErrorCode::timed_out && error.outcome == Outcome::not_applied) {
         // The usual advice for this code says that it may have been done.
         error.detail += "; nothing was changed; check that a majority of the nodes is running, and try again";

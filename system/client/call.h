@@ -62,6 +62,7 @@ public:
 
 private:
     void attempt();
+    bool has_named_session() const;
     void stamp();
     void restamp();
     void end_token();

@@ -1,6 +1,7 @@
 #include "system/client/known_parts.h"
 
 #include "system/base/planted/planted_bug.h"
+#include "system/base/prng.h"
 
 namespace quern::client {
 
@@ -18,12 +19,21 @@ void QueueParts::lose(QueueId part) {
 
 QueueId QueueParts::next_for_a_send() {
     const std::vector<metadata::Parts::Part>& all = known_.parts.all;
-    if (confirmed_ < known_.parts.version) return id_;
+    if (!is_confirmed()) return id_;
     for (size_t tried = 0; tried < all.size(); ++tried) {
         const metadata::Parts::Part& part = all[++sends_ % all.size()];
         if (!part.closing || PLANTED(closing_part_takes_sends)) return part.id;
     }
     return id_;
+}
+
+// Rendezvous hashing (Thaler and Ravishankar, 1998).
+QueueId QueueParts::part_for(SessionId session) const {
+    std::pair<uint64_t, QueueId> best{0, id_};
+    for (const metadata::Parts::Part& part : known_.parts.all) {
+        if (!part.closing) best = std::max(best, {mix64(session.value ^ mix64(part.id.value)), part.id});
+    }
+    return best.second;
 }
 
 std::vector<QueueId> QueueParts::in_turn() {

@@ -28,6 +28,9 @@ public:
     // Lets the open parts take turns. Only the first one is used until its group knows of the others. From then on that
     // group refuses all who do not, so no purge, count or empty answer can miss a message that was sent to them.
     QueueId next_for_a_send();
+    bool is_confirmed() const { return confirmed_ >= known_.parts.version; }
+    // Returns the open part that every client chooses for this session. Few sessions change it when the parts change.
+    QueueId part_for(SessionId session) const;
     // Returns all parts, beginning with each in turn. Every other time those that close come first. If they always did,
     // a message that keeps coming back to one would starve the others.
     std::vector<QueueId> in_turn();

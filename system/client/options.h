@@ -42,11 +42,15 @@ struct CallOptions {
     // If false, no token is sent. Then a call that changes something is sent at most once.
     bool token = true;
     // If set, the call has this session to itself. A second call with the same session and request then takes
-    // effect once, even if another client makes it. That holds while the group remembers the session, and not for a
-    // queue with parts.
+    // effect once, even if another client makes it. That holds while the group remembers the session, and for a
+    // queue with parts only with `sdk_call`.
     SessionId session{};
     // True if such an earlier call may have been made.
     bool repeats = false;
+    // True if the session is a call of an AWS SDK (Token::sdk_call). The cluster must be at lossless_level.
+    bool sdk_call = false;
+    // If set, the token has this expiry: Token::lookup_expiry or Token::fence_expiry.
+    ClusterTime expires{};
 };
 
 }  // namespace quern::client

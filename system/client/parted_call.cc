@@ -11,14 +11,17 @@ PartedCall::PartedCall(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts
     deadline_ = now() + timeout_;
 }
 
-void PartedCall::ask(QueueId part, wire::Operation operation) {
+void PartedCall::ask(QueueId part, wire::Operation operation, ClusterTime expires) {
     Asked asked{asked_.request, asked_.contents, {}, asked_.options};
     asked.request.queue = part;
     asked.request.parts_known = queue_->parts().version;
     asked.request.operation = std::move(operation);
     asked.options.timeout = time_left();
-    asked.options.session = {};  // one token cannot serve several parts
-    asked.options.repeats = false;
+    asked.options.expires = expires;
+    looks_up_ = expires.ms != 0;
+    // Two parts may be in one group, where only an SDK call can have a reply for each.
+    if (!asked.options.sdk_call) asked.options.session = {};
+    asked.options.repeats = asked.options.sdk_call && (asked.options.repeats || looks_up_);
     if (PLANTED(doubt_tries_another_part)) asked.options.token = false;
     asked.done = guard_.wrap([this, part](Result<wire::Response> result) { answered(part, std::move(result)); });
     part_call_ = calls_.call_part(std::move(asked));
@@ -28,7 +31,8 @@ void PartedCall::answered(QueueId part, Result<wire::Response> result) {
     part_call_ = 0;
     Error& error = result ? result->error : result.error();
     const bool gone = error.code == ErrorCode::queue_does_not_exist;
-    const bool did_nothing = error.outcome == Outcome::not_applied;
+    const bool did_nothing = error.outcome == Outcome::not_applied || looks_up_;
+    const bool not_there = error.code == (looks_up_ ? ErrorCode::not_found : ErrorCode::already_exists);
     if (gone && part != queue_->id()) queue_->lose(part);
     if (error.code == ErrorCode::ok) {
         has_changed_something_ = wire::mutates(asked_.request.operation);
@@ -39,9 +43,13 @@ void PartedCall::answered(QueueId part, Result<wire::Response> result) {
         asked_.options.timeout = time_left();
         shorten(asked_.request);
         return calls.call_by_name(id_, std::move(asked_));
-    } else if (did_nothing && ((gone && part != queue_->id()) || error.code == ErrorCode::parts_changed)) {
+    } else if (did_nothing && ((gone && part != queue_->id()) || error.code == ErrorCode::parts_changed || not_there)) {
         lost(part);
-        if (now() >= deadline_) return finish(fail(ErrorCode::unavailable, "the queue's partitions kept changing"));
+        if (now() >= deadline_) {
+            Error late(ErrorCode::unavailable, "the queue's partitions kept changing, or did not all answer in time");
+            if (asked_.options.repeats) late.outcome = Outcome::unknown;
+            return finish(fail(std::move(late)));
+        }
     } else if (PLANTED(doubt_tries_another_part) && !did_nothing && now() < deadline_) {
         lost(part);
     } else {

@@ -1,5 +1,6 @@
 // A call by name on a queue with parts. It asks one part after the other, each with a Call of its own. So a token
-// belongs to one part, and all its attempts go there.
+// belongs to one part, and all its attempts go there. Only an SDK call has one token for all parts, since its attempts
+// come through different clients. A retry of one first looks for the part that has applied it.
 //
 //   send                          one open part
 //   delete, change visibility     the parts that the receipts name
@@ -25,10 +26,11 @@ public:
 protected:
     Instant now() const { return calls_.env().clock.now(); }
     // → took(), lost() or failed(); after the first two, go_on().
-    void ask(QueueId part, wire::Operation operation);
+    // With an expiry (CallOptions::expires), the part only looks the call up, and lost() means that it found nothing.
+    void ask(QueueId part, wire::Operation operation, ClusterTime expires = {});
     // Takes the answer of a part. Returns false if this has ended the call.
     virtual bool took(QueueId part, wire::Response response) = 0;
-    // Notes that the part has done nothing, since it is gone or closes.
+    // Notes that the part has done nothing, since it is gone or closes, or leaves an SDK call to another part.
     virtual void lost(QueueId) {}
     virtual void failed(QueueId, Result<wire::Response> result) { finish(std::move(result)); }
     // Takes the time that has passed out of the request, which is about to begin anew.
@@ -51,6 +53,7 @@ private:
 
     uint64_t id_;
     uint64_t part_call_ = 0;
+    bool looks_up_ = false;  // that call
     LifeGuard guard_;
 };
 

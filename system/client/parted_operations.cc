@@ -18,6 +18,45 @@ private:
     }
 };
 
+// The first attempt of an SDK's send goes to the part that its session names. A retry asks each further part for its
+// reply, which fences the call there if there is none, and then goes to the first part. So all retries meet in one place,
+// and a first attempt that is still in flight is either found or refused.
+class PartedSdkSend final : public PartedCall {
+public:
+    using PartedCall::PartedCall;
+
+    void go_on() override {
+        const QueueId chosen = queue_->part_for(asked_.options.session);
+        const wire::Operation& send = asked_.request.operation;
+        if (!asked_.options.repeats && !is_diverted_) {
+            if (queue_->is_confirmed() || chosen == queue_->id()) return ask(chosen, send);
+            // Once the first part knows of the others, it refuses a retry that does not.
+            confirms_ = queue_->parts().version;
+            return ask(queue_->id(), send, Token::lookup_expiry);
+        }
+        const auto needs_fence = [this](QueueId part) { return part != queue_->id() && fenced_.insert(part).second; };
+        if (needs_fence(chosen)) return ask(chosen, send, Token::fence_expiry);
+        for (const metadata::Parts::Part& part : queue_->parts().all) {
+            if (needs_fence(part.id)) return ask(part.id, send, Token::fence_expiry);
+        }
+        ask(queue_->id(), send);
+    }
+
+private:
+    bool took(QueueId, wire::Response response) override {
+        finish(std::move(response));
+        return false;
+    }
+    void lost(QueueId) override {
+        is_diverted_ = is_diverted_ || !confirms_;
+        queue_->confirm(std::exchange(confirms_, {}));
+    }
+
+    bool is_diverted_ = false;   // the chosen part has refused a first attempt, which goes on as a retry does
+    CatalogueVersion confirms_;  // the version of the parts with which the first one is being asked
+    std::set<QueueId> fenced_;
+};
+
 const wire::ReceiptBytes& receipt_of(const wire::ReceiptBytes& entry) { return entry; }
 const wire::ReceiptBytes& receipt_of(const wire::ChangeVisibilityRequest::Entry& entry) { return entry.receipt; }
 auto& entries_of(wire::DeleteRequest& request) { return request.receipts; }
@@ -86,7 +125,10 @@ public:
     using PartedCall::PartedCall;
 
     void go_on() override {
+        const auto* purge = std::get_if<wire::PurgeResponse>(&sum_.body);
         for (const metadata::Parts::Part& part : queue_->parts().all) {
+            // A part that came after the first attempt of an SDK's purge holds only later messages.
+            if (purge != nullptr && purge->record_version && part.id.value > purge->record_version.value) continue;
             if (!answered_.contains(part.id)) return ask(part.id, asked_.request.operation);
         }
         finish(std::move(sum_));
@@ -133,7 +175,10 @@ std::unique_ptr<PartedCall> make_parted_call(PartCalls& calls, uint64_t id, std:
         return std::make_unique<Kind>(calls, id, std::move(queue), std::move(asked));
     };
     const wire::Operation& operation = asked.request.operation;
-    if (std::holds_alternative<wire::SendRequest>(operation)) return make(std::type_identity<PartedSend>());
+    if (std::holds_alternative<wire::SendRequest>(operation)) {
+        return asked.options.sdk_call ? make(std::type_identity<PartedSdkSend>())
+                                      : make(std::type_identity<PartedSend>());
+    }
     if (std::holds_alternative<wire::ReceiveRequest>(operation)) {
         return make_parted_receive(calls, id, std::move(queue), std::move(asked));
     }

@@ -27,6 +27,12 @@ public:
     }
 
     void go_on() override {
+        // The first part comes first: after its answer the client knows all parts that an earlier attempt can have used.
+        if (asked_.options.sdk_call && asked_.options.repeats) {
+            for (const metadata::Parts::Part& part : queue_->parts().all) {
+                if (looked_up_.insert(part.id).second) return ask(part.id, receive_, Token::lookup_expiry);
+            }
+        }
         if (now() >= wait_ends_) return sweep();
         if (const QueueId part = queue_->desk().choose(receive_.messages_max)) return receive_from(part);
         ticket_ = queue_->desk().wait(receive_.messages_max, [this](QueueId part) { receive_from(part); });
@@ -88,6 +94,7 @@ private:
     uint64_t ticket_ = 0;
     QueueId part_;  // that is being asked
     std::vector<QueueId> order_;
+    std::set<QueueId> looked_up_;
     std::set<QueueId> swept_;
     wire::Response empty_;  // the answer if no part has messages to give
     OwnedTimer timer_;

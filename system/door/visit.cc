@@ -208,7 +208,9 @@ void Visit::begin_exchange() {
                        context_.cluster,
                        std::string(request.header("x-amzn-trace-id").value_or("")),
                        context_.region};
-    work_->invocation = sqs::invocation_of(request, caller.is_abroad() ? std::string_view(caller.region) : "");
+    work_->invocation = sqs::invocation_of(request, context_.balancer.level(),
+                                           caller.is_abroad() ? std::string_view(caller.region) : "");
+    caller.retries = work_->invocation.repeats;
     take(work_->exchange.emplace(std::move(caller), work_->envelope).begin(request));
 }
 
@@ -220,12 +222,12 @@ void Visit::take(sqs::Exchange::Step step) {
     if (work_->polls && draining_) return refuse(stopping());
     if (work_->polls && connection_.input_closed()) return connection_.end();
     client::CallOptions options;
-    // A delete does no harm if it comes twice, so no group need remember it. Nor does a change that expects a version,
-    // and its next attempt may be another change.
+    // A change that expects a version does no harm if it comes twice, and its next attempt may be another change.
     const auto* set = std::get_if<wire::SetAttributesRequest>(&request.operation);
-    if (!std::holds_alternative<wire::DeleteRequest>(request.operation) && (set == nullptr || !set->expected)) {
+    if (set == nullptr || !set->expected) {
         options.session = work_->invocation.session;
         options.repeats = work_->invocation.repeats;
+        options.sdk_call = work_->invocation.is_kept_apart;
     }
     const auto done = [this](Result<wire::Response> answer) {
         if (!connection_.ended()) on_answer(std::move(answer));

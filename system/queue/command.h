@@ -200,6 +200,8 @@ struct ChangeVisibilityReply {
 };
 struct PurgeReply {
     uint64_t purged = 0;  // live messages at the fence; their removal may go on in slices
+    // Only for an SDK call: the version of the queue's record at the fence. Partitions with a higher id came later.
+    CatalogueVersion record_version{};
 };
 struct BeginReply {
     std::vector<MessageSeq> taken;  // empty if no batch began

@@ -6,6 +6,7 @@
 #include "system/queue/encoding.h"
 #include "system/queue/extras_codec.h"
 #include "system/queue/group_image.h"
+#include "system/queue/sdk_calls.h"
 #include "system/queue/stored_reply.h"
 
 namespace quern::queue {
@@ -109,6 +110,7 @@ private:
     bool floor(ByteReader& in);
     bool session(ByteReader& in);
     bool result(ByteReader& in);
+    bool sdk_calls(ByteReader& in);
     bool queue(ByteReader& in);
     bool place(ByteReader& in);
     bool page(ByteReader& in);
@@ -119,6 +121,7 @@ private:
     uint32_t version_ = 0;
     uint64_t items_ = 0;
     uint64_t page_from_ = 0;
+    bool calls_item_is_full_ = false;  // the last one
     bool begun_ = false;
     bool ended_ = false;
     const char* problem_ = "malformed item";
@@ -144,13 +147,14 @@ bool Decoder::floor(ByteReader& in) {
     std::map<UserId, ClusterTime>& floors = image_.sessions.floors;
     if (!image_.sessions.sessions.empty() || !image_.queues.empty() || !image_.retired.empty()) return false;
     const UserId user{in.u64()};
+    if (!image_.sdk_calls.empty()) return false;
     if (!floors.empty() && floors.rbegin()->first >= user) return false;
     floors.emplace(user, ClusterTime{in.i64()});
     return true;
 }
 
 bool Decoder::session(ByteReader& in) {
-    if (!image_.queues.empty() || !image_.retired.empty()) return false;
+    if (!image_.sdk_calls.empty() || !image_.queues.empty() || !image_.retired.empty()) return false;
     auto* data = new SessionData;
     image_.sessions.sessions.emplace_back(data);
     data->id = SessionId{in.u64()};
@@ -173,6 +177,28 @@ bool Decoder::result(ByteReader& in) {
     if (!in.ok() || data.results.size() == limits::session_inflight_max) return false;
     if (!load_reply(result.reply)) return false;
     data.results.push_back(std::move(result));
+    return true;
+}
+
+bool Decoder::sdk_calls(ByteReader& in) {
+    if (image_.level < lossless_level || !image_.queues.empty() || !image_.retired.empty()) return false;
+    const size_t item_bytes = 5 + in.left();
+    const UserId user{in.varint()};
+    if (in.left() == 0 || (!image_.sdk_calls.empty() && image_.sdk_calls.rbegin()->first > user)) return false;
+    SdkCallLog& log = image_.sdk_calls[user];
+    const bool follows_full_item = std::exchange(calls_item_is_full_, item_bytes >= full_calls_item_bytes);
+    if (!log.empty() && !follows_full_item) return false;
+    for (SdkCall call; in.left() > 0;) {
+        if (item_bytes - in.left() >= full_calls_item_bytes) return false;
+        call.key = in.u64();
+        const uint64_t later_ms = in.varint();
+        call.reply = in.text(in.varint());
+        if (!in.ok() || later_ms > static_cast<uint64_t>(image_.time.ms - call.at.ms)) return false;
+        call.at = call.at.plus_ms(static_cast<int64_t>(later_ms));
+        if (call.at < log.newest() || call.reply.size() > item_bytes_max / 2) return false;
+        if (!load_refusal(call.reply) && !load_reply(call.reply)) return false;
+        log.push_back(call);
+    }
     return true;
 }
 
@@ -271,6 +297,7 @@ bool Decoder::item(ItemKind kind, ByteSpan body) {
         case ItemKind::floor: good = floor(in); break;
         case ItemKind::session: good = session(in); break;
         case ItemKind::result: good = result(in); break;
+        case ItemKind::sdk_calls: good = sdk_calls(in); break;
         case ItemKind::queue: good = queue(in); break;
         case ItemKind::copies_dropped:
             image_.copies_dropped = CatalogueVersion{in.u64()};
@@ -310,6 +337,9 @@ Result<GroupImage> Decoder::run(const std::vector<Buffer>& chunks) {
     if (version_ == 1) image_.sessions.keep_bounds(image_.time);
     if (!image_.sessions.valid(image_.time)) {
         return fail(ErrorCode::corrupt, "group state: sessions out of order or beyond their bounds");
+    }
+    if (!SdkCalls::valid(image_.sdk_calls, image_.time)) {
+        return fail(ErrorCode::corrupt, "group state: more SDK calls than a group remembers");
     }
     return std::move(image_);
 }

@@ -49,12 +49,13 @@ public:
 
 private:
     // The order of the items.
-    enum class Section : uint8_t { group, floors, sessions, queues, retired, end, done };
+    enum class Section : uint8_t { group, floors, sessions, sdk_calls, queues, retired, end, done };
 
     void write_next();
     void write_group(ByteWriter out);
     void write_floors(ByteWriter out);
     void write_session(ByteWriter out);
+    void write_sdk_calls(ByteWriter out);
     void write_queue(ByteWriter out);
     void write_retired(ByteWriter out);
     bool write_next_page(const MessageTable& table);
@@ -64,10 +65,11 @@ private:
 
     GroupImage image_;
     Section section_ = Section::group;
-    size_t at_ = 0;           // the current session, queue or retired table
-    bool opened_ = false;     // its own item is written
-    size_t result_at_ = 0;    // within a session
-    uint64_t page_from_ = 0;  // within a queue or retired table
+    size_t at_ = 0;                     // the current session, queue or retired table
+    bool opened_ = false;               // its own item is written
+    size_t result_at_ = 0;              // within a session
+    uint64_t page_from_ = 0;            // within a queue or retired table
+    SdkCallLog::Position call_at_ = 0;  // within the first log that is left; 0: at its beginning
     ExtrasWriter extras_;
     std::string extra_;
     uint64_t items_ = 0;
@@ -117,8 +119,12 @@ void FrozenState::write_next() {
             next_section(Section::sessions);
             break;
         case Section::sessions:
-            if (at_ == image_.sessions.sessions.size()) return next_section(Section::queues);
+            if (at_ == image_.sessions.sessions.size()) return next_section(Section::sdk_calls);
             write_session(out);
+            break;
+        case Section::sdk_calls:
+            if (image_.sdk_calls.empty()) return next_section(Section::queues);
+            write_sdk_calls(out);
             break;
         case Section::queues:
             if (at_ == image_.queues.size()) return next_section(Section::retired);
@@ -192,6 +198,25 @@ void FrozenState::write_session(ByteWriter out) {
         opened_ = false;
         ++at_;
     }
+}
+
+void FrozenState::write_sdk_calls(ByteWriter out) {
+    const auto& [user, log] = *image_.sdk_calls.begin();
+    if (call_at_ == 0) call_at_ = log.begin();
+    open(ItemKind::sdk_calls);
+    out.varint(user.value);
+    for (ClusterTime before; call_at_ != log.end() && chunk_.size() - item_start_ < full_calls_item_bytes;
+         call_at_ = log.next(call_at_)) {
+        const SdkCall call = log.at(call_at_);
+        out.u64(call.key);
+        out.varint(static_cast<uint64_t>(call.at.ms - before.ms));
+        out.text(call.reply);
+        before = call.at;
+    }
+    close();
+    if (call_at_ != log.end()) return;
+    image_.sdk_calls.erase(image_.sdk_calls.begin());
+    call_at_ = 0;
 }
 
 void FrozenState::write_queue(ByteWriter out) {

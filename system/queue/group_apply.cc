@@ -44,6 +44,8 @@ bool found_nothing(const Reply& reply) {
 
 }  // namespace
 
+bool GroupState::Impl::is_remembered(const Reply& reply) { return !is_routing(reply) && !found_nothing(reply); }
+
 Reply GroupState::Impl::apply(const Command& command, const uint8_t* payload) {
     if (std::holds_alternative<Tick>(command.operation)) return {Done{}};
     if (std::holds_alternative<HoldCut>(command.operation)) return {Done{}};
@@ -59,6 +61,7 @@ Reply GroupState::Impl::apply(const Command& command, const uint8_t* payload) {
     if (queue != nullptr && queue->data().move && !PLANTED(seal_ignored)) return {Error(ErrorCode::queue_moving)};
     if (queue == nullptr && copies_dropped) return {Error(ErrorCode::needs_attributes)};
     if (!command.token.session || !token_kind(command)) return apply_to_queue(command, payload);
+    if (is_sdk_call(command)) return apply_sdk_call(command, payload);
 
     const OperationKind kind = *token_kind(command);
     const uint64_t asked = fingerprint(command);
@@ -68,8 +71,7 @@ Reply GroupState::Impl::apply(const Command& command, const uint8_t* payload) {
         return {SessionTable::refusal(check.state, command.token, time)};
     }
     Reply reply = apply_to_queue(command, payload);
-    if (!is_routing(reply) && !found_nothing(reply) &&
-        !(PLANTED(purge_not_remembered) && kind == OperationKind::purge)) {
+    if (is_remembered(reply) && !(PLANTED(purge_not_remembered) && kind == OperationKind::purge)) {
         sessions.remember(command.principal, command.token, asked, time, store_reply(kind, command.queue, reply));
         hash.add(command.token.session.value);
         hash.add(command.token.seq);
@@ -77,7 +79,7 @@ Reply GroupState::Impl::apply(const Command& command, const uint8_t* payload) {
     return reply;
 }
 
-Reply GroupState::Impl::repeat(const Command& command, OperationKind kind, const std::string& stored) const {
+Reply GroupState::Impl::repeat(const Command& command, OperationKind kind, std::string_view stored) const {
     std::optional<StoredReply> first = load_reply(stored);
     QUERN_ASSERT(first.has_value());
     if (first->kind != kind || first->queue != command.queue || !answers(first->reply, command)) {

@@ -9,6 +9,7 @@
 #include "system/queue/group_state.h"
 #include "system/queue/queue_state.h"
 #include "system/queue/retired_messages.h"
+#include "system/queue/sdk_call_log.h"
 
 namespace quern::queue {
 
@@ -30,6 +31,7 @@ struct GroupImage {
     CatalogueVersion copies_dropped;
     uint64_t rolling_hash = 0;
     SessionImage sessions;
+    SdkCallImage sdk_calls;
     std::vector<QueueImage> queues;     // by id
     std::vector<RetiredTable> retired;  // oldest first
 };
@@ -53,8 +55,11 @@ enum class ItemKind : uint8_t {
     place = 10,          // right after its queue
     extra = 11,          // after the pages of its queue; it needs the level, too (extras_codec.h)
     level = 12,          // before any floor, session or queue; from lossless_level on
+    sdk_calls = 13,      // some calls of one user; between sessions and queues, from lossless_level on
 };
 constexpr size_t item_bytes_max = 64 * 1024;
+// An item of SDK calls ends with the call that brings it to this size, or with its user's last one.
+constexpr size_t full_calls_item_bytes = item_bytes_max / 4;
 
 std::unique_ptr<FrozenGroup> make_frozen(GroupImage image);
 // Decodes a snapshot; corrupt if the chunks are not one whole encoding of a valid state.

@@ -12,6 +12,7 @@ GroupState::Impl::Impl(GroupImage image, const GroupBounds& bounds)
       floor(image.catalogue_floor),
       copies_dropped(image.copies_dropped),
       sessions(std::move(image.sessions), bounds.sessions),
+      sdk_calls(bounds.sdk_calls, std::move(image.sdk_calls)),
       bounds_(bounds) {
     hash.set(image.rolling_hash);
     for (QueueImage& q : image.queues) {
@@ -34,6 +35,7 @@ GroupImage GroupState::Impl::image() const {
     image.copies_dropped = copies_dropped;
     image.rolling_hash = hash.value();
     if (!PLANTED(tokens_not_in_snapshot)) image.sessions = sessions.image();
+    image.sdk_calls = sdk_calls.image();
     image.queues.reserve(queues.size());
     for (const auto& [id, queue] : queues) {
         image.queues.push_back({id, queue.share(), queue.due_turn, queue.excess_turn});
@@ -141,6 +143,7 @@ void GroupState::Impl::begin_entry(LogIndex entry, ClusterTime stamped) {
     // A leader's first entry of its term has no time.
     if (PLANTED(tokens_in_leader_memory) && stamped == ClusterTime{}) sessions = SessionTable(bounds_.sessions);
     sessions.expire(time);
+    sdk_calls.expire(time, bounds_.sessions.expired_per_entry_max);
 }
 
 ClusterTime GroupState::Impl::next_deadline() {
@@ -227,6 +230,7 @@ void GroupState::Impl::check_invariants() {
     QUERN_ASSERT(open.counts == totals.counts);
     QUERN_ASSERT(announced == ready.size());
     QUERN_ASSERT(sessions.consistent(time));
+    QUERN_ASSERT(sdk_calls.consistent(time));
     for (const RetiredTable& table : retired.tables()) {
         QUERN_ASSERT(table.messages.size() > 0 && table.messages.consistent());
     }

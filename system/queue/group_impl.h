@@ -5,6 +5,7 @@
 
 #include "system/queue/chores.h"
 #include "system/queue/group_image.h"
+#include "system/queue/sdk_calls.h"
 #include "system/queue/stored_reply.h"
 #include "system/queue/totals.h"
 
@@ -12,7 +13,8 @@ namespace quern::queue {
 
 class GroupState::Impl {
 public:
-    explicit Impl(const GroupBounds& bounds) : sessions(bounds.sessions), bounds_(bounds) {}
+    explicit Impl(const GroupBounds& bounds)
+        : sessions(bounds.sessions), sdk_calls(bounds.sdk_calls), bounds_(bounds) {}
     Impl(GroupImage image, const GroupBounds& bounds);
 
     void raise_level(uint32_t to);
@@ -26,6 +28,10 @@ public:
     Result<QueueImageParts> image_of(QueueId id, MessageSeq contents_from) const;
     std::optional<QueueImageParts> precopy_of(QueueId id, CatalogueVersion move, MessageSeq end) const;
 
+    // group_sdk_calls.cc
+    bool is_sdk_call(const Command& command) const;
+    std::optional<Reply> earlier_reply(const Command& command, uint64_t key) const;
+
     ClusterTime next_deadline();
     GroupImage image() const;
     void check_invariants();
@@ -37,6 +43,7 @@ public:
     CatalogueVersion copies_dropped;  // the latest decision for which it dropped a copy
     std::map<QueueId, QueueState> queues;
     SessionTable sessions;
+    SdkCalls sdk_calls;
     RetiredMessages retired;
     Chores chores;
     RollingHash hash;
@@ -59,7 +66,11 @@ private:
     Reply seal(const Command& command);
     Reply adopt(const Command& command, const AdoptQueue& operation, const uint8_t* payload);
     Reply drop_copy(const Command& command);
-    Reply repeat(const Command& command, OperationKind kind, const std::string& stored) const;
+    Reply repeat(const Command& command, OperationKind kind, std::string_view stored) const;
+    static bool is_remembered(const Reply& reply);
+    // group_sdk_calls.cc
+    Reply apply_sdk_call(const Command& command, const uint8_t* payload);
+    SdkCallImage sdk_calls_of(const QueueState& queue) const;
     // To be called after every change of a queue: keeps schedules and the list of ready queues.
     void changed(QueueState& queue);
     void count(QueueState& queue, const Usage& now);

@@ -59,8 +59,11 @@ std::optional<QueueImageParts> GroupState::precopy_of(QueueId queue, CatalogueVe
     return impl_->precopy_of(queue, move, end);
 }
 
-bool GroupState::remembers(UserId principal, const Token& token) const {
-    return token.session && impl_->sessions.remembers(principal, token);
+bool GroupState::remembers(const Command& command) const {
+    const Token& token = command.token;
+    if (!token.session) return false;
+    if (!impl_->is_sdk_call(command)) return impl_->sessions.remembers(command.principal, token);
+    return impl_->earlier_reply(command, SdkCalls::key_of(token.session, command.queue)).has_value();
 }
 
 ClusterTime GroupState::next_due(QueueId queue) const {
@@ -212,7 +215,9 @@ uint64_t GroupState::memory_bytes() const {
     return bytes;
 }
 
-uint64_t GroupState::session_memory_bytes() const { return impl_->sessions.memory_bytes(); }
+uint64_t GroupState::session_memory_bytes() const {
+    return impl_->sessions.memory_bytes() + impl_->sdk_calls.memory_bytes();
+}
 
 std::unique_ptr<FrozenGroup> GroupState::freeze() const { return make_frozen(impl_->image()); }
 

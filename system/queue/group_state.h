@@ -107,8 +107,8 @@ public:
     std::vector<std::string> errors_of_batch(QueueId queue) const;
     // Returns the open queues that have dead letters or an active redrive.
     const std::set<QueueId>& courier_queues() const;
-    // True if the result of a command with this token is still remembered.
-    bool remembers(UserId principal, const Token& token) const;
+    // True if the result of an earlier command with this one's token is still remembered.
+    bool remembers(const Command& command) const;
     const Attributes* attributes(QueueId queue) const;  // nullptr: unknown queue
     CatalogueVersion record_version(QueueId queue) const;
     CatalogueVersion catalogue_floor() const;

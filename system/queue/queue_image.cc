@@ -45,15 +45,23 @@ SessionImage sessions_for(QueueId queue, SessionImage sessions) {
     return sessions;
 }
 
-// Lists the bodies of the state's one queue from `contents_from` on. The limit counts all of them.
+// True if a retry of one of these calls would be answered wrongly once their partition is gone. It would rightly find
+// nothing to purge there, and a refusal has had no effect.
+bool need_their_partition(const SdkCallImage& calls) {
+    for (const auto& [user, log] : calls) {
+        for (auto at = log.begin(); at != log.end(); at = log.next(at)) {
+            const std::string_view reply = log.at(at).reply;
+            if (!load_refusal(reply) && !is_reply_to(OperationKind::purge, reply)) return true;
+        }
+    }
+    return false;
+}
+
+// Lists the bodies of the state's one queue from `contents_from` on.
 Result<QueueImageParts> encode_parts(GroupImage state, MessageSeq contents_from) {
     const Shared<QueueData> queue = state.queues[0].data;
     const Buffer encoded = make_frozen(std::move(state))->next_chunk(limits::queue_image_bytes_max);
-    const uint64_t bytes = state_size_bytes + encoded.size() + queue->counters.live_bytes;
-    if (bytes > limits::queue_image_bytes_max) {
-        return fail(
-            too_long_to_move("bytes with the replies that are remembered", limits::queue_image_bytes_max, bytes));
-    }
+    uint64_t bytes = state_size_bytes + encoded.size();
     std::string head;
     ByteWriter(head).u32(static_cast<uint32_t>(encoded.size()));
     head += encoded.text();
@@ -61,6 +69,11 @@ Result<QueueImageParts> encode_parts(GroupImage state, MessageSeq contents_from)
     const MessageTable& table = queue->table;
     for (MessageSeq seq = table.next(contents_from); seq != no_message; seq = table.next(seq.next())) {
         parts.bodies.push_back(queue->delivery_of(seq, *table.find(seq)).content);
+        bytes += parts.bodies.back().size_bytes;
+    }
+    if (bytes > limits::queue_image_bytes_max) {
+        return fail(
+            too_long_to_move("bytes with the replies that are remembered", limits::queue_image_bytes_max, bytes));
     }
     return parts;
 }
@@ -85,6 +98,14 @@ Shared<QueueData> outline_of(const QueueData& queue, MessageSeq end) {
     outline.counters.sent = end.value - 1;
     outline.counters.deleted = outline.counters.sent - outline.counters.ready;
     return shared;
+}
+
+Result<QueueImageParts> encode_precopy(const QueueState& queue, MessageSeq end) {
+    GroupImage state;
+    state.queues.push_back({queue.id(), outline_of(queue.data(), end)});
+    Result<QueueImageParts> parts = encode_parts(std::move(state), MessageSeq{0});
+    if (parts) parts->precopy_end = end;
+    return parts;
 }
 
 }  // namespace
@@ -115,11 +136,17 @@ Result<QueueImageParts> GroupState::Impl::image_of(QueueId id, MessageSeq conten
     const auto may_repeat = [this](const Shared<SessionData>& session) {
         return !session->results.empty() && session->expires_max >= time;
     };
-    const bool unused = queue->data().counters.live() == 0 && std::ranges::none_of(state.sessions.sessions, may_repeat);
+    state.sdk_calls = sdk_calls_of(*queue);
+    const bool unused = queue->data().counters.live() == 0 &&
+                        std::ranges::none_of(state.sessions.sessions, may_repeat) &&
+                        !need_their_partition(state.sdk_calls);
     state.queues.push_back({id, queue->share()});
     Result<QueueImageParts> parts = encode_parts(std::move(state), contents_from);
     if (parts) parts->unused = unused;
-    return parts;
+    // A balancer that takes over a move does not know of the pre-copy. If the contents leave no room for the replies, it
+    // gets them first.
+    const bool wants_all_contents = contents_from == MessageSeq{1} && queue->data().counters.live_bytes > 0;
+    return parts || !wants_all_contents ? parts : encode_precopy(*queue, queue->data().next_seq());
 }
 
 std::optional<QueueImageParts> GroupState::Impl::precopy_of(QueueId id, CatalogueVersion move, MessageSeq end) const {
@@ -128,12 +155,8 @@ std::optional<QueueImageParts> GroupState::Impl::precopy_of(QueueId id, Catalogu
     // The copy would carry the decision that has ended the move, and so the DropCopy of that decision would spare it.
     if (move < queue->data().home && !PLANTED(precopy_of_ended_move)) return std::nullopt;
     QUERN_ASSERT(end.value > 0);
-    end = std::min(end, queue->data().next_seq());
-    GroupImage state;
-    state.queues.push_back({id, outline_of(queue->data(), end)});
-    Result<QueueImageParts> parts = encode_parts(std::move(state), MessageSeq{0});
+    Result<QueueImageParts> parts = encode_precopy(*queue, std::min(end, queue->data().next_seq()));
     if (!parts) return std::nullopt;
-    parts->precopy_end = end;
     return std::move(*parts);
 }
 

@@ -4,6 +4,7 @@
 #include "system/base/planted/planted_bug.h"
 #include "system/queue/label.h"
 #include "system/queue/queue_state.h"
+#include "system/queue/trace_header.h"
 
 namespace quern::queue {
 
@@ -70,11 +71,13 @@ std::optional<SendResult> QueueState::check(const Send& command, const SendEntry
     const Attributes& a = data_->attributes;
     const uint64_t size = entry.content.size() - std::min<uint64_t>(entry.label_bytes, entry.content.size());
     const uint64_t size_max = a.message_bytes_max;
+    const bool spares_trace = size > size_max && size <= limits::message_bytes_max && data_->is_lossless();
+    const uint64_t counted = spares_trace ? size - trace_header_bytes(entry) : size;
     SendResult result;
-    if (size > size_max) {
+    if (counted > size_max) {
         result.error = ErrorCode::message_too_large;
         result.limit = static_cast<int64_t>(size_max);
-        result.actual = static_cast<int64_t>(size);
+        result.actual = static_cast<int64_t>(counted);
         return result;
     }
     if (entry.body_bytes > size || entry.delay_ms < -1 ||

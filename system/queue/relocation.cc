@@ -101,6 +101,7 @@ Reply GroupState::Impl::adopt(const Command& command, const AdoptQueue& operatio
     set_bodies(data.edit().table, *first, index, static_cast<uint32_t>(image->contents.data() - payload));
     QueueState& queue = queues.try_emplace(command.queue, command.queue, std::move(data), bounds_).first->second;
     sessions.join(image->state.sessions, time);
+    sdk_calls.join(command.queue, image->state.sdk_calls, time);
     hash.add(command.queue.value);
     hash.add(closed_by.value);
     hash.add(queue.data().next_seq().value);

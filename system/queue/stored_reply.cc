@@ -10,7 +10,13 @@ namespace {
 constexpr uint8_t error_flag = 0x80;
 constexpr uint64_t results_max = limits::batch_entries_max;
 
-enum Form : uint8_t { all_ok = 0, one_by_one = 1 };
+// Stands in the place of the kind.
+constexpr uint8_t refusal_kind = 0;
+
+enum Form : uint8_t { all_ok = 0, one_by_one = 1, by_steps = 2 };
+// What leads from one result of a send to the next, in the form by_steps. From `near_number` on, a step is that plus the
+// zigzag code of the distance to the last number.
+enum SendStep : uint8_t { same_refusal = 0, other_refusal = 1, far_number = 2, near_number = 3 };
 
 void write_error(ByteWriter& out, const Error& error) {
     out.varint(static_cast<uint64_t>(error.code));
@@ -57,9 +63,55 @@ void write(ByteWriter& out, const SendReply& reply) {
     }
 }
 
-SendReply read_send(ByteReader& in, uint64_t count) {
+void write_steps(ByteWriter& out, const SendReply& reply) {
+    out.varint(reply.results.size());
+    out.u8(by_steps);
+    uint64_t number = 0;
+    SendResult refusal;
+    for (const SendResult& r : reply.results) {
+        if (r.error == ErrorCode::ok) {
+            const bool back = r.seq.value < number;
+            const uint64_t distance = back ? number - r.seq.value : r.seq.value - number;
+            if (distance > UINT32_MAX) out.varint(far_number);
+            out.varint(distance > UINT32_MAX ? r.seq.value : near_number + 2 * distance - (back ? 1 : 0));
+            number = r.seq.value;
+        } else if (r.error == refusal.error && r.limit == refusal.limit) {
+            out.varint(same_refusal);
+        } else {
+            out.varint(other_refusal);
+            out.varint(static_cast<uint64_t>(r.error));
+            out.varint(static_cast<uint64_t>(r.limit) + 1);
+            refusal = r;
+        }
+    }
+}
+
+SendReply read_steps(ByteReader& in, uint64_t count) {
     SendReply reply;
-    const bool consecutive = in.u8() == all_ok;
+    uint64_t number = 0;
+    SendResult refusal;
+    for (uint64_t i = 0; i < count && in.ok(); ++i) {
+        const uint64_t step = in.varint();
+        if (step == other_refusal) {
+            refusal.error = error_code_from(static_cast<uint16_t>(in.varint()));
+            refusal.limit = static_cast<int64_t>(in.varint() - 1);
+        } else if (step == far_number) {
+            number = in.varint();
+        } else if (step >= near_number) {
+            const uint64_t zigzag = step - near_number;
+            number = zigzag % 2 == 0 ? number + zigzag / 2 : number - (zigzag + 1) / 2;
+        }
+        if (step < far_number && refusal.error == ErrorCode::ok) in.reject();
+        reply.results.push_back(step < far_number ? refusal : SendResult{ErrorCode::ok, MessageSeq{number}});
+    }
+    return reply;
+}
+
+SendReply read_send(ByteReader& in, uint64_t count) {
+    const uint8_t form = in.u8();
+    if (form == by_steps) return read_steps(in, count);
+    SendReply reply;
+    const bool consecutive = form == all_ok;
     uint64_t next = consecutive ? in.varint() : 0;
     for (uint64_t i = 0; i < count && in.ok(); ++i) {
         SendResult r;
@@ -125,7 +177,10 @@ struct WriteReply {
     void operator()(const ReceiveReply& r) const { write(out, r); }
     void operator()(const DeleteReply& r) const { write_codes(out, r.results); }
     void operator()(const ChangeVisibilityReply& r) const { write_codes(out, r.results); }
-    void operator()(const PurgeReply& r) const { out.varint(r.purged); }
+    void operator()(const PurgeReply& r) const {
+        out.varint(r.purged);
+        if (r.record_version) out.varint(r.record_version.value);
+    }
     void operator()(const RedriveReply& r) const {
         out.varint(r.id);
         out.varint(r.moved);
@@ -137,7 +192,7 @@ struct WriteReply {
 bool read_body(ByteReader& in, OperationKind kind, Reply& reply) {
     const uint64_t first = in.varint();  // the purged messages, the redrive, or the number of results
     if (kind == OperationKind::purge) {
-        reply.result = PurgeReply{first};
+        reply.result = PurgeReply{first, CatalogueVersion{in.left() == 0 ? 0 : in.varint()}};
         return true;
     }
     if (kind == OperationKind::redrive) {
@@ -181,6 +236,36 @@ std::string store_reply(OperationKind kind, QueueId queue, const Reply& reply) {
     out.varint(queue.value);
     std::visit(WriteReply{out}, reply.result);
     return bytes;
+}
+
+std::string store_short_reply(OperationKind kind, QueueId queue, const Reply& reply) {
+    const auto* sent = std::get_if<SendReply>(&reply.result);
+    if (sent == nullptr || all_consecutive(*sent)) return store_reply(kind, queue, reply);
+    std::string bytes;
+    ByteWriter out(bytes);
+    out.u8(static_cast<uint8_t>(kind));
+    out.varint(queue.value);
+    write_steps(out, *sent);
+    return bytes;
+}
+
+bool is_reply_to(OperationKind kind, std::string_view bytes) { return bytes.starts_with(static_cast<char>(kind)); }
+
+std::string store_refusal(QueueId queue, uint64_t through) {
+    std::string bytes;
+    ByteWriter out(bytes);
+    out.u8(refusal_kind);
+    out.varint(queue.value);
+    out.varint(through + 1);  // so that a refusal of all numbers is short
+    return bytes;
+}
+
+std::optional<uint64_t> load_refusal(std::string_view bytes) {
+    ByteReader in(as_bytes(bytes));
+    if (in.u8() != refusal_kind) return std::nullopt;
+    (void)in.varint();
+    const uint64_t through = in.varint() - 1;
+    return in.at_end() ? std::optional(through) : std::nullopt;
 }
 
 QueueId queue_of_reply(std::string_view bytes) {

@@ -22,6 +22,7 @@ struct Caller {
     ClusterId cluster{};
     std::string trace{};            // the header X-Amzn-Trace-Id
     std::string_view own_region{};  // the cluster's; empty: all regions have the same queues
+    bool retries = false;           // an earlier attempt of this call may have taken effect
 
     bool is_abroad() const { return !own_region.empty() && region != own_region; }
 

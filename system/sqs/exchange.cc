@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "system/base/checksum.h"
+#include "system/base/feature_level.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/base/telemetry/log.h"
 #include "system/metadata/validate.h"
@@ -85,21 +86,46 @@ Exchange::Step Exchange::take(Action::Step step) {
     return envelope_.success(info_->name, info_->has_result ? std::optional(output_.take()) : std::nullopt);
 }
 
+namespace {
+
+// SDKs say "attempt=1; max=3". Those for PHP and Android, and older ones, begin with the number of retries: "0/0".
+bool is_first_attempt(const http::Request& request) {
+    if (const std::optional<std::string_view> attempt = request.header("amz-sdk-request")) {
+        return attempt->ends_with("attempt=1") || attempt->find("attempt=1;") != std::string_view::npos;
+    }
+    return request.header("amz-sdk-retry").value_or(request.header("aws-sdk-retry").value_or("")).starts_with("0/");
+}
+
+// A request that is signed in its URL has a new date and signature there in each attempt.
+std::string without_signature(std::string_view query) {
+    std::string rest;
+    while (!query.empty()) {
+        const std::string_view field = query.substr(0, query.find('&'));
+        query.remove_prefix(std::min(field.size() + 1, query.size()));
+        if (!field.starts_with("X-Amz-")) rest.append(rest.empty() ? "" : "&").append(field);
+    }
+    return rest;
+}
+
+}  // namespace
+
 // Sessions belong to their users, so a user who makes two ids collide confuses only himself.
-Invocation invocation_of(const http::Request& request, std::string_view other_region) {
-    const std::string_view id = request.header("amz-sdk-invocation-id").value_or("");
+Invocation invocation_of(const http::Request& request, uint32_t level, std::string_view other_region) {
+    const std::string_view id =
+        request.header("amz-sdk-invocation-id").value_or(request.header("aws-sdk-invocation-id").value_or(""));
     if (id.empty() || PLANTED(invocation_id_ignored)) return {};
+    // Load balancers give each attempt another trace header, which goes into a message. At a lower level a group would
+    // refuse the same token with other contents.
+    const bool is_kept_apart = level >= lossless_level;
+    const std::string_view trace = is_kept_apart ? "" : request.header("x-amzn-trace-id").value_or("");
+    const std::string query = without_signature(request.query);
     RollingHash hash;
-    for (const std::string_view part :
-         {id, request.header("x-amz-target").value_or(""), request.header("x-amzn-trace-id").value_or(""), request.path,
-          request.query, std::string_view(request.body)}) {
+    for (const std::string_view part : {id, request.header("x-amz-target").value_or(""), trace, request.path,
+                                        std::string_view(query), std::string_view(request.body)}) {
         hash.add(as_bytes(part));
     }
     if (!other_region.empty()) hash.add(as_bytes(other_region));
-    // The header reads "attempt=1; max=3".
-    const std::string_view attempt = request.header("amz-sdk-request").value_or("");
-    const bool first = attempt.ends_with("attempt=1") || attempt.find("attempt=1;") != std::string_view::npos;
-    return {SessionId(hash.value()), !first};
+    return {SessionId(hash.value()), !is_first_attempt(request), is_kept_apart};
 }
 
 }  // namespace quern::sqs

@@ -42,9 +42,10 @@ private:
 
 // SDKs give each call an id, which stays the same when they repeat it.
 struct Invocation {
-    SessionId session;  // from that id and all that is asked; 0: the request has no id
-    bool repeats = false;
+    SessionId session;           // from that id and all that is asked; 0: the request has no id
+    bool repeats = false;        // it is not known to be the first attempt
+    bool is_kept_apart = false;  // the cluster has the level to remember it as an SDK call (Token::sdk_call)
 };
-Invocation invocation_of(const http::Request& request, std::string_view other_region = {});
+Invocation invocation_of(const http::Request& request, uint32_t level, std::string_view other_region = {});
 
 }  // namespace quern::sqs

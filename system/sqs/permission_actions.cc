@@ -32,6 +32,7 @@ public:
         const std::string& before = status->record.policies->document;
         const Checked<std::string> document = adds_ ? with_permission(before, permission_, caller_.arn_of(queue_))
                                                     : without_permission(before, permission_.label);
+        if (!document && caller_.retries && is_done(before)) return Done{};
         if (!document) return document.error();
         if (!says_what_holds(*status->record.policies)) {
             return Fault{
@@ -49,6 +50,14 @@ public:
     }
 
 private:
+    // True if the policy is as this call would have left it.
+    bool is_done(const std::string& document) const {
+        const Checked<std::string> without = without_permission(document, permission_.label);
+        if (!adds_ || !without) return !adds_ && !without;
+        const Checked<std::string> with = with_permission(*without, permission_, caller_.arn_of(queue_));
+        return with && *with == document;
+    }
+
     // A native client may store any text beside its statements. That text must not come into force with the rights of
     // somebody who changes another part of it.
     bool says_what_holds(const metadata::QueuePolicies& stored) const {

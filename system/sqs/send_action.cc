@@ -88,8 +88,8 @@ private:
         return fault;
     }
 
-    // Tracers add their header to every request, so it is dropped if the message would then exceed 1 MiB. A queue's
-    // lower limit is not known here, and may still refuse the message.
+    // Tracers add their header to every request, so it is dropped if the message would then exceed 1 MiB. It does
+    // not count toward a queue's lower limit (queue/trace_header.h).
     void add_trace(Message& message) {
         std::string bytes;
         if (!caller_.trace.empty() && caller_.trace.size() <= trace_bytes_max && is_text(caller_.trace))

@@ -251,6 +251,7 @@ struct ChangeVisibilityResponse {
 };
 struct PurgeResponse {
     uint64_t purged = 0;
+    CatalogueVersion record_version{};  // see queue::PurgeReply
 };
 struct PeekResponse {
     struct Message {

@@ -85,7 +85,8 @@ EncodedBody make_body(FlatBufferBuilder& builder, const ChangeVisibilityResponse
 }
 
 EncodedBody make_body(FlatBufferBuilder& builder, const PurgeResponse& purge) {
-    return {fb::ResponseBody::PurgeResponse, fb::CreatePurgeResponse(builder, purge.purged).Union()};
+    return {fb::ResponseBody::PurgeResponse,
+            fb::CreatePurgeResponse(builder, purge.purged, purge.record_version.value).Union()};
 }
 
 EncodedBody make_body(FlatBufferBuilder& builder, const QueueImageResponse& closed) {
@@ -215,7 +216,9 @@ Result<ResponseBody> read_body(Reader& reader, const fb::Response& from, Pieces&
             return DeleteResponse{read_codes(reader, from.body_as_DeleteResponse()->results())};
         case fb::ResponseBody::ChangeVisibilityResponse:
             return ChangeVisibilityResponse{read_codes(reader, from.body_as_ChangeVisibilityResponse()->results())};
-        case fb::ResponseBody::PurgeResponse: return PurgeResponse{from.body_as_PurgeResponse()->purged()};
+        case fb::ResponseBody::PurgeResponse:
+            return PurgeResponse{from.body_as_PurgeResponse()->purged(),
+                                 CatalogueVersion(from.body_as_PurgeResponse()->record_version())};
         case fb::ResponseBody::PeekResponse: return read(reader, *from.body_as_PeekResponse(), contents);
         case fb::ResponseBody::QueueImageResponse: return read(reader, *from.body_as_QueueImageResponse(), contents);
         case fb::ResponseBody::PartsResponse: return read(reader, *from.body_as_PartsResponse());

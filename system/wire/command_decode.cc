@@ -256,8 +256,11 @@ Result<void> decode_commands(const Buffer& payload, CommandBatch& batch) {
     batch.commands.resize(commands);
     const std::vector<uint32_t> expiring_sends = reader.numbers(from.expiring_sends());
     auto expiring = expiring_sends.begin();
+    const auto* sdk_calls = from.sdk_calls();
+    reader.require(sdk_calls == nullptr || sdk_calls->size() == commands, "SDK calls are counted wrong");
     for (size_t i = 0; i < commands && reader.ok(); ++i) {
         columns.read(*from.commands()->Get(Reader::index(i)), batch.commands[i]);
+        batch.commands[i].token.sdk_call = sdk_calls != nullptr && sdk_calls->Get(Reader::index(i)) != 0;
         if (auto* send = std::get_if<queue::Send>(&batch.commands[i].operation)) {
             send->may_expire_unseen = expiring != expiring_sends.end() && *expiring == i;
             if (send->may_expire_unseen) ++expiring;

@@ -246,6 +246,14 @@ Offset<flatbuffers::Vector<uint32_t>> make_expiring_sends(FlatBufferBuilder& bui
     return rows.empty() ? 0 : builder.CreateVector(rows);
 }
 
+Offset<flatbuffers::Vector<uint8_t>> make_sdk_calls(FlatBufferBuilder& builder, const std::vector<Command>& commands) {
+    const auto is_sdk_call = [](const Command& command) { return command.token.sdk_call; };
+    if (std::ranges::none_of(commands, is_sdk_call)) return 0;
+    std::vector<uint8_t> flags(commands.size());
+    std::ranges::transform(commands, flags.begin(), is_sdk_call);
+    return builder.CreateVector(flags);
+}
+
 Buffer encode_batch_head(ClusterTime time, uint32_t level, const std::vector<Command>& commands, const Columns& size) {
     FlatBufferBuilder builder(128 + commands.size() * sizeof(fb::Command) + size.sends * sizeof(fb::CommandSendEntry) +
                               size.receives * sizeof(fb::CommandReceive) + size.deletes * sizeof(fb::CommandReceipt) +
@@ -279,9 +287,10 @@ Buffer encode_batch_head(ClusterTime time, uint32_t level, const std::vector<Com
     const auto transfers = size.transfers == 0 ? TransferColumn() : make_transfer_column(builder, commands);
     const auto [errors, error_places] = make_errors(builder, commands);
     const auto expiring_sends = make_expiring_sends(builder, commands);
-    const auto root = fb::CreateCommandBatch(builder, time.ms, heads, sends, receives, deletes, changes,
-                                             attributes_column, as_of_column, owners_column, homes_column, adoptions,
-                                             labels, attempts, transfers, errors, error_places, level, expiring_sends);
+    const auto sdk_calls = make_sdk_calls(builder, commands);
+    const auto root = fb::CreateCommandBatch(
+        builder, time.ms, heads, sends, receives, deletes, changes, attributes_column, as_of_column, owners_column,
+        homes_column, adoptions, labels, attempts, transfers, errors, error_places, level, expiring_sends, sdk_calls);
     return finish(builder, root, command_batch_identifier);
 }
 

@@ -1,10 +1,13 @@
-// Fuzzes the label at the end of a message. What is accepted can be written again, and then reads the same.
+// Fuzzes the label and the trace header at the end of a message. A label that is accepted can be written again, and
+// then reads the same.
 #include <cstdlib>
 
 #include "system/queue/label.h"
+#include "system/queue/trace_header.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     using namespace quern;
+    if (queue::trace_header_bytes({{data, size}}) > size) std::abort();
     const std::optional<queue::Label> label = queue::decode_label({data, size}, static_cast<uint32_t>(size));
     if (!label) return 0;
     std::string again;

@@ -16,6 +16,15 @@ struct Token {
     uint64_t seq = 0;
     uint64_t acked_below = 0;
     ClusterTime expires = ClusterTime::never();
+    // The session is one call of an AWS SDK, whose attempts each bring their own expiry. From lossless_level on, data
+    // groups remember such calls apart from sessions (queue/sdk_calls.h).
+    bool sdk_call = false;
+
+    // With one of these expiries an SDK call is never applied. It gets its first reply, or else not_found. After a
+    // fence that found nothing, the queue refuses the call for as long as it remembers it.
+    static constexpr ClusterTime lookup_expiry{1};
+    static constexpr ClusterTime fence_expiry{2};
+    bool only_looks_up() const { return sdk_call && (expires == lookup_expiry || expires == fence_expiry); }
     bool operator==(const Token&) const = default;
 };
 

@@ -90,8 +90,7 @@ const char* LongPolls::violated() const {
 // --- one poll
 
 bool LongPolls::repeats(const Poll& poll) const {
-    return state().remembers(poll.command.principal, poll.command.token) ||
-           state().remembers(poll.command.queue, poll.receive().attempt);
+    return state().remembers(poll.command) || state().remembers(poll.command.queue, poll.receive().attempt);
 }
 
 // True if more messages are ready than commands under way ask for.

@@ -121,10 +121,10 @@ void QueueService::handle(IncomingRequest call, wire::Operation& operation) {
         std::string asker(call.asker.text());
         return submit_call(std::move(call),
                            [this, asker = std::move(asker)](queue::Reply& reply, wire::Response& response) {
-                               const uint64_t purged = std::get<queue::PurgeReply>(reply.result).purged;
+                               const auto [purged, record_version] = std::get<queue::PurgeReply>(reply.result);
                                if (!reply.repeated)
                                    options_.traffic->note_purge({response.time, response.queue, purged, asker});
-                               response.body = wire::PurgeResponse{purged};
+                               response.body = wire::PurgeResponse{purged, record_version};
                            });
     }
     const auto* explain = std::get_if<wire::ExplainRequest>(&operation);
@@ -227,10 +227,6 @@ std::optional<queue::SendReply> refusal(const queue::GroupState& state, ClusterC
 }  // namespace
 
 void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
-    if (std::optional<Error> full = space_.refusal(call.base.queue)) {
-        options_.traffic->note_refused(replica_->group(), call.base.queue, send.entries.size());
-        return respond_error(call.id, call.base.queue, std::move(*full));
-    }
     const auto fill_sent = [this](queue::Reply& reply, wire::Response& response) {
         std::vector<queue::SendResult>& results = std::get<queue::SendReply>(reply.result).results;
         options_.traffic->note_refused(response.group, response.queue, results);
@@ -246,8 +242,20 @@ void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
     };
     const bool may_expire_unseen = send.may_expire_unseen && std::ranges::any_of(send.entries, expires_first);
     call.base.operation = queue::Send{std::move(send.entries), may_expire_unseen};
+    std::vector<queue::SendEntry>& entries = std::get<queue::Send>(call.base.operation).entries;
+    // A send that has taken effect gets its first reply, however little room there is now.
+    const auto is_repeated_sdk_call = [&] { return call.base.token.sdk_call && state_.remembers(call.base); };
+    if (call.base.token.only_looks_up()) {
+        // It stores nothing, so the log need not hold its contents.
+        if (!is_repeated_sdk_call()) entries.assign(entries.size(), {});
+        return submit_call(std::move(call), fill_sent);
+    }
+    if (std::optional<Error> full = space_.refusal(call.base.queue); full && !is_repeated_sdk_call()) {
+        options_.traffic->note_refused(replica_->group(), call.base.queue, entries.size());
+        return respond_error(call.id, call.base.queue, std::move(*full));
+    }
     const bool alone = call.first_attempt || PLANTED(repetition_refused_as_full);
-    if (!alone || !refusal(state_, answers_.clock(), host_.env(), call.base))
+    if (!alone || !refusal(state_, answers_.clock(), host_.env(), call.base) || is_repeated_sdk_call())
         return submit_call(std::move(call), fill_sent);
     // The queue is full. Senders who go on must not fill all logs with what is refused, so there is no log entry, if
     // this node still leads and the queue is still full then. A repetition is refused in the log: an earlier attempt

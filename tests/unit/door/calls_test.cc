@@ -57,7 +57,7 @@ TEST(DoorCalls, a_queue_that_is_made_again_takes_calls_with_ids) {
 
 TEST(DoorCalls, calls_go_on_and_are_recognised_while_the_group_forgets_older_ones) {
     ClusterShape shape{.balancers = 0};
-    shape.tables.group.sessions.sessions_max = 16;
+    shape.tables.group.sdk_calls.calls_max = 16;
     DoorSite site(shape);
     ASSERT_EQ(site.ask("q", wire::CreateQueueRequest{}).error.code, ErrorCode::ok);
     SqsClient consumer(site, 1);
