@@ -368,7 +368,7 @@ void add_extras(RunPlan& plan, uint32_t hostile, const SwarmWeights& weights) {
     if (usual && !calm && w.between(12, 1, 3) == 1) add_member_changes(plan, weights);
     if (usual && !calm && (plan.queue_moves > 0 || w.between(13, 1, 3) == 1)) add_queue_moves(plan);
     if (usual && plan.member_changes > 0 && plan.queue_moves > 0 && w.between(14, 1, 2) == 1) add_hot_queue(plan);
-    if (usual && !calm && w.between(15, 1, 3) == 1) add_features(plan);
+    if (usual && !calm && (plan.hot_queue != 0 || w.between(15, 1, 3) == 1)) add_features(plan);
     std::vector<sim::Fault>& faults = plan.faults.faults;
     if (!faults.empty()) plan.late_answers = w.one_of(1, {0, 0, 0, 0, 3, 30});
     if (!faults.empty() && plan.founders == 0) plan.lost_syncs = w.one_of(8, {0, 0, 50, 100});

@@ -4,6 +4,7 @@
 
 #include "harness/audit/turn_steps.h"
 #include "harness/plan/concerns.h"
+#include "harness/plan/small_limits.h"
 #include "harness/scenarios/state_trial.h"
 #include "harness/testbed/judging.h"
 #include "system/metadata/validate.h"
@@ -36,7 +37,8 @@ std::vector<FeatureClient::Queue> all_feature_queues() {
 DoorClient::Options door_options(TestBed& bed) {
     DoorClient::Options options{bed.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret};
     for (Endpoint& door : options.doors) door.port = sim::sqs_port;
-    options.repeats_invocation_ids = has_usual_limits(bed.plan()) && bed.plan().sessions_max == 0;
+    options.repeats_invocation_ids = !throttles(bed.plan().limits);
+    options.partitions = bed.plan().hot_queue != 0;
     const uint32_t host = bed.host().machine(client_numbers::of_sqs).index();
     options.corrupted = [&bed, host] { return bed.world().fabric().corrupted_for(host); };
     return options;
@@ -68,7 +70,12 @@ bool FeatureQueues::prepare(Administrator& administrator) {
     run_state_trial(draw(bed_.plan().seed, Concern::features, 0, 0), trial_steps, bed_.verdict());
     turn_steps = 0;  // no node has taken these
     return std::ranges::all_of(all_feature_queues(), [&](const FeatureClient::Queue& queue) {
-        return administrator.ask(on_feature_queue(queue.name, FeatureClient::creation(queue))).has_value();
+        wire::CreateQueueRequest creation = FeatureClient::creation(queue);
+        if (std::string_view(queue.name) == DoorClient::queue) {
+            creation.attributes.message_bytes_max = DoorClient::message_bytes_max;
+            if (bed_.plan().hot_queue != 0) creation.attributes.partitions = 3;
+        }
+        return administrator.ask(on_feature_queue(queue.name, std::move(creation))).has_value();
     });
 }
 

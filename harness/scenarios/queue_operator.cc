@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "harness/plan/concerns.h"
+#include "harness/workload/door_client.h"
 
 namespace quern::harness {
 
@@ -29,6 +30,7 @@ void QueueOperator::move(uint64_t number) {
     };
     wire::Request request;
     request.queue_name = queue_name(one_of(1, plan.queues));
+    if (plan.features != 0 && one_of(4, 4) == 0) request.queue_name = DoorClient::queue;
     const std::vector<GroupId> groups = bed_.cluster().groups();
     const GroupId to = groups[1 + one_of(2, std::ssize(groups) - 1)];
     request.operation = wire::MoveQueueRequest{to};

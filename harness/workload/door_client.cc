@@ -31,10 +31,15 @@ void DoorClient::stop() {
 // --- what it asks
 
 void DoorClient::pause() {
-    timer_.start(env_.clock.now() + Duration::milliseconds(static_cast<int64_t>(1 + random_.below(800))), [this] {
-        if (calls_.empty()) act();
-        attempt();
-    });
+    const uint64_t pause_ms_max = options_.partitions && calls_.empty() ? 20 : 800;
+    timer_.start(env_.clock.now() + Duration::milliseconds(static_cast<int64_t>(1 + random_.below(pause_ms_max))),
+                 [this] {
+                     while (!lost_.empty() && lost_.begin()->first <= env_.clock.now()) {
+                         calls_.push_back(std::move(lost_.extract(lost_.begin()).mapped()));
+                     }
+                     if (calls_.empty()) act();
+                     attempt();
+                 });
 }
 
 void DoorClient::act() {
@@ -60,13 +65,15 @@ DoorClient::Call& DoorClient::add_call(const char* action) {
                                      .chunked = random_.chance(1, 4),
                                      .expects_continue = random_.chance(1, 8),
                                      .key_id = options_.key_id,
-                                     .secret = options_.secret}});
+                                     .secret = options_.secret,
+                                     .traced = random_.chance(1, 2)}});
 }
 
 DoorClient::Call& DoorClient::add_send() {
     Call& call = add_call("SendMessage");
     call.body = fmt::format("{} {}{} {}", queue, MessageLedger::mark, last_call_,
                             std::string(random_.chance(1, 8) ? random_.below(5000) : 0, 'x'));
+    if (random_.chance(1, 30)) call.body.resize(message_bytes_max, 'x');
     call.request.parameters.emplace_back("MessageBody", call.body);
     return call;
 }
@@ -145,6 +152,9 @@ void DoorClient::hang_up() {
 void DoorClient::give_up_attempt() {
     hang_up();
     for (Call& call : calls_) {
+        // A first attempt may arrive after its retry, and go to a partition that has been added in between.
+        const bool may_be_overtaken = call.request.attempt == 1 && call.forgery.empty();
+        if (options_.partitions && may_be_overtaken) ledger_.excuse_repetitions(call.body);
         ++call.request.attempt;
         if (!options_.repeats_invocation_ids) call.request.invocation += '+';
     }
@@ -183,6 +193,9 @@ void DoorClient::take(const Call& call, int status, std::string_view body) {
     } else if (call.request.action == "SendMessage") {
         ledger_.acknowledge(call.body);
         ledger_.identify(call.body, field_of(body, "MessageId"));
+        if (!options_.repeats_invocation_ids || call.request.attempt > 1 || !random_.chance(1, 4)) return;
+        const auto wait_ms = static_cast<int64_t>(random_.below(random_.chance(1, 2) ? 5'000 : 40'000));
+        ++lost_.emplace(env_.clock.now() + Duration::milliseconds(wait_ms), call)->second.request.attempt;
     } else if (const std::string_view message = field_of(body, "Body"); !message.empty()) {
         ++messages_received_;
         ledger_.identify(message, field_of(body, "MessageId"));

@@ -1,10 +1,12 @@
 // A client of the port for SQS. Mostly it is an SDK: it sends, receives and deletes in both protocols, several requests
-// ahead on one connection, and repeats them at any door when that breaks. Now and then it forges or smuggles a send,
+// ahead on one connection, and repeats them at any door when that breaks. Some responses it takes for lost, and repeats
+// their sends up to 40 s later. Now and then it forges or smuggles a send,
 // which must be refused. It reports to the ledger.
 #pragma once
 
 #include <deque>
 #include <functional>
+#include <map>
 
 #include "harness/invariants/message_ledger.h"
 #include "harness/workload/sqs_request.h"
@@ -16,6 +18,8 @@ namespace quern::harness {
 class DoorClient {
 public:
     static constexpr const char* queue = "f-http";
+    // The queue's maximum. Some traced messages have exactly this size.
+    static constexpr size_t message_bytes_max = 6000;
 
     struct Options {
         std::vector<Endpoint> doors;
@@ -27,6 +31,8 @@ public:
         // Counts the segments that were changed on their way here. HTTP has no checksum, so the client hangs up after
         // one, as TLS would.
         std::function<uint64_t()> corrupted{};
+        // The client is so busy that its queue gets partitions.
+        bool partitions = false;
     };
     // `ledger` and `found` must outlive this object.
     DoorClient(Env& env, Options options, uint64_t seed, MessageLedger& ledger, MessageLedger::Found& found);
@@ -61,7 +67,8 @@ private:
     Prng random_;
     MessageLedger& ledger_;
     MessageLedger::Found& found_;
-    std::deque<Call> calls_;  // the first `written_` have left on this connection
+    std::deque<Call> calls_;             // the first `written_` have left on this connection
+    std::multimap<Instant, Call> lost_;  // by the time of their retry
     size_t written_ = 0;
     bool writing_ = false;
     uint64_t corrupted_before_ = 0;  // what that count was when this connection was made

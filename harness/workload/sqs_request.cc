@@ -53,6 +53,7 @@ std::string SqsRequest::text() const {
         "amz-sdk-request: attempt={}\r\n",
         date, authorization_of(*this, date, body), invocation, attempt);
     if (json) head += "X-Amz-Target: AmazonSQS." + action + "\r\n";
+    if (traced) head += fmt::format("X-Amzn-Trace-Id: Root=1-{}-{}\r\n", invocation, attempt);
     if (expects_continue) head += "Expect: 100-continue\r\n";
     if (!chunked) return fmt::format("{}Content-Length: {}\r\n\r\n{}", head, body.size(), body);
     const size_t half = body.size() / 2;

@@ -23,6 +23,7 @@ struct SqsRequest {
     ClusterTime time{};
     int attempt = 1;
     bool signs_target = true;
+    bool traced = false;  // a load balancer gives each attempt a trace header of its own
 
     std::string text() const;
 };
