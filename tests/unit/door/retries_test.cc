@@ -1,0 +1,201 @@
+// An SDK's retry takes effect once, whichever gateway it reaches and whatever has happened to its queue meanwhile.
+#include "system/client/client.h"
+#include "system/metadata/validate.h"
+#include "tests/unit/door/door_site.h"
+
+namespace quern::sim {
+namespace {
+
+struct DoorRetries : testing::Test, DoorSite {
+    static ClusterShape shape() {
+        ClusterShape shape{.balancers = 0, .data_groups = 3};
+        shape.balance = metadata::Balance::on;
+        shape.tuning.part_work_max = 40;
+        shape.tuning.part_closing_time = shape.tuning.load_period = Duration::seconds(2);
+        return shape;
+    }
+    DoorRetries() : DoorSite(shape()) { id = ask("q", wire::CreateQueueRequest{}).queue; }
+
+    // Each attempt has a connection and a trace header of its own, and the next one goes to another gateway.
+    SqsAnswer attempt(const std::string& call, int number, const std::string& action, const std::string& members = "") {
+        SqsClient client(*this, 1 + static_cast<uint32_t>(number) % 3);
+        client.set_invocation(call, number);
+        client.headers += fmt::format("X-Amzn-Trace-Id: Root=1-{}\r\n", ++traces);
+        return client.call(action, members);
+    }
+    std::string send(const std::string& call, int number) {
+        const SqsAnswer answer = attempt(call, number, "SendMessage", R"("MessageBody":"x")");
+        EXPECT_EQ(answer.status, 200) << answer.body;
+        return answer.field("MessageId");
+    }
+    std::vector<std::string> send_many(const std::string& name, int number) {
+        std::vector<std::string> ids(12);
+        for (size_t i = 0; i < ids.size(); ++i) ids[i] = send(name + std::to_string(i), number);
+        return ids;
+    }
+    wire::Response native(wire::Operation operation) {
+        wire::Request request;
+        request.queue_name = "q";
+        request.operation = std::move(operation);
+        std::optional<wire::Response> answer;
+        library.call(std::move(request), [&answer](Result<wire::Response> response) { answer = response.value(); });
+        world.run_until([&answer] { return answer.has_value(); }, site::patience);
+        return answer.value();
+    }
+    wire::QueueStatusResponse status() {
+        return std::get<wire::QueueStatusResponse>(native(wire::QueueStatusRequest{}).body);
+    }
+    void set(const QueueAttributes& attributes) {
+        ASSERT_EQ(native(wire::SetAttributesRequest{attributes, metadata::attribute_mask_all()}).error.code,
+                  ErrorCode::ok);
+    }
+    void allow_partitions(uint64_t count) {
+        wire::SetAttributesRequest change{{}, metadata::partitions_mask()};
+        change.attributes.partitions = count;
+        ASSERT_EQ(native(change).error.code, ErrorCode::ok);
+    }
+    size_t partitions() { return catalogue().find_queue(id)->parts.all.size(); }
+    // Leaves messages in the queue.
+    void grow() {
+        allow_partitions(2);
+        for (int i = 0; i < 5000 && partitions() < 2; ++i) {
+            native(send_request("load"));
+            world.run_for(Duration::milliseconds(10));
+        }
+        ASSERT_EQ(partitions(), 2u);
+        world.run_for(Duration::seconds(1));
+    }
+
+    QueueId id;
+    int traces = 0;
+    client::Client library{outside.env(), {cluster.client_endpoints(), admin_key_id, admin_secret}};
+};
+
+TEST_F(DoorRetries, behind_a_load_balancer_and_after_a_move) {
+    set({.message_bytes_max = 1024});
+    const std::string longest = R"("MessageBody":")" + std::string(1024, 'x') + '"';
+    const SqsAnswer first = attempt("a", 1, "SendMessage", longest);
+    ASSERT_EQ(first.status, 200) << first.body;
+    world.run_for(Duration::seconds(60));
+    const GroupId to(catalogue().find_queue(id)->group.value % 3 + 1);
+    ASSERT_EQ(ask("q", wire::MoveQueueRequest{to}).error.code, ErrorCode::ok);
+    EXPECT_EQ(attempt("a", 2, "SendMessage", longest).body, first.body);
+    EXPECT_EQ(status().counters.sent, 1u);
+}
+
+TEST_F(DoorRetries, with_one_partition) {
+    const std::string before = send("before", 1);
+    allow_partitions(2);
+    EXPECT_EQ(send("before", 2), before);
+    EXPECT_EQ(send("a", 1), send("a", 2));
+    for (const int number : {1, 2}) {
+        ASSERT_EQ(attempt("purge", number, "PurgeQueue").status, 200);
+        native(send_request("later"));
+    }
+    EXPECT_EQ(status().counters.ready, 2u);
+}
+
+TEST_F(DoorRetries, sends_spread_over_the_partitions_and_are_found_when_those_come_and_go) {
+    const std::vector<std::string> early = send_many("early", 1);
+    grow();
+    native(wire::PurgeRequest{});
+    const std::vector<std::string> spread = send_many("spread", 1);
+    for (const auto& part : status().parts) EXPECT_GT(part.counters.ready, 0u);
+    EXPECT_EQ(send_many("early", 2), early);
+    EXPECT_EQ(send_many("spread", 2), spread);
+    EXPECT_EQ(send_many("spread", 1), spread) << "a proxy repeats the first attempt";
+    const std::vector<std::string> overtaking = send_many("overtaken", 2);
+    EXPECT_EQ(send_many("overtaken", 1), overtaking);
+    EXPECT_EQ(status().counters.ready, 24u);
+
+    native(wire::PurgeRequest{});
+    allow_partitions(1);
+    world.run_for(Duration::seconds(120));
+    EXPECT_EQ(send_many("spread", 3), spread);
+    EXPECT_EQ(status().counters.ready, 0u);
+    world.run_for(Duration::seconds(480));
+    EXPECT_TRUE(until([this] { return partitions() == 0; }));
+}
+
+TEST_F(DoorRetries, a_purge_spares_a_partition_that_was_added_after_its_first_attempt) {
+    ASSERT_EQ(attempt("early", 1, "PurgeQueue").status, 200);
+    grow();
+    send_many("a", 1);
+    const uint64_t held = status().counters.ready;
+    ASSERT_EQ(attempt("early", 2, "PurgeQueue").status, 200);
+    EXPECT_EQ(status().counters.ready, held);
+    ASSERT_EQ(attempt("late", 1, "PurgeQueue").status, 200);
+    send_many("b", 1);
+    ASSERT_EQ(attempt("late", 2, "PurgeQueue").status, 200);
+    EXPECT_EQ(status().counters.ready, 12u);
+}
+
+TEST_F(DoorRetries, receives_visibility_changes_and_deletes_find_their_partitions) {
+    grow();
+    native(wire::PurgeRequest{});
+    send_many("a", 1);
+    std::string entries;
+    for (int i = 0; i < 10; ++i) {
+        const std::string call = "receive" + std::to_string(i);
+        const std::string wait = fmt::format(R"("WaitTimeSeconds":{})", i % 2);
+        const std::string receipt = attempt(call, 1, "ReceiveMessage", wait).field("ReceiptHandle");
+        EXPECT_EQ(attempt(call, 2, "ReceiveMessage", wait).field("ReceiptHandle"), receipt);
+        entries +=
+            fmt::format(R"({}{{"Id":"{}","ReceiptHandle":"{}","VisibilityTimeout":0}})", i == 0 ? "" : ",", i, receipt);
+    }
+    EXPECT_EQ(status().counters.leased, 10u);
+    for (const char* action : {"ChangeMessageVisibilityBatch", "DeleteMessageBatch"}) {
+        for (const int number : {1, 2}) {
+            const SqsAnswer answer = attempt(action, number, action, R"("Entries":[)" + entries + ']');
+            EXPECT_TRUE(answer.status == 200 && !answer.says("Failed")) << answer.body;
+        }
+    }
+    EXPECT_EQ(status().counters.live(), 2u);
+}
+
+TEST_F(DoorRetries, a_retry_succeeds_once_the_cause_of_a_refusal_has_passed) {
+    set({.paused = sends_paused});
+    for (const int number : {1, 2, 3})
+        EXPECT_EQ(attempt("a", number, "SendMessage", R"("MessageBody":"x")").status, 503);
+    set({});
+    const std::string stored = send("a", 4);
+    set({.paused = sends_paused});
+    EXPECT_EQ(send("a", 5), stored);
+    EXPECT_EQ(send("a", 1), stored);
+    EXPECT_EQ(status().counters.sent, 1u);
+}
+
+TEST_F(DoorRetries, a_retry_that_reaches_no_majority_does_not_claim_that_nothing_was_changed) {
+    SqsClient client(*this, 1);
+    client.set_invocation("a", 1);
+    ASSERT_EQ(client.send("x").status, 200);
+    machine(2).kill();
+    machine(3).kill();
+    world.run_for(Duration::seconds(2));
+    client.set_invocation("a", 2);
+    const SqsAnswer answer = client.send("x");
+    EXPECT_EQ(answer.status, 500) << answer.body;
+}
+
+TEST_F(DoorRetries, a_queue_that_was_created_again_takes_a_retry_as_a_new_call) {
+    for (int number = 1; number <= 5; ++number) {
+        EXPECT_EQ(send("a", number), send("a", number + 1));
+        EXPECT_EQ(counters().sent, 1u);
+        ASSERT_EQ(attempt("delete" + std::to_string(number), 1, "DeleteQueue").status, 200);
+        ASSERT_EQ(ask("q", wire::CreateQueueRequest{}).error.code, ErrorCode::ok);
+        ASSERT_EQ(attempt("delete" + std::to_string(number), 2, "DeleteQueue").status, 200);
+    }
+}
+
+TEST_F(DoorRetries, a_change_of_permissions_succeeds_again) {
+    const std::string grant = R"("AWSAccountIds":["111122223333"],"Label":"l","Actions":["SendMessage"])";
+    for (const int number : {1, 2}) EXPECT_EQ(attempt("add", number, "AddPermission", grant).status, 200);
+    EXPECT_EQ(attempt("another", 1, "AddPermission", grant).status, 400);
+    const std::string other = R"("AWSAccountIds":["111122223333"],"Label":"l","Actions":["PurgeQueue"])";
+    EXPECT_EQ(attempt("other", 2, "AddPermission", other).status, 400);
+    for (const int number : {1, 2})
+        EXPECT_EQ(attempt("remove", number, "RemovePermission", R"("Label":"l")").status, 200);
+}
+
+}  // namespace
+}  // namespace quern::sim
