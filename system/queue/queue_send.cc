@@ -50,7 +50,9 @@ Reply QueueState::send(ApplyContext& ctx, const Send& command) {
 std::optional<SendReply> QueueState::refusal(const Send& command, ClusterTime now) const {
     const QueueData& d = *data_;
     const MessageSeq oldest = next_to_expire();
-    const bool may_free = d.attributes.overflow != Overflow::reject ||
+    // In a FIFO queue, a lease that has ended unswept may be all that keeps a message from expiring.
+    const bool lease_is_over = d.attributes.fifo && d.is_lossless() && due_deadline() <= now;
+    const bool may_free = d.attributes.overflow != Overflow::reject || lease_is_over ||
                           (oldest != no_message && d.past_retention(*d.table.find(oldest), now));
     SendReply reply;
     for (const SendEntry& entry : command.entries) {

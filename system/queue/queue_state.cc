@@ -106,7 +106,9 @@ void QueueState::set_attributes(CatalogueVersion version, const Attributes& attr
     QueueData& d = data_.edit();
     d.version = version;
     const bool resumes = (d.attributes.paused & ~attributes.paused & receives_paused) != 0;
-    if ((resumes && !PLANTED(resume_wakes_nobody)) || attributes.fifo) became_ready_ = true;
+    // A longer retention brings back expired messages that the sweep has not reached.
+    const bool keeps_longer = attributes.retention_ms > d.attributes.retention_ms;
+    if ((resumes && !PLANTED(resume_wakes_nobody)) || attributes.fifo || keeps_longer) became_ready_ = true;
     d.attributes = attributes;
 }
 

@@ -155,5 +155,29 @@ TEST_P(QueueRules, a_fifo_batch_that_partly_fits_keeps_each_group_in_order) {
     EXPECT_EQ(results.at(3).error, ErrorCode::ok);
 }
 
+TEST_P(QueueRules, a_full_fifo_queue_is_not_refused_early_for_a_message_that_expires_with_its_lease) {
+    start({.queue_messages_max = 1, .fifo = true, .retention_ms = one_minute_ms});
+    send({{ordered(1, 10)}});
+    f.receive(1, 2 * one_minute_ms);
+    const Send next{{ordered(1, 10)}};
+    EXPECT_EQ(f.group.refusal(orders, next, ClusterTime{f.now + one_minute_ms}).has_value(), lossless());
+    f.now += 2 * one_minute_ms;
+    EXPECT_FALSE(f.group.refusal(orders, next, ClusterTime{f.now}));
+    EXPECT_EQ(send(next).at(0).error, ErrorCode::ok);
+}
+
+TEST_P(QueueRules, a_longer_retention_wakes_long_polls_for_messages_that_the_sweep_has_not_reached) {
+    f.group = GroupState({.swept_per_entry_max = 1});
+    start({.retention_ms = one_minute_ms});
+    f.send_many(5);
+    f.now += one_minute_ms;
+    f.tick();
+    ASSERT_FALSE(f.group.has_ready(orders));
+    f.group.take_ready_queues();
+    f.set_attributes({.retention_ms = 2 * one_minute_ms});
+    EXPECT_TRUE(f.group.has_ready(orders));
+    EXPECT_EQ(f.group.take_ready_queues(), std::vector<QueueId>{orders});
+}
+
 }  // namespace
 }  // namespace quern::queue::test
