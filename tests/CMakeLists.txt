@@ -45,9 +45,12 @@ function(quern_tests name path)
                          PROPERTIES TIMEOUT ${ARG_TIMEOUT})
 endfunction()
 
-foreach(module base raft queue metadata wire)
+foreach(module base raft metadata wire)
     quern_tests(${module} tests/unit/${module} MODULES ${module} LIBS rapidcheck)
 endforeach()
+# As SOURCES, the contract property's files are compiled as one unit.
+file(GLOB contract_sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} unit/queue/contract/*.cc)
+quern_tests(queue tests/unit/queue EXCEPT contract MODULES queue LIBS rapidcheck SOURCES ${contract_sources})
 quern_tests(io tests/unit/io MODULES io simworld LIBS rapidcheck)
 quern_tests(http tests/unit/http MODULES http simworld)
 quern_tests(sqs tests/unit/sqs MODULES sqs)
