@@ -50,7 +50,7 @@ Reply QueueState::admit_page(ApplyContext& ctx, const std::vector<SavedMessage>&
         return {Error(ErrorCode::invalid_argument, "this page is not a batch for this queue")};
     if (const Arrival* last = data_->extras ? data_->extras->arrivals.find(run, ctx.time) : nullptr) {
         if (last->batch == batch) return {last->reply};
-        if (last->batch > batch) return {Error(ErrorCode::cancelled, "a later batch has overtaken this one")};
+        if (last->batch > batch) return {Error(ErrorCode::invalid_argument, "a later batch has overtaken this one")};
     }
     const ClusterTime remembered_until = ctx.time.plus_ms(arrival_life_ms);
     AdmitReply reply;

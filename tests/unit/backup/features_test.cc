@@ -239,7 +239,7 @@ TEST(BackupSend, a_page_that_comes_twice_or_late_is_stored_once) {
         return place.code("jobs", wire::RestoreMessagesRequest{Buffer::copy_of(page)});
     };
     for (const uint64_t batch : {1, 1, 2, 2}) EXPECT_EQ(offer(queue::stand_in_bit, batch), ErrorCode::ok);
-    EXPECT_EQ(offer(queue::stand_in_bit, 1), ErrorCode::cancelled);
+    EXPECT_EQ(offer(queue::stand_in_bit, 1), ErrorCode::invalid_argument);
     EXPECT_EQ(offer(id.value + 1, 3), ErrorCode::invalid_argument) << "it would be taken for a batch of that queue";
     EXPECT_EQ(place.status("jobs").counters.sent, 2u);
 }
@@ -289,6 +289,25 @@ TEST(BackupSend, ordinary_sends_are_refused_beforehand_if_they_could_lose_a_mess
         EXPECT_TRUE(place.resend("urgent", "urgent"));
         EXPECT_EQ(place.bodies("urgent"), Bodies(2, "first"));
     }
+}
+
+TEST(BackupCreate, files_of_an_abandoned_backup_point_do_not_count_as_new) {
+    BackedUp place;
+    place.make("jobs");
+    place.send_all("jobs", numbered_bodies(1100));
+    CreateOptions options;
+    int setbacks = 0;
+    options.on_setback = [&setbacks](const Error&) { ++setbacks; };
+    options.on_progress = [&](uint64_t) {
+        if (setbacks > 0) return;
+        const ClusterTime cut = place.site.cluster().leader_of(metadata_group)->catalogue().settings().upkeep.cut;
+        EXPECT_EQ(place.code("", wire::CutRequest{GroupStep::end, place.status("jobs").record.group, cut}),
+                  ErrorCode::ok);
+        place.purge("jobs");
+    };
+    const Created created = create(place.calls, place.store, options).value();
+    EXPECT_EQ(setbacks, 1);
+    EXPECT_EQ(created.bytes_written, created.manifest.bytes);
 }
 
 TEST(BackupRestore, a_dead_letter_that_has_waited_beyond_the_retention_waits_again) {
