@@ -235,7 +235,7 @@ Result<Restored> Restore::run() {
     if (done) return restored_;
     Error error = done.error();
     if (error.code != ErrorCode::not_found)
-        error.detail += "; the restore is incomplete; run the same command again to resume it";
+        error.detail = cause_of(error) + "; the restore is incomplete; run the same command again to resume it";
     return fail(std::move(error).with_outcome(Outcome::unknown).with_advice());
 }
 

@@ -308,7 +308,7 @@ Failure Resend::stopped_by(Error error) const {
         "failed: {}",
         sent_.messages, totals_.usage.messages,
         in_doubt_ == 0 ? "" : fmt::format(", and up to {} more may have been", in_doubt_), contents_.manifest().cut.ms,
-        options_.skip + sent_.messages, error.detail);
+        options_.skip + sent_.messages, cause_of(error));
     return fail(std::move(error).with_outcome(Outcome::unknown).with_advice());
 }
 

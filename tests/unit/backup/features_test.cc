@@ -229,6 +229,20 @@ TEST(BackupSend, an_interrupted_run_counts_exactly_and_can_be_resumed) {
     EXPECT_EQ(place.bodies("jobs"), numbered_bodies(2100));
 }
 
+TEST(BackupSend, a_run_that_loses_the_cluster_does_not_say_that_nothing_was_changed) {
+    BackedUp place;
+    place.make("jobs");
+    place.send_all("jobs", numbered_bodies(1100));
+    place.back_up();
+    place.after_first_batch([&] {
+        for (sim::Machine* machine : place.site.cluster().machines()) machine->kill();
+        place.pass(Duration::seconds(5));
+    });
+    const std::string text = place.resend("jobs", "jobs").error().to_string();
+    EXPECT_NE(text.find("999 of 1100 messages were sent; "), std::string::npos) << text;
+    EXPECT_EQ(text.find("nothing was changed"), std::string::npos) << text;
+}
+
 TEST(BackupSend, a_page_that_comes_twice_or_late_is_stored_once) {
     BackedUp place;
     place.make("jobs");
