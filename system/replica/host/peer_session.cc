@@ -43,6 +43,8 @@ void PeerSession::end(const Error& reason) {
 
 void PeerSession::tell(const wire::Leading& news) {
     if (news.groups.empty() || !connection_->open()) return;
+    // The first release closes the connection on this frame. Without it, a balancer finds leaders by retrying.
+    if (connection_->protocol_version() == 1) return;
     connection_->send(wire::encode_frame(wire::FrameKind::leading, 0, wire::encode(news).head));
 }
 

@@ -28,6 +28,7 @@ struct PeerSessionTest : testing::Test {
         listener = std::move(*env.network.listen({"node", 9}, [&, options](std::unique_ptr<Connection> stream) {
             auto accepted = std::make_unique<link::FrameConnection>(env, std::move(stream), options, nobody);
             accepted->start();
+            connection = accepted.get();
             session = std::make_unique<PeerSession>(env, node, std::move(accepted), "balancer", [this] { ++ended; });
         }));
         there.network.connect({"node", 9}, [&, options](Result<std::unique_ptr<Connection>> stream) {
@@ -78,6 +79,7 @@ struct PeerSessionTest : testing::Test {
     std::unique_ptr<Listener> listener;
     std::unique_ptr<link::FrameConnection> asker;
     std::unique_ptr<PeerSession> session;
+    link::FrameConnection* connection = nullptr;  // the session's
     int ended = 0;
 };
 
