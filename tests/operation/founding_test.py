@@ -158,7 +158,8 @@ class Ordered(Fixture):
         node, = self.with_messages(1)
         self.stop(node)
         (node.folder / "data/superblock").unlink()
-        self.refused(self.quernd(node), 1, f"Keep {node.folder}/data, the data directory of node 1")
+        started = self.quernd(node, "--set", "log_level=error")
+        self.refused(started, 1, f"Keep {node.folder}/data, the data directory of node 1")
         self.refused(self.quernd(node, "--new-cluster"), 2, "may hold the last copy")
 
 

@@ -32,7 +32,7 @@ class Reset(SiteTest):
     def users(self, login):
         until(lambda: self.works(login, "user", "list"), "the administrator can log in")
         listed = self.site.json(*login, "user", "list")["users"]
-        return {user["name"]: (user["keys"], user["grants"]) for user in listed}
+        return {user["user"]: (user["keys"], user["grants"]) for user in listed}
 
     def audited(self):
         lines = [line for node in self.site.nodes for line in node.log().splitlines() if '"reset_admin"' in line]
