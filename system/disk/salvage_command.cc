@@ -155,7 +155,11 @@ Result<int> salvage_into(const std::vector<std::string>& given, const std::strin
     catch_stop_signals();
     nodes->insert(nodes->end(), given.begin(), given.end());
     if (const Result<void> prepared = folder.prepare(*nodes); !prepared) return fail(prepared.error());
-    Report report([](const std::string& line) { print_line(stdout, line); });
+    // A file that may not be read ends the salvage with an error, and must not be called damaged until then.
+    Report report([&files](const std::string& line) {
+        if (std::ranges::none_of(files, [](const NodeFiles& one) { return one.obstacle().has_value(); }))
+            print_line(stdout, line);
+    });
     const Result<backup::Manifest> manifest = salvage(directories, *cli::open_folder_store(target), report);
     if (!manifest) {
         folder.discard();

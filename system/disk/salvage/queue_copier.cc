@@ -176,7 +176,14 @@ void QueueCopier::copy_orphans(GroupId group, GroupHistory& history) {
 // A group learns of a queue at its first use, so one that it does not know is empty, unless it has moved there.
 void QueueCopier::report_absent_queues() {
     for (const auto& [id, record] : catalogue_.state().queues) {
-        if (active(id) == nullptr) continue;
+        if (record.state != metadata::QueueStateKind::active) continue;
+        if (active(id) == nullptr) {
+            report_.note(
+                fmt::format("queue {} was created after a skipped entry, so its messages cannot be identified; "
+                            "look in the queues salvaged-ID, whose ids rise in the order of these notes",
+                            shown_name(record)));
+            continue;
+        }
         const auto copies = copies_.find(id);
         const bool has_copy = copies != copies_.end() && copies->second.front().remains->state;
         const std::string what =

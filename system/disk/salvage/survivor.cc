@@ -77,6 +77,12 @@ size_t add_log(Survivor& survivor, std::span<const uint64_t> segments, const Rep
     }
     if (const Result<void> finished = replay.finish(); !finished) survivor.log_damage = finished.error().detail;
     if (!replay.empty() && survivor.log_damage == no_log) survivor.log_damage.clear();
+    // A node also skips numbers while its disk is full, so this is no proof of damage.
+    const auto spare = std::ranges::upper_bound(segments, replay.last_segment());
+    if (!replay.empty() && spare != segments.end() && *spare != replay.last_segment() + 1) {
+        report.may_be_missing(fmt::format("the end of the log of {}, if {} has been lost", survivor.files->name(),
+                                          storage::segment_path(replay.last_segment() + 1)));
+    }
     if (replay.torn_tail_dropped()) {
         report.note(survivor.files->name() + ": the log ends with an unfinished write, which was ignored");
     }

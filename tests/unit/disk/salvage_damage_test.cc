@@ -143,6 +143,16 @@ TEST(SalvageDamage, a_torn_tail_is_no_damage) {
     EXPECT_TRUE(result.complete && result.says("unfinished write")) << result.said;
 }
 
+TEST(SalvageDamage, a_missing_last_segment_is_pointed_out) {
+    Script script = five_jobs();
+    for (int i = 0; i < 3; ++i) script.send("jobs", std::string(100'000, 'x'));
+    Stopped node(script);
+    EXPECT_FALSE(Salvaged({&node}).says("the end of the log"));
+    node.lose("wal/0000000002.seg");
+    const Salvaged result({&node});
+    EXPECT_TRUE(result.says("the end of the log of node1, if wal/0000000002.seg has been lost")) << result.said;
+}
+
 TEST(SalvageDamage, an_unreadable_block_costs_at_most_its_own_entry) {
     const Script script = five_jobs();
     for (uint64_t block = 0; block < 16; ++block) {
@@ -169,6 +179,7 @@ TEST(SalvageDamage, after_a_damaged_catalogue_entry_no_message_goes_into_the_wro
               (std::map<std::string, Bodies>{
                   {"before", {"for before"}}, {"salvaged-3", {"for damaged"}}, {"salvaged-4", {"for after"}}}));
     EXPECT_NE(result.record("after"), nullptr);
+    EXPECT_TRUE(result.says("queue after was created after a skipped entry")) << result.said;
     EXPECT_EQ(result.manifest->users, 2u);
 }
 
