@@ -12,7 +12,7 @@ target_compile_options(frozen_client PRIVATE -O0 "SHELL:-U _FORTIFY_SOURCE")
 target_link_libraries(frozen_client PRIVATE quern::client)
 
 quern_tests_need(quernd-chaos)
-foreach(class Directories Backup)
+foreach(class Directories Backup Salvage)
     quern_compatibility(data ${class})
 endforeach()
 foreach(class Released Metrics Version)

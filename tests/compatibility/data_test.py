@@ -121,5 +121,26 @@ class Backup(Recorded):
         self.assertEqual(self.bodies("log-urgent"), ["high", "middle", "low"])
 
 
+class Salvage(Recorded):
+    def test_both_releases(self):
+        for release in FIRST, SECOND:
+            self.prepare(release)
+            site = self.site
+            site.run("tar", "--no-same-owner", "-xf", RECORDED / f"{release}-data.tar.xz")
+            site.run("quern-disk", "salvage", "data", "--to", "salvaged")
+            self.start()
+            site.quern("backup", "restore", "salvaged", "--old-secret-file", "cluster.secret")
+            now = stored_data.contents(site)
+            self.assertEqual(list(now["queues"]), list(self.recorded["queues"]))
+            for name, queue in self.recorded["queues"].items():
+                messages = [{key: one[key] for key in ("body", "body_base64", "attributes") if key in one}
+                            for one in queue["messages"]]
+                shown = {key: queue["shown"][key] for key in ("attributes", "tags")}
+                self.assert_contains(now["queues"][name], {"shown": shown, "messages": messages}, name)
+            worker = site.login(self.recorded["kept"]["log"]["user"])
+            self.assertEqual(len(site.messages("peek", "log-jobs", **worker)), 5)
+            site.close()
+
+
 if __name__ == "__main__":
     unittest.main()

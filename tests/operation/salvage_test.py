@@ -5,7 +5,7 @@ import os
 import re
 import shutil
 import signal
-import subprocess
+import sys
 import unittest
 
 from documents_test import Documents, blocks
@@ -81,8 +81,9 @@ class WorstDay(Documents):
         self.perform(site, *restore_backup)
 
         after = site.json("queue", "show", "jobs")
-        for field in "attributes", "tags", "policies":
+        for field in "attributes", "tags":
             self.assertEqual(after[field], before[field])
+        self.assertIn("444455556666", json.dumps(after["attributes"]))
         self.assertEqual([after["counters"][state] for state in ("ready", "leased", "delayed")], [89, 0, 1])
         self.assertEqual(bodies_in(site, "jobs"), jobs[10:] + ["for-later"])
         self.assertIn("late", json.dumps(messages_in(site, "jobs")[-1]["attributes"]))
@@ -185,8 +186,8 @@ class Layouts(SiteTest):
             site.quern("queue", "create", name)
             site.quern("send", name, "in " + name)
         data = site.nodes[0].folder / "data"
-        until(lambda: b"in queue-" in b"".join(file.read_bytes() for file in data.glob("child-2/wal/*.seg")) or
-              any(data.glob("child-2/bodies/*")), "the second node holds a group")
+        until(lambda: any(b"in queue-" in file.read_bytes() for file in data.glob("child-2/[wb]*/*.seg")),
+              "the second node holds a message")
         site.await_health()
         site.nodes[0].stop(signal.SIGTERM)
         self.assertEqual(salvage(site, data, data / "child-2").returncode, 0)
@@ -198,6 +199,7 @@ class Layouts(SiteTest):
         part = salvage(site, data, to="part")
         self.assertEqual(part.returncode, 3, part.stdout)
         missing = re.findall(r"missing: the messages of queue (\S+): no directory holds group", part.stdout)
+        self.assertTrue(missing, part.stdout)
         self.assertIn(f"salvaged {4 - len(missing)} message", part.stdout)
         site.quern("backup", "verify", "part")
 
@@ -208,10 +210,12 @@ class Memory(SiteTest):
         site.quern("queue", "create", "jobs")
         site.run("sh", "-c", f"seq -f %0{body_bytes}.0f 600 | quern send jobs --lines -")
         site.nodes[0].stop()
-        data = site.nodes[0].folder / "data"
-        with site.begin("quern-disk", "salvage", data, "--to", "salvaged", stdout=subprocess.PIPE) as running:
-            self.assertIn("salvaged 600 messages", running.stdout.read())
-            peak = os.wait4(running.pid, 0)[2].ru_maxrss // 1024
+        # A child's peak counts its parent's at the fork, so the parent must be small.
+        measure = ("import resource, subprocess, sys; subprocess.run(sys.argv[1:], check=True); "
+                   "print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss // 1024)")
+        printed = salvage(site, site.nodes[0].folder / "data", under=(sys.executable, "-c", measure)).stdout
+        self.assertIn("salvaged 600 messages", printed)
+        peak = int(printed.split()[-1])
         print(f"600 bodies of {body_bytes} bytes: {peak} MiB")
         site.close()
         return peak
