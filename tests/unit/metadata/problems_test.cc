@@ -81,6 +81,46 @@ TEST_F(Problems, a_node_that_says_it_is_needed_is_believed) {
     EXPECT_EQ(said(), "Working, but queues would stop without node 2.");
 }
 
+TEST_F(Problems, sends_are_refused_if_the_leader_or_a_majority_is_full) {
+    const auto service = [this] { return service_of(survey, find_problems(survey)); };
+    survey.groups[1].leader = NodeId(1);
+    EXPECT_EQ(service(), Service::normal);
+    second().disk_state = 2;
+    EXPECT_EQ(service(), Service::degraded);
+    survey.groups[1].leader = NodeId(2);
+    EXPECT_EQ(service(), Service::refusing_sends);
+    survey.groups[1].leader = NodeId(1);
+    survey.reports[2].disk_state = 2;
+    survey.groups.push_back({GroupId(8), {NodeId(1)}, {}, true});
+    EXPECT_EQ(service(), Service::refusing_sends);
+    EXPECT_TRUE(said().starts_with("Sends to the queues of group 7 are refused: the disks of nodes 2, 3 are full."));
+}
+
+TEST_F(Problems, a_queue_is_called_full_only_at_its_own_limits) {
+    const auto text_for = [this](Shortage shortage) {
+        second().queues = {{.id = QueueId(9),
+                            .name = {default_account, "jobs"},
+                            .refused = 2,
+                            .shortage = static_cast<int64_t>(shortage)}};
+        return find_problems(survey).back().text;
+    };
+    EXPECT_EQ(text_for(Shortage::not_reported), "jobs is full: 2 sends refused in 5 min.");
+    EXPECT_EQ(said(), healthy);
+    second().disk_state = 2;
+    EXPECT_EQ(text_for(Shortage::none), "jobs is full: 2 sends refused in 5 min.");
+    for (const Shortage shortage : {Shortage::disk_full, Shortage::not_reported})
+        EXPECT_EQ(text_for(shortage), "jobs refuses sends because disk space has run out: 2 sends refused in 5 min.");
+}
+
+TEST_F(Problems, groups_that_wait_for_other_moves_are_not_called_neglected) {
+    survey.groups[1].lacks_replicas = true;
+    EXPECT_EQ(said(), "Group 7 has too few replicas, and none are being created.");
+    survey.groups[0].moves = true;
+    EXPECT_TRUE(said().starts_with("Group 7 has too few replicas; 1 move is in flight"));
+    survey.moves_in_flight = 2;
+    EXPECT_TRUE(said().starts_with("Group 7 has too few replicas; 2 moves are in flight"));
+}
+
 TEST(AlertAfter, a_tag_that_is_no_time_changes_nothing) {
     QueueRecord queue;
     for (const auto& [tag, ms] : {std::pair<const char*, int64_t>{"2h", 7'200'000},
