@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "system/base/tuning.h"
+
 namespace quern::replica {
 
 bool SnapshotExchange::has_its_turn(const GroupReplica& group, NodeId peer) {
@@ -71,6 +73,14 @@ void SnapshotExchange::offer(storage::NodeStorage& storage, GroupReplica* group,
         if (receiver->busy()) return answer(reply);
         keep_bodies(*receiver);
     }
+    // Each attempt would fill the disk again, and throw away what it has received.
+    const auto pause = paused_until_.find(offer.group);
+    if (pause != paused_until_.end() && env_.clock.now() < pause->second &&
+        storage.space() == storage::SpaceState::hard) {
+        receivers_.erase(offer.group);
+        return answer(reply);
+    }
+    paused_until_.erase(offer.group);
     receiver = std::make_unique<SnapshotReceiver>(storage, *group, offer);
     group->snapshot_arrives();
     receiver->start(std::move(answer));
@@ -100,6 +110,8 @@ void SnapshotExchange::chunk(GroupReplica* group, wire::SnapshotChunk chunk, Ans
 }
 
 void SnapshotExchange::keep_bodies(SnapshotReceiver& receiver) {
+    if (receiver.met_full_disk())
+        paused_until_[receiver.group().group()] = env_.clock.now() + env_.tuning.snapshot_resend_pause * 10;
     // Earlier attempts may be what fills the disk.
     if (const auto earlier = leftovers_.find(receiver.group().group());
         receiver.met_full_disk() && earlier != leftovers_.end()) {
@@ -136,6 +148,7 @@ bool SnapshotExchange::forget(GroupId group) {
     if (receiver != receivers_.end() && receiver->second->busy()) return false;
     receivers_.erase(group);
     leftovers_.erase(group);
+    paused_until_.erase(group);
     return true;
 }
 

@@ -69,6 +69,7 @@ private:
     std::map<std::pair<GroupId, NodeId>, std::unique_ptr<SnapshotSender>> senders_;
     std::map<GroupId, std::unique_ptr<SnapshotReceiver>> receivers_;
     std::map<GroupId, Leftover> leftovers_;
+    std::map<GroupId, Instant> paused_until_;  // offers are refused so long, unless the disk has space again
     LifeGuard guard_;
 };
 
