@@ -24,6 +24,12 @@ sqs::Fault stopping() {
     return sqs::fault_of(Error(ErrorCode::shutting_down, "this balancer is stopping").with_outcome(Outcome::unknown));
 }
 
+// This attempt has done nothing, but without the cluster nobody can tell what an earlier one has.
+sqs::Fault cut_off(Error error, const http::Request& request) {
+    const bool is_retry = sqs::invocation_of(request, newest_level).repeats;
+    return sqs::fault_of(std::move(error).with_outcome(is_retry ? Outcome::unknown : Outcome::not_applied));
+}
+
 }  // namespace
 
 Visit::Visit(Context& context, uint64_t number, std::unique_ptr<Connection> connection)
@@ -133,7 +139,7 @@ void Visit::authenticate() {
     sqs::Checked<sqs::Signature> signature = sqs::read_signature(request);
     if (!signature) return refuse(signature.error());
     const ClusterTime now = context_.balancer.time();
-    if (now.ms == 0) return refuse(sqs::fault_of(Error(ErrorCode::unavailable, "the cluster has not answered yet")));
+    if (now.ms == 0) return refuse(cut_off(Error(ErrorCode::unavailable, "the cluster has not answered yet"), request));
     if (const sqs::Checked<void> timely = sqs::check_time(*signature, now); !timely) return refuse(timely.error());
     const std::string key_id = signature->credential.key_id;
     const Instant asked = context_.env.clock.now();
@@ -153,7 +159,7 @@ void Visit::on_key(const sqs::Signature& signature, Instant asked, Result<std::o
         context_.throttled_at = context_.env.clock.now();
         return refuse_on_beat(asked);
     }
-    if (!found) return refuse(sqs::fault_of(std::move(found.error()).with_outcome(Outcome::not_applied)));
+    if (!found) return refuse(cut_off(std::move(found.error()), work_->request));
     // An unknown key takes as long as a wrong signature.
     Signer signer{signature.credential, {}, found->value_or(balancer::KeyOwner{}), {}};
     if (*found) wipe((*found)->secret);

@@ -171,10 +171,13 @@ TEST_F(DoorRetries, a_retry_that_reaches_no_majority_does_not_claim_that_nothing
     ASSERT_EQ(client.send("x").status, 200);
     machine(2).kill();
     machine(3).kill();
-    world.run_for(Duration::seconds(2));
-    client.set_invocation("a", 2);
-    const SqsAnswer answer = client.send("x");
-    EXPECT_EQ(answer.status, 500) << answer.body;
+    // The second attempt still finds its key in the cache. The third does not.
+    for (const int number : {2, 3}) {
+        client.set_invocation("a", number);
+        const SqsAnswer answer = client.send("x");
+        EXPECT_EQ(answer.status, 500) << answer.body;
+        EXPECT_TRUE(answer.says("may have been applied")) << answer.body;
+    }
 }
 
 TEST_F(DoorRetries, a_queue_that_was_created_again_takes_a_retry_as_a_new_call) {

@@ -77,7 +77,7 @@ MessageSeq first_number(const Reply& reply) { return std::get<SendReply>(reply.r
 
 TEST(SdkCalls, four_minutes_at_a_thousand_calls_a_second_survive_a_snapshot_and_a_move) {
     SdkGroup from;
-    const Token native{SessionId(1), 1, 1, ClusterTime{from.now + 1000}};
+    const Token native{SessionId(1'000'000), 1, 1, ClusterTime{from.now + 1000}};
     from.call(native, Purge{});
     from.work(1, 2 * two_minutes_ms);
     EXPECT_TRUE(from.call(native, Purge{}).repeated) << "SDK calls do not evict sessions";
