@@ -5,8 +5,11 @@
 #include <string>
 
 #include "system/base/prng.h"
+#include "system/queue/group_image.h"
 #include "system/queue/group_state.h"
 #include "system/queue/label.h"
+#include "system/queue/sdk_calls.h"
+#include "system/queue/stored_reply.h"
 #include "tests/heap.h"
 
 namespace {
@@ -164,6 +167,51 @@ void queue_idle_memory(benchmark::State& state) {
     }
 }
 BENCHMARK(queue_idle_memory)->Unit(benchmark::kMillisecond)->Iterations(1);
+
+// Sends one message per command, each as a call of an SDK, into a full table: of sessions (0), or of SDK calls (1).
+void queue_sdk_calls_send(benchmark::State& state) {
+    Bench b;
+    b.group.begin_entry(b.group.index().next(), {}, lossless_level);
+    Prng random(1);
+    uint64_t count = 0;
+    const auto send = [&] {
+        if (count++ % 64 == 0) b.entry();
+        return b.apply(b.batch(1), {SessionId{random.next()}, 1, 1, ClusterTime{b.now + 20'000}, state.range(0) == 1});
+    };
+    for (size_t i = 0; i < limits::sdk_calls_max; ++i) send();
+    for (auto _ : state) benchmark::DoNotOptimize(send());
+    state.SetItemsProcessed(state.iterations());
+}
+BENCHMARK(queue_sdk_calls_send)->Arg(0)->Arg(1)->Iterations(500'000);
+
+// Fills the table with sends of ten (0), receives of ten (1), or receives of ten in descending order (2). The time is
+// that of a snapshot.
+void queue_sdk_calls_memory(benchmark::State& state) {
+    SendReply sent;
+    ReceiveReply received;
+    for (uint64_t i = 0; i < 10; ++i) {
+        const MessageSeq seq{1'000'000'000 + (state.range(0) == 2 ? 10 - i : i)};
+        sent.results.push_back({ErrorCode::ok, seq});
+        received.deliveries.push_back(
+            {.seq = seq, .epoch = LeaseEpoch{1}, .content = {}, .sent = {}, .first_received = {}, .leased_until = {}});
+    }
+    const std::string reply = state.range(0) == 0 ? store_short_reply(OperationKind::send, queue_id, {sent})
+                                                  : store_short_reply(OperationKind::receive, queue_id, {received});
+    const size_t before = tests::heap_bytes();
+    SdkCalls calls({});
+    for (uint64_t i = 0; i < 2 * limits::sdk_calls_max; ++i) {
+        calls.remember(UserId{1},
+                       {SdkCalls::key_of(SessionId{i}, queue_id), ClusterTime{static_cast<int64_t>(i)}, reply});
+    }
+    state.counters["MiB"] = static_cast<double>(tests::heap_bytes() - before) / (1 << 20);
+    for (auto _ : state) {
+        GroupImage image;
+        image.sdk_calls = calls.image();
+        state.counters["snapshot_MiB"] =
+            static_cast<double>(make_frozen(std::move(image))->next_chunk(SIZE_MAX).size()) / (1 << 20);
+    }
+}
+BENCHMARK(queue_sdk_calls_memory)->DenseRange(0, 2)->Unit(benchmark::kMillisecond)->Iterations(3);
 
 void queue_freeze(benchmark::State& state) {
     Bench b;
