@@ -14,7 +14,9 @@ namespace quern::queue::contract {
 namespace {
 
 constexpr uint64_t default_seed = 1;
-constexpr int default_plans = 1500;
+constexpr int plans_per_round = 500;
+constexpr uint64_t rounds_min = 3;
+constexpr uint64_t rounds_max = 20;
 
 rc::Gen<Plan> any_plan() {
     return [](rc::Random random, int size) {
@@ -53,14 +55,17 @@ std::optional<Counterexample> find_counterexample(uint32_t level, const rc::deta
     return found;
 }
 
-// The default run is fixed, so that its coverage is. RC_PARAMS="max_success=100000" explores with a random seed.
+// The default run is fixed, and goes on while a pair of features has not met. RC_PARAMS="max_success=100000" explores
+// with a random seed.
 TEST(QueueContract, holds_for_all_features_together) {
-    const bool explores = std::getenv("RC_PARAMS") != nullptr;
     Coverage coverage;
-    const std::optional<Counterexample> found = find_counterexample(
-        lossless_level,
-        explores ? rc::detail::configuration().testParams : rc::detail::TestParams{default_seed, default_plans},
-        coverage);
+    std::optional<Counterexample> found;
+    if (std::getenv("RC_PARAMS") != nullptr) {
+        found = find_counterexample(lossless_level, rc::detail::configuration().testParams, coverage);
+    }
+    for (uint64_t round = 0; !found && round < (coverage.gaps().empty() ? rounds_min : rounds_max); ++round) {
+        found = find_counterexample(lossless_level, {default_seed + round, plans_per_round}, coverage);
+    }
     ASSERT_FALSE(found) << found->trace << found->violation.text;
     std::cout << coverage.report();
     EXPECT_EQ(coverage.gaps(), std::vector<std::string>{});

@@ -1,5 +1,7 @@
 #include "tests/unit/queue/contract/clients.h"
 
+#include <algorithm>
+
 #include "tests/unit/queue/contract/trace.h"
 
 namespace quern::queue::contract {
@@ -7,6 +9,8 @@ namespace quern::queue::contract {
 namespace {
 
 using Text = std::string_view;
+
+constexpr int64_t sdk_call_remembered_ms = 10 * 60 * 1000;
 
 ErrorCode code_of(const Reply& reply) {
     const auto* error = std::get_if<Error>(&reply.result);
@@ -18,6 +22,13 @@ std::vector<ErrorCode> codes_of(const SendReply& reply) {
     codes.reserve(reply.results.size());
     for (const SendResult& result : reply.results) codes.push_back(result.error);
     return codes;
+}
+
+bool refuses_everything(const Reply& reply) {
+    const auto* sent = std::get_if<SendReply>(&reply.result);
+    if (sent == nullptr) return code_of(reply) != ErrorCode::ok;
+    const std::vector<ErrorCode> codes = codes_of(*sent);
+    return std::count(codes.begin(), codes.end(), ErrorCode::ok) == 0;
 }
 
 }  // namespace
@@ -112,6 +123,7 @@ void Clients::cancel_redrive(const Record& queue, Choices& choices) {
 void Clients::retry(Choices& choices) {
     if (requests_.empty()) return;
     Request& earlier = choices.recent(requests_, 12);
+    if (use_sdk_ && earlier.first && cluster_.now() >= earlier.applied.plus_ms(sdk_call_remembered_ms)) return;
     if (const Record* queue = cluster_.find(earlier.queue)) submit(*queue, earlier);
 }
 
@@ -126,12 +138,16 @@ void Clients::consume(const Record& queue) {
 }
 
 Reply Clients::request(const Record& queue, Operation operation) {
-    const Token token{SessionId(1), requests_.size() + 1, 0, cluster_.now().plus_ms(limits::request_horizon_ms_max)};
+    const uint64_t number = requests_.size() + 1;
+    const ClusterTime expires = cluster_.now().plus_ms(limits::request_horizon_ms_max);
+    const Token token =
+        use_sdk_ ? Token{SessionId(number), 1, 1, expires, true} : Token{SessionId(1), number, 0, expires};
     requests_.push_back({queue.id, std::move(operation), token});
     return submit(queue, requests_.back());
 }
 
 Reply Clients::submit(const Record& queue, Request& request) {
+    if (use_sdk_) request.token.expires = cluster_.now().plus_ms(20'000);  // each attempt has its own
     // As the leader does, for each attempt: hash the IDs, and look whether the send needs no log entry.
     std::optional<SendReply> refusal;
     if (auto* send = std::get_if<Send>(&request.operation)) {
@@ -156,6 +172,12 @@ void Clients::judge_first(Request& request, const Reply& reply) {
     const Operation& operation = request.operation;
     require(!reply.repeated, Rule::true_responses, "a new request was taken for a retry");
     request.first = reply;
+    request.applied = cluster_.now();
+    // An SDK's next attempt after a refusal is judged afresh. The gateway gives it the next token number.
+    if (use_sdk_ && refuses_everything(reply)) {
+        request.first.reset();
+        ++request.token.seq;
+    }
     if (const auto* receive = std::get_if<Receive>(&operation)) {
         ledger.received(queue, *receive, reply);
         const auto* received = std::get_if<ReceiveReply>(&reply.result);
@@ -188,6 +210,10 @@ void Clients::judge_retry(Request& request, const Reply& reply) {
         return judge_first(request, reply);
     }
     expected.repeated = true;
+    // A group does not keep the actual values in an SDK call's refused entries.
+    if (auto* sent = std::get_if<SendReply>(&expected.result); sent != nullptr && use_sdk_) {
+        for (SendResult& result : sent->results) result.actual = -1;
+    }
     require(trace_reply(reply) == trace_reply(expected), Rule::no_duplicates, "a retry did not get the first response");
 }
 

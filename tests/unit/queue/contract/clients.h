@@ -7,7 +7,7 @@ namespace quern::queue::contract {
 
 class Clients {
 public:
-    explicit Clients(Cluster& cluster) : cluster_(cluster) {}
+    Clients(Cluster& cluster, bool use_sdk) : cluster_(cluster), use_sdk_(use_sdk) {}
 
     // The queue must exist; it may be closed for a move.
     void send(const Record& queue, Choices& choices);
@@ -27,6 +27,7 @@ private:
         Operation operation;
         Token token;
         std::optional<Reply> first{};  // once it has taken effect
+        ClusterTime applied{};
     };
 
     SendEntry make_entry(const Record& queue, Choices& choices);
@@ -36,6 +37,7 @@ private:
     void judge_retry(Request& request, const Reply& reply);
 
     Cluster& cluster_;
+    const bool use_sdk_;
     std::vector<Request> requests_;
     std::map<QueueId, std::vector<Receipt>> receipts_;
     size_t messages_ = 0;

@@ -1,5 +1,6 @@
-// The system under test in the contract property: two data groups, with just enough of a catalogue, a log and a body store
-// around them. It uses only the public interface of GroupState, and shows the ledger every queue after every command.
+// The system under test in the contract property: two data groups, with just enough of a catalogue, a log and a body
+// store around them. It uses only the public interface of GroupState, and shows the ledger every queue after every
+// command.
 #pragma once
 
 #include <deque>

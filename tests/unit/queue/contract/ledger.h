@@ -1,5 +1,5 @@
-// The oracle of the contract property. It follows every acknowledged message from queue to queue, and throws a Violation
-// when a response, or what a queue holds, contradicts docs/concepts/guarantees.md or docs/concepts/queues.md.
+// The oracle of the contract property. It follows every acknowledged message from queue to queue, and throws a
+// Violation when a response, or what a queue holds, contradicts docs/concepts/guarantees.md or docs/concepts/queues.md.
 //
 // It is no model: it predicts nothing, and accepts whatever those pages allow. Change it only together with them.
 //

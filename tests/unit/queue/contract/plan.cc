@@ -70,6 +70,7 @@ Plan generate_plan(uint64_t seed, int size) {
     plan.fifo = random.chance(1, 2);
     plan.slow_sweeps = random.chance(1, 5);
     plan.small_batches = random.chance(1, 3);
+    plan.sdk_clients = random.chance(1, 3);
     for (size_t queue = 0; queue < queue_count; ++queue) {
         for (uint64_t n = random.between(1, 8); n > 0; --n) {
             plan.steps.push_back(draw_step(random, Action::set_attribute, queue, 0));
@@ -92,6 +93,7 @@ std::vector<Plan> simpler_plans(const Plan& plan) {
     add_shorter_plans(plan, plans);
     if (plan.slow_sweeps) plans.emplace_back(plan).slow_sweeps = false;
     if (plan.small_batches) plans.emplace_back(plan).small_batches = false;
+    if (plan.sdk_clients) plans.emplace_back(plan).sdk_clients = false;
     if (plan.fifo) plans.emplace_back(plan).fifo = false;
     for (size_t place = 0; place < plan.steps.size(); ++place) add_plainer_plans(plan, place, plans);
     return plans;

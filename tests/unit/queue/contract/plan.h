@@ -43,6 +43,7 @@ struct Plan {
     bool fifo = false;           // of all queues, since messages move only between queues of one type
     bool slow_sweeps = false;    // an entry sweeps one message, and a receive passes over one
     bool small_batches = false;  // a transfer batch holds two messages
+    bool sdk_clients = false;    // requests are calls of an AWS SDK, not of a native client
     std::vector<Step> steps;
 };
 

@@ -15,7 +15,9 @@ constexpr size_t idle_rounds_max = 30;
 class Run {
 public:
     Run(const Plan& plan, uint32_t level, Coverage& coverage, std::string* trace)
-        : ledger_(coverage), cluster_(plan, level, ledger_, trace) {}
+        : ledger_(coverage),
+          cluster_(plan, level, ledger_, trace),
+          clients_(cluster_, plan.sdk_clients && level >= lossless_level) {}
 
     void start() {
         for (Record& queue : cluster_.records()) administrator_.create(queue);
@@ -31,7 +33,7 @@ private:
     Ledger ledger_;
     Cluster cluster_;
     Administrator administrator_{cluster_};
-    Clients clients_{cluster_};
+    Clients clients_;
     Workers workers_{cluster_};
 };
 
@@ -87,7 +89,7 @@ void Run::take(const Step& step) {
     }
 }
 
-// Goes to one of the next boundaries, or a millisecond beside it. The longest wait outlasts every period of the contract.
+// Goes to one of the next boundaries, or a millisecond beside it. The longest wait outlasts every documented period.
 void Run::wait(Choices& choices) {
     std::vector<ClusterTime> boundaries = ledger_.boundaries(cluster_.now());
     std::erase_if(boundaries, [&](ClusterTime time) { return time > cluster_.now().plus_ms(longest_lease_ms); });

@@ -110,8 +110,10 @@ std::string trace_reply(const Reply& reply) {
 }
 
 std::string trace_command(const Command& command, const Reply& reply) {
-    return fmt::format("#{} {}{} => {}", command.queue.value, std::visit(OperationText{}, command.operation),
-                       command.token.session ? fmt::format(" token={}", command.token.seq) : "", trace_reply(reply));
+    return fmt::format(
+        "#{} {}{} => {}", command.queue.value, std::visit(OperationText{}, command.operation),
+        command.token.session ? fmt::format(" token={}/{}", command.token.session.value, command.token.seq) : "",
+        trace_reply(reply));
 }
 
 }  // namespace quern::queue::contract
