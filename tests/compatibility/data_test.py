@@ -8,6 +8,8 @@ import stored_data
 from releases import FIRST, PROGRAMS, RECORDED, SECOND, ReleasedSite, until
 
 NEWEST_LEVEL = 7
+# Looking changes these: when a key was last used, and the position in the log at which a partition was counted.
+MOVING = "last_used", "index"
 
 
 class Recorded(unittest.TestCase):
@@ -32,8 +34,9 @@ class Recorded(unittest.TestCase):
         """Objects may have gained fields."""
         if isinstance(recorded, dict):
             for key, value in recorded.items():
-                self.assertIn(key, now, path)
-                self.assert_contains(now[key], value, f"{path}/{key}")
+                if key not in MOVING:
+                    self.assertIn(key, now, path)
+                    self.assert_contains(now[key], value, f"{path}/{key}")
         elif isinstance(recorded, list):
             self.assertEqual(len(now), len(recorded), f"{path}: {now}")
             for index, value in enumerate(recorded):

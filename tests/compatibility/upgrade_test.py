@@ -69,6 +69,10 @@ class Rolling(unittest.TestCase):
             alone = "--only-endpoints", "--endpoint", f"{node.host}:7400"
             until(lambda: is_shown(alone), f"{node.host} shows level {level}")
             self.site.until_ok("cluster", "status", *alone)
+            # Whichever release writes these entries, the other must read them, also after a rollback.
+            for command in ("queue create brief", "send brief one", "receive brief --delete", "queue delete brief",
+                            "user create brief", "user grant brief send", "user delete brief"):
+                self.site.quern(*command.split(), *alone)
         self.ledger.await_progress()
 
     def restart(self, *numbers):

@@ -86,6 +86,18 @@ struct PeerSessionTest : testing::Test {
 using Answers = std::vector<std::pair<FrameKind, uint64_t>>;
 using Numbers = std::vector<uint64_t>;
 
+TEST_F(PeerSessionTest, news_of_leaders_are_not_sent_on_protocol_version_1) {
+    const wire::Leading news{{{GroupId(1), Term(2)}}};
+    connection->set_protocol_version(1);
+    session->tell(news);
+    wait();
+    EXPECT_EQ(answers(), Answers{});
+    connection->set_protocol_version(2);
+    session->tell(news);
+    wait();
+    EXPECT_EQ(answers(), (Answers{{FrameKind::leading, 0}}));
+}
+
 TEST_F(PeerSessionTest, a_frame_that_does_not_decode_ends_the_connection) {
     send(FrameKind::forward, 1, {Buffer::copy_of("headhead"), {}});
     expect_thrown_out();
