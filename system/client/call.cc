@@ -22,6 +22,13 @@ bool has_effect(const wire::Operation& operation) {
     return wire::mutates(operation) || std::holds_alternative<wire::TransferLeaderRequest>(operation);
 }
 
+// A balancer of the first release takes each request with `begun` for a retry, and refuses it for a second after the
+// queue was created. Later ones refer a first attempt to the queue's id.
+bool is_too_new_for_first_release(const Error& error) {
+    return error.code == ErrorCode::queue_does_not_exist &&
+           error.detail == "the queue was made after the request had first been sent";
+}
+
 }  // namespace
 
 Call::Call(CallContext& context, uint64_t id, wire::Request request, BufferChain contents, Done done,
@@ -269,6 +276,10 @@ void Call::on_error_response(wire::Response response) {
     if (postponed_ && error.code == ErrorCode::over_limit && !outcome_.in_doubt())
         return go_on_in_parts(postponed_->told);
     if (ask_by_name(response)) return;
+    if (is_too_new_for_first_release(error) && !outcome_.in_doubt()) {
+        restamp();  // and with it the time of the first attempt
+        return retry(error);
+    }
     // Another attempt of this SDK call was refused, and has used up the token's numbers up to the limit.
     const bool used_up = definite && request_.token.sdk_call && error.code == ErrorCode::cancelled;
     if ((used_up || may_pass(error.code)) && error.outcome == Outcome::not_applied) {

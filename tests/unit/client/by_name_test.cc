@@ -31,6 +31,20 @@ TEST_F(ByName, each_attempt_tells_when_it_was_first_asked) {
     EXPECT_EQ(balancer.seen[2].request.begun.ms, 0);
 }
 
+TEST_F(ByName, a_first_attempt_that_the_first_release_takes_for_a_retry_begins_again) {
+    FakeBalancer balancer(w.b1, [](FakeBalancer& b, const Seen& seen) {
+        if (b.seen.size() > 1) return b.answer_send(seen);
+        wire::Response response;
+        response.error =
+            Error(ErrorCode::queue_does_not_exist, "the queue was made after the request had first been sent");
+        b.answer(seen, std::move(response));
+    });
+    Client client(w.host.env(), w.options());
+    ASSERT_TRUE(send_ok(client, Duration::seconds(5)));
+    ASSERT_EQ(balancer.seen.size(), 2u);
+    EXPECT_GT(balancer.seen[1].request.begun, balancer.seen[0].request.begun);
+}
+
 // Seed 155 of a campaign: another call had learned an id in the meantime, which was that of a newer queue.
 TEST_F(ByName, a_repetition_does_not_take_an_id_learnt_since) {
     FakeBalancer balancer(w.b1, [](FakeBalancer&, const Seen&) {});
