@@ -76,6 +76,19 @@ TEST(SalvageGroups, a_moving_queue_is_saved_once_however_far_each_group_has_come
     });
 }
 
+TEST(SalvageGroups, a_precopy_of_all_messages_does_not_stand_in_for_the_queue) {
+    Script script;
+    script.create("jobs");
+    script.send("jobs", "ahead");
+    const QueueId id = script.record("jobs").id;
+    script.change(metadata::MoveQueue{id, GroupId(2), script.record("jobs").version});
+    const CatalogueVersion move = script.record("jobs").move;
+    const Buffer precopy = script.bytes_of(1, script.states[1].precopy_of(id, move).value());
+    script.apply(2, id, move, queue::AdoptQueue{precopy.span(), move});
+    Stopped node(script);
+    EXPECT_EQ(Salvaged({&node}).all, Bodies{"ahead"});
+}
+
 TEST(SalvageGroups, a_move_survives_any_damaged_entry_of_the_new_group) {
     Script script;
     move_jobs(script);
