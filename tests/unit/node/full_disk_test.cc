@@ -2,6 +2,8 @@
 // sizes are those of production divided by 256, so `mib` stands for one of its MiB.
 #include <fmt/format.h>
 
+#include <set>
+
 #include "system/storage/superblock_file.h"
 #include "tests/unit/node/cluster_fixture.h"
 #include "tests/unit/node/http_visitor.h"
@@ -214,7 +216,20 @@ TEST_F(FullDisks, with_space_keep_a_short_log) {
 }
 
 // The other two nodes go on, so the follower never gets to the purge in the log.
-struct FullFollower : FullDisks, testing::WithParamInterface<int> {};
+struct FullFollower : FullDisks, testing::WithParamInterface<int> {
+    size_t snapshots_begun_within(int64_t seconds, Machine& node) {
+        std::set<std::string> files;
+        world.run_until(
+            [&] {
+                for (const std::string& path : node.disk().platter().paths()) {
+                    if (path.starts_with("snapshots/") && path.ends_with(".new")) files.insert(path);
+                }
+                return false;
+            },
+            Duration::seconds(seconds));
+        return files.size();
+    }
+};
 INSTANTIATE_TEST_SUITE_P(Batches, FullFollower, testing::Values(16, 32, 80), testing::PrintToStringParamName());
 
 TEST_P(FullFollower, catches_up_after_a_purge) {
@@ -225,6 +240,8 @@ TEST_P(FullFollower, catches_up_after_a_purge) {
     wait(10);
     for (int batch = 0; batch < GetParam(); ++batch, wait(1)) ASSERT_EQ(send_batch("orders"), ErrorCode::ok);
     ASSERT_EQ(count_full(), 1);
+    // It must not be sent the backlog over and over.
+    EXPECT_LE(snapshots_begun_within(20, small), 3u);
     ASSERT_EQ(call("orders", wire::PurgeRequest{}), ErrorCode::ok);
     expect_recovery();
     wait(2);
