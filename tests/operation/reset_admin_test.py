@@ -69,6 +69,21 @@ class Reset(SiteTest):
         self.assertNotIn(NEW, "".join(node.log() for node in self.site.nodes))
         self.assertNotIn("is reset", self.reset().stdout)
 
+    def test_the_sqs_gateway_follows_the_new_secret(self):
+        def lists_queues(secret):
+            request = ["curl", "-sf", "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:sqs", "-u", "admin:" + secret]
+            url = f"http://{self.node.host}:9324/"
+            return self.site.run(*request, "-d", "Action=ListQueues", url, check=False).returncode == 0
+
+        self.begin(1)
+        old = self.secret.read_text().strip()
+        self.assertTrue(lists_queues(old))
+        self.secret.write_text(NEW + "\n")
+        self.assertEqual(self.reset().returncode, 0)
+        until(lambda: not lists_queues(old), "the old secret is refused")
+        self.users(self.login("admin", NEW))
+        self.assertTrue(lists_queues(NEW))
+
     def test_it_needs_the_cluster_secret_and_a_usable_new_one(self):
         self.begin(1)
         self.secret.write_text(NEW + "\n")
