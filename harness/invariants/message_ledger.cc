@@ -25,10 +25,6 @@ void MessageLedger::offer(std::string_view body, bool once, bool exposed) {
     if (body.find(mark) != std::string_view::npos) entries_.emplace(without_padding(body), Entry{once, exposed});
 }
 
-void MessageLedger::excuse_repetitions(std::string_view body) {
-    if (Entry* entry = find(body)) entry->once = false;
-}
-
 void MessageLedger::acknowledge(std::string_view body) {
     if (Entry* entry = find(body)) entry->acknowledged = true;
 }

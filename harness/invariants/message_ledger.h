@@ -21,8 +21,6 @@ public:
     // A rightly signed request is about to carry the body. `once`: its repetitions must be recognised. `exposed`: its
     // queues may be purged or deleted.
     void offer(std::string_view body, bool once, bool exposed = false);
-    // The requests that carry this body need not be recognised as one after all.
-    void excuse_repetitions(std::string_view body);
     void acknowledge(std::string_view body);
     // The cluster has given the message this id, in the queue to which it was sent.
     void identify(std::string_view body, std::string_view id);

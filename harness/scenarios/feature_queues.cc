@@ -14,6 +14,7 @@ namespace quern::harness {
 namespace {
 
 constexpr Duration dead_letters_move_within = Duration::seconds(240);
+constexpr Duration partitioned_within = Duration::seconds(20);
 constexpr size_t trial_steps = 1500;
 
 wire::Request on_feature_queue(const char* name, wire::Operation operation) {
@@ -38,7 +39,6 @@ DoorClient::Options door_options(TestBed& bed) {
     DoorClient::Options options{bed.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret};
     for (Endpoint& door : options.doors) door.port = sim::sqs_port;
     options.repeats_invocation_ids = !throttles(bed.plan().limits);
-    options.partitions = bed.plan().hot_queue != 0;
     const uint32_t host = bed.host().machine(client_numbers::of_sqs).index();
     options.corrupted = [&bed, host] { return bed.world().fabric().corrupted_for(host); };
     return options;
@@ -69,14 +69,37 @@ FeatureQueues::FeatureQueues(TestBed& bed, Supervisor& supervisor)
 bool FeatureQueues::prepare(Administrator& administrator) {
     run_state_trial(draw(bed_.plan().seed, Concern::features, 0, 0), trial_steps, bed_.verdict());
     turn_steps = 0;  // no node has taken these
-    return std::ranges::all_of(all_feature_queues(), [&](const FeatureClient::Queue& queue) {
+    const bool created = std::ranges::all_of(all_feature_queues(), [&](const FeatureClient::Queue& queue) {
         wire::CreateQueueRequest creation = FeatureClient::creation(queue);
         if (std::string_view(queue.name) == DoorClient::queue) {
             creation.attributes.message_bytes_max = DoorClient::message_bytes_max;
-            if (bed_.plan().hot_queue != 0) creation.attributes.partitions = 3;
         }
         return administrator.ask(on_feature_queue(queue.name, std::move(creation))).has_value();
     });
+    if (created && bed_.plan().hot_queue != 0) partition_sqs_queue(administrator);
+    return created;
+}
+
+// Partitions seldom come while faults strike, so the queue gets its second one beforehand. That closes during the run
+// for lack of load. None is added later: a send that its own retry has overtaken may then be stored twice.
+void FeatureQueues::partition_sqs_queue(Administrator& administrator) {
+    const auto ask = [&](wire::Operation operation) {
+        return administrator.ask(on_feature_queue(DoorClient::queue, std::move(operation)));
+    };
+    wire::SetAttributesRequest change{{.partitions = 2}, metadata::partitions_mask()};
+    ask(change);
+    const std::string body(DoorClient::message_bytes_max, 'x');
+    const queue::SendEntry entry{as_bytes(body), static_cast<uint32_t>(body.size())};
+    for (const sim::SimTime limit = bed_.now() + partitioned_within; bed_.now() < limit && bed_.clock().time_left();
+         supervisor_.wait(Duration::milliseconds(200))) {
+        const std::optional<wire::QueueStatusResponse> status = status_of(administrator, DoorClient::queue);
+        if (status && status->parts.size() > 1)
+            return bed_.tell("operator", "the SQS client's queue has two partitions");
+        ask(wire::SendRequest{std::vector(4, entry)});
+        ask(wire::PurgeRequest{});
+    }
+    change.attributes.partitions = 1;
+    ask(change);
 }
 
 void FeatureQueues::start() {

@@ -35,6 +35,7 @@ private:
     bool await(Callback<bool()> reached);
     std::string come_to_rest(Administrator& administrator);
     std::string poison_many(Administrator& administrator);
+    void partition_sqs_queue(Administrator& administrator);
     bool await_quiet();
     bool drain_once(Administrator& administrator, const char* queue);
     std::string drain(Administrator& administrator);

@@ -31,15 +31,13 @@ void DoorClient::stop() {
 // --- what it asks
 
 void DoorClient::pause() {
-    const uint64_t pause_ms_max = options_.partitions && calls_.empty() ? 20 : 800;
-    timer_.start(env_.clock.now() + Duration::milliseconds(static_cast<int64_t>(1 + random_.below(pause_ms_max))),
-                 [this] {
-                     while (!lost_.empty() && lost_.begin()->first <= env_.clock.now()) {
-                         calls_.push_back(std::move(lost_.extract(lost_.begin()).mapped()));
-                     }
-                     if (calls_.empty()) act();
-                     attempt();
-                 });
+    timer_.start(env_.clock.now() + Duration::milliseconds(static_cast<int64_t>(1 + random_.below(800))), [this] {
+        while (!lost_.empty() && lost_.begin()->first <= env_.clock.now()) {
+            calls_.push_back(std::move(lost_.extract(lost_.begin()).mapped()));
+        }
+        if (calls_.empty()) act();
+        attempt();
+    });
 }
 
 void DoorClient::act() {
@@ -152,9 +150,6 @@ void DoorClient::hang_up() {
 void DoorClient::give_up_attempt() {
     hang_up();
     for (Call& call : calls_) {
-        // A first attempt may arrive after its retry, and go to a partition that has been added in between.
-        const bool may_be_overtaken = call.request.attempt == 1 && call.forgery.empty();
-        if (options_.partitions && may_be_overtaken) ledger_.excuse_repetitions(call.body);
         ++call.request.attempt;
         if (!options_.repeats_invocation_ids) call.request.invocation += '+';
     }

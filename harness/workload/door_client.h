@@ -31,8 +31,6 @@ public:
         // Counts the segments that were changed on their way here. HTTP has no checksum, so the client hangs up after
         // one, as TLS would.
         std::function<uint64_t()> corrupted{};
-        // The client is so busy that its queue gets partitions.
-        bool partitions = false;
     };
     // `ledger` and `found` must outlive this object.
     DoorClient(Env& env, Options options, uint64_t seed, MessageLedger& ledger, MessageLedger::Found& found);
