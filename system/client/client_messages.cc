@@ -1,5 +1,6 @@
 #include "system/client/answer.h"
 #include "system/client/client.h"
+#include "system/client/send_error.h"
 
 namespace quern::client {
 
@@ -8,10 +9,6 @@ namespace {
 Failure wrong_count() {
     return fail(Error(ErrorCode::protocol_error, "the response has the wrong number of results")
                     .with_outcome(Outcome::unknown));
-}
-
-Error error_of(const queue::SendResult& result) {
-    return Error(result.error, "the message was refused", result.limit, result.actual);
 }
 
 }  // namespace
@@ -46,7 +43,7 @@ void Client::send(const std::string& queue, OutgoingMessage message, Done<queue:
     send_batch(queue, std::move(one), [done = std::move(done)](Result<BatchSent> sent) mutable {
         if (!sent) return done(fail(std::move(sent.error())));
         const queue::SendResult& result = sent->results.front();
-        if (result.error != ErrorCode::ok) return done(fail(error_of(result)));
+        if (result.error != ErrorCode::ok) return done(fail(send_error(result)));
         done(queue::MessageId{sent->queue, result.seq});
     });
 }

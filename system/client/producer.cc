@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "system/base/planted/planted_bug.h"
+#include "system/client/send_error.h"
 
 namespace quern::client {
 
@@ -124,7 +125,7 @@ void Producer::on_answer(Batch batch, Result<Client::BatchSent> sent) {
         if (result.error == ErrorCode::ok) {
             results.emplace_back(queue::MessageId{sent->queue, result.seq});
         } else {
-            results.emplace_back(fail(Error(result.error, "the message was refused", result.limit, result.actual)));
+            results.emplace_back(fail(send_error(result)));
         }
     }
     if (metadata::is_fifo_name(options_.queue)) fail_followers(batch, results);

@@ -1,4 +1,5 @@
 #include "system/sdk/client.h"
+#include "system/client/send_error.h"
 
 #include <algorithm>
 #include <map>
@@ -231,8 +232,7 @@ Sent results_of(const client::Client::BatchSent& batch) {
         if (result.error == ErrorCode::ok) {
             sent.emplace_back(queue::message_id_to_text({batch.queue, result.seq}));
         } else {
-            sent.emplace_back(
-                to_api(quern::Error(result.error, "the message was refused", result.limit, result.actual)));
+            sent.emplace_back(to_api(client::send_error(result)));
         }
     }
     return sent;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "system/cli/progress.h"
+#include "system/client/send_error.h"
 #include "system/os/process/streams.h"
 
 namespace quern::cli {
@@ -18,17 +19,11 @@ constexpr Duration wait_for_interrupt = Duration::milliseconds(20);
 }  // namespace
 
 Error refusal_of(const std::string& queue, const queue::SendResult& result, const queue::Label& label) {
-    const char* why = "";
-    if (result.error == ErrorCode::invalid_argument) {
-        if (result.limit >= static_cast<int64_t>(limits::priority_levels_max)) {
-            why = ": it would expire before it is due; its delay must be shorter than the queue's retention, in ms";
-        } else if (result.limit >= 0) {
-            why = ": it has no such priority; see --priorities of `quern queue set`";
-        } else if (!label.deduplication.empty()) {
-            why = ": only a FIFO queue takes a deduplication id";
-        }
+    Error error = client::send_error(result, fmt::format("queue {} refused the message", queue));
+    if (error.code == ErrorCode::invalid_argument && error.limit < 0 && !label.deduplication.empty()) {
+        error.detail += ": only a FIFO queue takes a deduplication id";
     }
-    return Error(result.error, fmt::format("queue {} refused the message{}", queue, why), result.limit, result.actual);
+    return error;
 }
 
 LineSender::LineSender(Session& session, std::string queue, LineFile input, int64_t delay_ms, const queue::Label& label)
