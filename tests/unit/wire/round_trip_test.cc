@@ -131,6 +131,25 @@ TEST(RoundTrip, command_batches) {
     }
 }
 
+TEST(RoundTrip, a_batch_keeps_its_level_and_the_sends_that_may_expire_unseen) {
+    std::vector<queue::Command> commands(3);
+    commands[1].operation = queue::Send{{}, true};
+    CommandBatch batch;
+    const auto flags = [&batch] {
+        std::vector<bool> found;
+        for (const queue::Command& one : batch.commands)
+            found.push_back(std::get<queue::Send>(one.operation).may_expire_unseen);
+        return found;
+    };
+    ASSERT_TRUE(decode_commands(encode_commands({}, commands, lossless_level), batch));
+    EXPECT_EQ(batch.level, lossless_level);
+    EXPECT_EQ(flags(), (std::vector<bool>{false, true, false}));
+    ASSERT_TRUE(decode_commands(encode_commands({}, std::vector<queue::Command>(3)), batch));
+    EXPECT_EQ(batch.level, 0u);
+    EXPECT_EQ(flags(), std::vector<bool>(3));
+    EXPECT_FALSE(decode_commands(encode_commands({}, commands, newest_level + 1), batch));
+}
+
 TEST(RoundTrip, command_contents_lie_in_the_payload) {
     const Buffer content = Buffer::copy_of("hello");
     queue::Command command;
