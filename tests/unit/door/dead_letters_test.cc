@@ -203,6 +203,7 @@ TEST(DoorDeadLetters, are_not_written_to_the_log_of_a_queue_that_is_full) {
     wire::SetAttributesRequest small{{}, metadata::attribute_bit("queue_bytes_max")};
     small.attributes.queue_bytes_max = 1024;
     ASSERT_EQ(site.ask("dead", small).error.code, ErrorCode::ok);
+    site.sqs.on("dead", "SendMessage", R"("MessageBody":"an empty queue would take a letter of any size")");
     site.sqs.on("q", "SendMessage", R"("MessageBody":")" + std::string(200'000, 'x') + '"');
     site.poison(0);
     site.poison(0);
