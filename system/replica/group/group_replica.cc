@@ -248,7 +248,12 @@ void GroupReplica::persisted(Completion& completion) {
 }
 
 void GroupReplica::apply_some(Instant until) {
-    if (state_ != State::running || !applier_.apply(until)) return;
+    if (state_ != State::running) return;
+    // A snapshot beyond the durable entries would wait behind them, though it is what makes room for them. So when the
+    // log runs out, entries are applied one at a time, and only once they are durable here.
+    const bool log_runs_out = raft_->persisting() && !host_.storage().log_has_room_for(0);
+    const bool awaits_write = log_runs_out && applier_.applied() >= raft_->status().persisted;
+    if (!awaits_write && !applier_.apply(log_runs_out ? now() : until)) return;
     const LogIndex applied = applier_.applied();
     raft_->applied(applied);
     // Followers far behind are served from the WAL.
@@ -258,7 +263,7 @@ void GroupReplica::apply_some(Instant until) {
     QUERN_ASSERT(applied >= snapshots_.index());
     const bool early = applied > snapshots_.index() && host_.env().faults.fire(FaultPoint::snapshot_early);
     if (early || applied.value - snapshots_.index().value >= options_.snapshot_entries) take_snapshot();
-    if ((applier_.waits() && !PLANTED(rest_of_entries_forgotten)) || raft_->has_output()) mark_dirty();
+    if ((applier_.waits() && !awaits_write && !PLANTED(rest_of_entries_forgotten)) || raft_->has_output()) mark_dirty();
 }
 
 void GroupReplica::serve_load(const raft::LoadRequest& load) {

@@ -248,6 +248,20 @@ TEST_P(FullFollower, catches_up_after_a_purge) {
     EXPECT_EQ(cluster.host_on(small)->messages(), 1u);
 }
 
+// The others commit its entries, which wait for room here. It must still be able to truncate that group's log.
+TEST_F(FullDisks, recover_on_a_node_that_led_the_catalogue_until_its_log_ran_out) {
+    Machine& small = *nodes()[2];
+    ASSERT_EQ(call("", wire::TransferLeaderRequest{metadata_group, NodeId(3)}), ErrorCode::ok);
+    small.disk().platter().set_quota(small.disk().platter().used() + 330 * mib);
+    for (int batch = 0; batch < 60; ++batch) send_batch("orders");
+    for (int user = 0; user < 200 && cluster.leader_of(metadata_group) == cluster.host_on(small); ++user)
+        call("", wire::CreateUserRequest{fmt::format("user{}", user), ""});
+    ASSERT_TRUE(storage_of(small).holds_writes());
+    wait(5);
+    ASSERT_EQ(call("orders", wire::PurgeRequest{}), ErrorCode::ok);
+    expect_recovery();
+}
+
 TEST_F(FullDisks, are_blamed_for_refused_sends_until_they_have_space) {
     resize(1500);
     const auto queued_bytes = static_cast<int64_t>(fill("orders") * 16 * mib);
