@@ -87,6 +87,8 @@ class Rolling(unittest.TestCase):
         backlog = [f"kept {number}" for number in range(500)]
         site.run(old / "quern", "queue", "create", "backlog")
         site.run(old / "quern", "send", "backlog", "--lines", "-", stdin="\n".join(backlog))
+        stored = [message["body"] for message in site.messages("peek", "backlog", "--max", 1000)]
+        self.assertCountEqual(stored, backlog)  # the first release's batches may overtake each other
         ledger = self.ledger = Ledger(site, old / "quern")
         self.addCleanup(ledger.stop)
 
@@ -115,7 +117,7 @@ class Rolling(unittest.TestCase):
         until(lambda: ledger.receive() or ledger.received >= ledger.acknowledged, "every message has arrived")
         self.assertEqual((ledger.errors, ledger.received), ([], ledger.acknowledged))
         self.assertEqual(site.counters("load")["sent"], len(ledger.acknowledged), "none was stored twice")
-        self.assertEqual([message["body"] for message in site.messages("peek", "backlog", "--max", 1000)], backlog)
+        self.assertEqual([message["body"] for message in site.messages("peek", "backlog", "--max", 1000)], stored)
         print(f"{release}: {len(ledger.acknowledged)} messages and seven restarts without an error")
 
     def test_from_the_first_release(self):
