@@ -28,7 +28,8 @@ void Tours::handshakes() {
     };
     expect(ends(wire::encode(wire::Hello{1, 1, wire::Port::peer, ""}), ErrorCode::protocol_error),
            "a node that greets a client port is not sent away");
-    expect(ends(wire::encode(wire::Hello{2, 9, wire::Port::client, ""}), ErrorCode::protocol_version),
+    expect(ends(wire::encode(wire::Hello{wire::protocol_version_max + 1, 9, wire::Port::client, ""}),
+                ErrorCode::protocol_version),
            "a client of a later version is not sent away");
     expect(ends(wire::encode(wire::Authenticate{}), ErrorCode::protocol_error), "a login may come before a greeting");
     expect(ends(wire::encode_frame(FrameKind::request, 1, unknown_operation()), ErrorCode::protocol_error),
