@@ -37,7 +37,7 @@ include(cmake/console.cmake)
 quern_module(node system/node DEPS replica balancer door console)
 
 quern_module(backup system/backup DEPS client)
-quern_module(cli_job system/cli/job DEPS client)
+quern_module(cli_job system/cli/job DEPS client json)
 foreach(module json console backup)
     target_compile_options(quern_${module} PRIVATE ${tools_options} -fno-lto)
 endforeach()

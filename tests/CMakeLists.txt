@@ -75,6 +75,7 @@ quern_tests(daemon tests/unit/daemon MODULES node os
             SOURCES system/daemon/child_data.cc system/daemon/config_file.cc
                     system/daemon/cores.cc system/daemon/config_reader.cc
                     system/daemon/encryption.cc system/daemon/exit_status.cc
+                    system/daemon/disk_size.cc system/daemon/relative_paths.cc
                     system/daemon/settings.cc)
 quern_tests(node tests/unit/node MODULES node client sim)
 quern_tests(backup tests/unit/backup MODULES backups cli_job)

@@ -60,11 +60,11 @@ quern_fuzz(snapshot_file MODULES storage MUTATIONS 500
 quern_fuzz(plan MODULES plan)
 quern_fuzz(history MODULES checkers)
 quern_fuzz(campaign_part MODULES campaign)
-quern_fuzz(config MODULES node MUTATIONS 1000
+quern_fuzz(config MODULES node os MUTATIONS 1000
            SOURCES system/daemon/config_file.cc system/daemon/config_reader.cc system/daemon/settings.cc
-                   system/daemon/encryption.cc system/sdk/client_file.cc
-                   system/cli/dev/dev_record.cc system/cli/dev/dev_files.cc system/cli/private_file.cc
-                   system/os/toml_text.cc system/os/toml.cc system/os/secret_file.cc)
+                   system/daemon/encryption.cc system/daemon/relative_paths.cc system/daemon/child_data.cc
+                   system/daemon/cores.cc system/sdk/client_file.cc
+                   system/cli/dev/dev_record.cc system/cli/dev/dev_files.cc system/cli/private_file.cc)
 
 # Writes the corpus's first inputs anew: `ninja fuzz_corpus`. Inputs that a fuzzer found stay.
 add_executable(make_fuzz_corpus EXCLUDE_FROM_ALL
