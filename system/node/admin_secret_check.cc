@@ -34,8 +34,8 @@ void AdminSecretCheck::on_reply(const Result<wire::QueryReply>& reply) {
     env_.log.write(
         LogLevel::warning, {"quernd", "admin_secret_ignored"},
         fmt::format("admin_secret_file is ignored: the cluster has {} access key {}, and reads that file only "
-                    "when it is created. To make it the administrator's secret, run `quernd --config FILE "
-                    "--reset-admin`",
+                    "when it is created. If you rotated the key, update `admin_key_id` and the file. Only if the "
+                    "secret is lost, run `quernd --config FILE --reset-admin`, which removes that user's other keys",
                     answer->record ? "another secret for the" : "no", printable(key_id_)));
 }
 

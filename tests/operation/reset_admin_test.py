@@ -55,6 +55,7 @@ class Reset(SiteTest):
         self.node.stop()
         self.node.start()
         until(lambda: self.node.log().count("--reset-admin") == 2, "a start warns")
+        self.assertIn("If you rotated the key, update `admin_key_id` and the file", self.node.log())
         self.assertFalse(self.works(new, "user", "list"))
 
         done = self.reset()
