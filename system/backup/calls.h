@@ -46,12 +46,6 @@ inline wire::Request request_of(wire::Operation operation, QueueId queue = {}) {
     return request;
 }
 
-// Returns the error's text without the client's remark that its request has changed nothing, which would mislead where
-// earlier requests have.
-inline std::string cause_of(const Error& error) {
-    return error.detail.substr(0, error.detail.find("; nothing was changed"));
-}
-
 template <typename Body>
 Result<Body> body_of(Result<wire::Response> response) {
     if (!response) return fail(std::move(response.error()));

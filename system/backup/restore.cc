@@ -1,5 +1,6 @@
 #include "system/backup/restore.h"
 
+#include "system/base/partial_failure.h"
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
 

@@ -7,6 +7,7 @@
 #include <span>
 
 #include "system/backup/restore.h"
+#include "system/base/partial_failure.h"
 #include "system/metadata/validate.h"
 
 namespace quern::backup {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "system/base/client_limits.h"
+#include "system/base/partial_failure.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/client/parted_call.h"
@@ -440,7 +441,8 @@ void Call::deadline_passed() {
     error.outcome = outcome_.honest(repeats_change ? Outcome::unknown : Outcome::not_applied);
     if (error.code == ErrorCode::timed_out && error.outcome == Outcome::not_applied) {
         // The usual advice for this code says that it may have been done.
-        error.detail += "; nothing was changed; check that a majority of the nodes is running, and try again";
+        error.detail +=
+            fmt::format("{}; check that a majority of the nodes is running, and try again", no_change_remark);
         error.advises = true;
     }
     finish(fail(std::move(error)));

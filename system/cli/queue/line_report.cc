@@ -4,6 +4,8 @@
 
 #include <iterator>
 
+#include "system/base/partial_failure.h"
+
 namespace quern::cli {
 
 namespace {
@@ -63,11 +65,7 @@ std::optional<Error> LineReport::error(bool interrupted) const {
             .with_outcome(untouched ? Outcome::not_applied : Outcome::applied);
     }
     Error whole = failure;
-    // The client says this of one request, and here it would be read as about all lines.
-    constexpr std::string_view no_change = "; nothing was changed";
-    if (const size_t at = whole.detail.find(no_change); at != std::string::npos && !untouched) {
-        whole.detail.erase(at, no_change.size());
-    }
+    if (!untouched) whole.detail = cause_of(failure);
     const uint64_t later = stored.count() - (failed_line - 1);  // they were already in flight
     whole.detail =
         fmt::format("line {} {} (all lines before it were{}; {}): {}", failed_line,

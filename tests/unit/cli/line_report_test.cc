@@ -40,7 +40,7 @@ TEST(LineReport, claims_that_nothing_changed_only_if_no_line_was_stored) {
     EXPECT_EQ(error.outcome, Outcome::not_applied);
     report.stored.add(2, 2);
     error = report.error(false).value_or(Error());
-    EXPECT_TRUE(error.detail.ends_with("late; try again")) << error.detail;
+    EXPECT_TRUE(error.detail.ends_with("): late")) << error.detail;
     EXPECT_EQ(error.outcome, Outcome::unknown);
 }
 
