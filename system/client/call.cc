@@ -441,8 +441,7 @@ void Call::deadline_passed() {
     error.outcome = outcome_.honest(repeats_change ? Outcome::unknown : Outcome::not_applied);
     if (error.code == ErrorCode::timed_out && error.outcome == Outcome::not_applied) {
         // The usual advice for this code says that it may have been done.
-        error.detail +=
-            fmt::format("{}; check that a majority of the nodes is running, and try again", no_change_remark);
+        error.detail += fmt::format("{}; {}, and try again", no_change_remark, timeout_advice);
         error.advises = true;
     }
     finish(fail(std::move(error)));

@@ -223,7 +223,8 @@ class Counts(OneNode):
         self.site.quern("send", queue, "b")
         other = self.site.json("receive", queue)["receipt"]
         self.refused(self.site.quern("delete", queue, stale, other, check=False), 1,
-                     "receipt 1 of 2 deleted nothing; the rest deleted 1 message")
+                     "receipt 1 of 2 deleted nothing; the rest deleted 1 message; "
+                     "receive the message again for a new receipt\n")
         self.refused(self.site.quern("delete", self.queue(suffix="2"), newest, check=False), 1, "receipt_invalid")
         self.assertEqual(self.site.json("delete", queue, newest, newest, other), {"deleted": 1, "already_gone": 1})
 

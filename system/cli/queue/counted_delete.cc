@@ -7,6 +7,7 @@
 #include <set>
 
 #include "system/base/number_text.h"
+#include "system/base/partial_failure.h"
 #include "system/queue/receipt.h"
 
 namespace quern::cli {
@@ -86,7 +87,7 @@ Result<Deleted> delete_and_count(Session& session, const std::string& queue,
                                    fmt::join(failed, ", "), receipts.size());
     if (deleted.messages == 0) return fail(first_error, std::move(text));
     text += "; the rest deleted " + counted_text(deleted.messages, "message");
-    return fail(Error(first_error, std::move(text)).with_outcome(Outcome::unknown));
+    return fail(partial_failure(Error(first_error, std::move(text))));
 }
 
 }  // namespace quern::cli

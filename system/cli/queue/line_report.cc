@@ -64,14 +64,13 @@ std::optional<Error> LineReport::error(bool interrupted) const {
                      fmt::format("interrupted; the first {} lines were sent ({})", stored.count(), line_lists(*this)))
             .with_outcome(untouched ? Outcome::not_applied : Outcome::applied);
     }
-    Error whole = failure;
-    if (!untouched) whole.detail = cause_of(failure);
+    Error whole = untouched ? Error(failure).with_outcome(Outcome::not_applied) : partial_failure(failure);
+    if (unknown.count() > 0) whole.detail += "; the unknown lines may have been stored; check before you resend them";
     const uint64_t later = stored.count() - (failed_line - 1);  // they were already in flight
     whole.detail =
         fmt::format("line {} {} (all lines before it were{}; {}): {}", failed_line,
                     failure.outcome == Outcome::not_applied ? "was not sent" : "may not have been stored",
                     later == 0 ? "" : fmt::format(", and {} after it", later), line_lists(*this), whole.detail);
-    whole.outcome = untouched ? Outcome::not_applied : Outcome::unknown;
     return whole;
 }
 
