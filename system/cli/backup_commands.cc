@@ -12,9 +12,10 @@
 #include "system/cli/command.h"
 #include "system/cli/output.h"
 #include "system/cli/progress.h"
+#include "system/cli/s3_store.h"
 #include "system/cli/session.h"
-#include "system/cli/stores.h"
 #include "system/cli/units.h"
+#include "system/files/folder_store.h"
 #include "system/json/answers.h"
 #include "system/metadata/validate.h"
 #include "system/os/clock.h"
@@ -250,8 +251,8 @@ void stop_on_hangup() {
 Result<int> run_backup_command(const GlobalOptions& global, const BackupOptions& options, bool needs_cluster,
                                Result<int> (*action)(const Work&)) {
     using Opened = Result<std::unique_ptr<backup::Store>>;
-    const Opened store =
-        options.place.starts_with("s3://") ? open_s3_store(options.place) : Opened(open_folder_store(options.place));
+    const Opened store = options.place.starts_with("s3://") ? open_s3_store(options.place)
+                                                            : Opened(files::open_folder_store(options.place));
     if (!store) return fail(store.error());
     if (!needs_cluster) return action({global, options, **store});
     const Result<std::unique_ptr<Session>> opened = Session::open(global);

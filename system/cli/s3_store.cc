@@ -1,10 +1,11 @@
+#include "system/cli/s3_store.h"
+
 #include <curl/curl.h>
 #include <dlfcn.h>
 #include <fmt/format.h>
 
 #include "system/backup/manifest.h"
 #include "system/base/telemetry/log.h"
-#include "system/cli/stores.h"
 #include "system/os/block.h"
 #include "system/wire/characters.h"
 

@@ -11,9 +11,9 @@
 
 #include "system/base/number_text.h"
 #include "system/base/size_text.h"
-#include "system/cli/stores.h"
 #include "system/disk/reader/read_only_disk.h"
 #include "system/disk/salvage/salvage.h"
+#include "system/files/folder_store.h"
 #include "system/json/texts.h"
 #include "system/os/os_env.h"
 
@@ -160,7 +160,7 @@ Result<int> salvage_into(const std::vector<std::string>& given, const std::strin
         if (std::ranges::none_of(files, [](const NodeFiles& one) { return one.obstacle().has_value(); }))
             print_line(stdout, line);
     });
-    const Result<backup::Manifest> manifest = salvage(directories, *cli::open_folder_store(target), report);
+    const Result<backup::Manifest> manifest = salvage(directories, *files::open_folder_store(target), report);
     if (!manifest) {
         folder.discard();
         return fail(manifest.error().code, manifest.error().detail + "; no backup was written");

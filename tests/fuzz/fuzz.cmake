@@ -64,7 +64,7 @@ quern_fuzz(config MODULES node os MUTATIONS 1000
            SOURCES system/daemon/config_file.cc system/daemon/config_reader.cc system/daemon/settings.cc
                    system/daemon/encryption.cc system/daemon/relative_paths.cc system/daemon/child_data.cc
                    system/daemon/cores.cc system/sdk/client_file.cc
-                   system/cli/dev/dev_record.cc system/cli/dev/dev_files.cc system/cli/private_file.cc)
+                   system/cli/dev/dev_record.cc system/cli/dev/dev_files.cc system/files/private_file.cc)
 
 # Writes the corpus's first inputs anew: `ninja fuzz_corpus`. Inputs that a fuzzer found stay.
 add_executable(make_fuzz_corpus EXCLUDE_FROM_ALL

@@ -73,7 +73,7 @@ const std::vector<Room>& system_rooms() {
          {"CLI/", "posix"}},
         {"system/cli",
          {"system/base", "system/io", "system/os", "system/wire", "system/link", "system/client", "system/json",
-          "system/console", "system/backup"},
+          "system/console", "system/backup", "system/files"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/metadata/secret_box.h", "system/sdk/target.h",
           "system/sdk/client_file.h", "system/sqs/fault.h", "system/sqs/policy.h", "system/sqs/message_id.h"},
          {"CLI/", "nlohmann/", "posix", "curl/", "dlfcn.h"}},
@@ -82,10 +82,11 @@ const std::vector<Room>& system_rooms() {
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/client/client.h", "system/queue/backup_page.h",
           "system/metadata/catalogue.h", "system/metadata/secret_box.h"},
          {"nlohmann/"}},
+        {"system/files", {"system/base"}, {"system/backup/store.h"}, {"posix"}},
         {"system/disk",
          {"system/base", "system/io", "system/os", "system/storage", "system/queue", "system/metadata"},
          {QUERN_RAFT_TYPES, "system/wire/command_codec.h", "system/replica/group/local_snapshot.h",
-          "system/backup/manifest.h", "system/json/texts.h", "system/cli/stores.h"},
+          "system/backup/manifest.h", "system/json/texts.h", "system/files/folder_store.h"},
          {"posix"}},
     };
     return table;
@@ -258,8 +259,8 @@ constexpr std::string_view worldly[] = {"thread",    "mutex",      "shared_mutex
                                         "semaphore", "latch",      "barrier",      "stop_token",         "chrono",
                                         "random",    "filesystem", "fstream",      "iostream",           "csignal",
                                         "ctime",     "coroutine"};
-constexpr std::string_view worldly_folders[] = {"system/os",  "system/sdk",  "system/daemon",
-                                                "system/cli", "system/disk", "harness"};
+constexpr std::string_view worldly_folders[] = {"system/os",   "system/sdk",   "system/daemon", "system/cli",
+                                                "system/disk", "system/files", "harness"};
 
 bool below(std::string_view path, std::string_view folder) {
     return path.starts_with(folder) && path.size() > folder.size() && path[folder.size()] == '/';

@@ -9,7 +9,7 @@
 #include "system/cli/job/checkup.h"
 #include "system/cli/job/cluster_level.h"
 #include "system/cli/output.h"
-#include "system/cli/private_file.h"
+#include "system/files/private_file.h"
 #include "system/json/answers.h"
 
 namespace quern::cli {
@@ -143,7 +143,7 @@ json::Json bundle_of(const Seen& seen, const std::vector<Check>& checks) {
 Result<int> print_checks(const GlobalOptions& global, const std::vector<Check>& checks, const json::Json& bundle,
                          const std::string& bundle_file) {
     if (!bundle_file.empty()) {
-        const Result<void> written = write_whole_file(bundle_file, json::text_of(bundle) + "\n", 0600);
+        const Result<void> written = files::write_whole_file(bundle_file, json::text_of(bundle) + "\n", 0600);
         if (!written) return fail(written.error());
     }
     json::Json list = json::Json::array();

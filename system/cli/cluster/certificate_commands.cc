@@ -9,7 +9,7 @@
 #include "system/cli/cluster/certificate_files.h"
 #include "system/cli/command.h"
 #include "system/cli/dev/dev_record.h"
-#include "system/cli/private_file.h"
+#include "system/files/private_file.h"
 #include "system/os/tls/tls_files.h"
 
 namespace quern::cli {
@@ -33,12 +33,12 @@ struct Options {
 Result<void> write_pair(const std::string& key_file, const std::string& certificate_file, const os::CertifiedKey& made,
                         bool renew) {
     if (!renew) {
-        Result<void> written = write_new_file(key_file, made.key, 0600);
-        return written ? write_new_file(certificate_file, made.certificate, 0644) : written;
+        Result<void> written = files::write_new_file(key_file, made.key, 0600);
+        return written ? files::write_new_file(certificate_file, made.certificate, 0644) : written;
     }
     const std::string beside = ".renewed";
-    Result<void> written = write_whole_file(key_file + beside, made.key, 0600);
-    if (written) written = write_whole_file(certificate_file + beside, made.certificate, 0644);
+    Result<void> written = files::write_whole_file(key_file + beside, made.key, 0600);
+    if (written) written = files::write_whole_file(certificate_file + beside, made.certificate, 0644);
     if (!written) return written;
     for (const std::string& path : {key_file, certificate_file}) {
         std::error_code error;

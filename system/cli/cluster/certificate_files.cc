@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "system/cli/private_file.h"
+#include "system/files/private_file.h"
 #include "system/link/node_name.h"
 
 namespace quern::cli {
@@ -11,7 +11,7 @@ Result<os::CertifiedKey> read_authority(const std::string& directory) {
     os::CertifiedKey authority;
     for (const auto& [name, text] :
          {std::pair{"/authority.crt", &authority.certificate}, {"/authority.key", &authority.key}}) {
-        Result<std::string> read = read_whole_file(directory + name);
+        Result<std::string> read = files::read_whole_file(directory + name);
         if (!read)
             return fail(ErrorCode::not_found, read.error().detail + "; create it with `quern certificate authority`");
         *text = std::move(*read);

@@ -12,7 +12,7 @@
 #include "system/base/telemetry/log.h"
 #include "system/cli/cluster/certificate_files.h"
 #include "system/cli/dev/dev_record.h"
-#include "system/cli/private_file.h"
+#include "system/files/private_file.h"
 #include "system/io/network.h"
 #include "system/metadata/validate.h"
 #include "system/sdk/client_file.h"
@@ -81,8 +81,8 @@ Result<Shared> found_cluster(const FolderRequest& request, Entropy& entropy, Fil
 }
 
 Result<Shared> find_cluster(const std::string& directory) {
-    const Result<std::string> id = read_whole_file(directory + "/cluster.id");
-    const Result<std::string> secret = read_whole_file(directory + "/cluster.secret");
+    const Result<std::string> id = files::read_whole_file(directory + "/cluster.id");
+    const Result<std::string> secret = files::read_whole_file(directory + "/cluster.secret");
     if (!id || !secret) {
         return fail(ErrorCode::not_found, (id ? secret : id).error().detail +
                                               "; --directory must be the directory that the first `quern init` wrote");
@@ -171,7 +171,7 @@ Result<void> write_all(const std::string& directory, const std::vector<std::stri
         }
     }
     for (const auto& [name, text] : files) {
-        if (done) done = write_new_file(directory + "/" + name, text, 0600);
+        if (done) done = files::write_new_file(directory + "/" + name, text, 0600);
     }
     std::error_code ignored;
     for (size_t i = 0; !done && i < made.size(); ++i) std::filesystem::remove_all(made[i], ignored);

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "system/cli/dev/dev_record.h"
-#include "system/cli/private_file.h"
+#include "system/files/private_file.h"
 #include "system/metadata/validate.h"
 #include "system/sdk/client_file.h"
 
@@ -86,7 +86,7 @@ std::string random_hex(Entropy& entropy, int words) {
 
 Result<void> write_secret_once(const std::string& path, Entropy& entropy) {
     if (fs::exists(path)) return {};
-    return write_whole_file(path, random_hex(entropy, 4) + "\n", 0600);
+    return files::write_whole_file(path, random_hex(entropy, 4) + "\n", 0600);
 }
 
 // Returns the first, second or third address of a node.
@@ -187,16 +187,16 @@ Result<void> write_dev_files(DevCluster& cluster, Entropy& entropy) {
     if (done) done = write_secret_once(cluster.secret_file(), entropy);
     sdk::ClientFile client{{}, "admin", cluster.secret_file(), {}};
     for (const uint32_t node : cluster.members()) {
-        if (done) done = write_whole_file(cluster.config_file(node), node_config(cluster, node), 0640);
+        if (done) done = files::write_whole_file(cluster.config_file(node), node_config(cluster, node), 0640);
         client.endpoints.push_back(cluster.client_endpoint(node).to_string());
     }
-    if (done) done = write_whole_file(cluster.client_file(), sdk::to_toml(client), 0640);
+    if (done) done = files::write_whole_file(cluster.client_file(), sdk::to_toml(client), 0640);
     if (done && std::exchange(cluster.fresh, false)) done = write_dev_record(cluster);
     return done;
 }
 
 Result<void> write_dev_record(const DevCluster& cluster) {
-    return write_whole_file(cluster.record_file(), dev_record(cluster), 0640);
+    return files::write_whole_file(cluster.record_file(), dev_record(cluster), 0640);
 }
 
 Result<void> erase_dev_node(const DevCluster& cluster, uint32_t node) {

@@ -1,4 +1,4 @@
-// The places where the command line keeps backups.
+// Keeps backups in an S3 bucket.
 #pragma once
 
 #include <memory>
@@ -7,8 +7,6 @@
 
 namespace quern::cli {
 
-// The folder and those below it are made when they are needed, for their owner alone.
-std::unique_ptr<backup::Store> open_folder_store(std::string folder);
 // `address` is s3://BUCKET/PATH. Keys, region and endpoint come from the variables that the tools of AWS read. libcurl is
 // loaded only here, so that no other command needs it or waits for it.
 Result<std::unique_ptr<backup::Store>> open_s3_store(const std::string& address);

@@ -6,7 +6,7 @@
 
 #include "system/base/result.h"
 
-namespace quern::cli {
+namespace quern::files {
 
 // Writes `text` to a new file beside `path`, syncs it and renames it to `path`. `mode` is that of chmod. Fails with
 // permission_denied, no_space, not_found (there is no such folder) or io_failed.
@@ -18,4 +18,4 @@ Result<void> write_new_file(const std::string& path, std::string_view text, unsi
 // Fails with not_found.
 Result<std::string> read_whole_file(const std::string& path);
 
-}  // namespace quern::cli
+}  // namespace quern::files

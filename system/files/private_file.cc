@@ -1,4 +1,4 @@
-#include "system/cli/private_file.h"
+#include "system/files/private_file.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -9,7 +9,7 @@
 #include <fstream>
 #include <sstream>
 
-namespace quern::cli {
+namespace quern::files {
 
 namespace {
 
@@ -67,4 +67,4 @@ Result<std::string> read_whole_file(const std::string& path) {
     return std::move(text).str();
 }
 
-}  // namespace quern::cli
+}  // namespace quern::files

@@ -1,3 +1,5 @@
+#include "system/files/folder_store.h"
+
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -5,10 +7,9 @@
 #include <filesystem>
 #include <set>
 
-#include "system/cli/private_file.h"
-#include "system/cli/stores.h"
+#include "system/files/private_file.h"
 
-namespace quern::cli {
+namespace quern::files {
 
 namespace {
 
@@ -87,4 +88,4 @@ std::unique_ptr<backup::Store> open_folder_store(std::string folder) {
     return std::make_unique<FolderStore>(std::move(folder));
 }
 
-}  // namespace quern::cli
+}  // namespace quern::files
