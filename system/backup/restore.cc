@@ -1,6 +1,7 @@
 #include "system/backup/restore.h"
 
 #include "system/base/partial_failure.h"
+#include "system/metadata/restored_ids.h"
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
 
@@ -10,8 +11,6 @@ namespace {
 
 constexpr size_t records_restored_at_once = 1000;
 constexpr int64_t retention_left_ms_min = 24LL * 3600 * 1000;
-// The ids that a cluster gives out once a restore has begun are more than this above the backup's catalogue version.
-constexpr uint64_t restored_ids_gap = 1'000'000;
 
 // Returns how long each restored message has left to live, at least, when its queue is created.
 int64_t least_life_ms(const QueueAttributes& attributes) {
@@ -95,7 +94,7 @@ Result<void> Restore::find_kept_users(bool resumes) {
         const auto page = body_of<wire::ListUsersResponse>(calls_.ask(list));
         if (!page) return fail(page.error());
         for (const wire::ListUsersResponse::User& user : page->users) {
-            const bool is_restored = resumes && user.id.value > catalogue_.version().value + restored_ids_gap;
+            const bool is_restored = resumes && user.id.value > catalogue_.version().value + metadata::ids_left_out;
             if (!is_restored && catalogue_.find_user(user.name) != nullptr) restored_.users_kept.push_back(user.name);
         }
         if (!page->more || page->users.empty()) return {};

@@ -65,6 +65,10 @@ Bytes seal_receipt(const Key& key, const Receipt& receipt) {
 
 QueueId queue_of_receipt(const Bytes& bytes) { return QueueId{get(bytes, queue_at, 8)}; }
 
+MessageId message_of_receipt(const Bytes& bytes) {
+    return {queue_of_receipt(bytes), MessageSeq{get(bytes, seq_at, 8)}};
+}
+
 Result<Receipt> open_receipt(const Key& key, ByteSpan bytes) {
     if (bytes.size() != receipt_bytes) return fail(ErrorCode::receipt_invalid);
     Receipt receipt;

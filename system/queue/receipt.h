@@ -22,6 +22,8 @@ Result<Receipt> open_receipt(const ClusterKeys& keys, ByteSpan bytes);
 
 // Returns the queue that a receipt names, without verifying it.
 QueueId queue_of_receipt(const std::array<uint8_t, receipt_bytes>& bytes);
+// Returns the message that a receipt names, without verifying it.
+MessageId message_of_receipt(const std::array<uint8_t, receipt_bytes>& bytes);
 
 std::string receipt_to_text(ByteSpan bytes);
 Result<std::array<uint8_t, receipt_bytes>> receipt_from_text(std::string_view text);

@@ -80,7 +80,7 @@ const std::vector<Room>& system_rooms() {
         {"system/backup",
          {"system/base"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/client/client.h", "system/queue/backup_page.h",
-          "system/metadata/catalogue.h", "system/metadata/secret_box.h"},
+          "system/metadata/catalogue.h", "system/metadata/restored_ids.h", "system/metadata/secret_box.h"},
          {"nlohmann/"}},
         {"system/files", {"system/base"}, {"system/backup/store.h"}, {"posix"}},
         {"system/disk",

@@ -14,14 +14,6 @@ namespace quern::cli {
 
 namespace {
 
-// Reads the ID without verifying the receipt (docs/formats/receipt.md).
-queue::MessageId message_of_receipt(const wire::ReceiptBytes& receipt) {
-    constexpr size_t seq_offset = 16;
-    uint64_t seq = 0;
-    for (size_t i = 0; i < sizeof(seq); ++i) seq |= uint64_t{receipt[seq_offset + i]} << (8 * i);
-    return {queue::queue_of_receipt(receipt), MessageSeq(seq)};
-}
-
 class MessageLookup {
 public:
     enum class Found : uint8_t { unknown, present, gone };
@@ -57,7 +49,7 @@ Result<Deleted> delete_and_count(Session& session, const std::string& queue,
     MessageLookup lookup(session);
     std::vector<Found> before(receipts.size(), Found::unknown);
     if (receipts.size() <= limits::batch_entries_max) {  // else the request is refused
-        for (size_t i = 0; i < receipts.size(); ++i) before[i] = lookup.find(message_of_receipt(receipts[i]));
+        for (size_t i = 0; i < receipts.size(); ++i) before[i] = lookup.find(queue::message_of_receipt(receipts[i]));
     }
     const auto removed = session.ask_for<wire::DeleteResponse>(on_queue(queue, wire::DeleteRequest{receipts}));
     if (!removed) return fail(removed.error());
@@ -70,7 +62,7 @@ Result<Deleted> delete_and_count(Session& session, const std::string& queue,
     std::vector<size_t> failed;
     ErrorCode first_error = ErrorCode::ok;
     for (size_t i = 0; i < receipts.size(); ++i) {
-        const queue::MessageId id = message_of_receipt(receipts[i]);
+        const queue::MessageId id = queue::message_of_receipt(receipts[i]);
         ErrorCode code = removed->results[i];
         if (code == ErrorCode::ok && before[i] != Found::gone && lookup.find(id) == Found::present) {
             code = ErrorCode::receipt_stale;

@@ -3,14 +3,13 @@
 #include "system/base/number_text.h"
 #include "system/metadata/catalogue/catalogue_state.h"
 #include "system/metadata/record_codec.h"
+#include "system/metadata/restored_ids.h"
 #include "system/metadata/validate.h"
 
 namespace quern::metadata {
 
 namespace {
 
-// The old cluster has given out further ids after its cut. The new one leaves at least so many out.
-constexpr int64_t ids_left_out = 1'000'000;
 constexpr int64_t restored_version_max = int64_t{1} << 48;
 
 // Returns the attributes of a queue that is being filled. No message expires in it, however slow the restore is.
