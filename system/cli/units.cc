@@ -48,12 +48,6 @@ std::optional<int64_t> parse_bytes(const std::string& text) {
     return parse(text, units);
 }
 
-std::string typed_duration(int64_t milliseconds) {
-    static constexpr Unit units[] = {{"d", 86'400'000}, {"h", 3'600'000}, {"m", 60'000}, {"s", 1000}, {"ms", 1}};
-    if (milliseconds == 0) return "0s";
-    return milliseconds == 86'400'000 ? "24h" : write_in(milliseconds, units);
-}
-
 std::string typed_bytes(int64_t bytes) {
     static constexpr Unit units[] = {{"GiB", 1ll << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"B", 1}};
     return write_in(bytes, units);

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "system/base/duration_text.h"
 #include "system/base/number_text.h"
 
 namespace quern::cli {
@@ -14,8 +15,7 @@ namespace quern::cli {
 std::optional<int64_t> parse_duration_ms(const std::string& text);
 // Reads "512", "64KiB", "1MiB" or "2GiB" (also K, M, G). Returns bytes, or nothing if the text is no size.
 std::optional<int64_t> parse_bytes(const std::string& text);
-// Return the shortest exact text that the functions above read: "12h", "1500ms", "64KiB". A day is "24h".
-std::string typed_duration(int64_t milliseconds);
+// Returns the shortest exact text that parse_bytes() reads, such as "64KiB".
 std::string typed_bytes(int64_t bytes);
 
 }  // namespace quern::cli

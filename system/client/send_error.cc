@@ -2,19 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "system/base/duration_text.h"
+
 namespace quern::client {
-
-namespace {
-
-std::string span_text(int64_t ms) {
-    constexpr std::pair<int64_t, const char*> units[] = {{86'400'000, "d"}, {3'600'000, "h"}, {1000, "s"}};
-    for (const auto& [unit_ms, name] : units) {
-        if (ms % unit_ms == 0) return fmt::format("{}{}", ms / unit_ms, name);
-    }
-    return fmt::format("{}ms", ms);
-}
-
-}  // namespace
 
 // Two refusals share invalid_argument, which every released client can read. Their limits tell them apart: a retention is
 // at least a minute, far above the highest priority.
@@ -26,7 +16,7 @@ Error send_error(const queue::SendResult& result, std::string_view what) {
     } else {
         error.detail += fmt::format(
             ": it would expire before it is due, since its delay of {} is not shorter than the queue's retention of {}",
-            span_text(result.actual), span_text(result.limit));
+            typed_duration(result.actual), typed_duration(result.limit));
     }
     return error;
 }

@@ -51,7 +51,7 @@ class Together(SiteTest):
         site = self.site
         site.quern("queue", "create", "jobs", "--retention", "60s")
         self.refused(site.quern("send", "jobs", "x", "--delay", "7d", check=False), 1,
-                     "delay of 7d is not shorter than the queue's retention of 60s")
+                     "delay of 7d is not shorter than the queue's retention of 1m")
         key, secret = site.make_user("sender", "all")
         sqs = boto3.client("sqs", "us-east-1", endpoint_url=f"http://{site.nodes[0].host}:9324",
                            aws_access_key_id=key, aws_secret_access_key=secret)
