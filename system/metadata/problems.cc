@@ -7,6 +7,7 @@
 
 #include "system/base/number_text.h"
 #include "system/base/size_text.h"
+#include "system/metadata/majority.h"
 
 namespace quern::metadata {
 
@@ -78,7 +79,8 @@ RefusingGroups find_refusing_groups(const Survey& survey) {
         if (without_time.contains(group.leader)) refusing.without_time.insert(group.id);
         Nodes full_voters = group.voters;
         std::erase_if(full_voters, [&full](NodeId node) { return !full.contains(node); });
-        if (full_voters.empty() || (!full.contains(group.leader) && 2 * full_voters.size() < group.voters.size()))
+        if (full_voters.empty() ||
+            (!full.contains(group.leader) && !blocks_majority(full_voters.size(), group.voters.size())))
             continue;
         refusing.without_space.insert(group.id);
         refusing.full_nodes.insert(full_voters.begin(), full_voters.end());

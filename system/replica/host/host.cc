@@ -90,7 +90,7 @@ void ReplicaHost::every_ping() {
     leadership_.hand_over_if_time_lacks();
     leadership_.adapt_elections();
     reclaimer_.every_ping();
-    groups_.free_log_space();
+    reclaimer_.free_log_space();
     snapshots_.forget_overtaken();
     reporter_.measure();
     ping_timer_.start(now + options_.ping_interval, [this] { every_ping(); });

@@ -25,6 +25,15 @@ void SpaceReclaimer::every_ping() {
     replace_large_snapshots();
 }
 
+void SpaceReclaimer::free_log_space() {
+    storage::NodeStorage& storage = host_.storage();
+    if (storage.wal_bytes() <= host_.env().tuning.wal_segments_kept * segment_bytes_) return;
+    for (const GroupId group : storage.groups_pinning_oldest_segment()) {
+        GroupReplica* found = groups_.replica(group);
+        if (found != nullptr && found->started()) found->take_snapshot();
+    }
+}
+
 uint64_t SpaceReclaimer::copied_bytes(GroupId group) const {
     const storage::NodeStorage::BodyTotals bodies = groups_.bodies_in_log(group);
     return bodies.bytes + bodies.count * message_overhead_bytes;

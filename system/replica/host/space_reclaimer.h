@@ -1,6 +1,6 @@
 // Frees the disk space of deleted messages early while a disk is short of space: in the log, in snapshot files and in
 // body segments. It starts only work that fits on the disk and frees more than it writes, so it is idle on a disk that
-// is full of live messages or of other programs' files. The host owns it.
+// is full of live messages or of other programs' files. It also keeps the log short on any disk. The host owns it.
 #pragma once
 
 #include <map>
@@ -17,6 +17,9 @@ public:
         : host_(host), groups_(groups), segment_bytes_(options.storage.segment_bytes) {}
 
     void every_ping();
+    // Has the groups that hold the oldest part of a long log take a snapshot now. Groups with little traffic take few
+    // otherwise.
+    void free_log_space();
 
 private:
     struct Stall {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "system/base/planted/planted_bug.h"
+#include "system/metadata/majority.h"
 
 namespace quern::replica {
 
@@ -70,7 +71,7 @@ std::optional<Error> SpaceCheck::check_majority() const {
     for (const std::vector<NodeId>* voters : {&members.voters, &members.voters_old}) {
         const auto full = static_cast<size_t>(
             std::count_if(voters->begin(), voters->end(), [this](NodeId voter) { return host_.disk_full(voter); }));
-        if (full == 0 || 2 * (voters->size() - full) > voters->size()) continue;
+        if (!metadata::blocks_majority(full, voters->size())) continue;
         return Error(ErrorCode::insufficient_storage,
                      "too many replicas have full disks to form a majority; deletes and purges are still served",
                      static_cast<int64_t>((voters->size() - 1) / 2), static_cast<int64_t>(full));

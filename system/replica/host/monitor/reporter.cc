@@ -6,6 +6,7 @@
 #include "system/base/number_text.h"
 #include "system/base/tuning.h"
 #include "system/base/version.h"
+#include "system/metadata/majority.h"
 #include "system/metadata/replica_count.h"
 
 namespace quern::replica {
@@ -103,7 +104,7 @@ std::string Reporter::refusals() const {
     for (const auto& [id, record] : view_.groups()) {
         if (record.has_ended() || record.replicas.empty()) continue;
         const auto is_half = [&voters = record.replicas](const auto& holds) {
-            return 2 * static_cast<size_t>(std::ranges::count_if(voters, holds)) >= voters.size();
+            return metadata::blocks_majority(static_cast<size_t>(std::ranges::count_if(voters, holds)), voters.size());
         };
         if (is_half([this](NodeId node) { return is_silent(node); }))
             return fmt::format("some queues are unavailable because group {} has no majority", id.value);

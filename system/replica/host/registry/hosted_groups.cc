@@ -187,15 +187,6 @@ void HostedGroups::write_erasure(GroupId group) {
     }));
 }
 
-void HostedGroups::free_log_space() {
-    storage::NodeStorage& storage = host_.storage();
-    if (storage.wal_bytes() <= host_.env().tuning.wal_segments_kept * options_.storage.segment_bytes) return;
-    for (const GroupId group : storage.groups_pinning_oldest_segment()) {
-        GroupReplica* found = replica(group);
-        if (found != nullptr && found->started()) found->take_snapshot();
-    }
-}
-
 storage::NodeStorage::BodyTotals HostedGroups::bodies_in_log(GroupId group) const {
     const QueueService* service = data(group);
     if (service == nullptr) return {};

@@ -38,9 +38,6 @@ public:
     // Notes that a permission was taken away at this version of the catalogue.
     void permissions_changed(CatalogueVersion policy_version);
     CatalogueVersion policy_version() const { return policy_version_; }
-    // Has the groups that hold the oldest part of a long log take a snapshot now. Groups with little traffic take few
-    // otherwise.
-    void free_log_space();
     // Adds up the bodies of the group's live messages that are only in the log. A snapshot has to copy them.
     storage::NodeStorage::BodyTotals bodies_in_log(GroupId group) const;
 
