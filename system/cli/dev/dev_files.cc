@@ -173,7 +173,7 @@ Result<DevCluster> inspect_dev_directory(const DevRequest& request) {
                           65536 - 3 * static_cast<int64_t>(cluster.nodes), cluster.port));
     }
     Result<void> space =
-        check_space(cluster, cluster.members().size(), cluster.fresh ? cluster.nodes * dev_node_bytes : restart_bytes);
+        check_space(cluster, cluster.members().size(), cluster.fresh ? dev_disk_bytes(cluster.nodes) : restart_bytes);
     if (!space) return fail(std::move(space.error()));
     return cluster;
 }
@@ -207,7 +207,7 @@ Result<void> erase_dev_node(const DevCluster& cluster, uint32_t node) {
     return {};
 }
 
-Result<void> check_space_for_node(const DevCluster& cluster) { return check_space(cluster, 1, dev_node_bytes); }
+Result<void> check_space_for_node(const DevCluster& cluster) { return check_space(cluster, 1, dev_disk_bytes(1)); }
 
 std::string last_error_line(const DevCluster& cluster, uint32_t node) {
     constexpr std::string_view program = "quernd: ";

@@ -60,8 +60,10 @@ struct DevRequest {
 };
 
 constexpr uint32_t dev_nodes_max = 7;
-constexpr uint16_t dev_first_port_max = 65533;     // of a node that is added
-constexpr uint64_t dev_node_bytes = 400ull << 20;  // disk space a new node takes
+constexpr uint16_t dev_first_port_max = 65533;  // of a node that is added
+
+// Returns the free space that this many new nodes need on one disk, by the rule that quernd applies at its start.
+constexpr uint64_t dev_disk_bytes(uint32_t nodes) { return (320 + uint64_t{256} * nodes) << 20; }
 
 // Looks at the directory without changing it. Returns the cluster in it, or the one that would be created. Errors:
 // data_foreign (it has other files), data_version_unknown, invalid_argument (its cluster has another number of nodes

@@ -4,12 +4,19 @@
 
 #include <filesystem>
 
+#include "system/cli/dev/dev_files.h"
+
 namespace quern::daemon {
 namespace {
 
 TEST(DiskSize, the_documented_sizes_follow_from_the_defaults) {
     EXPECT_EQ(smallest_disk_bytes({}, 1), uint64_t{576} << 20);
     EXPECT_EQ(smallest_disk_bytes({}, 8), uint64_t{2368} << 20);
+}
+
+TEST(DiskSize, quern_dev_asks_for_what_its_nodes_need) {
+    for (uint32_t nodes = 1; nodes <= cli::dev_nodes_max; ++nodes)
+        EXPECT_EQ(cli::dev_disk_bytes(nodes), smallest_disk_bytes({}, nodes)) << nodes;
 }
 
 TEST(DiskSize, is_required_of_storage_nodes_before_their_directory_exists) {
