@@ -5,8 +5,8 @@
 #include <filesystem>
 
 #include "system/base/size_text.h"
+#include "system/daemon/child_data.h"
 #include "system/daemon/cores.h"
-#include "system/storage/superblock_file.h"
 
 namespace quern::daemon {
 
@@ -42,12 +42,8 @@ uint64_t smallest_disk_bytes(const storage::Options& options, uint32_t nodes) {
 }
 
 bool holds_node_data(const DaemonConfig& config) {
-    for (uint32_t child = 1; child <= cores_max; ++child) {
-        std::error_code error;
-        const std::filesystem::path directory = child_directory(config.data_directory, child);
-        if (std::filesystem::exists(directory / storage::superblock_path, error)) return true;
-    }
-    return false;
+    const Result<storage::Superblock> found = first_identity_below(config.data_directory);
+    return !found || found->node;
 }
 
 Result<void> check_disk_size(const DaemonConfig& config, uint32_t nodes) {

@@ -13,6 +13,7 @@ namespace quern::daemon {
 uint64_t smallest_disk_bytes(const storage::Options& options, uint32_t nodes);
 
 // True if the data directory holds a node, or those of other cores do. Such a host starts on a disk of any size.
+// A node that never got an ID holds nothing, and a superblock that cannot be read may belong to any node.
 bool holds_node_data(const DaemonConfig& config);
 
 // Fails with no_space if the free space and the data directory's own files together are less than the smallest disk.

@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "system/daemon/cores.h"
+#include "system/daemon/disk_size.h"
 #include "system/storage/superblock.h"
 #include "tests/conformance/temporary_folder.h"
 
@@ -62,6 +63,15 @@ TEST_F(ChildData, a_directory_without_an_id_holds_nothing_but_a_damaged_one_may)
     EXPECT_TRUE(check_none_left_out(config, 1));
     std::ofstream(directory(3) + "/superblock") << "rubbish";
     EXPECT_TRUE(refuses(1, "whose superblock cannot be read"));
+}
+
+TEST_F(ChildData, only_a_node_with_an_id_is_exempt_from_the_disk_size_check) {
+    put_node(1, 0);
+    EXPECT_FALSE(holds_node_data(config));
+    put_node(2, 2);
+    EXPECT_TRUE(holds_node_data(config));
+    std::ofstream(directory(2) + "/superblock") << "rubbish";
+    EXPECT_TRUE(holds_node_data(config));
 }
 
 TEST_F(ChildData, a_founder_founds_no_second_cluster_beside_its_children) {
