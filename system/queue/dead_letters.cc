@@ -12,7 +12,7 @@ BeginReply QueueState::take_dead_letters(ApplyContext& ctx, QueueId target) {
     size_t left = ctx.bounds.transfer_messages_max;
     for (const auto* one = dead.first(); one != nullptr && left > 0; one = dead.after(one->key), --left) {
         const MessageRecord& record = *d.table.find(one->key);
-        if (!d.is_used_up(record)) {
+        if (!d.stays_dead(record, ctx.time)) {
             reply.revived.push_back(one->key);
         } else if (target && !d.has_expired(record, ctx.time)) {
             bytes += record.size_bytes;

@@ -85,6 +85,11 @@ struct QueueData {
     bool is_used_up(const MessageRecord& record) const {
         return attributes.receives_max != 0 && record.epoch >= attributes.receives_max;
     }
+    // True if a waiting dead letter is not to be made ready again. One that would then expire at once keeps waiting, as
+    // long as the queue has a dead-letter queue.
+    bool stays_dead(const MessageRecord& record, ClusterTime now) const {
+        return is_used_up(record) || (is_lossless() && attributes.receives_max != 0 && past_retention(record, now));
+    }
     bool at_lease_limit() const { return counters.leased >= attributes.leased_messages_max; }
     Delivery delivery_of(MessageSeq seq, const MessageRecord& record) const;
     // True if the queue holds more than its attributes allow, since they were lowered. From lossless_level on, one message

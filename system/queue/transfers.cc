@@ -31,8 +31,8 @@ TransferWork transfer_work(const QueueData& data, ClusterTime now) {
         work = {extras.batches, batch->target, batch->begun, batch->of_redrive};
     }
     if (!extras.dead.empty()) {
-        const bool used_up = data.is_used_up(*data.table.find(extras.dead.first()->key));
-        work.dead_letters = used_up ? TransferWork::DeadLetters::to_move : TransferWork::DeadLetters::to_revive;
+        const bool stays_dead = data.stays_dead(*data.table.find(extras.dead.first()->key), now);
+        work.dead_letters = stays_dead ? TransferWork::DeadLetters::to_move : TransferWork::DeadLetters::to_revive;
         work.obstacle = extras.obstacle;
     }
     const Redrive* redrive = extras.active_redrive();

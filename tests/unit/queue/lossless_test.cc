@@ -96,6 +96,17 @@ TEST_P(QueueRules, a_revived_dead_letter_expires_even_under_a_lease) {
     EXPECT_EQ(f.counters().expired, 2u);
 }
 
+TEST_P(QueueRules, more_receives_revive_no_dead_letter_that_would_expire_at_once) {
+    start({.receives_max = 1, .retention_ms = one_minute_ms});
+    make_dead_letters(1);
+    f.now += one_minute_ms;
+    make_dead_letters(1);
+    f.set_attributes({.receives_max = 2, .retention_ms = one_minute_ms});
+    f.apply(orders, BeginTransfer{other_queue});
+    EXPECT_EQ(seqs(f.group.batch(orders)), lossless() ? Live{1} : Live{});
+    EXPECT_EQ(seqs(f.receive(2)), Live{2});
+}
+
 TEST_P(QueueRules, retention_opens_no_fifo_group_under_a_lease) {
     start({.fifo = true, .retention_ms = one_minute_ms});
     send({{ordered(1, 10)}});
