@@ -78,7 +78,7 @@ Reply QueueState::begin_transfer(ApplyContext& ctx, const BeginTransfer& command
 
 ErrorCode QueueState::obstacle(uint64_t bytes) const {
     if ((data_->attributes.paused & sends_paused) != 0) return ErrorCode::queue_paused;
-    const bool gets_in = data_->is_lossless() ? data_->counters.live() == 0 : can_drop_for(bytes);
+    const bool gets_in = data_->is_lossless() && data_->counters.live() == 0;
     return full(bytes) && !gets_in ? ErrorCode::queue_full : ErrorCode::ok;
 }
 

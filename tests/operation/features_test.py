@@ -8,8 +8,9 @@ from site_of_nodes import PROGRAMS, SiteTest, until
 
 
 class Together(SiteTest):
-    def setUp(self):
-        self.site = self.site_of(1).start(program=PROGRAMS / "quernd-chaos")
+    def start(self, **variables):
+        self.site = self.site_of(1).start(program=PROGRAMS / "quernd-chaos", **variables)
+        return self.site
 
     def bodies(self, queue):
         lines = self.site.quern("--json", "peek", queue, "--max", 1000).stdout.splitlines()
@@ -19,7 +20,12 @@ class Together(SiteTest):
         return [json.loads(line) for line in self.site.quern("--json", "receive", queue, *options).stdout.splitlines()]
 
     def test_a_redrive_waits_for_room_in_a_queue_that_drops(self):
-        site = self.site
+        self.redrive_into_a_queue_that_drops(self.start())
+
+    def test_a_redrive_waits_as_well_before_the_level_has_risen(self):
+        self.redrive_into_a_queue_that_drops(self.start(QUERND_TEST_LEVEL="6"))
+
+    def redrive_into_a_queue_that_drops(self, site):
         site.make_dead_letters("jobs", 100)
         expected = self.bodies("jobs-dead") + list("abcde")
         site.quern("queue", "set", "jobs", "--max-messages", 10, "--overflow", "drop_oldest", "--visibility", "5m")
@@ -33,7 +39,7 @@ class Together(SiteTest):
         self.assertCountEqual(received + self.bodies("jobs"), expected)
 
     def test_a_dead_letter_outlasts_its_retention_and_the_limits_of_its_target(self):
-        site = self.site
+        site = self.start()
         site.quern("queue", "create", "dead", "--max-bytes", "1KiB", "--overflow", "drop_oldest")
         site.quern("queue", "create", "jobs", "--retention", "60s", "--dead-letter-queue", "dead", "--max-receives", 1)
         site.quern("queue", "pause", "dead")
@@ -48,7 +54,7 @@ class Together(SiteTest):
         until(lambda: self.bodies("dead") == ["x" * 5000], "the dead letter has arrived")
 
     def test_only_sqs_accepts_a_message_that_would_expire_unseen(self):
-        site = self.site
+        site = self.start()
         site.quern("queue", "create", "jobs", "--retention", "60s")
         self.refused(site.quern("send", "jobs", "x", "--delay", "7d", check=False), 1,
                      "delay of 7d is not shorter than the queue's retention of 1m")

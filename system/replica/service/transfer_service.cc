@@ -7,6 +7,27 @@
 
 namespace quern::replica {
 
+namespace {
+
+// Below lossless_level, applying a batch drops messages of a drop_oldest queue to make room. So the leader proposes only
+// what fits, and the source offers the rest again. Sends that are still in flight may take some of that room.
+void keep_what_fits(const queue::GroupState& state, QueueId queue, queue::AdmitTransfer& batch) {
+    const queue::Attributes& rules = *state.attributes(queue);
+    if (state.level() >= lossless_level || rules.overflow != Overflow::drop_oldest) return;
+    const queue::Counters counters = state.counters(queue);
+    uint64_t bytes = counters.live_bytes;
+    size_t count = 0;
+    for (; count < std::min(batch.entries.size(), batch.numbers.size()); ++count) {
+        bytes += batch.entries[count].content.size();
+        if (rules.queue_messages_max != 0 && counters.live() + count >= rules.queue_messages_max) break;
+        if (rules.queue_bytes_max != 0 && bytes > rules.queue_bytes_max) break;
+    }
+    batch.entries.resize(count);
+    batch.numbers.resize(count);
+}
+
+}  // namespace
+
 // --- who attends to which queue
 
 void TransferService::note(QueueId queue, const Visit& visit) {
@@ -92,6 +113,8 @@ void TransferService::handle(uint64_t request, const wire::Forward& forward, Ins
     if (std::optional<Error> error = check(header, command))
         return answers_.refuse(request, header.queue, std::move(*error));
     if (std::holds_alternative<queue::Tick>(command.operation)) return show_work(request, header.queue, true);
+    if (auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation))
+        keep_what_fits(state_, header.queue, *admit);
     const bool with_batch = std::holds_alternative<queue::BeginTransfer>(command.operation);
     proposals_.submit(std::move(command), forward.request, deadline,
                       [this, request, queue = header.queue, with_batch](Result<queue::Reply> reply) {

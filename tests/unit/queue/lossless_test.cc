@@ -59,7 +59,7 @@ TEST_P(QueueRules, a_transfer_waits_for_room_in_a_queue_that_drops) {
     const AdmitReply reply = admit({10, 10, 10});
     EXPECT_EQ(reply.through.value, lossless() ? 1u : 3u);
     EXPECT_EQ(f.counters().dropped, lossless() ? 0u : 2u);
-    EXPECT_EQ(f.group.obstacle(orders, 10), lossless() ? ErrorCode::queue_full : ErrorCode::ok);
+    EXPECT_EQ(f.group.obstacle(orders, 10), ErrorCode::queue_full);
 }
 
 TEST_P(QueueRules, an_empty_queue_takes_and_keeps_a_transfer_beyond_its_byte_limit) {
