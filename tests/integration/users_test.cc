@@ -36,7 +36,7 @@ void revocations(const DevCluster& cluster) {
     const std::string listed = cluster.ok({"user", "list"});
     EXPECT_EQ(listed.find("receive"), std::string::npos) << listed;
     EXPECT_EQ(cluster.ok({"user", "revoke", "worker", "all", "--deny", "--json"}),
-              "{\"revoked\":\"worker\",\"grants\":[]}\n");
+              "{\"revoked\":\"worker\",\"grants\":[],\"changed\":true}\n");
     // The last administrator cannot be removed, and the error says why.
     expect_refusal(cluster.run({"user", "revoke", "admin", "all"}), "is the last one who may administer");
 }
