@@ -29,9 +29,10 @@ private:
     Result<void> check_access() const;
     Result<void> survey_all();
     Result<void> check_one_cluster();
-    void report_damaged_logs();
     Result<void> replay_catalogue();
     Result<void> replay_groups();
+    std::vector<uint32_t> doubtful_groups() const;
+    void report_damaged_logs();
     void report_doubts() const;
 
     const std::vector<NodeFiles*>& directories_;
@@ -90,25 +91,6 @@ Result<void> Salvage::check_one_cluster() {
     return {};
 }
 
-// If directories with intact logs hold the same groups, a damaged log is no worse than a lost node.
-void Salvage::report_damaged_logs() {
-    std::set<GroupId> intact;
-    for (const Survivor& survivor : survivors_) {
-        if (!survivor.log_damage.empty()) continue;
-        for (const Replica& replica : survivor.replicas) intact.insert(replica.group);
-    }
-    for (const Survivor& survivor : survivors_) {
-        if (survivor.log_damage.empty()) continue;
-        const std::string text = survivor.files->name() + ": " + survivor.log_damage;
-        const auto is_elsewhere = [&](const Replica& replica) { return intact.contains(replica.group); };
-        if (!survivor.replicas.empty() && std::ranges::all_of(survivor.replicas, is_elsewhere)) {
-            report_.note(text + "; other directories hold its groups");
-        } else {
-            report_.damage(text + "; its latest messages and changes may be missing");
-        }
-    }
-}
-
 Result<void> Salvage::replay_catalogue() {
     const auto found = replicas_.find(metadata_group);
     if (found == replicas_.end()) return {};
@@ -150,11 +132,15 @@ Result<void> Salvage::replay_groups() {
     return check_access();
 }
 
-// Whatever was acknowledged is on a majority, so half of a group's replicas, rounded up, have it among them.
-void Salvage::report_doubts() const {
+// Whatever was acknowledged is on a majority, so half of a group's replicas, rounded up, have it among them. Returns
+// the groups with fewer intact logs. A second directory of a damaged node does not count: it may be an older copy.
+std::vector<uint32_t> Salvage::doubtful_groups() const {
     std::set<NodeId> whole_logs;
     for (const Survivor& survivor : survivors_) {
-        if (survivor.log_damage.empty()) whole_logs.insert(survivor.identity.node);
+        const auto is_damaged_copy = [&](const Survivor& other) {
+            return !other.log_damage.empty() && other.identity.node_uuid == survivor.identity.node_uuid;
+        };
+        if (std::ranges::none_of(survivors_, is_damaged_copy)) whole_logs.insert(survivor.identity.node);
     }
     std::vector<uint32_t> doubtful;
     for (const auto& [id, replicas] : replicas_) {
@@ -170,7 +156,25 @@ void Salvage::report_doubts() const {
         }
         if (read.size() * 2 < voters) doubtful.push_back(id.value);
     }
-    if (!doubtful.empty()) {
+    return doubtful;
+}
+
+// A damaged log may have held entries of any group, so it is harmless only if no group is in doubt without it.
+void Salvage::report_damaged_logs() {
+    const bool others_suffice = !replicas_.empty() && doubtful_groups().empty();
+    for (const Survivor& survivor : survivors_) {
+        if (survivor.log_damage.empty()) continue;
+        const std::string text = survivor.files->name() + ": " + survivor.log_damage;
+        if (others_suffice && survivor.identity.node_uuid) {
+            report_.note(text + "; the intact directories hold enough replicas of every group");
+        } else {
+            report_.damage(text + "; its latest messages and changes may be missing");
+        }
+    }
+}
+
+void Salvage::report_doubts() const {
+    if (const std::vector<uint32_t> doubtful = doubtful_groups(); !doubtful.empty()) {
         report_.may_be_missing(
             fmt::format("what was acknowledged while these nodes were down or behind; too few replicas are left to "
                         "tell in group{} {}",
@@ -183,10 +187,10 @@ void Salvage::report_doubts() const {
 Result<backup::Manifest> Salvage::run(backup::Store& store) {
     Result<void> done = survey_all();
     if (done) done = check_one_cluster();
-    if (done) report_damaged_logs();
     if (done) done = replay_catalogue();
     if (done) done = replay_groups();
     if (!done) return fail(done.error());
+    report_damaged_logs();
     if (cut_.ms <= 0) return fail(ErrorCode::not_found, "found no queues, messages or users that can be read");
     if (!catalogue_.is_genuine()) {
         report_.missing(

@@ -143,6 +143,28 @@ TEST(SalvageDamage, a_torn_tail_is_no_damage) {
     EXPECT_TRUE(result.complete && result.says("unfinished write")) << result.said;
 }
 
+TEST(SalvageDamage, a_truncated_log_is_damage_unless_the_intact_disks_must_have_everything) {
+    const Script script = five_jobs();
+    Stopped truncated(script, 1);
+    std::vector<uint8_t>& bytes = truncated.world.disk.inode("wal/0000000001.seg").bytes;
+    bytes.resize(as_text(bytes).find("job-4") / storage::block_bytes * storage::block_bytes);
+    Stopped current(script, 2);
+    Stopped stale(script, {{0, 2}, {1, 2}}, 3);
+    Stopped without_the_data_group(script, {{0, 2}}, 2);
+    Stopped older_copy(script, {{0, 2}, {1, 2}}, 1);
+    for (const auto& nodes :
+         {std::vector{&truncated}, std::vector{&truncated, &stale}, std::vector{&stale, &truncated},
+          std::vector{&truncated, &stale, &without_the_data_group}, std::vector{&truncated, &stale, &older_copy}}) {
+        const Salvaged result(nodes);
+        EXPECT_EQ(result.all, (Bodies{"job-1", "job-2", "job-3"}));
+        EXPECT_TRUE(!result.complete && result.says("damage: node1: the last WAL segment was cut short"))
+            << result.said;
+    }
+    const Salvaged result({&truncated, &stale, &current});
+    EXPECT_EQ(result.all, live_jobs);
+    EXPECT_TRUE(result.complete && result.says("note: node1: the last WAL segment was cut short")) << result.said;
+}
+
 TEST(SalvageDamage, a_missing_last_segment_is_pointed_out) {
     Script script = five_jobs();
     for (int i = 0; i < 3; ++i) script.send("jobs", std::string(100'000, 'x'));
