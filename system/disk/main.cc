@@ -7,6 +7,7 @@
 #include "system/base/size_text.h"
 #include "system/base/version.h"
 #include "system/disk/check.h"
+#include "system/disk/output.h"
 #include "system/disk/reader/read_only_disk.h"
 #include "system/disk/salvage_command.h"
 #include "system/os/os_env.h"
@@ -26,14 +27,11 @@ constexpr const char* usage =
     "\n"
     "salvage turns the surviving directories of a cluster that has lost its majority into a backup, for\n"
     "`quern backup restore`. Name all of them; child-N directories are included. FOLDER must be new or empty.\n"
-    "It needs no secret, and says what may be missing or come again.\n"
+    "It needs no secret, and says what may be missing or come again, also in FOLDER/salvage-report.txt.\n"
     "Exit status: 0 complete, 3 the backup is usable but lacks damaged or missing data, 1 no backup, 2 usage error.\n"
-    "The runbook is \"A majority is lost\" in docs/operating/recovery.md.\n";
-
-int complain(const std::string& text) {
-    fmt::print(stderr, "quern-disk: {}\n", text);
-    return 1;
-}
+    "The runbook is \"A majority is lost\" in docs/operating/recovery.md.\n"
+    "\n"
+    "Both commands exit with 4 instead of 0 if their output cannot be written.";
 
 int check(const std::string& directory) {
     std::error_code error;
@@ -62,14 +60,22 @@ int check(const std::string& directory) {
                        ". Keep it until the cluster is healthy without it: `quern-disk salvage` can read what is left"
                  : ""));
     }
-    for (const std::string& note : found->notes) fmt::print("note: {}\n", note);
-    for (const std::string& damage : found->damage) fmt::print("damage: {}\n", damage);
-    fmt::print("node {}: {}, {} in {} of {}: {}\n", found->node.value, counted_text(found->groups, "group"),
-               counted_text(found->messages, "message"), counted_text(found->files, "file"), size_text(found->bytes),
-               found->damage.empty()
-                   ? "all is sound"
-                   : "start the node; it will repair this from its peers, at the latest during its next scrub");
-    return found->damage.empty() ? 0 : 1;
+    Output output;
+    for (const std::string& note : found->notes) output.print_line("note: " + note);
+    for (const std::string& damage : found->damage) output.print_line("damage: " + damage);
+    const bool is_sound = found->damage.empty();
+    output.print_line(fmt::format(
+        "node {}: {}, {} in {} of {}: {}", found->node.value, counted_text(found->groups, "group"),
+        counted_text(found->messages, "message"), counted_text(found->files, "file"), size_text(found->bytes),
+        is_sound ? "all is sound"
+                 : "start the node; it will repair this from its peers, at the latest during its next scrub"));
+    return output.finish(is_sound ? 0 : 1, is_sound ? "the check found no damage" : "the check found damage");
+}
+
+int show(const std::string& text) {
+    Output output;
+    output.print_line(text);
+    return output.finish(0);
 }
 
 }  // namespace
@@ -79,13 +85,11 @@ int run(const std::vector<std::string>& words) {
     if (!words.empty() && words[0] == "salvage") {
         if (const std::optional<int> status = run_salvage_command({words.begin() + 1, words.end()})) return *status;
     }
-    const bool asks = !words.empty() && (words.back() == "--help" || words.back() == "-h");
-    if (words.size() == 1 && words[0] == "--version") {
-        fmt::print("quern-disk {}\n", program_version_and_commit);
-        return 0;
-    }
-    fmt::print(asks ? stdout : stderr, "{}", usage);
-    return asks ? 0 : 2;
+    if (words.size() == 1 && words[0] == "--version")
+        return show(fmt::format("quern-disk {}", program_version_and_commit));
+    if (!words.empty() && (words.back() == "--help" || words.back() == "-h")) return show(usage);
+    std::fprintf(stderr, "%s\n", usage);
+    return 2;
 }
 
 }  // namespace quern::disk

@@ -4,13 +4,13 @@
 
 #include <algorithm>
 #include <csignal>
-#include <cstdio>
 #include <cstdlib>
 #include <deque>
 #include <filesystem>
 
 #include "system/base/number_text.h"
 #include "system/base/size_text.h"
+#include "system/disk/output.h"
 #include "system/disk/reader/read_only_disk.h"
 #include "system/disk/salvage/salvage.h"
 #include "system/files/folder_store.h"
@@ -23,16 +23,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int salvage_failed = 1;
 constexpr int salvage_incomplete = 3;
+constexpr const char* report_file = "salvage-report.txt";
 
 volatile std::sig_atomic_t stop_signal = 0;
-
-// Output that cannot be written must not end the salvage.
-void print_line(std::FILE* to, const std::string& line) {
-    std::fputs((line + "\n").c_str(), to);
-    std::fflush(to);
-}
 
 Failure refuse(std::string why) { return fail(ErrorCode::invalid_argument, std::move(why)); }
 
@@ -117,13 +111,22 @@ void catch_stop_signals() {
     }
 }
 
-void print_summary(const backup::Manifest& manifest, const std::string& target, bool is_complete) {
-    print_line(stdout, fmt::format("salvaged {} in {} and {} as of {}: {}", counted_text(manifest.messages, "message"),
-                                   counted_text(manifest.queues, "queue"), counted_text(manifest.users, "user"),
-                                   json::time_text(manifest.cut), size_text(manifest.bytes)));
-    if (!is_complete) print_line(stdout, "the backup is usable but incomplete; see `damage` and `missing` above");
-    print_line(stdout, fmt::format("next, with a new cluster: quern backup restore {} {}", target,
-                                   manifest.users > 0 ? "--old-secret-file OLD_CLUSTER_SECRET" : "--without-users"));
+// Ends the report of a finished backup, and keeps a copy beside it. Returns the exit status.
+int finish_report(Output& output, const backup::Manifest& manifest, const std::string& target, bool is_complete) {
+    output.print_line(fmt::format("salvaged {} in {} and {} as of {}: {}", counted_text(manifest.messages, "message"),
+                                  counted_text(manifest.queues, "queue"), counted_text(manifest.users, "user"),
+                                  json::time_text(manifest.cut), size_text(manifest.bytes)));
+    if (!is_complete) output.print_line("the backup is usable but incomplete; see `damage` and `missing` above");
+    output.print_line(fmt::format("next, with a new cluster: quern backup restore {} {}", target,
+                                  manifest.users > 0 ? "--old-secret-file OLD_CLUSTER_SECRET" : "--without-users"));
+    std::string outcome =
+        fmt::format("the backup in {} is {}", target, is_complete ? "finished" : "usable but incomplete");
+    if (const Result<void> kept = files::open_folder_store(target)->publish(report_file, output.text()); kept) {
+        outcome += ", and the report is in " + (fs::path(target) / report_file).string();
+    } else {
+        complain(kept.error().detail + "; " + outcome);
+    }
+    return output.finish(is_complete ? 0 : salvage_incomplete, outcome);
 }
 
 Result<int> salvage_into(const std::vector<std::string>& given, const std::string& target) {
@@ -139,7 +142,7 @@ Result<int> salvage_into(const std::vector<std::string>& given, const std::strin
         (*os)->run_until(std::move(done), Instant::never());
         if (stop_signal == 0) return;
         folder.discard();
-        print_line(stderr, "quern-disk: interrupted; no backup was written");
+        complain("interrupted; no backup was written");
         std::_Exit(128 + stop_signal);
     };
     std::vector<std::unique_ptr<Disk>> disks;
@@ -155,18 +158,18 @@ Result<int> salvage_into(const std::vector<std::string>& given, const std::strin
     catch_stop_signals();
     nodes->insert(nodes->end(), given.begin(), given.end());
     if (const Result<void> prepared = folder.prepare(*nodes); !prepared) return fail(prepared.error());
+    Output output;
     // A file that may not be read ends the salvage with an error, and must not be called damaged until then.
-    Report report([&files](const std::string& line) {
+    Report report([&](const std::string& line) {
         if (std::ranges::none_of(files, [](const NodeFiles& one) { return one.obstacle().has_value(); }))
-            print_line(stdout, line);
+            output.print_line(line);
     });
     const Result<backup::Manifest> manifest = salvage(directories, *files::open_folder_store(target), report);
     if (!manifest) {
         folder.discard();
         return fail(manifest.error().code, manifest.error().detail + "; no backup was written");
     }
-    print_summary(*manifest, target, report.is_complete());
-    return report.is_complete() ? 0 : salvage_incomplete;
+    return finish_report(output, *manifest, target, report.is_complete());
 }
 
 }  // namespace
@@ -187,8 +190,7 @@ std::optional<int> run_salvage_command(const std::vector<std::string>& words) {
     }
     if (directories.empty() || targets.size() != 1 || targets[0].empty() || targets[0].starts_with('-')) return {};
     const Result<int> status = salvage_into(directories, targets[0]);
-    if (!status) print_line(stderr, "quern-disk: " + status.error().detail);
-    return status.value_or(salvage_failed);
+    return status ? *status : complain(status.error().detail);
 }
 
 }  // namespace quern::disk

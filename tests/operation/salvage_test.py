@@ -125,6 +125,27 @@ class Refusals(SiteTest):
         self.assertNotIn("may be missing", done.stdout)
         self.assertEqual(state_of(data), before)
 
+    def test_lost_output_is_an_error_but_the_backup_and_its_report_stay(self):
+        site = self.site_of(1).start()
+        site.quern("queue", "create", "jobs")
+        site.quern("send", "jobs", "hello")
+        site.nodes[0].stop()
+        data = site.nodes[0].folder / "data"
+        report = site.folder / "salvaged" / "salvage-report.txt"
+        printed = salvage(site, data).stdout
+        self.assertEqual(report.read_text(), printed)
+        for redirection in ">/dev/full", ">&-":
+            shutil.rmtree(report.parent)
+            losing = ("sh", "-c", '"$@" ' + redirection, "sh")
+            for words in ["check", data], ["--help"], ["--version"]:
+                self.refused(site.run(*losing, "quern-disk", *words, check=False), 4, "cannot write to standard output")
+            self.refused(salvage(site, data, under=losing), 4, "the report is in salvaged/salvage-report.txt")
+            self.assertEqual(report.read_text(), printed)
+            self.assertIn("1 message", site.quern("backup", "verify", "salvaged").stdout)
+        os.truncate(min(data.glob("wal/*.seg")), 1 << 20)
+        self.refused(salvage(site, data, to="part", under=losing), 3, "the backup in part is usable but incomplete")
+        self.assertIn("damage: ", (site.folder / "part" / report.name).read_text())
+
     def test_ctrl_c_leaves_no_partial_backup(self):
         site = self.site_of(1).start()
         site.quern("queue", "create", "jobs")
