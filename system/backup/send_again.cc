@@ -32,12 +32,6 @@ struct Taken {
     ErrorCode obstacle = ErrorCode::ok;  // why the next message was not taken
 };
 
-bool has_room(const wire::QueueStatusResponse& queue, queue::Usage more) {
-    const QueueAttributes& limits = queue.record.attributes;
-    return (limits.queue_messages_max == 0 || queue.counters.live() + more.messages <= limits.queue_messages_max) &&
-           (limits.queue_bytes_max == 0 || queue.counters.live_bytes + more.bytes <= limits.queue_bytes_max);
-}
-
 bool refuses_sends(const wire::QueueStatusResponse& queue) {
     return (queue.record.attributes.paused & sends_paused) != 0;
 }
@@ -68,6 +62,8 @@ private:
     Outgoing outgoing_of(const queue::SavedMessage& message, uint64_t number) const;
     Result<void> for_each_page(const std::function<Result<void>(Outgoings)>& visit) const;
     void add_to_totals(const Outgoing& message);
+    queue::Usage held() const { return {target_.counters.live(), target_.counters.live_bytes}; }
+    bool fits_beside(queue::Usage present, queue::Usage more) const;
     std::string why_not_by_sends() const;
     std::string why_not() const;
     Result<size_t> wait_for_room(Outgoings messages);
@@ -174,6 +170,14 @@ void Resend::add_to_totals(const Outgoing& message) {
     }
 }
 
+// An empty queue admits one message of any size, but an ordinary send must fit.
+bool Resend::fits_beside(queue::Usage present, queue::Usage more) const {
+    if (admits_ && present.messages == 0 && more.messages == 1) return true;
+    const QueueAttributes& has = target_.record.attributes;
+    return (has.queue_messages_max == 0 || present.messages + more.messages <= has.queue_messages_max) &&
+           (has.queue_bytes_max == 0 || present.bytes + more.bytes <= has.queue_bytes_max);
+}
+
 // Returns why ordinary sends might lose a message; nothing if they would not.
 std::string Resend::why_not_by_sends() const {
     const QueueAttributes& has = target_.record.attributes;
@@ -206,10 +210,10 @@ std::string Resend::why_not() const {
             "is due; raise its --retention",
             has.retention_ms / 1000, totals_.longest_delay_ms / 1000);
     }
-    if (!has_room(target_, usage)) {
-        return fmt::format(
-            "has no room for {} more messages totalling {} bytes; raise its size limit, or empty it first",
-            usage.messages, usage.bytes);
+    if (!fits_beside(held(), usage)) {
+        return fmt::format("has no room for {} more message{} totalling {} byte{}; raise its size limit{}",
+                           usage.messages, usage.messages == 1 ? "" : "s", usage.bytes, usage.bytes == 1 ? "" : "s",
+                           fits_beside({}, usage) ? ", or empty it first" : "");
     }
     return admits_ ? std::string() : why_not_by_sends();
 }
@@ -220,7 +224,7 @@ Result<size_t> Resend::wait_for_room(Outgoings messages) {
         if (Result<void> read = read_status(); !read) return fail(read.error());
         queue::Usage usage;
         size_t count = 0;
-        while (count < messages.size() && has_room(target_, usage += {1, messages[count].content.size()})) ++count;
+        while (count < messages.size() && fits_beside(held(), usage += {1, messages[count].content.size()})) ++count;
         if (count > 0 && !refuses_sends(target_)) return count;
     }
 }

@@ -36,8 +36,9 @@ void QueueState::restore_one(ApplyContext& ctx, const SavedMessage& message, con
 }
 
 // The page is a batch of one run of `quern backup send`, and follows the rules of transfers.cc: it is judged once, taken
-// from its front as far as there is room, and evicts nothing. The rules for senders do not apply. An empty page changes
-// nothing, and its reply shows the client that this group admits pages.
+// from its front as far as there is room, and evicts nothing. An empty queue has room for one message of any size. The
+// rules for senders do not apply. An empty page changes nothing, and its reply shows the client that this group admits
+// pages.
 Reply QueueState::admit_page(ApplyContext& ctx, const std::vector<SavedMessage>& messages) {
     if (messages.empty()) return {AdmitReply{}};
     const QueueId run = messages.front().id.queue;
@@ -56,7 +57,8 @@ Reply QueueState::admit_page(ApplyContext& ctx, const std::vector<SavedMessage>&
     AdmitReply reply;
     if ((data_->attributes.paused & sends_paused) != 0) reply.obstacle = ErrorCode::queue_paused;
     for (const SavedMessage& message : messages) {
-        if (reply.obstacle == ErrorCode::ok && full(message.content.size())) reply.obstacle = ErrorCode::queue_full;
+        const bool fits = data_->counters.live() == 0 || !full(message.content.size());
+        if (reply.obstacle == ErrorCode::ok && !fits) reply.obstacle = ErrorCode::queue_full;
         if (reply.obstacle != ErrorCode::ok) break;
         // A dead letter's source is filed under its name, since the id that it had may belong to another queue here.
         const std::optional<Origin> origin = decode_label(message.content, message.label_bytes)->origin;

@@ -102,6 +102,42 @@ TEST(BackupSend, a_fifo_queue_that_was_exactly_full_gets_all_its_messages_back) 
     }
 }
 
+TEST(BackupSend, an_empty_queue_takes_one_message_that_is_larger_than_its_limit) {
+    for (const Overflow overflow : {Overflow::reject, Overflow::drop_oldest}) {
+        BackedUp place;
+        const std::string large(2000, 'x');
+        place.make("jobs");
+        place.send("jobs", large);
+        place.back_up();
+        place.make("tiny", {{.queue_bytes_max = 1024, .overflow = overflow}, {}});
+        const auto must_not_wait = [&](ErrorCode) {
+            ADD_FAILURE() << "it waits for room in an empty queue";
+            place.set("tiny", "queue_bytes_max", {});
+        };
+        ASSERT_TRUE(place.resend("jobs", "tiny", {.on_wait = must_not_wait}));
+        place.pass(Duration::seconds(2));
+        EXPECT_EQ(place.bodies("tiny"), Bodies{large});
+        place.expect_refusal("jobs", "tiny",
+                             "1 more message totalling 2000 bytes; raise its size limit, or empty it first");
+    }
+}
+
+TEST(BackupSend, it_advises_emptying_the_target_only_if_that_would_help) {
+    for (const bool admits : {true, false}) {
+        BackedUp place(admits ? single_node : single_node_at_level_6);
+        place.make("jobs");
+        place.send_all("jobs", Bodies(admits ? 2 : 1, std::string(2000, 'x')));
+        place.back_up();
+        place.make("tiny", {{.queue_bytes_max = 1024}, {}});
+        for (uint64_t held = 0; held < 2; ++held) {
+            const std::string why = place.resend("jobs", "tiny").error().detail;
+            EXPECT_TRUE(why.ends_with("bytes; raise its size limit")) << why;
+            EXPECT_EQ(place.status("tiny").counters.sent, held);
+            place.send("tiny", "small");
+        }
+    }
+}
+
 TEST(BackupSend, it_waits_when_others_fill_the_target_and_evicts_nothing) {
     for (const Overflow overflow : {Overflow::reject, Overflow::drop_oldest}) {
         BackedUp place;

@@ -201,7 +201,6 @@ void Ledger::sent_again(QueueId queue, const std::vector<SavedMessage>& messages
         const size_t message = saved_from_.at(saved.id);
         const SendEntry entry{saved.content, saved.body_bytes, std::max<int64_t>(saved.due.ms - account.time.ms, 0),
                               saved.label_bytes};
-        if (saved.id.seq > reply.through && !account.fits({1, saved.content.size()})) return;  // it may be refused
         if (!carry(account, message, entry, saved.id.seq <= reply.through)) return;
         features_[message] |= bit_of(Feature::backup_send);
     }
