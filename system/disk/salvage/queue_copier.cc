@@ -122,11 +122,11 @@ void QueueCopier::copy_departures(const Copy& copy) {
         if (last != nullptr && last->batch >= departure.batch) continue;
         for (const KeptMessage& kept : departure.messages) copy_message(*copy.history, kept);
     }
-    if (queue_.saved == before) return;
+    const uint64_t count = queue_.saved - before;
+    if (count == 0) return;
     report_.may_come_again(fmt::format(
-        "{} that had left queue {} as dead letters or by a redrive; they are back in it, since no directory "
-        "shows their arrival",
-        counted_text(queue_.saved - before, "message"), shown_name(*queue_.record)));
+        "{} that had left queue {} by dead-lettering or a redrive; {} back in it, since no directory shows the arrival",
+        counted_text(count, "message"), shown_name(*queue_.record), count == 1 ? "it is" : "they are"));
 }
 
 void QueueCopier::copy_queue(QueueId id, const std::vector<Copy>& copies) {
@@ -169,8 +169,10 @@ void QueueCopier::copy_orphans(GroupId group, GroupHistory& history) {
     for (const BodyRef& body : orphans)
         copy_message(history, {{.id = {record.id, {}}, .sent = cut_, .body_bytes = body.size_bytes}, body});
     report_lost();
-    report_.missing(fmt::format("the queues of {} stored by group {}; saved them in queue {}",
-                                counted_text(queue_.saved, "message"), group.value, record.name.name));
+    const bool is_one = queue_.saved == 1;
+    report_.missing(fmt::format("the {} of {} stored by group {}; saved {} in queue {}", is_one ? "queue" : "queues",
+                                counted_text(queue_.saved, "message"), group.value, is_one ? "it" : "them",
+                                record.name.name));
 }
 
 // A group learns of a queue at its first use, so one that it does not know is empty, unless it has moved there.

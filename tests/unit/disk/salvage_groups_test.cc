@@ -39,6 +39,8 @@ TEST(SalvageGroups, a_dead_letter_is_saved_once_however_far_source_and_target_ha
         EXPECT_EQ(result.queues["dead"].size(), has_arrived ? 1u : 0u);
         // A source that knows of no batch yet cannot tell which of its messages the target has.
         EXPECT_EQ(result.queues["jobs"].size(), has_arrived && lengths.at(2) >= begun ? 0u : 1u);
+        const bool is_put_back = !has_arrived && lengths.at(2) == script.logs[2].size();
+        EXPECT_EQ(result.says("1 message that had left queue jobs") && result.says("it is back"), is_put_back);
         EXPECT_TRUE(result.complete) << result.said;
     });
 }
