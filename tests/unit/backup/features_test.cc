@@ -244,25 +244,33 @@ TEST(BackupSend, a_pause_refuses_it_at_the_start_and_holds_it_up_later) {
 TEST(BackupSend, an_interrupted_run_counts_exactly_and_can_be_resumed) {
     BackedUp place;
     place.make("jobs");
-    place.send_all("jobs", numbered_bodies(2100));
+    place.send_all("jobs", numbered_bodies(4100));
     place.back_up();
     place.purge("jobs");
-    // The interruption comes while the second batch is in flight.
-    uint64_t stored = 0;
-    bool interrupted = false;
-    place.on_progress = [&stored](uint64_t count) { stored = count; };
-    const auto run_until = [&](Callback<bool()> done, Duration within) {
-        interrupted = stored > 0;
-        place.site.world().run_until(std::move(done), within);
+    // Each interruption comes while the second batch of its run is in flight.
+    const auto interrupted_run = [&place](uint64_t skip) {
+        uint64_t stored = 0;
+        bool interrupted = false;
+        place.on_progress = [&stored](uint64_t count) { stored = count; };
+        const auto run_until = [&](Callback<bool()> done, Duration within) {
+            interrupted = stored > 0;
+            place.site.world().run_until(std::move(done), within);
+        };
+        place.ask_through(Calls(place.site.add_client(), run_until, [&interrupted] { return interrupted; }));
+        Error error = place.resend("jobs", "jobs", {.skip = skip}).error();
+        place.asker.reset();
+        place.on_progress = [](uint64_t) {};
+        return error;
     };
-    place.ask_through(Calls(place.site.add_client(), run_until, [&interrupted] { return interrupted; }));
-    const Error error = place.resend("jobs", "jobs").error();
-    place.asker.reset();
-    EXPECT_TRUE(error.detail.starts_with("1999 of 2100 messages were sent; ")) << error.detail;
-    EXPECT_NE(error.detail.find("--skip 1999"), std::string::npos) << error.detail;
-    EXPECT_NE(error.outcome, Outcome::not_applied);
-    EXPECT_EQ(place.resend("jobs", "jobs", {.skip = 1999}).value().messages, 101u);
-    EXPECT_EQ(place.bodies("jobs"), numbered_bodies(2100));
+    const Error first = interrupted_run(0);
+    EXPECT_TRUE(first.detail.starts_with("1999 of 4100 messages were sent; ")) << first.detail;
+    EXPECT_NE(first.detail.find("--skip 1999;"), std::string::npos) << first.detail;
+    EXPECT_NE(first.outcome, Outcome::not_applied);
+    const Error second = interrupted_run(1999);
+    EXPECT_TRUE(second.detail.starts_with("2000 of 2101 messages were sent; ")) << second.detail;
+    EXPECT_NE(second.detail.find("--skip 3999;"), std::string::npos) << second.detail;
+    EXPECT_EQ(place.resend("jobs", "jobs", {.skip = 3999}).value().messages, 101u);
+    EXPECT_EQ(place.bodies("jobs"), numbered_bodies(4100));
 }
 
 TEST(BackupSend, a_run_that_loses_the_cluster_does_not_say_that_nothing_was_changed) {

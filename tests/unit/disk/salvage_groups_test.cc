@@ -45,6 +45,32 @@ TEST(SalvageGroups, a_dead_letter_is_saved_once_however_far_source_and_target_ha
     });
 }
 
+TEST(SalvageGroups, the_rest_of_a_partly_admitted_batch_stays_in_its_source) {
+    Script script;
+    script.create("dead", {.queue_messages_max = 1});
+    script.create("jobs", {.receives_max = 1, .visibility_ms = 0}, "dead");
+    const Bodies bodies{"admitted", "left behind"};
+    for (const std::string& body : bodies) script.send("jobs", body);
+    script.apply("jobs", queue::Receive{2});
+    script.apply("jobs", queue::Receive{2});
+    script.apply("jobs", queue::BeginTransfer{script.record("dead").id});
+    ASSERT_EQ(script.states[2].batch(script.record("jobs").id).size(), 2u);
+    script.apply("dead", queue::AdmitTransfer{script.record("jobs").id,
+                                              1,
+                                              script.now,
+                                              "jobs",
+                                              {MessageSeq(1), MessageSeq(2)},
+                                              {Script::entry_of(bodies[0]), Script::entry_of(bodies[1])}});
+    const Lengths before_the_end = script.lengths();
+    script.apply("jobs", queue::EndTransfer{1, MessageSeq(1)});
+    for (const Lengths& lengths : {before_the_end, script.lengths()}) {
+        Stopped node(script, lengths);
+        Salvaged result({&node});
+        EXPECT_EQ(result.queues["dead"], Bodies{"admitted"});
+        EXPECT_EQ(result.queues["jobs"], Bodies{"left behind"});
+    }
+}
+
 // Moves "jobs" from group 1 to group 2, with a pre-copy of its first message. The old copy is not dropped yet.
 Lengths move_jobs(Script& script) {
     script.create("jobs");
