@@ -6,6 +6,7 @@
 
 #include "system/balancer/telemetry/audit_line.h"
 #include "system/base/tuning.h"
+#include "system/metadata/cache.h"
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
 
@@ -29,6 +30,19 @@ bool refuses_login(const replica::Contacts::Contact& contact) {
     const ErrorCode code = contact.failure ? contact.failure->code : ErrorCode::ok;
     return code == ErrorCode::unauthenticated || code == ErrorCode::certificate_refused ||
            code == ErrorCode::tls_mismatch || code == ErrorCode::data_foreign;
+}
+
+// The first release accepts only its own nodes at the peer port, and tells the others that their secret is wrong.
+Error refusal_of_reset(const replica::Contacts::Contact& contact, bool leads) {
+    const std::string who =
+        contact.link->options().endpoint.to_string() + (leads ? " leads the metadata group and" : "");
+    const std::string why =
+        contact.failure->code != ErrorCode::unauthenticated
+            ? contact.failure->detail + "; it needs the secret_file and certificate of a node"
+        : leads
+            ? "it runs the first release, so upgrade it first; or else its cluster secret differs from the other nodes'"
+            : "wrong cluster secret in secret_file; or else the node runs the first release, so upgrade it first";
+    return Error(contact.failure->code, fmt::format("{} refuses the reset: {}", who, why)).with_advice();
 }
 
 // Returns a text that sorts right before this user name, among all valid names.
@@ -97,6 +111,12 @@ void AdminReset::begin_round() {
     }
     contacts_.add_known({});
     const std::vector<replica::Contacts::Contact>& all = contacts_.all();
+    if (const metadata::NodeRecord* leader = contacts_.view().node(leader_)) {
+        for (const replica::Contacts::Contact& contact : all) {
+            if (contact.link->options().endpoint == Endpoint{leader->host, leader->peer_port} && refuses_login(contact))
+                return finish(fail(refusal_of_reset(contact, true)));
+        }
+    }
     const replica::Contacts::Contact* chosen = nullptr;
     ++turn_;
     for (size_t i = 0; i < all.size(); ++i) {
@@ -112,13 +132,7 @@ void AdminReset::begin_round() {
     const auto refusing = std::ranges::find_if(all, refuses_login);
     const bool all_failed = std::ranges::all_of(all, [](const auto& contact) { return contact.failure.has_value(); });
     if (refusing == all.end() || !all_failed) return retry(all.front().failure.value_or(last_error_));
-    // The peer words a wrong secret for clients.
-    const bool wrong_secret = refusing->failure->code == ErrorCode::unauthenticated;
-    finish(fail(Error(refusing->failure->code,
-                      fmt::format("{} refuses the reset: {}; it needs the secret_file and certificate of a node",
-                                  refusing->link->options().endpoint.to_string(),
-                                  wrong_secret ? "wrong cluster secret" : refusing->failure->detail))
-                    .with_advice()));
+    finish(fail(refusal_of_reset(*refusing, false)));
 }
 
 void AdminReset::retry(Error reason) {
@@ -156,7 +170,11 @@ void AdminReset::on_users(const wire::QueryReply& reply) {
     if (users == nullptr) return retry(Error(ErrorCode::protocol_error, "the response is invalid"));
     const bool exists = !users->records.empty() && users->records.front().name == user_;
     std::optional<Operation> next = next_change(exists ? &users->records.front() : nullptr);
-    if (!next) return finish(summary_);
+    if (!next) {
+        // Until its lease expires, any balancer may still check logins against its cached copy of the user. That also
+        // holds if an interrupted reset has just made the last change.
+        return timer_.start(env_.clock.now() + metadata::MetadataCache::Options{}.lease, [this] { finish(summary_); });
+    }
     metadata::Command command;
     command.operation = std::move(*next);
     command.authorised_at = reply.version;  // a delayed copy of it must not undo a later revocation

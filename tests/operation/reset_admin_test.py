@@ -30,7 +30,6 @@ class Reset(SiteTest):
         return self.site.quern(*login, *words, check=False).returncode == 0
 
     def users(self, login):
-        until(lambda: self.works(login, "user", "list"), "the administrator can log in")
         listed = self.site.json(*login, "user", "list")["users"]
         return {user["user"]: (user["keys"], user["grants"]) for user in listed}
 
@@ -60,8 +59,11 @@ class Reset(SiteTest):
 
         done = self.reset()
         self.assertEqual(done.returncode, 0, done.stderr)
+        for node in self.site.nodes:
+            alone = "--only-endpoints", "--endpoint", f"{node.host}:7400"
+            self.assertTrue(self.works(new, "user", "list", *alone))
+            self.assertFalse(self.works(old, "user", "list", *alone))
         self.assertEqual(self.users(new), before)
-        until(lambda: not self.works(old, "user", "list"), "the old secret is refused")
         until(lambda: connected.poll() is not None, "its connection has ended")
         self.assertTrue(self.works(worker, "send", "jobs", "y"))
         until(lambda: len(self.audited()) >= 4, "each step is audited")
@@ -81,9 +83,8 @@ class Reset(SiteTest):
         self.assertTrue(lists_queues(old))
         self.secret.write_text(NEW + "\n")
         self.assertEqual(self.reset().returncode, 0)
-        until(lambda: not lists_queues(old), "the old secret is refused")
-        self.users(self.login("admin", NEW))
         self.assertTrue(lists_queues(NEW))
+        self.assertFalse(lists_queues(old))
 
     def test_it_needs_the_cluster_secret_and_a_usable_new_one(self):
         self.begin(1)
