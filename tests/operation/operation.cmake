@@ -36,6 +36,7 @@ if(NOT QUERN_FULL_TESTS)
     return()
 endif()
 
+quern_operation(stop ExpiredCertificate)
 quern_operation(stop AllStop CONFIGURATIONS slow)
 foreach(class UnderLoad BadInput Damage S3)
     quern_operation(backup ${class})

@@ -96,6 +96,46 @@ class Turns(SiteTest):
         self.refused(site.quern("cluster", "safe-to-stop", check=False), 2, "name a node or a host")
 
 
+class ExpiredCertificate(SiteTest):
+    def expire_soon(self, site, node):
+        """`quern certificate` counts in days, so OpenSSL signs this one."""
+        cluster = (site.cluster / "cluster.id").read_text().strip()
+        (site.folder / "ca.cnf").write_text(
+            "[ca]\ndefault_ca=d\n[d]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=sha256\npolicy=p\n"
+            "[p]\ncommonName=supplied\n[x]\nextendedKeyUsage=serverAuth,clientAuth\n"
+            f"subjectAltName=DNS:node-1.{cluster}.quern,IP:{node.host}\n")
+        (site.folder / "index").touch()
+        site.run("openssl", "req", "-new", "-key", node.folder / "node.key", "-subj", "/CN=node", "-out", "request")
+        site.run("openssl", "ca", "-batch", "-notext", "-config", "ca.cnf", "-extensions", "x", "-in", "request",
+                 "-cert", site.cluster / "authority.crt", "-keyfile", site.cluster / "authority.key",
+                 "-enddate", time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + 10)),
+                 "-out", node.folder / "node.crt")
+        os.kill(node.pid(), signal.SIGHUP)
+
+    def test_it_holds_back_restarts_and_is_named_after_them(self):
+        site = self.site_of(1, 2, 3, tls=True).start()
+        first, second, third = site.nodes
+        site.until_ok("cluster", "transfer-leader", 1, 1)
+        self.expire_soon(site, first)
+
+        def status():
+            alone = "--only-endpoints", "--endpoint", f"{second.host}:7400"
+            return site.quern("--timeout", 5, "cluster", "status", *alone, check=False).stdout
+        until(lambda: "Node 1's certificate has expired" in status(), "it has expired")
+        until(lambda: ask(site, 2)[1].startswith("not now: the certificate of node 1 has expired"), "2 may not stop")
+
+        second.stop(signal.SIGTERM)
+        second.start()
+        said = until(lambda: "is REFUSING CONNECTIONS" in (text := status()) and text, "no outage is claimed")
+        self.assertIn("Node 1's certificate has expired", said)
+        self.assertEqual(ask(site, 3)[0], 1)
+
+        third.stop(signal.SIGTERM)
+        third.start()
+        named = f"Node 1 is running, but cannot be reached: the certificate of {first.host}:7500 has expired."
+        until(lambda: named in status(), "the certificate is named although no node has a connection")
+
+
 class Kubernetes(SiteTest):
     def test_fields(self):
         own = MANIFESTS["StatefulSet/quern"]["spec"]

@@ -1,5 +1,7 @@
 #include "system/balancer/requests/cluster_requests.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "system/balancer/requests/observation.h"
@@ -14,7 +16,8 @@ namespace {
 // asked first which queues that means.
 //
 // The result must describe the cluster, not this balancer's view of it, because a client's next request may go to
-// another balancer. So it waits for the first copy of the catalogue, and retries a node whose link is down.
+// another balancer. So it waits for the first copy of the catalogue, and retries a node whose link is down. A node
+// that a certificate keeps it from connecting to is asked through the others, whose older connections may still work.
 class ClusterStatus final : public CatalogueQuery {
 public:
     using CatalogueQuery::CatalogueQuery;
@@ -84,7 +87,25 @@ private:
     void retry(NodeId node, Instant deadline) {
         calls_[node] = context_.upstreams.reconnect_and_ask(
             node, wire::GroupStatus{false, look_}, std::min(deadline, wait_deadline()),
-            [this, node](Result<wire::QueryReply> reply) { said(node, std::move(reply)); });
+            [this, node, deadline](Result<wire::QueryReply> reply) {
+                if (reply || reply.error().code != ErrorCode::certificate_refused) return said(node, std::move(reply));
+                refusals_[node] = std::move(reply.error());
+                ask_through_others(node, {}, deadline);
+            });
+    }
+
+    void ask_through_others(NodeId node, NodeId last_tried, Instant deadline) {
+        for (const NodeId relay : context_.upstreams.nodes()) {
+            if (relay <= last_tried || relay == node || context_.env.clock.now() >= deadline) continue;
+            if (!context_.upstreams.connected(relay) || context_.upstreams.suspect(relay)) continue;
+            calls_[node] = context_.upstreams.ask({node, relay}, wire::GroupStatus{false, look_}, deadline,
+                                                  [this, node, relay, deadline](Result<wire::QueryReply> reply) {
+                                                      reply ? said(node, std::move(reply))
+                                                            : ask_through_others(node, relay, deadline);
+                                                  });
+            return;
+        }
+        said(node, fail(refusals_.at(node)));
     }
 
     void said(NodeId node, Result<wire::QueryReply> reply) {
@@ -109,13 +130,29 @@ private:
         if (look_ != nullptr) {
             metadata::Survey survey = survey_of(status, cache.groups(), reports_);
             survey.time = response.time;
-            status.observation = std::make_shared<metadata::Observation>(observe(std::move(survey), *look_, named_));
+            metadata::Observation seen = observe(std::move(survey), *look_, named_);
+            name_refusals(seen);
+            status.observation = std::make_shared<metadata::Observation>(std::move(seen));
         }
         response.body = std::move(status);
         finish(response);
     }
 
+    // A node that has taken part in a TLS handshake is not down.
+    void name_refusals(metadata::Observation& seen) const {
+        const auto& silent = metadata::problem_kinds()[static_cast<size_t>(metadata::ProblemCode::node_silent)];
+        for (metadata::Problem& problem : seen.problems) {
+            const auto refusal = refusals_.find(problem.node);
+            if (problem.code != silent.name || refusal == refusals_.end()) continue;
+            const bool is_sentence = seen.sentence == problem.text;
+            problem.text = fmt::format("Node {} is running, but cannot be reached: {}.", problem.node.value,
+                                       refusal->second.detail);
+            if (is_sentence) seen.sentence = problem.text;
+        }
+    }
+
     std::map<NodeId, Upstreams::RequestId> calls_;
+    std::map<NodeId, Error> refusals_;  // of certificates
     CatalogueClient::Waiter refreshing_;
     NodeReports reports_;
     std::shared_ptr<metadata::Look> look_;      // null: the status alone is wanted

@@ -344,6 +344,9 @@ void Upstreams::send_on_link(RequestId call, wire::FrameKind kind, wire::Encoded
     Pending& pending = pending_.at(call);
     const Node& node = nodes_.at(pending.node);
     QUERN_ASSERT(node.link != nullptr);
+    // The attempt that was made for this request has shown that the node runs.
+    if (pending.reconnects && !node.link->up() && node.link->last_error().code == ErrorCode::certificate_refused)
+        return refuse_later(call, node.link->last_error());
     pending.link_number = node.link_number;
     pending.at_node = node.link->request(
         kind, std::move(message), deadline,

@@ -86,15 +86,16 @@ Result<std::string> StopWait::not_now(const Error& error) {
 
 Result<std::string> StopWait::reserve(const wire::ClusterStatusResponse& status, const StopTurn& turn) {
     if (turn.are_down) return "it is already down";
-    const std::string outage =
+    std::string warnings =
         turn.stops_queues ? "; queues will be unavailable, since they have no majority without it" : "";
+    if (!turn.warning.empty()) warnings += "; " + turn.warning;
     if (!status.settings || status.settings->level < upkeep_level)
-        return "the cluster's feature level has no reservations, so do not stop another node" + outage;
+        return "the cluster's feature level has no reservations, so do not stop another node" + warnings;
     const Result<wire::Response> answer = session_.ask(
         on_queue("", wire::UpkeepRequest{{Step::reserve_stop, status.settings->upkeep.stop_reserved, 0, nodes_}}));
     if (!answer) return not_now(answer.error());
     reserved_ = true;
-    return "no other node may stop until it is back, or for 10 min" + outage;
+    return "no other node may stop until it is back, or for 10 min" + warnings;
 }
 
 Result<std::string> StopWait::look() {

@@ -11,6 +11,7 @@ struct StopTurn {
     bool stops_queues = false;  // a group has no majority without them, however long they wait
     // Set if all nodes want to stop. From then on they may, since the one that went first will not come back.
     std::optional<ClusterTime> all_stop_at{};
+    std::string warning{};  // names expired certificates
 };
 
 // `nodes` is sorted. The status has an observation, unless it is of an earlier version.

@@ -50,6 +50,18 @@ TEST_F(StopTurns, five_can_spare_a_second_one_and_two_wait_only_for_each_other) 
     EXPECT_FALSE(may(1));
 }
 
+TEST_F(StopTurns, a_node_with_an_expired_certificate_does_not_count_towards_a_majority) {
+    with_nodes(5);
+    seen->nodes[0].certificate_ends_ms = reserved.ms + 1;
+    EXPECT_EQ(turn(2).warning, "");
+    EXPECT_TRUE(may(2, 1));
+    EXPECT_TRUE(turn(2, 1).warning.starts_with("the certificate of node 1 has expired"));
+    status.groups[0].replicas.resize(3);
+    EXPECT_TRUE(may(2));
+    EXPECT_TRUE(turn(2, 1).wait_for.starts_with("the certificate of node 1 has expired"));
+    EXPECT_TRUE(may(1, 1));
+}
+
 TEST_F(StopTurns, a_reservation_holds_until_its_node_has_started_again_or_for_ten_minutes) {
     with_nodes(3);
     upkeep().stopping = {NodeId(1)};
