@@ -49,7 +49,8 @@ Result<void> check_encryption(const DaemonConfig& config, bool unencrypted) {
     return fail(ErrorCode::invalid_argument,
                 fmt::format("other machines can connect to {}, but TLS is not set up. Either create certificates "
                             "(`quern certificate --help`) and set them under [tls], or, if the network between nodes "
-                            "and clients is private and trusted, set unencrypted = true",
+                            "and clients is private and trusted, set unencrypted = true, or QUERND_UNENCRYPTED=true in "
+                            "the environment, which still allows a rollback to the first release",
                             address));
 }
 

@@ -6,6 +6,7 @@
 
 #include <CLI/CLI.hpp>
 #include <csignal>
+#include <filesystem>
 #include <fstream>
 
 #include "system/base/client_limits.h"
@@ -197,10 +198,21 @@ int serve_as_child(const DaemonConfig& config, const os::CertificateFacts& certi
     return serve(own, certificate, supervision);
 }
 
+std::string data_directory_text(const DaemonConfig& config) {
+    std::error_code error;
+    const std::string path = std::filesystem::absolute(config.data_directory, error).lexically_normal();
+    const Result<storage::Superblock> found = first_identity_below(config.data_directory);
+    if (!found) return fmt::format("{} cannot be read: {}", path, found.error().detail);
+    if (found->node) return fmt::format("{} holds node {}", path, found->node.value);
+    if (!std::filesystem::exists(path, error)) return path + " is empty: it does not exist yet";
+    return path + (std::filesystem::is_empty(path, error) ? " is empty" : " holds no node");
+}
+
 int print_check(const DaemonConfig& config, const os::CertificateFacts& certificate, uint32_t count) {
     fmt::print("{} is valid\nits cluster secrets are {}\n", config.file, secrets_text(config.node));
     if (config.tls) fmt::print("its certificate is valid until {}\n", os::date_text(certificate.expires));
     if (config.cores != 1) fmt::print("on this machine cores resolves to {}\n", count);
+    if (config.node.role != node::Role::balancer) fmt::print("its data directory {}\n", data_directory_text(config));
     return 0;
 }
 

@@ -215,6 +215,7 @@ TEST(TlsCluster, other_addresses_need_tls_or_a_line_that_does_without) {
     EXPECT_TRUE(refusal.starts_with("2 ")) << refusal;
     EXPECT_NE(refusal.find("quern certificate"), std::string::npos) << refusal;
     EXPECT_NE(refusal.find("unencrypted = true"), std::string::npos) << refusal;
+    EXPECT_NE(refusal.find("QUERND_UNENCRYPTED=true"), std::string::npos) << refusal;
     EXPECT_TRUE(check("unencrypted = true\n" + text).starts_with("0 "));
 }
 

@@ -47,6 +47,14 @@ class Relative(SiteTest):
         self.assertEqual(list(self.new.iterdir()), [])
         self.refused(self.quernd("--new-cluster", "--set", f"data={self.old}"), 2, "is not empty")
 
+    def test_the_check_shows_a_wrong_working_directory(self):
+        self.make_data(self.old)
+        self.assertIn(f"\nits data directory {self.old} holds node 1\n", self.quernd("--check").stdout)
+        elsewhere = "env", "-C", "/", "quernd", "--config", self.config, "--check"
+        self.assertIn(f"\nits data directory {self.new} is empty: it does not exist", self.site.run(*elsewhere).stdout)
+        self.new.mkdir()
+        self.assertIn(f"\nits data directory {self.new} is empty\n", self.site.run(*elsewhere).stdout)
+
     def test_two_directories_with_data_are_refused(self):
         self.make_data(self.old)
         self.make_data(self.new)
