@@ -64,6 +64,12 @@ struct RefusingGroups {
     size_t data_groups = 0;
 };
 
+// True if messages take at least a tenth of the space that the node uses or could use.
+bool has_messages_worth_deleting(const HealthReport& report) {
+    const int64_t rest = report.log_bytes + report.spare_bytes + report.snapshot_bytes + report.free_bytes;
+    return report.message_bytes > rest / 9;
+}
+
 // Follows the rule by which a leader refuses sends: it needs space itself, and on a majority of the replicas.
 RefusingGroups find_refusing_groups(const Survey& survey) {
     std::set<NodeId> full;
@@ -88,7 +94,8 @@ RefusingGroups find_refusing_groups(const Survey& survey) {
     return refusing;
 }
 
-std::string refusal_sentence(const RefusingGroups& refusing) {
+std::string refusal_sentence(const Survey& survey) {
+    const RefusingGroups refusing = find_refusing_groups(survey);
     const auto queues_of = [&](const std::set<GroupId>& groups) {
         return groups.size() == refusing.data_groups ? "all queues" : "the queues of " + named("group", groups);
     };
@@ -98,9 +105,15 @@ std::string refusal_sentence(const RefusingGroups& refusing) {
     }
     if (refusing.without_space.empty()) return {};
     const bool is_one = refusing.full_nodes.size() == 1;
-    return fmt::format("Sends to {} are refused: the disk{} of {} {} full. Deleting messages frees space.",
-                       queues_of(refusing.without_space), is_one ? "" : "s", named("node", refusing.full_nodes),
-                       is_one ? "is" : "are");
+    const bool deleting_helps = std::ranges::any_of(survey.reports, [&](const HealthReport& report) {
+        return refusing.full_nodes.contains(report.node) && has_messages_worth_deleting(report);
+    });
+    return fmt::format(
+        "Sends to {} are refused: the disk{} of {} {} full. {}", queues_of(refusing.without_space), is_one ? "" : "s",
+        named("node", refusing.full_nodes), is_one ? "is" : "are",
+        deleting_helps
+            ? "Deleting messages frees space."
+            : "Other files take the space, so deleting messages will not help; compare `quern disk` with `df`.");
 }
 
 void find_stopped(const Survey& survey, Findings& findings) {
@@ -158,7 +171,7 @@ void find_missing(const Survey& survey, Findings& findings) {
         findings.add(
             ProblemCode::replicas_missing,
             fmt::format("{} {} too few replicas{}.", named("Group", lacking), lacking.size() == 1 ? "has" : "have",
-                        moves == 0 ? ", and none are being created"
+                        moves == 0 ? "; no move has started yet, and `quern cluster plan` shows what it waits for"
                                    : fmt::format("; {} in flight, and `quern cluster plan` shows what follows",
                                                  counted_text(moves, "move") + (moves == 1 ? " is" : " are"))));
     }
@@ -242,7 +255,7 @@ void find_of_queue(const QueueReport& queue, Shortage shortage, Findings& findin
         findings.add(code, name + rest + ".", {}, queue.name);
     };
     const std::string refused =
-        queue.refused > 0 ? ": " + counted_text(amount(queue.refused), "send") + " refused in 5 min" : "";
+        queue.refused > 0 ? ": " + counted_text(amount(queue.refused), "send attempt") + " refused in 5 min" : "";
     if (shortage == Shortage::none) {
         if (queue.refused > 0) add(ProblemCode::sends_refused, " is full" + refused);
     } else if (queue.refused > 0 || shortage != Shortage::disk_full) {  // a full disk is a problem of its own
@@ -324,7 +337,7 @@ Service service_of(const Survey& survey, const std::vector<Problem>& problems) {
 
 std::string health_sentence(const Survey& survey, const std::vector<Problem>& problems) {
     if (!problems.empty() && is_of_kind(problems.front(), ProblemCode::group_stopped)) return problems.front().text;
-    if (std::string refusal = refusal_sentence(find_refusing_groups(survey)); !refusal.empty()) return refusal;
+    if (std::string refusal = refusal_sentence(survey); !refusal.empty()) return refusal;
     for (const Problem& problem : problems) {
         if (problem.urgent && !is_of_kind(problem, ProblemCode::disk_full)) return problem.text;
     }

@@ -433,7 +433,10 @@ std::string Node::reason_not_ready() const {
     if (expires > 0 && expires <= env_.clock.wall().latest.ns / 1'000'000'000)
         return "certificate: it has expired, so new connections fail; renew it and send SIGHUP";
     if (host_ != nullptr && !host_->healthy()) {
-        return "storage: the cluster has not been created yet, or a group on this node has no leader";
+        return host_->view().groups().empty()
+                   ? "storage: the node has not read the catalogue yet, which needs a majority of the metadata group"
+                   : "storage: a group on this node has no leader; if this persists, a majority of its replicas is "
+                     "unreachable";
     }
     if (host_ != nullptr && host_->reporter().is_without_time())
         return "clock: there is no cluster time without a majority of clocks that agree";

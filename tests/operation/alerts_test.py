@@ -172,7 +172,7 @@ class Seldom(Watched):
         self.site.quern("queue", "create", "small", "--max-messages", 1)
         for body in "fits", "does not", "nor this":
             self.site.quern("send", "small", body, check=False)
-        self.rehearse("sends_refused", "small is full: 2 sends refused in 5 min.", QUEUE="small", MOST="1000")
+        self.rehearse("sends_refused", "small is full: 2 send attempts refused in 5 min.", QUEUE="small", MOST="1000")
         self.site.quern("send", "small", "fits now")
 
     def test_clock_off(self):

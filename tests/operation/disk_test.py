@@ -63,6 +63,7 @@ class OneNode(SmallDisks):
         self.assertIn("insufficient_storage", site.quern("--timeout", 2, "send", "tiny", "no", check=False).stderr)
         status = until(lambda: "tiny " in (text := site.quern("cluster", "status").stdout) and text, "tiny is listed")
         self.assertIn(" is REFUSING SENDS: ", status.splitlines()[0])
+        self.assertIn("Deleting messages frees space.", status)
         self.assertIn("tiny refuses sends because disk space has run out", status)
         self.assertEqual(fetch(ready)[:2], (200, "ready, but sends are refused because disk space has run out\n"))
         self.assertRegex(site.quern("doctor", check=False).stdout, "WRONG  clients +Sends to all queues are refused")

@@ -94,6 +94,9 @@ class Turns(SiteTest):
         until(lambda: ask(site, 1)[1].startswith("not now: node 3 is down or behind"), "node 3 is missed")
         self.refused(site.quern("cluster", "safe-to-stop", 9, check=False), 1, "the cluster has no node or host 9")
         self.refused(site.quern("cluster", "safe-to-stop", check=False), 2, "name a node or a host")
+        site.nodes[1].stop()
+        until(lambda: fetch(site.nodes[0].url() + "/ready")[1].startswith("storage: a group on this node has no leader"),
+              "the survivor says why it is not ready")
 
 
 class ExpiredCertificate(SiteTest):

@@ -96,6 +96,18 @@ TEST_F(Problems, sends_are_refused_if_the_leader_or_a_majority_is_full) {
     EXPECT_TRUE(said().starts_with("Sends to the queues of group 7 are refused: the disks of nodes 2, 3 are full."));
 }
 
+TEST_F(Problems, deleting_messages_is_advised_only_if_they_take_a_useful_share) {
+    survey.groups[1].leader = NodeId(2);
+    survey.reports[0].message_bytes = 1'000'000;  // its disk is not full
+    second().disk_state = 2;
+    second().log_bytes = 500;
+    second().free_bytes = 400;
+    second().message_bytes = 100;
+    EXPECT_NE(said().find("is full. Other files take the space"), std::string::npos) << said();
+    ++second().message_bytes;
+    EXPECT_TRUE(said().ends_with("is full. Deleting messages frees space.")) << said();
+}
+
 TEST_F(Problems, a_queue_is_called_full_only_at_its_own_limits) {
     const auto text_for = [this](Shortage shortage) {
         second().queues = {{.id = QueueId(9),
@@ -104,17 +116,18 @@ TEST_F(Problems, a_queue_is_called_full_only_at_its_own_limits) {
                             .shortage = static_cast<int64_t>(shortage)}};
         return find_problems(survey).back().text;
     };
-    EXPECT_EQ(text_for(Shortage::not_reported), "jobs is full: 2 sends refused in 5 min.");
+    EXPECT_EQ(text_for(Shortage::not_reported), "jobs is full: 2 send attempts refused in 5 min.");
     EXPECT_EQ(said(), healthy);
     second().disk_state = 2;
-    EXPECT_EQ(text_for(Shortage::none), "jobs is full: 2 sends refused in 5 min.");
+    EXPECT_EQ(text_for(Shortage::none), "jobs is full: 2 send attempts refused in 5 min.");
     for (const Shortage shortage : {Shortage::disk_full, Shortage::not_reported})
-        EXPECT_EQ(text_for(shortage), "jobs refuses sends because disk space has run out: 2 sends refused in 5 min.");
+        EXPECT_EQ(text_for(shortage),
+                  "jobs refuses sends because disk space has run out: 2 send attempts refused in 5 min.");
 }
 
 TEST_F(Problems, groups_that_wait_for_other_moves_are_not_called_neglected) {
     survey.groups[1].lacks_replicas = true;
-    EXPECT_EQ(said(), "Group 7 has too few replicas, and none are being created.");
+    EXPECT_TRUE(said().starts_with("Group 7 has too few replicas; no move has started yet"));
     survey.groups[0].moves = true;
     EXPECT_TRUE(said().starts_with("Group 7 has too few replicas; 1 move is in flight"));
     survey.moves_in_flight = 2;
