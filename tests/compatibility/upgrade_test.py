@@ -75,6 +75,15 @@ class Rolling(unittest.TestCase):
                 self.site.quern(*command.split(), *alone)
         self.ledger.await_progress()
 
+    def assert_upgrade_is_advised(self):
+        site = self.site
+        for node in site.nodes[:2]:
+            alone = "--only-endpoints", "--endpoint", f"{node.host}:7400"
+            self.assertIn("upgrade", site.quern("cluster", "set", NEWEST_LEVEL, *alone, check=False).stderr)
+        site.until_ok("cluster", "transfer-leader", 0, 2)
+        reset = site.run("quernd", "--config", site.nodes[0].folder / "node.toml", "--reset-admin", check=False)
+        self.assertIn("it runs the first release, so upgrade it first", reset.stderr)
+
     def restart(self, *numbers):
         self.site.run("sh", "-ec", ROLLING_RESTART, HOSTS=" ".join(self.site.nodes[n - 1].host for n in numbers))
 
@@ -98,6 +107,8 @@ class Rolling(unittest.TestCase):
         for leader in 1, 2:  # either release leads the catalogue
             site.until_ok("cluster", "transfer-leader", 0, leader)
             self.assert_state(level, [new, shown_beside, shown_beside])
+        if release == FIRST:
+            self.assert_upgrade_is_advised()
         self.restart(2)
         self.assert_state(level, [new, new, shown_beside])
 

@@ -55,6 +55,20 @@ class OneNode(SiteTest):
 
 
 class SendLines(OneNode):
+    def test_empty_input_needs_a_queue_that_exists(self):
+        key, secret = self.site.make_user("only-sends", "send")
+        (self.site.folder / "sender.secret").touch(0o600)
+        (self.site.folder / "sender.secret").write_text(secret)
+        queues = self.queue(), self.queue("--content-deduplication", "on", suffix=".fifo")
+        for login in (), ("--key", key, "--secret-file", "sender.secret"):
+            for missing in "nosuch", "nosuch.fifo":
+                done = self.site.quern(*login, "send", missing, "--lines", "-", check=False)
+                self.refused(done, 1, "queue_does_not_exist")
+                self.assertEqual(done.stdout, "")
+            for queue in queues:
+                self.assertEqual(self.site.json(*login, "send", queue, "--lines", "-"), {"sent": 0})
+                self.assertEqual(self.site.counters(queue)["sent"], 0)
+
     def test_lines_go_out_as_they_come_and_a_pause_may_outlast_the_timeout(self):
         queue = self.queue()
         sender = self.site.begin("quern", "--timeout", 3, "send", queue, "--lines", "-", **PIPES)
@@ -149,13 +163,24 @@ class SendLines(OneNode):
 class Receive(OneNode):
     def test_no_message_is_taken_twice_without_a_lease(self):
         dead = self.queue(suffix="-dead")
-        for count, words in (1, ["--max", 10]), (150, ["--max", 2000]), (3, ["--follow"]):
+        for count, words in (1, ["--max", 10]), (150, ["--max", 2000]):
             queue = self.queue("--dead-letter-queue", dead, "--max-receives", 5, suffix=str(count),
                                lines=numbers(count))
             done = self.site.run("timeout", 60, "quern", "receive", queue, "--visibility", "0s", *words, check=False)
-            self.assertEqual(done.returncode, 1 if "--follow" in words else 0, done.stderr)
+            self.assertEqual(done.returncode, 0, done.stderr)
             self.assertCountEqual(done.stdout.splitlines()[1::2], numbers(count).split())
             self.assertEqual(self.peek(queue, "receive_count"), [1] * count)
+
+    def test_follow_without_a_lease_is_refused(self):
+        queue = self.queue("--visibility", "0s", lines=numbers(3))
+        follow = "timeout", 60, "quern", "receive", queue, "--follow"
+        done = self.site.run(*follow, "--visibility", "0s", check=False)
+        self.refused(done, 1, "without a lease")
+        self.assertEqual((done.stdout, self.peek(queue, "receive_count")), ("", [0] * 3))
+        done = self.site.run(*follow, check=False)  # only a receive shows the queue's own setting
+        self.refused(done, 1, "without a lease")
+        self.assertCountEqual(done.stdout.splitlines()[1::2], numbers(3).split())
+        self.assertEqual(self.peek(queue, "receive_count"), [1] * 3)
 
     def test_more_than_one_receive_is_made_while_the_leases_last(self):
         queue = self.queue("--visibility", "1h", lines=numbers(1500))

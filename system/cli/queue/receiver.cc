@@ -35,6 +35,12 @@ bool is_about_a_lease(const Error& error) {
     return error.code == ErrorCode::receipt_stale || error.code == ErrorCode::timed_out;
 }
 
+Error cannot_follow_without_a_lease() {
+    return Error(ErrorCode::invalid_argument,
+                 "without a lease, --follow would receive the same messages again at once; use a longer --visibility, "
+                 "or `quern peek`");
+}
+
 }  // namespace
 
 Receiver::Receiver(Session& session, const ReceiveOptions& options, bool json)
@@ -50,6 +56,8 @@ bool Receiver::was_interrupted(const Result<os::ChildExit>& exit) const {
 }
 
 Result<void> Receiver::run() {
+    if (options_.follow && options_.visibility_ms == 0 && !options_.remove && options_.command.empty())
+        return fail(cannot_follow_without_a_lease());
     if (options_.prefetch > 0) return work_on_subscription();
     const auto stop_early = [this](const char* why) -> Result<void> {
         fmt::print(stderr, "quern: stopped after {}: {}\n", counted_text(received_, "message"), why);
@@ -202,9 +210,7 @@ Result<void> Receiver::print(const std::vector<wire::ReceivedMessage>& messages,
     if (options_.remove && lost == 0 && *stale == 0) return {};
     first_return_ = std::min(first_return_, options_.remove ? came : came + Duration::milliseconds(lease_ms));
     if (!options_.follow || lease_ms > 0) return {};
-    return fail(ErrorCode::invalid_argument,
-                "without a lease, --follow would receive the same messages again at once; use a longer --visibility, "
-                "or `quern peek`");
+    return fail(cannot_follow_without_a_lease());  // the queue's own setting is 0
 }
 
 Result<void> Receiver::write_output(std::string text) {

@@ -88,6 +88,20 @@ void print_line_failure(const Error& error, const LineReport& report, bool json)
     if (!print_line(json::text_of(object))) print_error(error, false);
 }
 
+// Fails as a send would if the queue does not exist. A user who may only send cannot look a queue up, and so sends a
+// message that every queue refuses for its delay.
+Result<void> check_queue_exists(Session& session, const std::string& queue) {
+    const Result<wire::Response> status = session.ask(on_queue(queue, wire::QueueStatusRequest{}));
+    if (status) return {};
+    if (status.error().code != ErrorCode::access_denied) return fail(status.error());
+    wire::SendRequest probe;
+    probe.entries.push_back({as_bytes(queue), static_cast<uint32_t>(queue.size()), INT64_MAX, 0});
+    const Result<wire::Response> sent = session.ask(on_queue(queue, std::move(probe)));
+    const ErrorCode code = sent ? ErrorCode::ok : sent.error().code;
+    if (code != ErrorCode::queue_does_not_exist && code != ErrorCode::access_denied) return {};
+    return fail(sent.error());
+}
+
 Result<int> send_lines(const GlobalOptions& global, const SendOptions& options) {
     Result<LineFile> lines = LineFile::open(options.lines, limits::message_bytes_max);
     if (!lines) return fail(std::move(lines.error()));
@@ -99,6 +113,12 @@ Result<int> send_lines(const GlobalOptions& global, const SendOptions& options) 
     if (const std::optional<Error> error = report.error((*session)->interrupted())) {
         print_line_failure(*error, report, global.json);
         return 1;
+    }
+    if (report.stored.count() == 0) {
+        if (Result<void> exists = check_queue_exists(**session, options.queue); !exists) {
+            print_line_failure(std::move(exists.error()).with_outcome(Outcome::not_applied), report, global.json);
+            return 1;
+        }
     }
     const uint64_t duplicates = report.duplicates;
     if (global.json) {
