@@ -124,6 +124,10 @@ void TransferService::handle(uint64_t request, const wire::Forward& forward, Ins
 
 void TransferService::applied(uint64_t request, QueueId queue, bool with_batch, Result<queue::Reply> reply) {
     const Error* error = reply ? std::get_if<Error>(&reply->result) : &reply.error();
+    // That a batch is over is final. With the code's usual outcome the balancer would ask again and again.
+    if (reply && error != nullptr && error->code == ErrorCode::cancelled) {
+        return answers_.refuse(request, queue, Error(*error).with_outcome(Outcome::not_applied));
+    }
     if (error != nullptr) return answers_.refuse(request, queue, *error);
     const auto* admitted = std::get_if<queue::AdmitReply>(&reply->result);
     if (admitted == nullptr) return show_work(request, queue, with_batch);
