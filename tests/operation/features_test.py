@@ -32,7 +32,8 @@ class Together(SiteTest):
         site.quern("send", "jobs", "--lines", "-", stdin="a\nb\nc\nd\ne\n")
         site.quern("redrive", "start", "jobs-dead")
         until(lambda: "is full" in site.quern("queue", "explain", "jobs-dead").stdout, "the redrive waits")
-        self.assertEqual((site.counters("jobs")["ready"], site.counters("jobs-dead")["deleted"]), (10, 5))
+        waiting = site.counters("jobs-dead")
+        self.assertEqual((site.counters("jobs")["ready"], waiting["ready"] + waiting["delayed"]), (10, 95))
         received = [message["body"] for message in self.receive("jobs", "--max", 10, "--delete")]
         site.quern("queue", "set", "jobs", "--max-messages", 95)
         until(lambda: "completed" in site.quern("redrive", "list", "jobs-dead").stdout, "the redrive is complete")

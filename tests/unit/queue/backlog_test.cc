@@ -108,11 +108,11 @@ TEST(Redrives, go_round_a_group_that_has_only_newer_messages) {
     EXPECT_EQ(seqs(f.group.batch(orders)), std::vector<uint64_t>{limits::batch_entries_max + 2});
 }
 
-TEST(DeadLetters, are_refused_beforehand_by_a_queue_that_cannot_drop_enough) {
+TEST(DeadLetters, are_refused_beforehand_by_a_queue_that_would_have_to_drop) {
     Labelled f({.queue_bytes_max = 2048, .overflow = Overflow::drop_oldest});
     f.send_to({}, 1500);
-    EXPECT_EQ(f.group.obstacle(orders, 2048), ErrorCode::ok);
-    EXPECT_EQ(f.group.obstacle(orders, 2049), ErrorCode::queue_full);
+    EXPECT_EQ(f.group.obstacle(orders, 548), ErrorCode::ok);
+    EXPECT_EQ(f.group.obstacle(orders, 549), ErrorCode::queue_full);
 }
 
 TEST(Lanes, end_with_the_last_message_that_has_a_label) {

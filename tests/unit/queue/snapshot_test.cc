@@ -276,7 +276,8 @@ TEST(StoredReply, foreign_bytes_are_refused) {
     EXPECT_FALSE(load_reply(std::string_view("\x09\x01\x01", 3)).has_value());
     const std::string good = store_reply(OperationKind::purge, orders, {PurgeReply{300}});
     EXPECT_TRUE(load_reply(good).has_value());
-    EXPECT_FALSE(load_reply(good + "x").has_value());
+    EXPECT_FALSE(load_reply(good + "xx").has_value());  // one more number would be the record's version
+    EXPECT_FALSE(load_reply(store_reply(OperationKind::redrive, orders, {RedriveReply{1, 2}}) + "x").has_value());
     EXPECT_FALSE(load_reply(good.substr(0, good.size() - 1)).has_value());
 }
 
