@@ -25,24 +25,31 @@ Result<void> validate_reset(const Config& config, const std::string& user) {
     return metadata::validate_access_key({config.admin_key_id, Buffer::copy_of(std::string("any"))});
 }
 
+// The first release closes the connection at the first query, and its error has no code of its own.
+bool runs_first_release(const replica::Contacts::Contact& contact) {
+    return contact.failure && contact.failure->detail.find("unknown to this version") != std::string::npos;
+}
+
 // True if asking again will not help.
 bool refuses_login(const replica::Contacts::Contact& contact) {
     const ErrorCode code = contact.failure ? contact.failure->code : ErrorCode::ok;
     return code == ErrorCode::unauthenticated || code == ErrorCode::certificate_refused ||
-           code == ErrorCode::tls_mismatch || code == ErrorCode::data_foreign;
+           code == ErrorCode::tls_mismatch || code == ErrorCode::data_foreign || runs_first_release(contact);
 }
 
-// The first release accepts only its own nodes at the peer port, and tells the others that their secret is wrong.
-Error refusal_of_reset(const replica::Contacts::Contact& contact, bool leads) {
-    const std::string who =
-        contact.link->options().endpoint.to_string() + (leads ? " leads the metadata group and" : "");
-    const std::string why =
-        contact.failure->code != ErrorCode::unauthenticated
-            ? contact.failure->detail + "; it needs the secret_file and certificate of a node"
-        : leads
-            ? "it runs the first release, so upgrade it first; or else its cluster secret differs from the other nodes'"
-            : "wrong cluster secret in secret_file; or else the node runs the first release, so upgrade it first";
-    return Error(contact.failure->code, fmt::format("{} refuses the reset: {}", who, why)).with_advice();
+Error refusal_of_reset(const replica::Contacts::Contact& contact) {
+    const std::string who = contact.link->options().endpoint.to_string();
+    if (runs_first_release(contact)) {
+        return Error(ErrorCode::not_supported,
+                     who + " refuses the reset: it runs the first release, so upgrade it first")
+            .with_advice();
+    }
+    // The peer words a wrong secret for clients.
+    const bool wrong_secret = contact.failure->code == ErrorCode::unauthenticated;
+    return Error(contact.failure->code,
+                 fmt::format("{} refuses the reset: {}; it needs the secret_file and certificate of a node", who,
+                             wrong_secret ? "wrong cluster secret" : contact.failure->detail))
+        .with_advice();
 }
 
 // Returns a text that sorts right before this user name, among all valid names.
@@ -114,7 +121,7 @@ void AdminReset::begin_round() {
     if (const metadata::NodeRecord* leader = contacts_.view().node(leader_)) {
         for (const replica::Contacts::Contact& contact : all) {
             if (contact.link->options().endpoint == Endpoint{leader->host, leader->peer_port} && refuses_login(contact))
-                return finish(fail(refusal_of_reset(contact, true)));
+                return finish(fail(refusal_of_reset(contact)));
         }
     }
     const replica::Contacts::Contact* chosen = nullptr;
@@ -132,7 +139,7 @@ void AdminReset::begin_round() {
     const auto refusing = std::ranges::find_if(all, refuses_login);
     const bool all_failed = std::ranges::all_of(all, [](const auto& contact) { return contact.failure.has_value(); });
     if (refusing == all.end() || !all_failed) return retry(all.front().failure.value_or(last_error_));
-    finish(fail(refusal_of_reset(*refusing, false)));
+    finish(fail(refusal_of_reset(*refusing)));
 }
 
 void AdminReset::retry(Error reason) {

@@ -107,8 +107,8 @@ Result<void> change_cluster(Session& session, wire::Operation operation) {
     Result<wire::Response> response = session.ask(std::move(request));
     if (response) return {};
     const ErrorCode code = response.error().code;
-    // The first release gives no advice.
-    if (code == ErrorCode::unsupported_operation && response.error().detail.find("upgrade") == std::string::npos)
+    // The first release gives no advice. As a leader it closes the connection, which ends in a timeout.
+    if (response.error().detail.find("unknown to this version") != std::string::npos)
         response.error().detail += "; upgrade all nodes first, and see `quern upgrade check`";
     response.error().advises =
         code == ErrorCode::invalid_argument || code == ErrorCode::not_found || code == ErrorCode::unsupported_operation;
