@@ -93,7 +93,9 @@ void Ledger::began(QueueId queue, const BeginReply& reply, const TransferWork& w
             check_redriven(account, seq, accounts_.contains(work.target) ? accounts_.at(work.target).name : "");
             touch(*copy, Feature::redrive);
         } else {
-            account.require(copy->dead && account.is_used_up(*copy), Rule::true_responses, seq, "it is no dead letter");
+            const bool too_old_to_revive = account.is_overdue(*copy) && account.attributes.receives_max != 0;
+            account.require(copy->dead && (account.is_used_up(*copy) || too_old_to_revive), Rule::true_responses, seq,
+                            "it is no dead letter");
             account.require(copy->last_error == (errors.empty() ? "" : errors.at(i)), Rule::true_responses, seq,
                             "it leaves without its last error");
         }
