@@ -147,7 +147,7 @@ void AdminReset::retry(Error reason) {
     timer_.start(env_.clock.now() + env_.tuning.join_retry_pause, [this] { begin_round(); });
 }
 
-void AdminReset::ask(wire::Query query, Callback<void(const wire::QueryReply&)> answered) {
+void AdminReset::ask(const wire::Query& query, Callback<void(const wire::QueryReply&)> answered) {
     link_->request(wire::FrameKind::query, wire::encode(query), env_.clock.now() + env_.tuning.user_check_timeout,
                    guard_.wrap([this, answered = std::move(answered)](const Result<wire::Frame>& frame) mutable {
                        const Result<wire::QueryReply> reply =

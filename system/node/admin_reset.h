@@ -31,7 +31,7 @@ private:
     using Operation = decltype(metadata::Command::operation);
     void begin_round();
     void retry(Error reason);
-    void ask(wire::Query query, Callback<void(const wire::QueryReply&)> answered);
+    void ask(const wire::Query& query, Callback<void(const wire::QueryReply&)> answered);
     void on_key_owner(const wire::QueryReply& reply);
     void on_users(const wire::QueryReply& reply);
     void change(metadata::Command command);

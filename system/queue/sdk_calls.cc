@@ -31,7 +31,10 @@ uint64_t weight_of_calls(const SdkCallLog& log) {
 
 SdkCalls::SdkCalls(const SdkCallBounds& bounds, SdkCallImage image)
     : bounds_(bounds), held_(bounds.calls_max * usual_call_bytes, usual_call_bytes) {
-    for (auto& [id, log] : image) insert(id, std::move(log));
+    while (!image.empty()) {
+        auto user = image.extract(image.begin());
+        insert(user.key(), std::move(user.mapped()));
+    }
 }
 
 bool SdkCalls::valid(const SdkCallImage& image, ClusterTime now, const SdkCallBounds& bounds) {

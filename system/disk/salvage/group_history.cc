@@ -172,7 +172,9 @@ const GroupHistory::BodyFiles& GroupHistory::stored(Source& source) {
 std::optional<Buffer> GroupHistory::body_in_files(Source& source, const BodyRef& ref) {
     const Replica& replica = *source.replica;
     const BodyFiles& found = stored(source);
-    for (const StoredBody& copy : std::ranges::equal_range(found.bodies, ref, {}, &StoredBody::ref)) {
+    for (auto at = std::ranges::lower_bound(found.bodies, ref, {}, &StoredBody::ref);
+         at != found.bodies.end() && at->ref == ref; ++at) {
+        const StoredBody& copy = *at;
         const Result<Buffer> record =
             replica.files->range(storage::body_path(replica.group, replica.body_files[copy.file]),
                                  copy.unit * storage::body_align_bytes, storage::body_record_bytes(ref.size_bytes));
