@@ -119,9 +119,11 @@ Buffer without_state_mark(const Buffer& head) {
     if (const auto* changed = response.body_as_QueueResponse()) record = changed->record();
     if (const auto* status = response.body_as_QueueStatusResponse()) record = status->record();
     if (record == nullptr) return head;
-    auto* table =
-        reinterpret_cast<flatbuffers::Table*>(copy.data() + (reinterpret_cast<const uint8_t*>(record) - copy.data()));
-    table->SetField<uint8_t>(fb::QueueRecord::VT_STATE, record->state() & 1, 0);
+    const auto* start = reinterpret_cast<const uint8_t*>(record);
+    const size_t field =
+        reinterpret_cast<const flatbuffers::Table*>(start)->GetOptionalFieldOffset(fb::QueueRecord::VT_STATE);
+    if (field == 0) return head;
+    copy.data()[static_cast<size_t>(start - copy.data()) + field] &= 1;
     return std::move(copy).freeze();
 }
 
