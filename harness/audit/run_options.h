@@ -42,6 +42,9 @@ struct RunResult {
     uint64_t longest_turn = 0;  // in steps of turn_steps.h, which only quern-sim-planted counts
     uint64_t most_memory = 0;   // bytes held since hostile clients began (heap_use.h)
     uint64_t commands_judged = 0;
+    uint64_t switches = 0;  // what the plan has switched on, as bits (harness/plan/switches.h)
+    // Further counts, which a campaign adds up by name: "calls", "calls.strict", "sqs.action.NAME", "sqs.error.CODE", …
+    std::map<std::string, uint64_t> tallies;
     uint64_t operation_count() const;
     // Returns the kinds of operations that were asked and never succeeded.
     std::vector<OpKind> kinds_without_success() const;
@@ -82,6 +85,8 @@ struct RunOptions {
     Callback<void(const AppliedCommand&)> applied{};
     // Called at the end with what every node holds.
     Callback<void(const std::string&)> state{};
+    // Called at the end with all faults, also those of aims, and with roles replaced by the machines they hit.
+    Callback<void(const std::vector<sim::Fault>&)> faults{};
     uint64_t until_event = UINT64_MAX;  // the run stops after so many events
     std::string until_word;             // the run stops after a line of the story that contains this
     // Ascending. As soon as one is reached, between two events, at_instant is called with its index. If that returns

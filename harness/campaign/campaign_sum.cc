@@ -65,6 +65,7 @@ void add_report(CampaignResult& result, const SeedReport& report, const Campaign
     total.deep_checks += r.deep_checks;
     total.promises_checked += r.promises_checked;
     total.commands_judged += r.commands_judged;
+    for (const auto& [name, count] : r.tallies) total.tallies[name] += count;
     if (r.violation_count == 0) return;
     if (result.failed_seeds.empty() && !r.violations.empty()) {
         result.first_invariant = r.violations.front().invariant;

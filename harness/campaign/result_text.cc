@@ -64,6 +64,8 @@ std::string to_line(const SeedReport& report) {
         {"weights", report.weights},
         {"crash", report.crash},
         {"begun_ns", r.begun_ns},
+        {"switches", r.switches},
+        {"tallies", r.tallies},
     };
     return line.dump(-1, ' ', true, json::error_handler_t::replace);
 }
@@ -82,7 +84,9 @@ SeedReport report_of(const json& parsed) {
     r.trace_hash = parsed.at("hash");
     r.events = parsed.at("events");
     r.simulated_ns = parsed.at("simulated_ns");
-    r.operations = parsed.at("operations");
+    // Earlier releases knew fewer kinds.
+    const json& operations = parsed.at("operations");
+    for (size_t kind = 0; kind < operations.size(); ++kind) r.operations.at(kind) = operations.at(kind);
     r.faults = parsed.at("faults");
     r.fault_points = parsed.at("fault_points");
     r.elections = parsed.at("elections");
@@ -90,6 +94,8 @@ SeedReport report_of(const json& parsed) {
     r.promises_checked = parsed.at("promises");
     r.commands_judged = parsed.at("judged");
     r.begun_ns = parsed.at("begun_ns");
+    r.switches = parsed.value("switches", r.switches);
+    r.tallies = parsed.value("tallies", r.tallies);
     report.cpu_ns = parsed.at("cpu_ns");
     report.verified = parsed.at("verified");
     r.coverage = coverage_of(parsed.at("coverage"));

@@ -7,10 +7,19 @@
 namespace quern::harness {
 
 std::string_view op_kind_name(OpKind kind) {
-    constexpr std::string_view names[] = {"send",  "receive", "delete",       "change_visibility", "purge",
-                                          "peek",  "status",  "create_queue", "delete_queue",      "set_attributes",
-                                          "grant", "revoke",  "redrive",      "change_members"};
+    constexpr std::string_view names[] = {
+        "send",          "receive",      "delete",         "change_visibility", "purge",
+        "peek",          "status",       "create_queue",   "delete_queue",      "set_attributes",
+        "grant",         "revoke",       "redrive",        "change_members",    "cancel_redrive",
+        "list_redrives", "tag",          "untag",          "list_tags",         "lookup",
+        "list_queues",   "list_sources", "add_permission", "remove_permission", "bad_request"};
+    static_assert(std::size(names) == op_kind_count);
     return names[static_cast<size_t>(kind)];
+}
+
+std::string_view protocol_name(Protocol protocol) {
+    constexpr std::string_view names[] = {"native", "sqs_json", "sqs_query"};
+    return names[static_cast<size_t>(protocol)];
 }
 
 std::string_view op_outcome_name(OpOutcome outcome) {

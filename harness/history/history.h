@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,17 @@ enum class OpKind : uint8_t {
     revoke,
     redrive,         // messages of a dead-letter queue go back to where they came from
     change_members,  // nodes or voters come or go
+    cancel_redrive,
+    list_redrives,
+    tag,
+    untag,
+    list_tags,
+    lookup,  // finds a queue by its name
+    list_queues,
+    list_sources,  // the queues whose dead-letter queue this is
+    add_permission,
+    remove_permission,
+    bad_request,  // malformed, out of range or wrongly signed; it must be refused
     count
 };
 constexpr size_t op_kind_count = static_cast<size_t>(OpKind::count);
@@ -43,13 +55,19 @@ enum class OpOutcome : uint8_t {
 constexpr size_t op_outcome_count = static_cast<size_t>(OpOutcome::count);
 std::string_view op_outcome_name(OpOutcome outcome);
 
+enum class Protocol : uint8_t { native, sqs_json, sqs_query, count };
+constexpr size_t protocol_count = static_cast<size_t>(Protocol::count);
+std::string_view protocol_name(Protocol protocol);
+
 // One message of a send.
 struct SentMessage {
-    uint64_t hash = 0;  // of its content
+    uint64_t hash = 0;  // of its body and attributes
     uint32_t size_bytes = 0;
-    int64_t delay_ms = -1;  // -1: the queue's
-    std::string group_id;   // FIFO queues
-    std::string dedup_id;   // FIFO queues
+    int64_t delay_ms = -1;   // -1: the queue's
+    std::string group_id;    // in a standard queue: the tenant
+    std::string dedup_id;    // FIFO queues
+    uint64_t body_hash = 0;  // for content-based deduplication
+    uint8_t priority = 0;
     // These hold the answer, if the operation is ok.
     ErrorCode error = ErrorCode::ok;
     MessageSeq seq;
@@ -66,11 +84,14 @@ struct SeenMessage {
     uint32_t size_bytes = 0;
     ClusterTime sent;
     ClusterTime first_received;
-    ClusterTime leased_until;
+    ClusterTime leased_until;                                 // SQS does not report it
     queue::MessageState state = queue::MessageState::leased;  // peek
     std::string group_id;
     std::string from_queue;  // dead letters: where it lay before
     MessageSeq from_seq;
+    QueueId from_id;  // with from_seq, the id under which it was first sent
+    std::string dedup_id;
+    uint8_t priority = 0;  // SQS does not report it
 };
 
 // A receipt as a client used it. If it is not genuine, the client has altered it.
@@ -89,7 +110,28 @@ struct QueuePolicy {
     std::string dead_letter_queue;
 };
 
-// Where in the log an operation was answered. It took effect at this index or before.
+// One redrive, as a request names it or a response reports it.
+struct RedriveInfo {
+    uint64_t id = 0;
+    queue::RedriveState state = queue::RedriveState::running;
+    std::string destination;  // empty: each message's source
+    uint32_t per_second = 0;
+    uint64_t moved = 0;
+    uint64_t to_move = 0;
+};
+
+// What an SQS call adds to an operation.
+struct SqsDetails {
+    std::string action;
+    uint32_t attempts = 0;
+    uint32_t status = 0;    // of the last response; 0: there was none
+    std::string error;      // the error code of SQS
+    std::string violation;  // how a response departed from the SQS API; empty if none did
+};
+
+// Where in the log an operation was answered. It took effect at this index or before. SQS reports no position: only
+// `queue` is set, and only if a message id or receipt in the response names it. In a partitioned queue that is the
+// partition's id.
 struct Position {
     QueueId queue;
     GroupId group;
@@ -103,6 +145,7 @@ struct Operation {
     uint32_t client = 0;
     uint32_t ordinal = 0;  // within its client, from 0
     OpKind kind = OpKind::send;
+    Protocol protocol = Protocol::native;
     std::string queue;
     std::string user;  // who asked; grant and revoke change the permissions of `subject`
     std::string subject;
@@ -117,7 +160,7 @@ struct Operation {
     bool hostile = false;   // from a client that keeps no rules; no checker waits for the answer
 
     // Arguments and answers. Which are set depends on the kind.
-    uint32_t messages_max = 0;   // receive, peek
+    uint32_t messages_max = 0;   // receive, peek; listings: the page size
     int64_t wait_ms = 0;         // receive
     int64_t visibility_ms = -1;  // receive: -1 is the queue's
     std::vector<SentMessage> sent;
@@ -125,10 +168,20 @@ struct Operation {
     std::vector<ReceiptUse> receipts;
     QueueAttributes attributes;  // create, set; status: as reported
     uint32_t attribute_mask = 0;
-    QueuePolicy policy;        // create, set
-    queue::Counters counters;  // status
-    uint64_t purged = 0;
+    QueuePolicy policy;                       // create, set
+    queue::Counters counters;                 // status
+    uint64_t purged = 0;                      // SQS does not report it, nor any counter but ready, delayed and leased
+    std::string attempt_id;                   // receive from a FIFO queue
+    std::map<std::string, std::string> tags;  // create, tag; untag: the keys; list_tags: as reported
+    std::string prefix;                       // list_queues
+    std::string after;                        // list_queues, list_sources: the page starts after this name
+    std::vector<std::string> names;           // list_queues, list_sources: as reported; status: permission labels
+    bool more = false;                        // list_queues, list_sources: another page follows
+    std::string label;                        // add_permission, remove_permission
+    std::vector<RedriveInfo> redrives;        // redrive, cancel_redrive: one; list_redrives: oldest first
+    SqsDetails sqs;
 
+    bool is_sqs() const { return protocol != Protocol::native; }
     bool returned() const { return returned_ns != never_ns; }
     bool ok() const { return returned() && outcome == OpOutcome::ok; }
     // True if the operation may have had an effect.

@@ -31,6 +31,11 @@ enum class Concern : uint64_t {
     moves = 1022,    // identity: the number of the move
     hot_queue = 1023,
     features = 1024,
+    switches = 1025,  // identity: the switch
+    protocol = 1026,  // identity: client, ordinal: of the operation
+    sqs = 1027,       // identity: the client
+    backups = 1028,
+    full_disk = 1029,
 };
 
 inline uint64_t draw(uint64_t seed, Concern concern, uint64_t identity, uint64_t ordinal) {

@@ -48,6 +48,10 @@ struct RunPlan {
     int64_t late_answers = 0;       // of a hundred answers of leaders, balancers get so many late
     int64_t lost_syncs = 0;         // of a hundred starts on a disk that may lose data, so many miss its last syncs
     int64_t sessions_max = 0;       // of each data group; 0: as small_tables and the limits say
+    int64_t announce = 0;           // 1: balancers tell clients of each other, as in production
+    int64_t names_askers = 0;       // 1: receives and deletes carry their client's name, as in production
+    int64_t scrub_ms = 0;           // how often nodes read their disks to find damage; 0: never
+    int64_t backups = 0;            // 1: a backup is taken while faults strike, and restored afterwards
     LimitValues limits = LimitValues(limit_names().size());
     // The workload.
     int64_t clients = 8;
@@ -72,6 +76,24 @@ struct RunPlan {
     int64_t tours = 0;            // 1: one more client tries all operations in turn; there are no listings then
     int64_t probes = 0;           // 1: after the heal each client and each balancer must get a send through
     std::array<int64_t, op_kind_count> weights{};
+
+    // The protocols among which each operation chooses. One that SQS lacks is always native.
+    int64_t native = 1;
+    int64_t sqs_json = 0;
+    int64_t sqs_query = 0;
+
+    // The features that the workload's queues and messages use. Redrives, tags and permissions have weights instead.
+    int64_t fifo = 0;
+    int64_t tenants = 0;
+    int64_t priorities = 0;
+    int64_t dead_letters = 0;
+    int64_t pauses = 0;
+    int64_t message_attributes = 0;
+    int64_t size_limits = 0;      // 1: most queues are small, and many drop their oldest messages
+    int64_t short_retention = 0;  // 1: most queues have the shortest retention, and some leases and delays outlast it
+    int64_t partitions = 0;       // 1: standard queues gain and lose partitions
+    int64_t subscriptions = 0;    // 1: one client consumes through a subscription
+    int64_t fills_disk = 0;       // 1: a client fills the disks and purges its queue; needs a small disk_mib
     // Phases.
     int64_t chaos_ms = 20'000;   // operations and faults
     int64_t settle_ms = 60'000;  // the core has this long to answer everything
@@ -84,6 +106,8 @@ struct RunPlan {
     sim::FaultPlan faults;
     std::vector<Aim> aims;
     std::vector<hostile::Attack> attacks;
+
+    bool uses_sqs() const { return sqs_json != 0 || sqs_query != 0; }
 
     std::string to_string() const;
     // Returns the plan without the knobs that have their defaults.

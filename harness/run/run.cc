@@ -32,6 +32,7 @@ RunResult Run::execute() {
     if (whole) judge_history(bed_, faults_.faults(), drill_.at_ns);
     bed_.history().ended_ns = bed_.now().ns;
     if (options_.state) options_.state(describe_state(bed_.world(), bed_.cluster()));
+    if (options_.faults) options_.faults(faults_.faults());
     CheckOptions outside = check_options(plan_, faults_.faults());
     outside.drain_ms = plan_.settle_ms;  // the run has judged this itself
     if (options_.history) options_.history(bed_.history(), outside);
@@ -177,6 +178,7 @@ bool Run::drill() {
 RunResult Run::result() {
     RunResult result;
     result.seed = plan_.seed;
+    result.tallies = bed_.tallies();
     result.violations = bed_.verdict().violations();
     result.violation_count = bed_.verdict().count();
     count_events(result);

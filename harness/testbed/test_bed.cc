@@ -41,7 +41,9 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
     shape.founders = static_cast<uint32_t>(plan.founders);
     shape.founding_ordered = plan.whole_list == 0;
     shape.zones = static_cast<uint32_t>(plan.zones);
-    shape.doors = plan.features != 0;
+    shape.doors = plan.features != 0 || plan.uses_sqs();
+    shape.announce = plan.announce != 0;
+    shape.names_askers = plan.names_askers != 0;
     if (plan.member_changes > 0) shape.balance = metadata::Balance::on;  // drills switch it on when they begin
     shape.balancers = static_cast<uint32_t>(plan.balancers);
     shape.data_groups = static_cast<uint32_t>(plan.data_groups);

@@ -2,6 +2,7 @@
 // and what records it (history, verdict, replica auditor).
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "harness/audit/replica_auditor.h"
@@ -28,6 +29,8 @@ public:
     History& history() { return recorder_.history(); }
     ReplicaAuditor& auditor() { return auditor_; }
     Verdict& verdict() { return verdict_; }
+    // See RunResult::tallies.
+    std::map<std::string, uint64_t>& tallies() { return tallies_; }
 
     // Adds a line to the story.
     void tell(std::string_view what, const std::string& text);
@@ -37,6 +40,7 @@ public:
 private:
     const RunPlan& plan_;
     Verdict verdict_;
+    std::map<std::string, uint64_t> tallies_;
     sim::World world_;
     RunClock clock_;
     SimWorkloadHost host_;

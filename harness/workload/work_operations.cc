@@ -87,6 +87,17 @@ bool WorkClient::draw_arguments(PlannedOperation& planned, Dice& dice) {
         case OpKind::create_queue:
         case OpKind::delete_queue: return true;
         case OpKind::redrive:
+        case OpKind::cancel_redrive:
+        case OpKind::list_redrives:
+        case OpKind::tag:
+        case OpKind::untag:
+        case OpKind::list_tags:
+        case OpKind::lookup:
+        case OpKind::list_queues:
+        case OpKind::list_sources:
+        case OpKind::add_permission:
+        case OpKind::remove_permission:
+        case OpKind::bad_request:
         case OpKind::change_members: return false;  // the product has no such request
         case OpKind::count: break;
     }
@@ -203,6 +214,17 @@ bool WorkClient::build(const PlannedOperation& planned, Operation& op, wire::Req
             build_access(op, request);
             return true;
         case OpKind::redrive:
+        case OpKind::cancel_redrive:
+        case OpKind::list_redrives:
+        case OpKind::tag:
+        case OpKind::untag:
+        case OpKind::list_tags:
+        case OpKind::lookup:
+        case OpKind::list_queues:
+        case OpKind::list_sources:
+        case OpKind::add_permission:
+        case OpKind::remove_permission:
+        case OpKind::bad_request:
         case OpKind::change_members: return false;
         case OpKind::count: break;
     }

@@ -1,0 +1,135 @@
+#include "harness/history/guarantees.h"
+
+#include <algorithm>
+#include <array>
+
+namespace quern::harness {
+
+namespace {
+
+struct Guarantee {
+    std::string_view invariant;
+    std::string_view words;
+};
+
+constexpr auto guarantees = std::to_array<Guarantee>({
+    {"Q1", "An acknowledged message is never lost."},
+    {"Q2", "Every delivered message was sent to that queue."},
+    {"Q3", "A deleted message is never delivered again."},
+    {"Q4", "A leased message is not delivered again before its lease expires."},
+    {"Q5", "Only the receipt of a message's latest lease can affect it."},
+    {"Q6", "A message's receive count equals its deliveries."},
+    {"Q7", "A FIFO message group is delivered in the order it was sent."},
+    {"Q8", "While a FIFO message is leased, no later one of its group is delivered."},
+    {"Q9", "Sends with one deduplication ID yield one message within the window."},
+    {"Q10", "A retried request takes effect once."},
+    {"Q11", "Message IDs, receipts and queue IDs never repeat."},
+    {"Q12", "A message is delivered with the body and attributes that were sent."},
+    {"Q13", "A request that is reported as failed never takes effect."},
+    {"Q14", "A queue's counts are exact."},
+    {"Q15", "Delays and retention follow cluster time, which never goes back."},
+    {"Q16", "A message on its way to a dead-letter queue is neither lost nor duplicated."},
+    {"Q17", "A purge removes exactly the messages sent before it."},
+    {"Q18", "A queue exists until it is deleted, and a new one of its name inherits nothing."},
+    {"Q19", "A granted permission works, and a revoked or forged one does not."},
+    {"Q20", "A client never sees an older state after a newer one."},
+    {"Q21", "A request fails only for a real cause."},
+    {"Q22", "A listing shows the names that exist, in order."},
+    {"Q23", "A client that is alone on its queues gets exactly the documented responses."},
+    {"Q24", "A stale cache never decides a request."},
+    {"Q25", "Late and repeated responses do no harm."},
+    {"Q26", "A moving queue is open in one group at a time, and keeps its state."},
+    {"Q27", "The partitions of a queue behave as one queue."},
+    {"Q28", "Higher priorities are delivered first, and tenants take turns."},
+    {"Q29", "A paused queue rejects sends or delivers nothing, and no other queue does."},
+    {"Q30", "A redrive moves the right messages to the right queue, and counts them."},
+    {"Q31", "An SQS response follows the SQS API, and an invalid request gets the documented error."},
+    {"Q32", "Every parameter of a request takes effect as given."},
+    {"Q33", "A queue reports the attributes, tags and permissions that were last set."},
+    {"Q34", "A backup holds exactly the messages that were live at its backup point, and restores them."},
+    {"S1", "A queue never exceeds its size limit, and is full only at that limit."},
+    {"S2", "A queue never exceeds its limit of leased messages."},
+    {"R1", "A Raft group has at most one leader per term."},
+    {"R2", "A leader never overwrites its own log entries."},
+    {"R3", "Logs that agree on an entry agree on all earlier ones."},
+    {"R4", "A leader holds every committed entry."},
+    {"R5", "All replicas have the same state at the same log index."},
+    {"R6", "Entries are committed and applied once, in order."},
+    {"R7", "A vote or acknowledgement is durable before it is sent."},
+    {"R8", "A node votes once per term."},
+    {"R9", "An acknowledged write is durable on a majority."},
+    {"R10", "A node with a healthy disk keeps running, and recovers the log that its disk held."},
+    {"R11", "A node that lost its data does not act as if it had it."},
+    {"R12", "A group's membership changes one committed step at a time."},
+    {"R13", "A read sees every operation that completed before it."},
+    {"R14", "A snapshot is a committed state, and installs atomically."},
+    {"R15", "Corrupt bytes are never applied, served or replicated."},
+    {"R16", "The replicated state depends on the log alone."},
+    {"R17", "A healthy replica stores the body of every live message."},
+    {"R18", "A node recovers a log batch from the copy of its header."},
+    {"R19", "A Raft message arrives as it was sent, and within its size limits."},
+    {"R20", "A node declares a peer dead only if it died."},
+    {"R21", "Replicas repair each other's damage."},
+    {"R22", "A node starts on a full disk, and tells damage from a torn write."},
+    {"R23", "A joining replica is passive until it has a snapshot."},
+    {"R24", "A replica is erased only after its removal is committed."},
+    {"R25", "A learner becomes a voter only once it holds the log."},
+    {"L1", "Every group elects a leader soon after faults end."},
+    {"L2", "Every call returns by its deadline, and promptly if nothing is in its way."},
+    {"L3", "Every ready message reaches a polling consumer."},
+    {"L4", "An expired lease releases its message."},
+    {"L5", "A receive is empty only if no message was available."},
+    {"L6", "Replicas converge after faults end."},
+    {"L7", "Disk space is reclaimed when messages are gone."},
+    {"L8", "Memory is reclaimed when messages are gone."},
+    {"L9", "Sends resume once a full disk has space again, or its messages are deleted."},
+    {"L10", "A membership operation completes or rolls back."},
+    {"L11", "A message that keeps failing reaches its dead-letter queue."},
+    {"L12", "Throughput recovers after an overload."},
+    {"L13", "A busy queue does not starve another."},
+    {"L14", "One slow follower does not slow down the group."},
+    {"L15", "Sends succeed again after faults end."},
+    {"L16", "Leadership leaves an impaired node, and goes where an administrator asks."},
+    {"L17", "An idle group hibernates, and still replaces a dead leader."},
+    {"L18", "A replica fetches the message bodies that it lacks."},
+    {"L19", "Without faults there are no elections, reconnections or warnings."},
+    {"L20", "An idle cluster stops writing and reconnecting."},
+    {"L21", "A message is delivered even if the leader's copy is corrupt."},
+    {"L22", "Requests take a working, fast route to the leader."},
+    {"L23", "A steady load causes no needless reads, writes or garbage."},
+    {"L24", "Internal work finishes in an idle cluster."},
+    {"L25", "A client leaves a balancer that has gone silent."},
+    {"L26", "Calls wait for a leader, and proceed as soon as there is one."},
+    {"L27", "Followers replace a silent leader promptly, and only a silent one."},
+    {"L28", "A failed snapshot transfer leaves nothing behind, and the next one succeeds."},
+    {"L29", "Membership changes finish."},
+    {"L30", "The planner moves groups only for a reason, and settles."},
+    {"L31", "Latency stays low while the cluster grows."},
+    {"L32", "An interrupted copy of a group resumes where it stopped."},
+    {"L33", "Queue moves finish."},
+    {"L34", "Partitions follow the load."},
+    {"H1", "A misbehaving client harms neither a node nor another client's messages."},
+    {"H2", "An administrator can always remove a misbehaving user."},
+    {"H3", "No request blocks a node's event loop for long."},
+    {"H4", "Clients cannot exhaust a node's memory."},
+    {"H5", "A misbehaving user does not slow down the others."},
+    {"H6", "Nobody can impersonate a user or a node."},
+    {"H7", "A new client is served however many resources others hold."},
+    {"C1", "A producer reports each message's true outcome."},
+    {"C2", "A consumer holds only messages that are leased to it."},
+    {"C3", "A consumer deletes only finished messages."},
+    {"C4", "Producers and consumers keep their bounds and make every callback."},
+    {"determinism", "A plan always produces the same run."},
+    {"hang", "A run makes progress, and ends."},
+    {"time-out", "A run makes progress, and ends."},
+});
+
+}  // namespace
+
+std::string_view guarantee_in_words(std::string_view invariant) {
+    if (invariant.starts_with("crash")) return "No node crashes or fails an assertion.";
+    const auto* found = std::ranges::find(guarantees, invariant, &Guarantee::invariant);
+    return found != guarantees.end() ? found->words : "The run passes every check.";
+}
+
+}  // namespace quern::harness
