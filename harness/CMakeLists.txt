@@ -19,7 +19,9 @@ quern_module(campaign harness/campaign DEPS run os)
 quern_module(shrink harness/shrink DEPS campaign)
 quern_module(drawn harness/drawn DEPS campaign)
 quern_module(explain harness/explain DEPS campaign)
-quern_embed(quern_explain quern::harness harness/explain/view.js harness/explain/view.css harness/explain/report.css)
+quern_embed(quern_explain quern::harness harness/explain/page.css harness/explain/report.css harness/explain/view.css
+            harness/explain/view.js harness/explain/view_data.js harness/explain/view_details.js
+            harness/explain/view_draw.js harness/explain/view_input.js harness/explain/view_layout.js)
 
 # quern-sim, quern-sim-planted and quern-sim-drawn share all but planted_switch.cc, which knows which one it is in.
 set(planted_switch ${CMAKE_CURRENT_SOURCE_DIR}/main/planted_switch.cc)

@@ -3,9 +3,15 @@
 
 namespace quern::harness {
 
-// Draws a run. `document.documentElement.dataset` shows a test how that went: ready, errors, flights, operations and,
-// with #measure in the address, the times of drawing.
+// The viewer's ES modules. view.js is the entry point.
 extern const char* const view_js;
+extern const char* const view_data_js;
+extern const char* const view_details_js;
+extern const char* const view_draw_js;
+extern const char* const view_input_js;
+extern const char* const view_layout_js;
+
+extern const char* const page_css;  // shared by all pages
 extern const char* const view_css;
 extern const char* const report_css;
 

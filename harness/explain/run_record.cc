@@ -1,8 +1,13 @@
 #include "harness/explain/run_record.h"
 
+#include <sys/mman.h>
+
 #include <algorithm>
 #include <charconv>
+#include <sstream>
 
+#include "harness/campaign/trial_process.h"
+#include "system/base/assert.h"
 #include "system/wire/frame.h"
 
 namespace quern::harness {
@@ -49,8 +54,9 @@ public:
         add_machines('s', plan.storage_nodes);
     }
 
-    RunRecord make() {
+    RunRecord make(RunFunction run_plan, uint64_t until_event) {
         RunOptions options;
+        options.until_event = until_event;
         options.flight = [this](const sim::Flight& flight, const std::string& from, const std::string& to) {
             add(flight, from, to);
         };
@@ -63,9 +69,12 @@ public:
         };
         options.story = [this](const std::string& line) { add_word(line); };
         options.history = [this](const History& history, const CheckOptions&) { record_.history = history; };
-        record_.result = run(record_.plan, std::move(options));
+        record_.result = run_plan(record_.plan, std::move(options));
         for (RunRecord::Down& down : record_.downs) {
             down.until_ns = std::min(down.until_ns, record_.result.simulated_ns);
+        }
+        for (RunRecord::FaultSpan& span : record_.faults) {
+            span.until_ns = std::min(span.until_ns, record_.result.simulated_ns);
         }
         return std::move(record_);
     }
@@ -112,7 +121,34 @@ private:
         if (std::sscanf(word.text.c_str(), "leader of group %u in term %llu", &group, &term) == 2) {
             record_.leads.push_back({place(word.who), group, term, word.at_ns});
         }
+        if (word.who == "fault") note_fault(word);
+        if (word.who == "run") note_heal(word);
         if (record_.words.size() < words_max) record_.words.push_back(std::move(word));
+    }
+    // Only the story says which faults really began and ended; the plan also has those that the heal cancelled.
+    void note_fault(const RunRecord::Word& word) {
+        const Result<sim::Fault> fault = sim::Fault::parse(word.text.substr(word.text.find(' ') + 1));
+        if (!fault) return;
+        if (word.text.starts_with("begins:")) return record_.faults.push_back({*fault, word.at_ns, never_ns});
+        for (RunRecord::FaultSpan& span : record_.faults) {
+            if (span.fault == *fault) span.until_ns = std::min(span.until_ns, word.at_ns);
+        }
+    }
+    // The heal ends a fault unless the fault involves a server outside the core (sim::FaultRun::heal_core).
+    void note_heal(const RunRecord::Word& word) {
+        constexpr std::string_view mark = "phase the core heals:";
+        if (!word.text.starts_with(mark)) return;
+        record_.healed_ns = word.at_ns;
+        std::istringstream names(word.text.substr(mark.size()));
+        for (std::string name; names >> name;) record_.core.push_back(name);
+        const auto healed = [this](const std::string& name) {
+            return name.starts_with('c') || std::ranges::count(record_.core, name) > 0;
+        };
+        for (RunRecord::FaultSpan& span : record_.faults) {
+            const bool ends = span.fault.kind == sim::FaultKind::group_cut ||
+                              (std::ranges::all_of(span.fault.a, healed) && std::ranges::all_of(span.fault.b, healed));
+            if (ends) span.until_ns = std::min(span.until_ns, word.at_ns);
+        }
     }
 
     RunRecord record_;
@@ -120,9 +156,41 @@ private:
     std::map<std::string, size_t> places_;
 };
 
+struct RunCrash {
+    Violation violation;
+    uint64_t events_survived = 0;
+};
+
+// Runs the plan in a child process, which counts its events in shared memory.
+std::optional<RunCrash> find_crash(const RunPlan& plan, RunFunction run_plan) {
+    void* shared = mmap(nullptr, sizeof(uint64_t), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    QUERN_ASSERT(shared != MAP_FAILED);
+    auto* begun = static_cast<uint64_t*>(shared);
+    TrialProcess trial([&] {
+        RunOptions options;
+        options.event = [begun](const sim::EventRecord&) { ++*begun; };
+        return run_plan(plan, std::move(options));
+    });
+    while (!trial.read()) {}
+    const uint64_t survived = std::max<uint64_t>(*begun, 1) - 1;
+    munmap(shared, sizeof(uint64_t));
+    const std::vector<Violation> violations = trial.report().result.violations;
+    if (violations.empty() || !violations[0].invariant.starts_with("crash")) return {};
+    return RunCrash{violations[0], survived};
+}
+
 }  // namespace
 
-RunRecord record_run(const RunPlan& plan) { return RecordMaker(plan).make(); }
+RunRecord record_run(const RunPlan& plan, RunFunction run_plan) {
+    std::optional<RunCrash> crash = find_crash(plan, run_plan);
+    RunRecord record = RecordMaker(plan).make(run_plan, crash ? crash->events_survived : UINT64_MAX);
+    if (crash) {
+        crash->violation.at_ns = record.result.simulated_ns;
+        record.result.violations.push_back(std::move(crash->violation));
+        ++record.result.violation_count;
+    }
+    return record;
+}
 
 std::string_view frame_kind_name(uint16_t kind) {
     switch (static_cast<wire::FrameKind>(kind)) {

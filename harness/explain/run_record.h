@@ -25,6 +25,12 @@ struct RunRecord {
         int64_t from_ns = 0;
         int64_t until_ns = 0;
     };
+    // A fault that began, with its roles replaced by the machines that held them.
+    struct FaultSpan {
+        sim::Fault fault;
+        int64_t from_ns = 0;
+        int64_t until_ns = 0;
+    };
     struct Lead {
         uint32_t machine = 0;
         uint32_t group = 0;
@@ -44,14 +50,21 @@ struct RunRecord {
     std::vector<Flight> flights;        // by the time they set out
     uint64_t flights_left_out = 0;      // how many more there were than flights_max
     std::vector<Down> downs;
-    std::vector<Lead> leads;  // by time
-    std::vector<Word> words;  // by time; at most words_max
+    std::vector<FaultSpan> faults;  // by time; includes those of aims
+    int64_t healed_ns = never_ns;   // when the fault phase ended
+    std::vector<std::string> core;  // the servers that were healed then
+    std::vector<Lead> leads;        // by time
+    std::vector<Word> words;        // by time; at most words_max
 };
 
 constexpr size_t flights_max = 1'000'000;
 constexpr size_t words_max = 300'000;
 
-RunRecord record_run(const RunPlan& plan);
+using RunFunction = RunResult (*)(const RunPlan&, RunOptions);
+
+// A run that crashes, for example at an assertion, is recorded up to the event before; the crash is its last violation.
+// To know that in advance, the plan first runs in a child process.
+RunRecord record_run(const RunPlan& plan, RunFunction run_plan = run);
 
 // Returns "raft", "forward", …, or "bytes" for a segment in which no frame begins.
 std::string_view frame_kind_name(uint16_t kind);

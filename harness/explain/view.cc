@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
-#include "harness/explain/embedded.h"
+#include "harness/explain/message_life.h"
+#include "harness/history/guarantees.h"
 
 namespace quern::harness {
 
@@ -45,27 +48,41 @@ json kinds_of(const RunRecord& record) {
     return kinds;
 }
 
-json bands_of(const RunRecord& record) {
-    json bands = json::array();
+json downs_of(const RunRecord& record) {
+    json downs = json::array();
     for (const RunRecord::Down& down : record.downs) {
-        bands.push_back({{"lanes", json::array({record.machines[down.machine]})},
-                         {"from", us(down.from_ns)},
-                         {"until", us(down.until_ns)},
-                         {"kind", "down"},
-                         {"text", "not running"}});
+        downs.push_back({{"lane", down.machine}, {"from", us(down.from_ns)}, {"until", us(down.until_ns)}});
     }
-    const int64_t begun = record.result.begun_ns;
-    for (const sim::Fault& fault : record.plan.faults.faults) {
-        std::vector<std::string> lanes = fault.a;
-        lanes.insert(lanes.end(), fault.b.begin(), fault.b.end());
-        const int64_t until = std::min(begun + fault.end().ns, record.result.simulated_ns);
-        bands.push_back({{"lanes", lanes},
-                         {"from", us(begun + fault.at.ns)},
-                         {"until", us(until)},
-                         {"kind", sim::fault_kind_name(fault.kind)},
-                         {"text", fault.to_string()}});
+    return downs;
+}
+
+// Adds to a fault the line of the plan that it came from, and the roles or the state by which that line placed it.
+void add_origin(json& shown, const sim::Fault& fault, const RunPlan& plan) {
+    const auto same = [&fault](const sim::Fault& other) { return other.id == fault.id && other.kind == fault.kind; };
+    for (const Aim& aim : plan.aims) {
+        if (!same(aim.fault)) continue;
+        shown["planned"] = "aim " + aim.to_string();
+        shown["target"] = fmt::format("aimed at {}", protocol_state_name(aim.state));
     }
-    return bands;
+    for (const sim::Fault& planned : plan.faults.faults) {
+        if (!same(planned)) continue;
+        shown["planned"] = "fault " + planned.to_string();
+        if (planned.a != fault.a) shown["target"] = fmt::format("{}", fmt::join(planned.a, ", "));
+    }
+}
+
+json faults_of(const RunRecord& record) {
+    json faults = json::array();
+    for (const auto& [fault, from_ns, until_ns] : record.faults) {
+        json shown = {{"kind", sim::fault_kind_name(fault.kind)},
+                      {"a", fault.a},
+                      {"b", fault.b},
+                      {"from", us(from_ns)},
+                      {"until", us(until_ns)}};
+        add_origin(shown, fault, record.plan);
+        faults.push_back(std::move(shown));
+    }
+    return faults;
 }
 
 json leads_of(const RunRecord& record) {
@@ -95,40 +112,47 @@ json operations_of(const RunRecord& record) {
                               {"from", us(op.invoked_ns)},
                               {"until", us(until)},
                               {"kind", op_kind_name(op.kind)},
+                              {"queue", op.queue},
+                              {"protocol", protocol_name(op.protocol)},
                               {"outcome", op_outcome_name(op.returned() ? op.outcome : OpOutcome::info)},
                               {"text", to_string(op)}});
     }
     return operations;
 }
 
-// Writes for each message its name and what happened to it: time, word, number of the operation, end of the lease.
-json messages_of(const RunRecord& record) {
-    std::map<std::pair<std::string, uint64_t>, json> lives;
-    auto add = [&](const Operation& op, uint64_t seq, const char* what, size_t number, int64_t until) {
-        auto& life = lives[{op.queue, seq}];
-        if (life.is_null()) life = json::array();
-        life.push_back({us(op.returned() ? op.returned_ns : op.invoked_ns), what, number, until});
-    };
-    const auto& all = record.history.operations;
-    for (size_t i = 0; i < all.size(); ++i) {
-        const Operation& op = all[i];
-        for (const SentMessage& m : op.sent) {
-            if (op.ok() && m.error == ErrorCode::ok) add(op, m.seq.value, "send", i, 0);
-        }
-        for (const SeenMessage& m : op.seen) {
-            const int64_t lease_ms = std::max<int64_t>(0, m.leased_until.ms - op.at.time.ms);
-            const bool peek = op.kind == OpKind::peek;
-            add(op, m.seq.value, peek ? "peek" : "receive", i, peek ? 0 : us(op.returned_ns) + lease_ms * 1'000);
-        }
-        for (const ReceiptUse& use : op.receipts) {
-            add(op, use.receipt.seq.value, op.kind == OpKind::remove ? "delete" : "change", i, 0);
-        }
-    }
+json messages_of(const std::vector<MessageLife>& lives) {
     json messages = json::array();
-    for (auto& [key, life] : lives) {
-        messages.push_back({{"name", key.first + "/" + std::to_string(key.second)}, {"life", life}});
+    for (const MessageLife& life : lives) {
+        json steps = json::array();
+        for (const MessageLife::Step& step : life.steps) {
+            steps.push_back({{"at", us(step.at_ns)},
+                             {"what", step.what},
+                             {"operation", step.operation},
+                             {"ok", step.ok},
+                             {"note", step.note},
+                             {"lease", us(step.leased_until_ns)}});
+        }
+        messages.push_back({{"name", fmt::format("{}/{}", life.queue, life.seq.value)},
+                            {"queue", life.queue},
+                            {"group", life.group.value},
+                            {"steps", std::move(steps)}});
     }
     return messages;
+}
+
+json violations_of(const RunRecord& record, const std::vector<MessageLife>& lives) {
+    json violations = json::array();
+    for (const Violation& v : record.result.violations) {
+        json shown = {{"invariant", v.invariant},
+                      {"guarantee", guarantee_in_words(v.invariant)},
+                      {"at", us(v.at_ns)},
+                      {"text", v.text}};
+        const ViolationSubject subject = violation_subject(v.text, record.history, lives);
+        if (subject.message) shown["message"] = *subject.message;
+        if (subject.operation) shown["operation"] = *subject.operation;
+        violations.push_back(std::move(shown));
+    }
+    return violations;
 }
 
 json words_of(const RunRecord& record) {
@@ -143,11 +167,8 @@ json words_of(const RunRecord& record) {
 }  // namespace
 
 std::string view_page(const RunRecord& record) {
-    json violations = json::array();
-    for (const Violation& v : record.result.violations) {
-        violations.push_back({{"invariant", v.invariant}, {"at", us(v.at_ns)}, {"text", v.text}});
-    }
-    const json data = {{"seed", record.plan.seed},
+    const std::vector<MessageLife> lives = message_lives(record.history);
+    const json data = {{"seed", std::to_string(record.plan.seed)},
                        {"plan", record.plan.to_short_string()},
                        {"end", us(record.result.simulated_ns)},
                        {"events", record.result.events},
@@ -155,19 +176,17 @@ std::string view_page(const RunRecord& record) {
                        {"lanes", lanes_of(record)},
                        {"flights", flights_of(record)},
                        {"kinds", kinds_of(record)},
-                       {"bands", bands_of(record)},
+                       {"downs", downs_of(record)},
+                       {"faults", faults_of(record)},
+                       {"healed", record.healed_ns == never_ns ? json() : json(us(record.healed_ns))},
+                       {"core", record.core},
                        {"leads", leads_of(record)},
                        {"operations", operations_of(record)},
-                       {"messages", messages_of(record)},
+                       {"messages", messages_of(lives)},
                        {"words", words_of(record)},
-                       {"violations", violations}};
-    std::string text = data.dump(-1, ' ', true, json::error_handler_t::replace);
-    // The data must not contain what ends the script around it.
-    for (size_t at = 0; (at = text.find("</", at)) != std::string::npos; at += 3) {
-        text.replace(at, 2, "<\\/");
-    }
-    return view_head() + "<script type=\"application/json\" id=\"data\">" + text + "</script>\n<script>\n" + view_js +
-           "</script>\n</body>\n</html>\n";
+                       {"violation_count", record.result.violation_count},
+                       {"violations", violations_of(record, lives)}};
+    return view_document(data.dump(-1, ' ', true, json::error_handler_t::replace));
 }
 
 }  // namespace quern::harness

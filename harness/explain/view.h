@@ -1,9 +1,9 @@
-// Shows a run as one HTML page that works offline. Each machine has a lane; messages fly between them; crashes and
-// faults are bands; leaders' terms, the life of each message and the violations are marked. It is drawn on a canvas.
-// Where there is too much to draw, the page shows its density.
+// Shows a run as one HTML page that works offline: the verdict, the faults, the story of a message, and a timeline with
+// a lane for each machine.
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "harness/explain/run_record.h"
 
@@ -11,7 +11,7 @@ namespace quern::harness {
 
 std::string view_page(const RunRecord& record);
 
-// Returns the page up to its data, for view.cc.
-std::string view_head();
+// Returns the page around the run's data, which is JSON. For view.cc.
+std::string view_document(std::string_view data);
 
 }  // namespace quern::harness

@@ -1,9 +1,14 @@
 // Put after the page's own script by view_browser_test.cc: turns the wheel, types, presses and drags with events
 // as a browser makes them, and notes what is drawn and told. The notes become the text of an element that the
 // test reads; what they must say stands in the test.
-"use strict";
-(() => {
+import { ARRIVES, data, element, flight, flight_count, FROM, kind_name, KIND, lane_of, SENT, TO } from "view_data.js";
+import { canvas, colours, draw } from "view_draw.js";
+import { choose } from "view_input.js";
+import { fault_top, faults_bottom, left, message_rows, pinned_bottom, row_height, rows_top, show_all, us_of,
+    us_per_pixel, view, x_of, y_of, zoom } from "view_layout.js";
+
 const notes = {};
+const pen = canvas.getContext("2d");
 const page_box = () => canvas.getBoundingClientRect();
 
 // --- what a drawing holds ----------------------------------------------------------------------------
@@ -12,9 +17,9 @@ let heard = null;
 for (const [name, note] of Object.entries({
     fillText: text => heard.words.push(String(text)),
     fillRect: (x, y, wide, tall) => {
-        heard.fills[pen.fillStyle] = (heard.fills[pen.fillStyle] || 0) + 1;
+        if (tall >= 15 && wide > 3) heard.bands.push({ colour: pen.fillStyle, x, wide, y: y + tall / 2 });
         // Operations alone are drawn so high and so pale.
-        if (tall === 10 && Math.abs(pen.globalAlpha - 0.55) < 0.01) ++heard.operations;
+        if (tall === 12 && Math.abs(pen.globalAlpha - 0.4) < 0.01) ++heard.operations;
     },
     moveTo: () => { heard.lines[pen.strokeStyle] = (heard.lines[pen.strokeStyle] || 0) + 1; },
 })) {
@@ -24,10 +29,21 @@ for (const [name, note] of Object.entries({
         return real.apply(pen, values);
     };
 }
+// Returns a colour of the page in the form in which the canvas reports it.
+function canvas_colour(name) {
+    pen.fillStyle = colours[name];
+    return pen.fillStyle;
+}
+// Returns the lanes that have a band of that colour; "faults" is the fault lane.
+function banded_lanes(bands, name) {
+    const lane = band => band.y < faults_bottom ? "faults"
+        : data.lanes.find((_, i) => Math.abs(y_of(i) - band.y) < 1)?.name;
+    return [...new Set(bands.filter(band => band.colour === canvas_colour(name)).map(lane))].filter(Boolean).sort();
+}
 // What was done since the last one must have asked for it.
 function drawing() {
-    if (!pending) throw new Error("nothing asked for a drawing");
-    heard = { words: [], fills: {}, lines: {}, operations: 0 };
+    if (!view.pending) throw new Error("nothing asked for a drawing");
+    heard = { words: [], bands: [], lines: {}, operations: 0 };
     draw();
     const all = heard;
     heard = null;
@@ -38,14 +54,16 @@ function drawing() {
         terms: all.words.filter(w => /^group \d+ term \d+$/.test(w)),
         messages: all.words.filter(w => message_names.has(w)),
         lanes: all.words.filter(w => lane_of.has(w)),
-        violations: all.words.filter(w => data.violations.some(v => v.invariant === w)),
-        bands: Object.fromEntries(["down", "clock", "disk", "network"].map(n => [n, all.fills[colours[n]] || 0])),
-        operations: all.operations, rows: rows.length,
-        arrows: Object.fromEntries(["raft", "requests", "rest"].map(n => [n, all.lines[colours[n]] || 0])),
+        violations: all.words.filter(w => / violated$/.test(w)),
+        bands: Object.fromEntries(["down", "process", "clock", "disk", "network"].map(n =>
+            [n, banded_lanes(all.bands, n)])),
+        operations: all.operations, rows: message_rows().length,
+        arrows: Object.fromEntries(["raft", "requests", "rest"].map(n => [n, all.lines[canvas_colour(n)] || 0])),
     };
 }
-const told = () => ({ title: element("detail").querySelector("h2").textContent,
-    text: element("detail").querySelector("pre").textContent });
+const texts = selector => [...document.querySelectorAll(selector)].map(node => node.textContent);
+const told = () => ({ title: texts("#detail h2")[0], text: element("detail").textContent,
+    first_pre: texts("#detail pre")[0], steps: texts("#detail .story b"), current: texts("nav [aria-current] b") });
 
 // --- hands -------------------------------------------------------------------------------------------
 
@@ -79,17 +97,30 @@ function go_to(us, span) {
     click("all");
     for (let i = 0; i < 100 && view.until - view.from > span * 1.5; ++i) {
         wheel(x_of(us), 40, -300);
-        drag(x_of(us), 40, (left + width) / 2, 40);
+        drag(x_of(us), 40, (left + view.width) / 2, 40);
     }
     return drawing();
 }
 
 // --- what is tried -----------------------------------------------------------------------------------
 
+function look_at_opening() {
+    notes.opening = { ...told(), verdict: element("title").textContent, faults: texts("#faults b"),
+        places: texts("#faults small"), legend: element("legend").textContent, drawing: drawing(),
+        injected: document.querySelectorAll("#injected").length };
+}
+function try_theme() {
+    const corner = () => { drawing(); return [...pen.getImageData(1, 1, 1, 1).data]; };
+    click("theme");
+    const other = corner();
+    click("theme");
+    notes.theme = { other, first: corner() };
+}
 function try_zoom() {
+    key("Escape");
     click("all");
     notes.all = drawing();
-    const x = left + (width - left) / 4, moment = us_of(x);
+    const x = left + (view.width - left) / 4, moment = us_of(x);
     wheel(x, 100, -300);
     notes.wheel = { ...drawing(), moment, under_cursor: us_of(x) };
     click("in");
@@ -97,7 +128,7 @@ function try_zoom() {
     click("out");
     notes.zoomed_out = drawing();
     drag(500, 100, 400, 100);
-    notes.dragged = { ...drawing(), by: 100 * (view.until - view.from) / (width - left) };
+    notes.dragged = { ...drawing(), by: 100 * us_per_pixel() };
     canvas.dispatchEvent(new MouseEvent("dblclick", at(500, 100)));
     notes.double_click = drawing();
     key("0");
@@ -106,8 +137,8 @@ function try_zoom() {
 // In the midst of the run, where arrows are drawn one by one.
 function try_filter() {
     const middle = data.operations[data.operations.length >> 1];
-    notes.before = go_to(middle.from, data.end / 100);
-    const name = rows[0].name;
+    notes.before = go_to(middle.from, 250e3);
+    const name = message_rows()[0].name;
     type(name);
     notes.few_messages = { name, ...drawing() };
     type(middle.text.split(" ")[0]);
@@ -147,9 +178,9 @@ function press_arrow() {
 }
 // Where nothing flies, or an arrow would be nearer.
 function press_band() {
-    const number = data.bands.findIndex(band => band.kind === "down");
-    const band = data.bands[number];
-    let moment = band.from + 1, reach = 40;
+    const band = data.downs[0];
+    const reach = 40;
+    let moment = band.from + 1;
     const flies = us => {
         for (let i = 0; i < flight_count; ++i) {
             if (flight(i, SENT) <= us + reach && flight(i, ARRIVES) >= us - reach) return true;
@@ -158,30 +189,67 @@ function press_band() {
     };
     while (moment < band.until && flies(moment)) moment += 2 * reach;
     go_to(moment, reach);
-    notes.band = { number, ...press(x_of(moment), y_of(lane_of.get(band.lanes[0])) + 14) };
+    notes.band = press(x_of(moment), y_of(band.lane) + 14);
 }
 function press_message() {
     click("all");
     drawing();
-    for (let i = 0; i < 100 && rows_top() > height / 2; ++i) { wheel(300, 100, 200, true); drawing(); }
-    const row = 3, name = rows[row].name;
-    notes.message = { name, operations: rows[row].life.map(step => step[2]),
+    for (let i = 0; i < 100 && rows_top() > pinned_bottom() + 200; ++i) { wheel(300, 100, 100, true); drawing(); }
+    const row = 3, { name, steps } = message_rows()[row];
+    notes.message = { name, operations: steps.map(step => step.operation),
         ...press(300, rows_top() + row * row_height + 5) };
 }
-function press_violation() {
+function press_violations() {
+    wheel(300, 100, -1e6, true);
+    notes.violations = [...element("violations").querySelectorAll("button")].map(button => {
+        click("all");
+        button.click();
+        return { ...told(), drawing: drawing(), injected: document.querySelectorAll("#injected").length };
+    });
+}
+function press_faults() {
+    notes.listed_faults = [...element("faults").querySelectorAll("button")].map(button => {
+        click("all");
+        button.click();
+        return { ...told(), drawing: drawing() };
+    });
     click("all");
-    element("violations").querySelector("button").click();
-    notes.violation = { ...told(), drawing: drawing() };
+    notes.lane_faults = data.faults.map(fault => press(x_of((fault.from + fault.until) / 2), fault_top(fault) + 5));
+}
+function find_by_keys() {
+    key("/");
+    const focused = document.activeElement.id, name = data.messages.at(-1).name;
+    type(name);
+    element("filter").dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", bubbles: true }));
+    notes.found = { focused, name, ...told() };
+    type("");
+}
+// Zooms through the whole run and back, choosing things on the way.
+function measure() {
+    const times = [];
+    show_all();
+    for (let i = 0; i < 40; ++i) {
+        const begun = performance.now();
+        draw();
+        pen.getImageData(0, 0, 1, 1);
+        times.push(performance.now() - begun);
+        choose(left + (view.width - left) * (i % 10) / 10, i * 17 % view.height);
+        if (i < 20) zoom(0.6, data.end * (i % 7) / 7); else zoom(1.7);
+    }
+    times.sort((a, b) => a - b);
+    notes.draw_ms = { median: times[20], most: times[39] };
 }
 
-for (const attempt of [try_zoom, try_filter, press_operation, press_arrow, press_band, press_message,
-    press_violation]) {
+const attempts = location.hash === "#opening" ? [] : [try_theme, try_zoom, try_filter, press_operation, press_arrow,
+    press_band, press_message, press_violations, press_faults, find_by_keys, measure];
+view.pending = true;  // the page has drawn itself once already
+for (const attempt of [look_at_opening, ...attempts]) {
     try { attempt(); } catch (error) { notes.failed = `${attempt.name}: ${error.message}`; break; }
 }
-notes.errors = errors;
+notes.errors = window.errors;
+notes.flights = flight_count;
 const paper = document.createElement("script");
 paper.type = "application/json";
 paper.id = "notes";
-paper.textContent = JSON.stringify(notes).replaceAll("</", "<\\/");
+paper.textContent = JSON.stringify(notes).replaceAll("<", "\\u003c");
 document.body.append(paper);
-})();
