@@ -1,7 +1,7 @@
 # The simulator once more, its nodes and clients built with the planted bugs (system/base/planted/planted_bug.h). Their modules
 # are compiled again, and these objects come before the modules' libraries.
 set(simulated_modules base raft queue metadata storage wire link replica/peers replica/group replica/service
-                    replica/transfer replica/host balancer client sqs door node)
+                    replica/transfer replica/host balancer client sqs door node backup)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/system/base/planted/planted_bugs.h)
 foreach(module ${simulated_modules})
     # The files that have a bug count their steps, so that the length of a turn can be checked (harness/audit/turn_steps.h).

@@ -8,6 +8,7 @@
 
 #include "system/backup/restore.h"
 #include "system/base/partial_failure.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/metadata/validate.h"
 
 namespace quern::backup {
@@ -113,6 +114,7 @@ Result<void> Resend::read_status() {
 Result<void> Resend::choose_method() {
     const auto answers = calls_.ask_all({request_of(wire::RestoreMessagesRequest{}, target_.record.id)});
     admits_ = answers && std::holds_alternative<wire::TransferResponse>(answers->front().body);
+    if (PLANTED(backup_send_overfills)) admits_ = false;
     sent_.origins_kept = admits_ && target_.record.name == source_.name;
     const ErrorCode code = answers ? ErrorCode::ok : answers.error().code;
     // To a user of another account, a queue that refuses a request does not exist.
@@ -159,7 +161,7 @@ Result<void> Resend::for_each_page(const std::function<Result<void>(Outgoings)>&
 
 // A message that is delayed beyond every retention was never going to be delivered. It must not hold up the others.
 void Resend::add_to_totals(const Outgoing& message) {
-    totals_.usage += {1, message.content.size()};
+    totals_.usage += {1, message.content.size() - (PLANTED(backup_send_overfills) ? message.label_bytes : 0)};
     totals_.largest_bytes = std::max(totals_.largest_bytes, message.content.size() - message.label_bytes);
     sent_.dead_letters += message.is_dead_letter ? 1 : 0;
     const int64_t delay_ms = message.due.ms - now_.ms;
@@ -215,7 +217,7 @@ std::string Resend::why_not() const {
                            usage.messages, usage.messages == 1 ? "" : "s", usage.bytes, usage.bytes == 1 ? "" : "s",
                            fits_beside({}, usage) ? ", or empty it first" : "");
     }
-    return admits_ ? std::string() : why_not_by_sends();
+    return admits_ || PLANTED(backup_send_overfills) ? std::string() : why_not_by_sends();
 }
 
 // Returns how many of the messages fit, once the first one does. Offering more would fill the log with what is refused.

@@ -9,6 +9,7 @@ PartedCall::PartedCall(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts
     timeout_ = asked_.options.timeout > Duration::zero() ? asked_.options.timeout : calls.options().request_timeout;
     timeout_ = std::max(timeout_, Duration::milliseconds(1));
     deadline_ = now() + timeout_;
+    if (PLANTED(partitions_lose_sdk_token)) asked_.options.sdk_call = asked_.options.repeats = false;
 }
 
 void PartedCall::ask(QueueId part, wire::Operation operation, ClusterTime expires) {

@@ -132,6 +132,7 @@ ErrorCode QueueState::remove_one(ApplyContext& ctx, const Receipt& receipt) {
     if (r->epoch != receipt.epoch.value && !PLANTED(receipt_without_epoch)) return ErrorCode::ok;
     const bool has_expired = data_->has_expired(*r, ctx.time);
     if (!data_->is_lossless() && (is_leaving(*r) || has_expired)) return ErrorCode::ok;
+    if (PLANTED(dead_letter_delete_ignored) && is_leaving(*r)) return ErrorCode::ok;
     // The other queue may have it already.
     if (is_leaving(*r) && data_->is_in_batch(receipt.seq) && !PLANTED(dead_letter_deleted))
         return ErrorCode::receipt_stale;

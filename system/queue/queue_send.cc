@@ -96,7 +96,8 @@ std::optional<SendResult> QueueState::check(const Send& command, const SendEntry
             return SendResult{ErrorCode::invalid_argument, {}, a.priority_levels - 1, label->priority};
         }
     }
-    if (data_->is_lossless() && !command.may_expire_unseen && delay_of(entry, a) >= a.retention_ms) {
+    const bool must_become_due = !command.may_expire_unseen && !PLANTED(delay_beyond_retention_accepted);
+    if (data_->is_lossless() && must_become_due && delay_of(entry, a) >= a.retention_ms) {
         return SendResult{ErrorCode::invalid_argument, {}, a.retention_ms, delay_of(entry, a)};
     }
     if ((a.paused & sends_paused) != 0) return SendResult{ErrorCode::queue_paused, {}};

@@ -27,7 +27,8 @@ MessageSeq QueueState::next_to_expire() const {
     if (!d.is_lossless() || !d.extras) return d.table.next(MessageSeq{0});
     const auto is_spared = [&d](MessageSeq seq) {
         const Stage stage = stage_of(d.table, seq);
-        if (stage == Stage::leased) return d.attributes.fifo;
+        if (stage == Stage::leased) return d.attributes.fifo && !PLANTED(retention_ends_fifo_lease);
+        if (PLANTED(dead_letter_expires) && !d.is_in_batch(seq)) return false;
         return stage == Stage::dead || stage == Stage::redriven;
     };
     const MessageSeq ready = d.table.next_ready(MessageSeq{0});
@@ -42,7 +43,7 @@ MessageSeq QueueState::next_to_drop() const {
     if (PLANTED(leased_message_dropped)) return d.table.next(MessageSeq{0});
     const MessageSeq ready = d.table.next_ready(MessageSeq{0});
     MessageSeq delayed = d.table.next_delayed(MessageSeq{0});
-    if (!d.is_lossless()) return ready != no_message ? ready : delayed;
+    if (!d.is_lossless() || PLANTED(delayed_never_dropped)) return ready != no_message ? ready : delayed;
     while (delayed < ready && d.is_in_batch(delayed)) delayed = d.table.next_delayed(delayed.next());
     return std::min(ready, delayed);
 }

@@ -1,6 +1,7 @@
 #include "system/queue/sdk_calls.h"
 
 #include "system/base/mac.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/queue/stored_reply.h"
 
 namespace quern::queue {
@@ -122,6 +123,7 @@ SdkCallImage SdkCalls::of_queue(QueueId queue, ClusterTime now,
         for (auto at = user.log.begin(); at != user.log.end(); at = user.log.next(at)) {
             const SdkCall call = user.log.at(at);
             if (queue_of_reply(call.reply) != queue || now.ms - call.at.ms > bounds_.kept_ms) continue;
+            if (PLANTED(move_forgets_sdk_calls) && now.ms - call.at.ms > 20'000) continue;
             if (has_replaced_calls && user.index.get(call.key) != at) continue;
             if (wanted(call.reply)) image[id].push_back(call);
         }

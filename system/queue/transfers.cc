@@ -78,6 +78,7 @@ Reply QueueState::begin_transfer(ApplyContext& ctx, const BeginTransfer& command
 
 ErrorCode QueueState::obstacle(uint64_t bytes) const {
     if ((data_->attributes.paused & sends_paused) != 0) return ErrorCode::queue_paused;
+    if (PLANTED(transfer_drops_oldest) && can_drop_for(bytes)) return ErrorCode::ok;
     const bool gets_in = data_->is_lossless() && data_->counters.live() == 0;
     return full(bytes) && !gets_in ? ErrorCode::queue_full : ErrorCode::ok;
 }
@@ -101,7 +102,7 @@ Reply QueueState::admit_transfer(ApplyContext& ctx, const AdmitTransfer& command
     if ((data_->attributes.paused & sends_paused) != 0) reply.obstacle = ErrorCode::queue_paused;
     if (!is_sound(command, data_->attributes)) reply.obstacle = ErrorCode::invalid_argument;
     for (size_t i = 0; i < command.entries.size() && reply.obstacle == ErrorCode::ok; ++i) {
-        const bool lossless = data_->is_lossless();
+        const bool lossless = data_->is_lossless() && !PLANTED(transfer_drops_oldest);
         const bool fits = make_room(ctx, command.entries[i].content.size(), !lossless);
         if (!fits && !(lossless && data_->counters.live() == 0)) {
             reply.obstacle = ErrorCode::queue_full;

@@ -555,6 +555,29 @@
       "the header that names the action need not be signed") \
     X(known_connection_unchecked, "door", \
       "a signature is not checked if the last request had the same credential") \
+    /* faults of the second release, where features met */ \
+    X(transfer_drops_oldest, "queue", \
+      "a redrive into a full drop_oldest queue drops messages to make room") \
+    X(dead_letter_expires, "queue", \
+      "a waiting dead letter expires by the retention of its source") \
+    X(partitions_lose_sdk_token, "client", \
+      "SDK retries are not recognised in a queue that may have partitions") \
+    X(move_forgets_sdk_calls, "queue", \
+      "a queue move keeps only the SDK calls of the last 20 seconds") \
+    X(delay_beyond_retention_accepted, "queue", \
+      "a native send is acknowledged although it will expire before it is due") \
+    X(backup_send_overfills, "backup", \
+      "backup send adds deduplication ids that its check of capacity leaves out") \
+    X(retention_ends_fifo_lease, "queue", \
+      "retention removes a leased FIFO message, and so opens its group") \
+    X(dead_letter_delete_ignored, "queue", \
+      "the delete of a waiting dead letter succeeds and removes nothing") \
+    X(create_compares_defaults, "metadata", \
+      "creating a queue again fails if an attribute that was not given has changed") \
+    X(delayed_never_dropped, "queue", \
+      "drop_oldest drops new ready messages before old delayed ones") \
+    X(short_disk_keeps_log, "replica", \
+      "a small disk stays full after a purge, since the log is not truncated early") \
     /* backups, restores and last errors; only `quern-sim backups` can catch these */ \
     X(cut_one_entry_late, "replica", \
       "a group's cut includes the first entry that is later than it") \

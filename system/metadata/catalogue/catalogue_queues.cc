@@ -39,7 +39,7 @@ uint32_t named_by(const CreateQueue& asked) {
 std::string difference_to(const QueueRecord& existing, const CreateQueue& asked, uint32_t level) {
     QueueAttributes attributes = asked.attributes;
     QueuePolicies policies = *asked.policies;
-    if (level >= lossless_level) {
+    if (level >= lossless_level && !PLANTED(create_compares_defaults)) {
         const uint32_t named = named_by(asked);
         attributes = merge_attributes(existing.attributes, attributes, named);
         policies = merge_policies(*existing.policies, policies, named);

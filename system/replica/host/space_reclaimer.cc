@@ -1,5 +1,6 @@
 #include "system/replica/host/space_reclaimer.h"
 
+#include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/replica/host/snapshot_choice.h"
 
@@ -13,6 +14,7 @@ constexpr uint64_t message_overhead_bytes = 64;
 }  // namespace
 
 void SpaceReclaimer::every_ping() {
+    if (PLANTED(short_disk_keeps_log)) return;
     help_full_followers();
     storage::NodeStorage& storage = host_.storage();
     const bool is_low = storage.space() != storage::SpaceState::ok;
