@@ -4,6 +4,7 @@
 #include "harness/model/group_judge.h"
 #include "harness/run/run_state.h"
 #include "harness/scenarios/calm_watch.h"
+#include "harness/scenarios/disk_filler.h"
 #include "harness/settle/core.h"
 #include "harness/testbed/judging.h"
 
@@ -152,6 +153,7 @@ bool Run::settle() {
     if (library_) library_->settle(administrator);
     if (tours_) tours_->clear_up(administrator);
     if (members_ && members_->waited_for_room()) members_->settle();
+    if (plan_.fills_disk != 0) fill_and_purge_disks(bed_, supervisor_, crew_);
     settling_.converge();
     return bed_.clock().time_left();
 }
