@@ -11,8 +11,6 @@ constexpr int64_t receive_wait_ms_max = 20'000;  // of any queue; a client does 
 
 }  // namespace
 
-std::string queue_name(uint64_t number) { return "q" + std::to_string(number); }
-
 QueueAttributes queue_attributes(const RunPlan& plan, uint64_t number) {
     if (plan.plain_queues != 0) return {};
     auto one_of = [&](uint64_t ordinal, std::initializer_list<int64_t> values) {

@@ -10,12 +10,12 @@
 
 #include "harness/plan/concerns.h"
 #include "harness/plan/run_plan.h"
+#include "harness/workload/queues.h"
 #include "harness/workload/recorder.h"
 #include "system/client/client.h"
 
 namespace quern::harness {
 
-std::string queue_name(uint64_t number);
 // Returns the attributes with which a queue is created. They are the same for all clients, so that creating it twice
 // agrees.
 QueueAttributes queue_attributes(const RunPlan& plan, uint64_t number);
