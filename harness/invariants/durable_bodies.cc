@@ -18,14 +18,12 @@ uint32_t tag_in(ByteSpan file) { return static_cast<uint32_t>(hash64(file.first(
 DurableBodies::DurableBodies(const sim::Platter& platter, GroupId group) : platter_(platter) {
     // This runs for each entry that is applied, so names are only compared with what surrounds their number.
     const std::string first = storage::body_path(group, 0);
-    const std::string_view prefix = std::string_view(first).substr(0, first.find('-') + 1);
+    const std::string prefix = first.substr(0, first.find('-') + 1);
     const std::string_view suffix = std::string_view(first).substr(first.rfind('.'));
-    for (const std::string& name : platter.list(storage::body_folder)) {
-        std::string path = std::string(storage::body_folder).append("/").append(name);
-        if (!path.starts_with(prefix) || !path.ends_with(suffix)) continue;
-        sim::InodeRef inode = platter.find(path);
-        const bool name_is_durable = platter.find_durable(path) == inode;
-        files_.push_back({std::move(path), std::move(inode), name_is_durable});
+    const auto& all = platter.files();
+    for (auto at = all.lower_bound(prefix); at != all.end() && at->first.starts_with(prefix); ++at) {
+        const auto& [path, inode] = *at;
+        if (path.ends_with(suffix)) files_.push_back({path, inode, platter.find_durable(path) == inode});
     }
 }
 

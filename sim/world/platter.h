@@ -46,6 +46,7 @@ public:
     // The rest is for faults and checkers. paths() is sorted; find() returns nullptr if there is no such file.
     std::vector<std::string> paths() const;
     InodeRef find(const std::string& path) const;
+    const std::map<std::string, InodeRef>& files() const { return names_; }
     // Returns the file that has this name after a power cut that loses all that was not synced.
     InodeRef find_durable(const std::string& path) const;
     std::vector<std::string> paths_durable() const;
