@@ -127,6 +127,11 @@ struct SqsDetails {
     uint32_t status = 0;    // of the last response; 0: there was none
     std::string error;      // the error code of SQS
     std::string violation;  // how a response departed from the SQS API; empty if none did
+    // Attempts before the last one that may have taken effect, or may yet. Such a receive may hold leases that nobody
+    // saw, and such a call may also reach a later queue of its name (docs/concepts/guarantees.md).
+    uint32_t doubtful = 0;
+    ErrorCode retried_after = ErrorCode::ok;  // the first 500, 503 or throttling error that a retry concealed
+    bool forgery_accepted = false;            // `violation` is about a wrongly signed request that was served
 };
 
 // Where in the log an operation was answered. It took effect at this index or before. SQS reports no position: only
