@@ -5,6 +5,8 @@
 
 namespace quern::harness {
 
+class Disturbances;
+
 struct CheckOptions {
     // Time of day at the start of the history, by a clock that is right. 0: there is none, or so many nodes' clocks
     // were wrong that cluster time must not be compared with it.
@@ -26,6 +28,19 @@ struct CheckOptions {
     int64_t drain_ms = 0;
     // True if the history holds every deletion of a queue that anybody asked for.
     bool deletions_told = false;
+
+    // History files lack the fields below.
+
+    // If set, it replaces `damage`, and `prompt_ms` applies to every call that nothing in it excuses.
+    const Disturbances* disturbances = nullptr;
+    // If `started_wall_ms` is 0 because clocks went wrong in mid-run: when they did, and the value until then.
+    int64_t clocks_wrong_from_ns = 0;
+    int64_t early_started_wall_ms = 0;
+
+    // Returns `started_wall_ms` for a check that looks at nothing later than `ns`.
+    int64_t started_wall_ms_at(int64_t ns) const {
+        return ns < clocks_wrong_from_ns ? early_started_wall_ms : started_wall_ms;
+    }
 };
 
 }  // namespace quern::harness

@@ -124,6 +124,8 @@ struct RedriveInfo {
 struct SqsDetails {
     std::string action;
     uint32_t attempts = 0;
+    // The time that the client added on purpose: attempts that it abandoned, late retries and pauses.
+    int64_t own_delay_ms = 0;
     uint32_t status = 0;    // of the last response; 0: there was none
     std::string error;      // the error code of SQS
     std::string violation;  // how a response departed from the SQS API; empty if none did
@@ -167,6 +169,7 @@ struct Operation {
     // Arguments and answers. Which are set depends on the kind.
     uint32_t messages_max = 0;   // receive, peek; listings: the page size
     int64_t wait_ms = 0;         // receive
+    bool default_wait = false;   // receive: the queue's wait applies, and `wait_ms` is only an upper bound
     int64_t visibility_ms = -1;  // receive: -1 is the queue's
     std::vector<SentMessage> sent;
     std::vector<SeenMessage> seen;
