@@ -42,7 +42,7 @@ private:
         std::string note = failure_note(op, item);
         const bool ok = note.empty();
         // A request that did not succeed may have taken effect long before the client gave up.
-        return {op.ok() ? op.returned_ns : op.invoked_ns, what, number, ok, std::move(note), 0};
+        return {op.ok() ? op.returned_ns : op.invoked_ns, what, number, ok, std::move(note), 0, {}};
     }
 
     // Not every response carries the queue's ID. Those that do not are taken to mean the latest queue of that name.
@@ -66,6 +66,7 @@ private:
             MessageLife& life = life_of(op, m.seq);
             MessageLife::Step seen = step(number, op.kind == OpKind::peek ? "peek" : "receive");
             if (op.kind != OpKind::peek) {
+                seen.epoch = m.epoch;
                 seen.note = fmt::format("delivery {}", m.receive_count);
                 const int64_t lease_ms = op.at.time.ms == 0 ? 0 : m.leased_until.ms - op.at.time.ms;
                 if (lease_ms > 0) seen.leased_until_ns = seen.at_ns + std::min(lease_ms, lease_ms_max) * 1'000'000;
@@ -83,6 +84,7 @@ private:
             if (found == lives_.end()) found = lives_.find({op.queue, id_at_[number], use.receipt.seq});
             if (found == lives_.end()) continue;
             MessageLife::Step used = step(number, op.kind == OpKind::remove ? "delete" : "change", use.result);
+            used.epoch = use.receipt.epoch;
             if (!use.genuine) used.note += used.ok ? "forged receipt" : ", forged receipt";
             found->second.steps.push_back(std::move(used));
         }

@@ -18,6 +18,7 @@ struct MessageLife {
         bool ok = true;         // the client was told that it succeeded
         std::string note;
         int64_t leased_until_ns = 0;  // 0: no lease, or its end is unknown
+        LeaseEpoch epoch;             // the lease that a receive began, or whose receipt was used
     };
 
     std::string queue;

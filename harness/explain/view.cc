@@ -130,6 +130,7 @@ json messages_of(const std::vector<MessageLife>& lives) {
                              {"operation", step.operation},
                              {"ok", step.ok},
                              {"note", step.note},
+                             {"epoch", step.epoch.value},
                              {"lease", us(step.leased_until_ns)}});
         }
         messages.push_back({{"name", fmt::format("{}/{}", life.queue, life.seq.value)},

@@ -45,6 +45,12 @@ export function flights_between(from, until) {
     return found.filter(i => flight(i, ARRIVES) >= from);
 }
 
+// --- messages ---
+
+// True if the step used the receipt of a lease that a later one had replaced.
+export const is_stale = (step, steps) => /delete|change/.test(step.what) &&
+    steps.some(other => other.what === "receive" && other.at < step.at && other.epoch > step.epoch);
+
 // --- faults and violations ---
 
 export function fault_class({ kind }) {

@@ -1,6 +1,6 @@
 // Fills the details panel. Text from the run enters the page only as text nodes, never as markup.
-import { ARRIVES, BYTES, counted, data, element, fault_class, fault_name, fault_place, flight, FROM, in_words, KIND,
-    kind_name, lower_bound, seconds, SENT, TO, violation_name } from "view_data.js";
+import { ARRIVES, BYTES, counted, data, element, fault_class, fault_name, fault_place, flight, FROM, in_words,
+    is_stale, KIND, kind_name, lower_bound, seconds, SENT, TO, violation_name } from "view_data.js";
 import { redraw, show_interval, show_moment, view } from "view_layout.js";
 
 const log_lines_max = 40, context_max = 12;
@@ -65,12 +65,14 @@ const fault_section = (from, until) => section("Faults at the time", during(from
 
 const step_words = { send: ["Sent", "Send"], receive: ["Received", "Receive"], peek: ["Peeked at", "Peek"],
     delete: ["Deleted", "Delete"], change: ["Visibility changed", "Visibility change"] };
-const protocol_words = { native: "native protocol", sqs_json: "SQS JSON", sqs_query: "SQS Query" };
+const protocol_words = { native: "native", sqs_json: "SQS JSON", sqs_query: "SQS Query" };
 
-function step_entry(step) {
-    const op = data.operations[step.operation];
-    const notes = [step.note, step.lease > 0 && `leased until ${seconds(step.lease)}`, protocol_words[op.protocol]];
-    return { colour: step.what, title: `${step_words[step.what][step.ok ? 0 : 1]} by ${op.lane}`, at: step.at,
+function step_entry(step, _, steps) {
+    const op = data.operations[step.operation], stale = is_stale(step, steps);
+    const notes = [step.note, step.lease > 0 && `leased until ${seconds(step.lease)}`,
+        stale && "with the receipt of an earlier delivery"];
+    const verb = step_words[step.what][step.ok && !stale ? 0 : 1];
+    return { colour: step.what, title: `${verb} by ${op.lane} (${protocol_words[op.protocol]})`, at: step.at,
         note: notes.filter(Boolean).join(" · "), open: () => { view.chosen = op; show_moment(step.at); } };
 }
 
@@ -121,7 +123,7 @@ function operation_parts(op) {
     const messages = data.messages.filter(message => message.steps.some(step => step.operation === number));
     const outcome = { ok: "Succeeded", fail: "Refused", info: "Outcome unknown" }[op.outcome];
     const facts = [outcome, `${seconds(op.from, 6)} to ${seconds(op.until, 6)}`, protocol_words[op.protocol]];
-    return [h("p.soft", facts.filter(Boolean).join(" · ")), h("pre", op.text),
+    return [h("p.soft", facts.join(" · ")), h("pre", op.text),
         ...section("Messages", messages.map(message => item({ colour: "send", title: message.name,
             at: message.steps[0].at, open: () => show_message(message) })))];
 }

@@ -104,11 +104,13 @@ function draw_arrows() {
     pen.globalAlpha = 1;
 }
 function draw_operations() {
+    const written = {};  // by client: where its last label ends
     for (const op of data.operations) {
         if (!overlaps(op) || !matches(op.text) || !lane_of.has(op.lane)) continue;
         const [x, wide] = extent(op), y = y_of(lane_of.get(op.lane));
         box(op.outcome, x, y - 6, wide, 12, 0.4);
-        label("ink", op.kind, x + 3, y, wide - 6);
+        if (x < (written[op.lane] ?? 0) || !label("ink", op.kind, x + 3, y, wide - 6)) continue;
+        written[op.lane] = x + pen.measureText(op.kind).width + 6;
     }
     const story = view.message?.steps.map(step => data.operations[step.operation]) ?? [];
     for (const op of [...story, view.chosen]) {
@@ -125,7 +127,8 @@ function draw_life({ steps }, y, tall) {
     if (overlaps(life)) box("rest", extent(life)[0], y, extent(life)[1], 1);
     for (const step of steps) {
         // A later delete or change of visibility ends the lease early.
-        const ended = steps.find(later => later.at > step.at && later.ok && /delete|change/.test(later.what));
+        const ended = steps.find(later => later.at > step.at && later.ok && later.epoch === step.epoch &&
+            later.what !== "receive");
         const lease = { from: step.at, until: Math.min(step.lease, ended?.at ?? Infinity) };
         if (step.lease > 0 && overlaps(lease)) box("receive", extent(lease)[0], y - 3, extent(lease)[1], 7, 0.3);
     }
@@ -167,32 +170,36 @@ function draw_story_lane() {
     pen.fillStyle = colours.ink;
     pen.fillText(view.message.name, 14, y, left - 18);
 }
-function draw_ruler() {
+const is_free = (taken, from, wide) => taken.every(([begin, end]) => from > end || from + wide < begin);
+function draw_ruler(taken) {
     const least = us_per_pixel() * 80, ten = 10 ** Math.floor(Math.log10(least));
     const unit = [2, 5, 10].map(n => n * ten).find(n => n >= least);
     const digits = Math.max(0, 6 - Math.floor(Math.log10(unit)));
     for (let t = Math.ceil(Math.max(0, view.from) / unit) * unit; t <= view.until; t += unit) {
+        if (!is_free(taken, x_of(t), pen.measureText(seconds(t, digits)).width + 6)) continue;
         box("line", Math.round(x_of(t)), 6, 1, ruler_height - 6);
         label("soft", seconds(t, digits), x_of(t) + 4, 13, view.width - x_of(t) - 6);
     }
-    for (const y of [ruler_height, faults_bottom, pinned_bottom()]) box("line", 0, y, view.width, 1);
 }
-// Draws the violations and the end of the fault phase. Labels that would collide are left out.
+// Draws the violations and the end of the fault phase. Repetitions, and labels that would collide, get only a tick.
+// Returns the parts of the ruler that the labels take.
 function draw_moments() {
     const moments = data.violations.map(violation => [violation.at, "violation", violation_name(violation)]);
     if (data.healed !== null) moments.push([data.healed, "soft", "healed"]);
-    const taken = [];
+    const taken = [], named = new Set();
     for (const [at, colour, text] of moments) {
         if (at < view.from || at > view.until) continue;
         const x = Math.round(x_of(at)), wide = pen.measureText(text).width + 12;
         const from = x + wide > view.width ? x - wide + 1 : x;
-        const free = taken.every(([begin, end]) => from > end || from + wide < begin);
-        box(colour, x, ruler_height, 1, free ? view.height : 8);
+        const free = !named.has(text) && is_free(taken, from, wide);
+        box(colour, x, ruler_height, 1, free ? view.height : 4);
         if (!free) continue;
+        named.add(text);
         taken.push([from, from + wide]);
         box(colour, from, 5, wide, ruler_height - 5);
         label("paper", text, from + 6, 15);
     }
+    return taken;
 }
 
 export function draw() {
@@ -210,7 +217,7 @@ export function draw() {
     box("paper", 0, 0, view.width, pinned_bottom());
     draw_fault_lane();
     if (view.message) draw_story_lane();
-    draw_ruler();
-    draw_moments();
+    for (const y of [ruler_height, faults_bottom, pinned_bottom()]) box("line", 0, y, view.width, 1);
+    draw_ruler(draw_moments());
 }
 view.draw = draw;

@@ -1,5 +1,5 @@
 // Connects the pointer, the keyboard and the controls to the timeline.
-import { ARRIVES, data, element, flight, FROM, SENT, TO } from "view_data.js";
+import { ARRIVES, data, element, fault_name, fault_place, flight, FROM, SENT, TO } from "view_data.js";
 import { open_fault, open_message, open_moment, open_operation, open_packet, open_summary, show_message }
     from "view_details.js";
 import { canvas } from "view_draw.js";
@@ -21,16 +21,17 @@ function nearest_packet(x, y) {
     return best;
 }
 
+function nearest(things, x) {
+    const distance = thing => Math.max(0, x_of(thing.from) - x, x - x_of(thing.until));
+    return things.filter(thing => distance(thing) <= reach_pixels)
+        .sort((a, b) => distance(a) - distance(b) || b.from - a.from)[0];
+}
+const fault_at = (x, y) =>
+    nearest(data.faults.filter(fault => y >= fault_top(fault) && y < fault_top(fault) + fault_height), x);
+
 // Opens whatever is drawn at that point of the canvas.
 export function choose(x, y) {
-    const us = us_of(x), reach = us_per_pixel() * reach_pixels;
-    const distance = thing => Math.max(0, thing.from - us, us - thing.until);
-    const nearest = things => things.filter(thing => distance(thing) <= reach)
-        .sort((a, b) => distance(a) - distance(b) || b.from - a.from)[0];
-    if (y < faults_bottom) {
-        const fault = nearest(data.faults.filter(each => y >= fault_top(each) && y < fault_top(each) + fault_height));
-        return fault && open_fault(fault);
-    }
+    if (y < faults_bottom) return fault_at(x, y) && open_fault(fault_at(x, y));
     if (y < pinned_bottom()) return open_message(view.message);
     if (y > rows_top()) {
         const message = message_rows()[Math.floor((y - rows_top()) / row_height)];
@@ -38,10 +39,11 @@ export function choose(x, y) {
     }
     const lane = lane_at(y);
     if (lane < 0) return undefined;
-    const op = nearest(data.operations.filter(each => each.lane === data.lanes[lane].name && matches(each.text)));
+    const op = nearest(data.operations.filter(each => each.lane === data.lanes[lane].name && matches(each.text)), x);
     if (op) return open_operation(op);
     const packet = nearest_packet(x, y);
-    return packet >= 0 ? open_packet(packet) : open_moment(lane, us, Math.max(reach, 1000));
+    if (packet >= 0) return open_packet(packet);
+    return open_moment(lane, us_of(x), Math.max(us_per_pixel() * reach_pixels, 1000));
 }
 
 function listen_to_pointer() {
@@ -56,6 +58,8 @@ function listen_to_pointer() {
         canvas.setPointerCapture(event.pointerId);
     });
     canvas.addEventListener("pointermove", event => {
+        const fault = fault_at(event.offsetX, event.offsetY);
+        canvas.title = fault ? `${fault_name(fault)}: ${fault_place(fault)}` : "";
         if (!drag) return;
         const dx = event.offsetX - drag.x, dy = event.offsetY - drag.y;
         drag = { x: event.offsetX, y: event.offsetY, far: drag.far + Math.abs(dx) + Math.abs(dy) };

@@ -270,7 +270,7 @@ void expect_story_at_opening(const Seen& seen, const std::string& message) {
         at = steps.find(step, at);
         EXPECT_NE(at, std::string::npos) << step << " in " << steps;
     }
-    EXPECT_TRUE(holds(opening["text"], "native protocol"));
+    EXPECT_TRUE(holds(opening["text"], "(native)"));
     for (const char* word : {"network", "not running", "leader", "outcome unknown", "leased", "zoom in"}) {
         EXPECT_TRUE(holds(opening["legend"], word)) << word;
     }
