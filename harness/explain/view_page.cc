@@ -9,6 +9,10 @@ namespace quern::harness {
 
 namespace {
 
+constexpr const char* no_network_policy = R"page(<meta http-equiv="Content-Security-Policy"
+content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline' data:">
+)page";
+
 constexpr const char* view_markup =
     R"page(<noscript>The viewer needs JavaScript. `quern-sim replay` prints the same run as text.</noscript>
 <div class="brand">
@@ -28,7 +32,8 @@ Quern <span class="soft">simulator</span>
 <main class="card">
 <header>
 <h2>Timeline</h2>
-<input type="search" id="filter" placeholder="Find q0/5, c3#17, raft …" aria-label="Filter; Enter opens the first match">
+<input type="search" id="filter" placeholder="Find q0/5, c3#17, raft …"
+aria-label="Filter; Enter opens the first match">
 <span class="seg"><button id="out" title="Zoom out (-)" aria-label="Zoom out">−</button><button id="in"
 title="Zoom in (+)" aria-label="Zoom in">+</button><button id="all" title="Whole run (0)">Whole run</button></span>
 </header>
@@ -65,7 +70,7 @@ std::string inline_module(std::string_view name, std::string_view source) {
 }  // namespace
 
 std::string view_document(std::string_view data) {
-    std::string page = page_head("Quern simulator", view_css) + view_markup;
+    std::string page = page_head("Quern simulator", view_css, no_network_policy) + view_markup;
     page += R"(<script type="application/json" id="data">)";
     // Both "</script" and "<!--" would change where the element ends. In JSON, "<" occurs only within strings.
     for (const char c : data) page += c == '<' ? std::string_view("\\u003c") : std::string_view(&c, 1);
