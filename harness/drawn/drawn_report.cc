@@ -67,6 +67,16 @@ std::string drawn_tables(const std::vector<HuntedBug>& bugs) {
     return table("room", rooms, all) + "\n" + table("kind", kinds, all);
 }
 
+std::string mutation_scores(const std::vector<HuntedBug>& bugs) {
+    Row all;
+    for (const HuntedBug& one : bugs) all.add(one);
+    const size_t found = all.counts[caught];
+    const auto score = [found](size_t of, std::string_view what) {
+        return fmt::format("Caught {} of {} {} ({} %).\n", found, of, what, of == 0 ? 0 : found * 100 / of);
+    };
+    return score(all.drawn, "mutants") + score(all.matter() + all.counts[harmless], "that change behaviour");
+}
+
 std::string drawn_escapes(const std::vector<HuntedBug>& bugs) {
     std::multimap<std::pair<std::string_view, uint32_t>, const HuntedBug*> by_place;
     for (const HuntedBug& one : bugs) {

@@ -24,6 +24,8 @@ struct HuntedBug {
 
 // Returns two tables in Markdown: by room and by kind.
 std::string drawn_tables(const std::vector<HuntedBug>& bugs);
+// Returns two lines: the share caught of all mutants, and of those with which some run differed.
+std::string mutation_scores(const std::vector<HuntedBug>& bugs);
 // Returns a line for each bug that matters and was not caught.
 std::string drawn_escapes(const std::vector<HuntedBug>& bugs);
 // Returns a line for each bug, with a JSON object.

@@ -107,9 +107,9 @@ int DrawnCommand::run(char** argv, const BugHuntOptions& options, const std::vec
         hunted.push_back({(*bugs)[number], hunt.fates()[number], harmless[(*bugs)[number].name]});
     }
     const std::string tables =
-        fmt::format("{}\n{} bugs of draw {}, {} seeds from {} on, {} runs: {} % of those that matter were caught.\n",
+        fmt::format("{}\n{} bugs of draw {}, {} seeds from {} on, {} runs: {} % of those that matter were caught.\n{}",
                     drawn_tables(hunted), hunted.size(), draw_.seed, seeds, options.first_seed, hunt.runs(),
-                    caught_per_cent(hunted));
+                    caught_per_cent(hunted), mutation_scores(hunted));
     fmt::print("{}", json ? drawn_to_json(hunted) : drawn_escapes(hunted) + "\n" + tables);
     for (const uint64_t seed : hunt.failing_anyway()) fmt::print(stderr, "seed {} fails without any bug\n", seed);
     if (!into.empty() && !write_between_marks(into, "drawn bugs", tables)) return exit_usage;

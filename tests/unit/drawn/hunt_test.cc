@@ -86,6 +86,7 @@ TEST(DrawnReport, counts_what_changes_runs_and_is_not_harmless) {
                                          {{}, changing, "why"}, {escaping, changing, ""},
                                          {{}, caught, ""},      {{}, caught, "wrongly"}};
     EXPECT_EQ(caught_per_cent(bugs), 66u);
+    EXPECT_EQ(mutation_scores(bugs), "Caught 2 of 6 mutants (33 %).\nCaught 2 of 4 that change behaviour (50 %).\n");
     const std::string escapes = drawn_escapes(bugs);
     EXPECT_TRUE(escapes.starts_with("0000000b"));
     EXPECT_EQ(std::count(escapes.begin(), escapes.end(), '\n'), 1);
