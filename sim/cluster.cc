@@ -61,6 +61,7 @@ void Cluster::add_place(const std::string& name, node::Role role, NodeId id) {
     config.client_at = {name, client_port};
     config.announce = shape_.announce;
     config.names_askers = shape_.names_askers;
+    config.notes_key_uses = shape_.notes_key_uses;
     config.peer_at = {name, peer_port};
     if (shape_.admin_port != 0) config.admin_at = Endpoint{name, shape_.admin_port};
     if (shape_.doors && role != node::Role::storage) config.sqs_at = Endpoint{name, sqs_port};

@@ -31,7 +31,8 @@ struct ClusterShape {
     uint32_t balancers = 2;  // 0: the storage nodes run both roles
     // See node::Config. It makes watches and logins longer, and the timing of kept plans rests on their lengths.
     bool announce = false;
-    bool names_askers = false;  // likewise, for receives and deletes
+    bool names_askers = false;    // likewise, for receives and deletes
+    bool notes_key_uses = false;  // likewise, for watches
     uint32_t data_groups = 2;
     uint32_t replication = 3;
     Duration election_timeout = Duration::milliseconds(500);

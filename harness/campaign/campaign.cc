@@ -139,8 +139,7 @@ uint64_t seeds_of_shard(const CampaignOptions& options) {
 }
 
 RunPlan plan_of_seed(const CampaignOptions& options, uint64_t seed) {
-    RunPlan plan = make_plan(seed, options.faults, options.kind, options.weights);
-    if (options.kind != PlanKind::small) add_extras(plan, options.hostile, options.weights);
+    RunPlan plan = swarm_plan(seed, {options.faults, options.kind, options.hostile, options.weights});
     for (const CoverageCell& cell : cells_of_seed(seed, options.cells)) add_aim(plan, cell);
     return plan;
 }

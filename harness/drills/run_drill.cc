@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "harness/plan/concerns.h"
+#include "harness/scenarios/cluster_operator.h"
 #include "harness/scenarios/hostile_run.h"
 #include "harness/settle/replica_difference.h"
 #include "harness/testbed/judging.h"
@@ -15,6 +16,21 @@ namespace {
 
 constexpr Duration phase_length = Duration::seconds(4);
 constexpr Duration slow_disk = Duration::milliseconds(60);  // per operation; L14 never calls 20 ms slow
+
+// True if no group or queue is moving, and every replica runs on an active node.
+bool is_placement_complete(sim::Cluster& cluster) {
+    const replica::ReplicaHost* leader = cluster.leader_of(metadata_group);
+    if (leader == nullptr || !leader->catalogue().moving_queues().empty()) return false;
+    const auto serves = [&](NodeId node) {
+        const sim::Machine* machine = cluster.machine_of(node);
+        const replica::ReplicaHost* host = machine == nullptr ? nullptr : cluster.host_on(*machine);
+        return host != nullptr && host->self() == node &&
+               leader->catalogue().find_node(node)->state == metadata::NodeStateKind::active;
+    };
+    return std::ranges::all_of(leader->catalogue().groups(), [&](const metadata::GroupRecord& group) {
+        return group.has_ended() || (group.target.empty() && std::ranges::all_of(group.replicas, serves));
+    });
+}
 
 }  // namespace
 
@@ -27,7 +43,7 @@ RunDrill::RunDrill(TestBed& bed, FaultInjector& faults, Supervisor& supervisor, 
       ground_(bed, supervisor, crew) {}
 
 bool RunDrill::perform() {
-    if (!prepare()) return bed_.clock().time_left();
+    if (!prepare() || !stop_rebalancing()) return bed_.clock().time_left();
     switch (const auto drill = static_cast<Drill>(bed_.plan().drill)) {
         case Drill::none: break;
         case Drill::overload: overload(); break;
@@ -59,6 +75,23 @@ bool RunDrill::prepare() {
     if (good || !bed_.clock().time_left()) return good;
     bed_.found("L2", "queues could not be created, long after all faults");
     return false;
+}
+
+// A drill needs groups and leaders to stay where they are, and nodes that it stops not to be replaced. Returns false if
+// the cluster has too few nodes left to get there.
+bool RunDrill::stop_rebalancing() {
+    sim::Cluster& cluster = bed_.cluster();
+    if (cluster.shape().balance != metadata::Balance::on) return true;
+    ClusterOperator members(bed_, faults_, supervisor_, crew_);
+    if (!members.set(metadata::Setting::balance, static_cast<int64_t>(metadata::Balance::repair)) ||
+        !members.set(metadata::Setting::replace_after_ms, RunPlan{}.replace_after_ms)) {
+        return false;
+    }
+    const sim::SimTime limit = bed_.now() + Duration::seconds(10);
+    while (!is_placement_complete(cluster) && bed_.now() < limit && bed_.clock().time_left()) {
+        supervisor_.wait(Duration::milliseconds(100));
+    }
+    return is_placement_complete(cluster);
 }
 
 void RunDrill::one_group(Drill drill) {

@@ -28,6 +28,7 @@ private:
     bool all_is_well() const;
     using Who = DrillGround::Who;
     bool prepare();
+    bool stop_rebalancing();
     void overload();         // L12: ten times the load, and disks that do nothing for three seconds
     void hot_queue();        // L13: a queue is flooded
     void slow_node();        // L14: a node that leads nothing is slow or gone
@@ -58,7 +59,8 @@ private:
     ClientCrew& crew_;
     Settling& settling_;
     DrillGround ground_;
-    uint32_t held_ = 0;  // the number of the receive that holds a message
+    uint32_t held_ = 0;              // the number of the receive that holds a message
+    uint64_t remembered_bytes_ = 0;  // what snapshots hold of the calls before the churn
     bool judged_ = false;
     std::vector<std::pair<const sim::Machine*, uint64_t>> memory_before_;
 };

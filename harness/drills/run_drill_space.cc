@@ -17,6 +17,18 @@ constexpr uint64_t memory_slack = 8 << 10;  // L8: pages of queues and messages
 // released.
 constexpr int64_t old_lease_ms = 45'000;
 constexpr uint64_t sends_enough = 3;
+constexpr uint64_t snapshots_kept = 2;
+
+// Returns the size of the data groups' states, if these hold SQS calls or deduplication ids for minutes.
+uint64_t remembered_by_groups(TestBed& bed) {
+    if (!bed.plan().uses_sqs() && bed.plan().fifo == 0) return 0;
+    uint64_t bytes = 0;
+    for (const GroupId group : bed.cluster().groups()) {
+        const replica::ReplicaHost* leader = group == metadata_group ? nullptr : bed.cluster().leader_of(group);
+        if (leader != nullptr) bytes += leader->data(group)->state().memory_bytes();
+    }
+    return bytes;
+}
 
 }  // namespace
 
@@ -47,13 +59,14 @@ void RunDrill::check_disks() {
                                  bed_.verdict());
         };
         judge("log", now.log_bytes, log_segments_max * bed_.cluster().shape().segment_bytes);
-        judge("snapshots", now.snapshot_bytes, groups * snapshot_bytes_max);
+        judge("snapshots", now.snapshot_bytes, groups * snapshot_bytes_max + snapshots_kept * remembered_bytes_);
         judge("bodies", now.body_bytes, body_bytes_max);
     }
 }
 
 void RunDrill::churn() {
     if (!hold_one()) return;
+    remembered_bytes_ = remembered_by_groups(bed_);
     for (const sim::Machine* machine : bed_.cluster().storage_machines()) {
         memory_before_.emplace_back(machine, footprint_of(bed_.cluster(), *machine).memory_bytes);
     }

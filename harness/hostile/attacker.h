@@ -41,6 +41,7 @@ struct Ground {
         QueueAttributes attributes;
     };
     std::vector<Queue> shared;  // queues that honest clients use
+    bool text_bodies = false;   // those clients use SQS, which cannot carry other bytes
     Audience* audience = nullptr;
 };
 

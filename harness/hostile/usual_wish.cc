@@ -49,10 +49,18 @@ Wish remove(const Attacker& attacker, Prng& dice) {
     return wish;
 }
 
+Buffer as_letters(const Buffer& bytes) {
+    MutableBuffer letters(bytes.size());
+    for (size_t at = 0; at < bytes.size(); ++at) letters.data()[at] = static_cast<uint8_t>('a' + bytes.span()[at] % 26);
+    return std::move(letters).freeze();
+}
+
 Wish send(const Attacker& attacker, Prng& dice) {
     std::vector<Buffer> contents;
-    for (uint64_t count = dice.between(1, 4); count > 0; --count)
-        contents.push_back(content(dice, 16 + dice.below(200)));
+    for (uint64_t count = dice.between(1, 4); count > 0; --count) {
+        const Buffer bytes = content(dice, 16 + dice.below(200));
+        contents.push_back(attacker.ground().text_bodies ? as_letters(bytes) : bytes);
+    }
     return send_wish(any_queue(attacker, dice), std::move(contents), 0);
 }
 

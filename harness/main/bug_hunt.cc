@@ -89,8 +89,7 @@ SmallestPlan smallest_plan(const BugHuntOptions& options, uint64_t seed) {
     ShrinkOptions wanted;
     wanted.seconds = options.shrink_seconds;
     wanted.jobs = options.jobs;
-    RunPlan plan = make_plan(seed, true);
-    add_extras(plan, options.hostile);
+    const RunPlan plan = swarm_plan(seed, {.hostile = options.hostile});
     const ShrinkResult small = shrink(plan, std::move(wanted));
     SmallestPlan result;
     result.looked_for = small.failed;

@@ -82,9 +82,7 @@ std::optional<RunPlan> plan_of(const PlanSource& source) {
             std::fprintf(stderr, "--weigh: %s\n", weights.error().detail.c_str());
             return std::nullopt;
         }
-        RunPlan plan = make_plan(source.seed, !source.no_faults, source.kind, *weights);
-        if (source.kind != PlanKind::small) add_extras(plan, source.hostile, *weights);
-        return plan;
+        return swarm_plan(source.seed, {!source.no_faults, source.kind, source.hostile, *weights});
     }
     const auto text = read_text_file(source.file);
     if (!text) {

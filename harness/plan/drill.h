@@ -44,40 +44,40 @@ constexpr size_t drill_count = static_cast<size_t>(Drill::count);
 // Says how often a drill is drawn, and what it needs.
 struct DrillKind {
     std::string_view name;
-    int64_t after_faults = 0;  // in so many of `drill_lots` seeds with faults
-    int64_t calm = 0;          // its weight among calm seeds
-    // What a calm plan is given, so that all of the drill can run: so many machines that are only balancers, and quick
-    // hardware with short segments of the log.
+    // Its weight among the drills that fit a plan with faults, and a plan without.
+    int64_t after_faults = 0;
+    int64_t calm = 0;
+    // What a plan without faults is given, so that all of the drill can run: so many machines that are only balancers,
+    // and quick hardware with short segments of the log.
     int64_t balancers = 0;
     bool quick = false;
 };
 
-constexpr int64_t drill_lots = 64;
 constexpr std::array<DrillKind, drill_count> drill_kinds = {{
-    {"none", 0, 7},
+    {"none"},
     {"overload", 1},
     {"hot queue", 1},
-    {"slow node", 2},
-    {"churn", 4},
+    {"slow node", 3},
+    {"churn", 6, 2},
     {"full disks", 2},
-    {"hostile"},
-    {"leader dies", 5, 1},
-    {"hand-over", 2, 2},
-    {"sleep", 4, 2},
+    {"hostile", 8, 8},
+    {"leader dies", 4, 1},
+    {"hand-over", 2, 1},
+    {"sleep", 4, 1},
     {"lost head", 2, 1},
-    {"rotten body", 0, 2},
+    {"rotten body", 0, 3},
     {"paths", 1, 1, 2, true},
     {"doubt", 1, 1, 1, true},
     {"stale cache", 1, 1, 2, true},
-    {"thrift", 1, 1, 2, true},
-    {"scattered rot", 1, 2},
+    {"thrift", 2, 2, 2, true},
+    {"scattered rot", 2, 3},
     {"lost balancer", 0, 2, 3, true},
     {"outage", 0, 1, 1, true},
     {"late answers", 0, 1, 2, true},
-    {"last batch", 0, 2, 0, true},
+    {"last batch", 0, 3, 0, true},
     {"succession", 0, 2, 1, true},
     {"repetitions", 0, 1, 2, true},
-    {"snapshots", 0, 2, 0, true},
+    {"snapshots", 0, 3, 0, true},
     {"grow and shrink", 0, 2, 1, true},
     {"hard moves", 0, 1, 1, true},
 }};
@@ -86,6 +86,8 @@ constexpr const DrillKind& kind_of(Drill drill) { return drill_kinds[static_cast
 constexpr std::string_view drill_name(Drill drill) { return kind_of(drill).name; }
 
 struct RunPlan;
+// Draws one of the drills that can follow these switches (switches.h), and gives the plan what that drill needs.
+void choose_drill(RunPlan& plan, uint64_t switches);
 // True if the plan's hand-over drill fills a disk; otherwise that drill cuts a link.
 bool hand_over_fills_disk(const RunPlan& plan);
 

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "harness/plan/concerns.h"
 #include "harness/plan/drill.h"
 #include "harness/plan/parse_number.h"
 #include "harness/plan/roles.h"
@@ -69,6 +68,8 @@ std::vector<Knob> knobs_of(RunPlan& p) {
         {"deep_per_million", &p.deep_per_million},
         {"announce", &p.announce},
         {"names_askers", &p.names_askers},
+        {"notes_key_uses", &p.notes_key_uses},
+        {"fault_points_from_ms", &p.fault_points_from_ms},
         {"scrub_ms", &p.scrub_ms},
         {"backups", &p.backups},
         {"native", &p.native},
@@ -140,24 +141,6 @@ void add_aim(RunPlan& plan, const CoverageCell& cell) {
     }
     plan.aims.push_back(make_aim(plan.seed, cell));
     for (Aim& aim : make_paired_aims(plan.seed, cell)) plan.aims.push_back(std::move(aim));
-}
-
-namespace {
-constexpr uint64_t hostile_drill_in = 8;  // so many hostile seeds have one with this drill
-}
-
-void add_attacks(RunPlan& plan, uint32_t per_cent) {
-    if (bounded(draw(plan.seed, Concern::hostile, 0, 0), 100) >= per_cent) return;
-    plan.attacks = hostile::draw_attacks(draw(plan.seed, Concern::hostile, 0, 1), plan.chaos_ms * 1'000'000);
-    const bool drilled = bounded(draw(plan.seed, Concern::hostile, 0, 2), hostile_drill_in) == 0;
-    plan.small_tables = static_cast<int64_t>(bounded(draw(plan.seed, Concern::hostile, 0, 3), 2));
-    // The sessions of hostile clients are remembered for ten minutes, which would spoil a drill about space.
-    const bool about_room = plan.drill == static_cast<int64_t>(Drill::churn);
-    if (!about_room && (plan.drill != 0 || !drilled)) return;
-    plan.drill = static_cast<int64_t>(Drill::hostile);
-    // That drill judges times. A segment smaller than a batch of 4 MB has to grow for each, which takes two more
-    // syncs. Segments in production hold many such batches.
-    plan.segment_kib = std::max<int64_t>(plan.segment_kib, 16 * 1024);
 }
 
 std::string RunPlan::to_string() const { return text_of(*this, nullptr); }

@@ -46,12 +46,14 @@ struct RunPlan {
     int64_t small_tables = 0;       // 1: there is room for few sessions, long polls and connections, and little memory
     int64_t fault_points = 0;       // 1: the product's own rare paths are taken often; 2: many calls end in doubt
     int64_t late_answers = 0;       // of a hundred answers of leaders, balancers get so many late
-    int64_t lost_syncs = 0;         // of a hundred starts on a disk that may lose data, so many miss its last syncs
-    int64_t sessions_max = 0;       // of each data group; 0: as small_tables and the limits say
-    int64_t announce = 0;           // 1: balancers tell clients of each other, as in production
-    int64_t names_askers = 0;       // 1: receives and deletes carry their client's name, as in production
-    int64_t scrub_ms = 0;           // how often nodes read their disks to find damage; 0: never
-    int64_t backups = 0;            // 1: a backup is taken while faults strike, and restored afterwards
+    int64_t fault_points_from_ms = 0;  // fault points and late answers begin this long after the clients
+    int64_t lost_syncs = 0;            // of a hundred starts on a disk that may lose data, so many miss its last syncs
+    int64_t sessions_max = 0;          // of each data group; 0: as small_tables and the limits say
+    int64_t announce = 0;              // 1: balancers tell clients of each other, as in production
+    int64_t names_askers = 0;          // 1: receives and deletes carry their client's name, as in production
+    int64_t notes_key_uses = 0;        // 1: balancers report when access keys were used, as in production
+    int64_t scrub_ms = 0;              // how often nodes read their disks to find damage; 0: never
+    int64_t backups = 0;               // 1: a backup is taken while faults strike, and restored afterwards
     LimitValues limits = LimitValues(limit_names().size());
     // The workload.
     int64_t clients = 8;
@@ -128,39 +130,35 @@ void add_aim(RunPlan& plan, const CoverageCell& cell);
 
 // Of a hundred seeds, so many have hostile clients beside the honest ones.
 constexpr uint32_t hostile_per_cent = 10;
-// Adds the attacks of the plan's seed, if it is one of the `per_cent` that have any. Faults and operations stay as
-// they were.
-void add_attacks(RunPlan& plan, uint32_t per_cent);
 
-// Adds all that a campaign draws beyond make_plan(): attacks, small limits, faults by role, late answers, lost syncs,
-// listings, tours, producers and consumers. What the plan has stays as it was, except that one plan in ten loses its
-// faults. Such a plan may get another drill, and the balancers, hardware and segments that this drill needs.
-void add_extras(RunPlan& plan, uint32_t hostile, const SwarmWeights& weights = {});
-
-// Makes this a plan whose members change: more machines, other faults for them, and an operator. add_extras() does it
-// for one plan in ten.
-void add_member_changes(RunPlan& plan, const SwarmWeights& weights);
-// Makes this a plan whose queues move between groups. add_extras() does it for one plan in ten.
-void add_queue_moves(RunPlan& plan);
-// Adds a queue with parts to a plan whose members change and whose queues move. add_extras() does it for half of those.
-void add_hot_queue(RunPlan& plan);
-void add_features(RunPlan& plan);
-
-// Says what a seed may draw.
+// Says which switches (switches.h) every seed has on, in addition to those that it draws.
 enum class PlanKind : uint8_t {
-    swarm,     // everything
-    small,     // faults alone, at most 15 short ones, for three nodes, two balancers, eight clients and the
-               // usual workload: the run by which the simulator's speed is measured
-    members,   // as swarm, but in every run nodes come and go
-    moves,     // as swarm, but in every run queues move
-    parts,     // as members and moves together, and a hot queue spreads and gathers
-    features,  // as swarm, but in every run there are queues with every feature
+    swarm,     // none
+    small,     // no switch is drawn: at most 15 short faults, for three nodes, two balancers, eight clients and the
+               // usual workload. The simulator's speed is measured by these runs.
+    members,   // nodes come and go
+    moves,     // queues move
+    parts,     // both, and a hot queue gains and loses partitions
+    features,  // all queue features and protocols
+    sqs,       // both SQS protocols
+    backups,   // a backup and its restore
 };
-constexpr std::array<std::string_view, 6> plan_kind_names = {"swarm", "small", "members", "moves", "parts", "features"};
+constexpr std::array<std::string_view, 8> plan_kind_names = {"swarm", "small",    "members", "moves",
+                                                             "parts", "features", "sqs",     "backups"};
 constexpr std::string_view name_of(PlanKind kind) { return plan_kind_names[static_cast<size_t>(kind)]; }
 
-// Makes the plan of a seed. `faults` allows the faults of sim/faults/plan_generate.h. Weights change how often the
-// kind `swarm` draws each fault and each operation.
-RunPlan make_plan(uint64_t seed, bool faults, PlanKind kind = PlanKind::swarm, const SwarmWeights& weights = {});
+struct SwarmOptions {
+    bool faults = true;  // false: no seed has any
+    PlanKind kind = PlanKind::swarm;
+    uint32_t hostile = hostile_per_cent;
+    SwarmWeights weights{};  // change how often each fault and each operation is drawn
+};
+
+// Makes the plan that a campaign runs for this seed.
+RunPlan swarm_plan(uint64_t seed, const SwarmOptions& options = {});
+
+// Makes the basic plan of a seed, on which swarm_plan() builds: a cluster and a native workload on standard queues.
+// `faults` allows the faults of sim/faults/plan_generate.h.
+RunPlan make_plan(uint64_t seed, bool faults, const SwarmWeights& weights = {});
 
 }  // namespace quern::harness

@@ -46,6 +46,7 @@ enum class Switch : uint8_t {
     faults,
     announce,
     names_askers,
+    notes_key_uses,
     count
 };
 constexpr size_t switch_count = static_cast<size_t>(Switch::count);

@@ -2,6 +2,7 @@
 
 #include "harness/drills/run_drill.h"
 #include "harness/model/group_judge.h"
+#include "harness/plan/switches.h"
 #include "harness/run/run_state.h"
 #include "harness/scenarios/calm_watch.h"
 #include "harness/scenarios/disk_filler.h"
@@ -180,6 +181,7 @@ bool Run::drill() {
 RunResult Run::result() {
     RunResult result;
     result.seed = plan_.seed;
+    result.switches = switches_of(plan_);
     result.tallies = bed_.tallies();
     result.violations = bed_.verdict().violations();
     result.violation_count = bed_.verdict().count();

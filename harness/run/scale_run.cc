@@ -15,7 +15,7 @@ namespace quern::harness {
 namespace {
 
 RunPlan plan_at_scale(const ScaleShape& shape) {
-    RunPlan plan = make_plan(shape.seed, false, PlanKind::small);
+    RunPlan plan = swarm_plan(shape.seed, {.faults = false, .kind = PlanKind::small});
     plan.storage_nodes = shape.nodes;
     plan.founders = scale_founders;
     plan.replication = scale_replication;

@@ -28,6 +28,7 @@ HostileRun::HostileRun(TestBed& bed, const FaultInjector& faults, Supervisor& su
     : bed_(bed), supervisor_(supervisor), crew_(crew), administrator_(bed, supervisor, crew), judge_(bed, faults) {
     ground_.balancers = bed_.cluster().client_endpoints();
     ground_.audience = &judge_;
+    ground_.text_bodies = bed_.plan().uses_sqs();
     for (int64_t i = 0; i < bed_.plan().queues; ++i) {
         const auto number = static_cast<uint64_t>(i);
         ground_.shared.push_back({queue_name(number), queue_attributes(bed_.plan(), number)});

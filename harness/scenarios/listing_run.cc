@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include "harness/checkers/check_reasons.h"
-#include "harness/workload/library_client.h"
 
 namespace quern::harness {
 
@@ -38,13 +37,15 @@ void ListingRun::stop() {
     client_.cancel(call_);
 }
 
-// Looks each name up by itself, since the catalogue's own listing is under test.
+// Looks each name up by itself, and finds queues by id, since the catalogue's own listing is under test.
 void ListingRun::note(const metadata::Catalogue& catalogue) {
     if (catalogue.version() <= queues_.newest()) return;
-    std::set<std::string> queues = {"admin", "worker", LibraryClient::queue};
-    queues.insert(std::begin(listed_names), std::end(listed_names));
-    std::set<std::string> users = queues;
-    for (int64_t i = 0; i < bed_.plan().queues; ++i) queues.insert(queue_name(static_cast<uint64_t>(i)));
+    std::set<std::string> users = {"admin", "worker", "backup"};
+    users.insert(std::begin(listed_names), std::end(listed_names));
+    std::set<std::string> queues;
+    for (const metadata::QueueRecord* record : catalogue.queues_after({}, limits::queues_max)) {
+        queues.emplace(record->whole_name());
+    }
     std::erase_if(queues, [&](const std::string& name) {
         return catalogue.find_queue(metadata::QueueName{std::string(metadata::default_account), name}) == nullptr;
     });

@@ -125,6 +125,7 @@ void Shrinker::leave_out() {
     std::string before;
     do {
         before = best_.to_short_string();
+        fewer_switches();
         fewer_faults();
         fewer_aims();
         fewer_attacks();

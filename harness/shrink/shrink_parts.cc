@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "harness/plan/switch_table.h"
 #include "harness/shrink/shrinker.h"
 
 namespace quern::harness {
@@ -57,11 +58,27 @@ void forget_machines(RunPlan& plan) {
 bool apart(const std::string& name) {
     static const std::set<std::string> names = {"storage_nodes", "balancers",      "data_groups", "replication",
                                                 "clients",       "worker_clients", "queues",      "plain_queues",
-                                                "chaos_ms",      "stop_ms",        "scripted"};
+                                                "chaos_ms",      "stop_ms",        "scripted",    "native",
+                                                "sqs_json",      "sqs_query",      "fifo",        "dead_letters"};
     return names.contains(name);
 }
 
 }  // namespace
+
+// Goes first, since a plan without its costly switches is quicker to try.
+void Shrinker::fewer_switches() {
+    const RunPlan base = best_;
+    const std::vector<Switch> on = switches_in(switches_of(base) & ~bit_of(Switch::native));
+    const bool less = reduce(on.size(), [&](const Selection& kept) {
+        RunPlan plan = base;
+        for (size_t at = 0; at < on.size(); ++at) {
+            if (std::ranges::count(kept, at) == 0) turn_off(plan, on[at]);
+        }
+        return plan;
+    });
+    if (less) say("switches turned off");
+    accept_change([](RunPlan& plan) { plan.native = 1; });
+}
 
 void Shrinker::fewer_faults() {
     const RunPlan base = best_;

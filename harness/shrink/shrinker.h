@@ -32,6 +32,7 @@ private:
     void leave_out();
     void simplify();
     // shrink_parts.cc
+    void fewer_switches();
     void fewer_faults();
     void fewer_aims();
     void fewer_attacks();

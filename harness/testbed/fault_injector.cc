@@ -44,6 +44,24 @@ std::optional<ProtocolState> state_of(OpKind kind) {
     }
 }
 
+void activate_fault_points(const RunPlan& plan, sim::FaultPointBoard& points) {
+    if (plan.fault_points != 0) points.activate();
+    if (plan.fault_points == 2) {
+        points.set(FaultPoint::answer_lost, 200'000);
+        points.set(FaultPoint::request_refused, 300'000);
+    }
+    points.set(FaultPoint::answer_held_back, static_cast<uint32_t>(plan.late_answers) * 10'000);
+}
+
+void start_fault_points(TestBed& bed, const bool& healed) {
+    const auto activate = [&bed, &healed] {
+        if (!healed) activate_fault_points(bed.plan(), bed.world().fault_points());
+    };
+    const Duration delay = Duration::milliseconds(bed.plan().fault_points_from_ms);
+    if (delay == Duration::zero()) return activate();
+    bed.world().scheduler().after(delay, sim::world_owner, sim::EventKind::user, 0, activate);
+}
+
 bool names(const std::vector<std::string>& machines, const std::string& machine) {
     return std::find(machines.begin(), machines.end(), machine) != machines.end();
 }
@@ -163,12 +181,7 @@ void FaultInjector::start(const std::vector<sim::Machine*>& clients) {
     });
     bed_.auditor().excuse_disks([this](NodeId node) { return damaged(*bed_.cluster().machine_of(node)); });
     aims_ = std::make_unique<AimRun>(world, *run_, plan.aims, bed_.cluster().machines(), storage.size());
-    if (plan.fault_points != 0) world.fault_points().activate();
-    if (plan.fault_points == 2) {
-        world.fault_points().set(FaultPoint::answer_lost, 200'000);
-        world.fault_points().set(FaultPoint::request_refused, 300'000);
-    }
-    world.fault_points().set(FaultPoint::answer_held_back, static_cast<uint32_t>(plan.late_answers) * 10'000);
+    start_fault_points(bed_, healed_);
     disks_lie_ = true;
     run_->start();
 }

@@ -44,6 +44,7 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
     shape.doors = plan.features != 0 || plan.uses_sqs();
     shape.announce = plan.announce != 0;
     shape.names_askers = plan.names_askers != 0;
+    shape.notes_key_uses = plan.notes_key_uses != 0;
     if (plan.member_changes > 0) shape.balance = metadata::Balance::on;  // drills switch it on when they begin
     shape.balancers = static_cast<uint32_t>(plan.balancers);
     shape.data_groups = static_cast<uint32_t>(plan.data_groups);

@@ -7,9 +7,7 @@ if(NOT QUERN_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Release)
     set_tests_properties(determinism.other_starts PROPERTIES TIMEOUT 600)
 endif()
 if(QUERN_FULL_TESTS AND NOT QUERN_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Release)
-    # Seeds that take valgrind some seconds each; together they meet most kinds of faults: crashes with
-    # torn writes (3), rotten disks (10), failing writes and syncs (13), short reads and a stuck disk (14),
-    # links that clog (19), slow and corrupting links (23).
+    # Seeds that take valgrind some seconds each; together they meet most kinds of faults, features and protocols.
     foreach(seed "7 --shape small" 3 10 13 14 19 23)
         separate_arguments(words UNIX_COMMAND "${seed}")
         list(GET words 0 number)

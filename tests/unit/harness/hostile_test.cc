@@ -1,6 +1,4 @@
 // Tests hostile clients: attacks as lines of a plan, and whole runs with them.
-#include <utility>
-
 #include <gtest/gtest.h>
 
 #include "harness/plan/concerns.h"
@@ -49,8 +47,7 @@ TEST(Hostile, an_attack_is_a_line) {
 TEST(Hostile, every_habit_is_drawn_and_can_be_read_again) {
     std::array<size_t, hostile::habit_count> drawn{};
     for (uint64_t seed = 1; seed <= 200; ++seed) {
-        RunPlan plan = make_plan(seed, true);
-        add_attacks(plan, 100);
+        const RunPlan plan = swarm_plan(seed, {.hostile = 100});
         EXPECT_FALSE(plan.attacks.empty()) << seed;
         for (const Attack& attack : plan.attacks) ++drawn[static_cast<size_t>(attack.habit)];
         const Result<RunPlan> parsed = RunPlan::parse(plan.to_string());
@@ -58,20 +55,6 @@ TEST(Hostile, every_habit_is_drawn_and_can_be_read_again) {
         EXPECT_EQ(parsed->attacks, plan.attacks);
     }
     for (size_t i = 0; i < drawn.size(); ++i) EXPECT_GT(drawn[i], 10u) << hostile::habit_name(static_cast<Habit>(i));
-}
-
-TEST(Hostile, the_rest_of_a_plan_stays) {
-    for (uint64_t seed = 1; seed <= 50; ++seed) {
-        RunPlan plan = make_plan(seed, true);
-        const RunPlan before = plan;
-        add_attacks(plan, 0);
-        EXPECT_EQ(plan.to_string(), before.to_string());
-        add_attacks(plan, 100);
-        plan.attacks.clear();
-        if (std::exchange(plan.drill, before.drill) != before.drill) plan.segment_kib = before.segment_kib;
-        plan.small_tables = before.small_tables;
-        EXPECT_EQ(plan.to_string(), before.to_string());
-    }
 }
 
 TEST(Hostile, a_run_beside_attacks_is_the_same_twice) {

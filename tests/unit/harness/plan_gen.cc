@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <ostream>
 
+#include "harness/plan/plan_load.h"
+#include "harness/plan/switch_table.h"
 #include "sim/faults/plan_generate.h"
 #include "sim/world/atlas.h"
 
@@ -12,9 +14,9 @@ namespace {
 
 using sim::FaultKind;
 
-constexpr int64_t chaos_ms = 3'000;
+constexpr int64_t chaos_ms = 3'000;  // some switches make a plan longer; its faults are then spread over that time
 
-// True if a run may have this fault. Nodes cannot be replaced yet.
+// True if any run may have this fault. The others need spare nodes.
 bool possible(FaultKind kind) { return kind != FaultKind::disk_lost && kind != FaultKind::disks_swapped; }
 
 // Returns all kinds, simple ones first, since plans shrink towards the first.
@@ -135,6 +137,28 @@ rc::Gen<GeneratedAim> generated_aims() {
                                         rc::gen::set(&GeneratedAim::delay_us, rc::gen::inRange<int64_t>(0, 3'000)));
 }
 
+// Returns the sets with fewer switches: none at all, and then without each in turn.
+rc::Seq<uint64_t> smaller_sets(uint64_t switches) {
+    std::vector<uint64_t> sets = {legal_switches(0, 0, 0)};
+    for (const Switch which : switches_in(switches)) sets.push_back(legal_switches(0, switches & ~bit_of(which), 0));
+    std::erase(sets, switches);
+    return rc::seq::fromContainer(std::move(sets));
+}
+
+// Draws each switch as often as a campaign does, and the rarest ones more often.
+rc::Gen<uint64_t> generated_switches() {
+    constexpr int64_t per_cent_min = 6;
+    const auto sets = rc::gen::exec([] {
+        const auto lots = rc::gen::resize(rc::kNominalSize, rc::gen::inRange<int64_t>(0, 100));
+        uint64_t wanted = 0;
+        for (const Switch which : switches_in(all_switches)) {
+            if (*lots < std::max(per_cent_min, info_of(which).per_cent)) wanted |= bit_of(which);
+        }
+        return legal_switches(0, wanted, 0);
+    });
+    return rc::gen::shrink(rc::gen::noShrink(sets), [](uint64_t switches) { return smaller_sets(switches); });
+}
+
 }  // namespace
 
 RunPlan GeneratedPlan::plan() const {
@@ -151,17 +175,20 @@ RunPlan GeneratedPlan::plan() const {
     plan.think_ms = think_ms;
     plan.snapshot_entries = snapshot_entries;
     plan.segment_kib = segment_kib;
-    plan.fault_points = fault_points;
     plan.chaos_ms = chaos_ms;
     for (size_t i = 0; i < plan.weights.size() && i < weights.size(); ++i) plan.weights[i] = weights[i];
     plan.weights[static_cast<size_t>(OpKind::send)] += 50;
     plan.weights[static_cast<size_t>(OpKind::receive)] += 50;
+    plan.probes = 1;
+    turn_on(plan, switches);
+    if (!is_on(switches, Switch::faults)) return plan;
+    plan.fault_points = fault_points;
     uint32_t id = 0;
     for (const GeneratedFault& from : faults) {
         sim::Fault fault;
         fault.id = ++id;
         fault.kind = from.kind;
-        fault.at = sim::SimTime{from.at_ms * 1'000'000};
+        fault.at = sim::SimTime{from.at_ms * plan.chaos_ms / chaos_ms * 1'000'000};
         fault.lasts = Duration::milliseconds(from.lasts_ms);
         place(fault, from, plan);
         set_parameter(fault, from.size);
@@ -178,7 +205,7 @@ rc::Gen<GeneratedPlan> generated_plans() {
     using G = GeneratedPlan;
     return rc::gen::build<G>(
         rc::gen::set(&G::seed, rc::gen::inRange<uint64_t>(1, 1'000'000)),
-        rc::gen::set(&G::storage_nodes, one_of<int64_t>({3, 4, 5})),
+        rc::gen::set(&G::switches, generated_switches()), rc::gen::set(&G::storage_nodes, one_of<int64_t>({3, 4, 5})),
         rc::gen::set(&G::balancers, rc::gen::inRange<int64_t>(0, 4)),
         rc::gen::set(&G::data_groups, rc::gen::inRange<int64_t>(1, 4)),
         rc::gen::set(&G::clients, rc::gen::inRange<int64_t>(1, 9)),
@@ -189,7 +216,7 @@ rc::Gen<GeneratedPlan> generated_plans() {
         rc::gen::set(&G::segment_kib, one_of<int64_t>({1024, 256, 128})),
         rc::gen::set(&G::fault_points, one_of<int64_t>({0, 1})),
         rc::gen::set(&G::weights,
-                     rc::gen::container<std::vector<int64_t>>(op_kind_count, rc::gen::inRange<int64_t>(0, 100))),
+                     rc::gen::container<std::vector<int64_t>>(basic_kind_count, rc::gen::inRange<int64_t>(0, 100))),
         rc::gen::set(&G::faults, rc::gen::container<std::vector<GeneratedFault>>(generated_faults())),
         rc::gen::set(&G::aims, rc::gen::scale(0.1, rc::gen::container<std::vector<GeneratedAim>>(generated_aims()))));
 }

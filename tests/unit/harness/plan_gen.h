@@ -1,5 +1,5 @@
-// Generates plans for RapidCheck. Cluster, knobs, workload and faults are drawn separately, so a failing plan shrinks
-// to fewer faults, machines and clients, and to simpler numbers.
+// Generates plans for RapidCheck. Switches, cluster, knobs, workload and faults are drawn separately, so a failing plan
+// shrinks to fewer switches, faults, machines and clients, and to simpler numbers.
 #pragma once
 
 #include <rapidcheck.h>
@@ -28,6 +28,7 @@ struct GeneratedAim {
 
 struct GeneratedPlan {
     uint64_t seed = 1;
+    uint64_t switches = 0;  // of harness/plan/switches.h; faults, aims and fault points count only if theirs is on
     int64_t storage_nodes = 3;
     int64_t balancers = 0;
     int64_t data_groups = 1;
@@ -38,7 +39,7 @@ struct GeneratedPlan {
     int64_t snapshot_entries = 2'000;
     int64_t segment_kib = 1024;
     int64_t fault_points = 0;
-    std::vector<int64_t> weights;  // one for each kind of operation
+    std::vector<int64_t> weights;  // one for each kind of operation that needs no switch
     std::vector<GeneratedFault> faults;
     std::vector<GeneratedAim> aims;
 
@@ -47,7 +48,7 @@ struct GeneratedPlan {
 // Prints the plan as text that quern-sim can replay.
 void showValue(const GeneratedPlan& plan, std::ostream& out);
 
-// Generates plans with faults of every kind that a run may have.
+// Generates plans with every switch, and with faults of every kind that a run may have.
 rc::Gen<GeneratedPlan> generated_plans();
 
 }  // namespace quern::harness

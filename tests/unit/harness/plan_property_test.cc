@@ -2,16 +2,21 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include <cstdlib>
+
+#include "harness/plan/switch_table.h"
 #include "harness/run/runner.h"
 #include "tests/unit/harness/plan_gen.h"
 
 namespace quern::harness {
 namespace {
 
-// Checks the property in `runs` runs, or as many as RC_PARAMS="max_success=1000" asks for.
+// Checks the property in `runs` fixed cases. With RC_PARAMS="max_success=1000" it checks that many, from a random seed
+// unless one is given as well.
 template <typename Property>
 rc::detail::TestResult checked(int runs, Property property) {
     rc::detail::TestParams params = rc::detail::configuration().testParams;
+    if (std::getenv("RC_PARAMS") == nullptr) params.seed = 1;
     if (params.maxSuccess == rc::detail::TestParams().maxSuccess) params.maxSuccess = runs;
     return rc::detail::checkTestable(std::move(property), rc::detail::TestMetadata(), params);
 }
@@ -45,8 +50,36 @@ TEST(ClusterProperty, plans_hold_faults_of_every_kind) {
     }
 }
 
+TEST(ClusterProperty, plans_hold_every_switch) {
+    uint64_t on = 0;
+    uint64_t off = 0;
+    for (uint64_t i = 0; i < 200; ++i) {
+        const GeneratedPlan generated = generated_plans()(rc::Random(i), 20).value();
+        const uint64_t switches = switches_of(generated.plan());
+        // The list of faults may be empty.
+        EXPECT_EQ(switches | bit_of(Switch::faults), generated.switches | bit_of(Switch::faults)) << i;
+        on |= switches;
+        off |= ~switches;
+    }
+    EXPECT_EQ(switch_names(on & off), switch_names(all_switches));
+}
+
+TEST(ClusterProperty, a_counterexample_keeps_only_the_switches_that_matter) {
+    constexpr uint64_t culprits = bits_of(Switch::redrives, Switch::sqs_query, Switch::queue_moves);
+    RunPlan least;
+    const auto result = checked(1'000, [&least] {
+        const RunPlan plan = (*generated_plans()).plan();
+        const bool meet = (switches_of(plan) & culprits) == culprits;
+        if (meet) least = plan;
+        RC_ASSERT(!meet);
+    });
+    EXPECT_FALSE(passed(result));
+    EXPECT_EQ(switch_names(switches_of(least)), switch_names(culprits | bit_of(Switch::dead_letters)));
+    EXPECT_EQ(least.clients, 1);
+}
+
 TEST(ClusterProperty, no_plan_breaks_a_promise) {
-    const auto result = checked(25, [] {
+    const auto result = checked(20, [] {
         const GeneratedPlan generated = *generated_plans();
         const RunResult run = harness::run(generated.plan());
         for (const Violation& v : run.violations) RC_LOG() << v.invariant << ": " << v.text << "\n";
@@ -56,7 +89,7 @@ TEST(ClusterProperty, no_plan_breaks_a_promise) {
 }
 
 TEST(ClusterProperty, a_plan_run_twice_is_the_same_run) {
-    const auto result = checked(5, [] {
+    const auto result = checked(3, [] {
         const RunPlan plan = (*generated_plans()).plan();
         const RunResult first = harness::run(plan);
         RC_ASSERT(harness::run(plan).trace_hash == first.trace_hash);

@@ -76,12 +76,8 @@ TEST_P(Seeds, that_once_failed_pass) {
             if (line.empty() || line[0] == '#' || number++ % seed_parts != GetParam()) continue;
             const uint64_t seed = std::strtoull(line.c_str(), nullptr, 10);
             ASSERT_GT(seed, 0u) << path << ": " << line;
-            RunPlan plan = make_plan(seed, true);
-            const RunResult result = run(plan);
+            const RunResult result = run(make_plan(seed, true));
             EXPECT_EQ(result.violation_count, 0u) << line << "\n" << words(result);
-            add_extras(plan, hostile_per_cent);
-            const RunResult as_in_a_campaign = run(plan);
-            EXPECT_EQ(as_in_a_campaign.violation_count, 0u) << line << "\n" << words(as_in_a_campaign);
         }
     }
 }

@@ -10,6 +10,7 @@
 
 #include "harness/campaign/trial.h"
 #include "harness/checkers/checkers.h"
+#include "harness/plan/switches.h"
 #include "harness/run/runner.h"
 #include "tests/paths.h"
 
@@ -72,6 +73,7 @@ TEST(Shrink, leaves_what_it_takes) {
     plan.weights = {};
     plan.weights[static_cast<size_t>(OpKind::send)] = 1;
     plan.weights[static_cast<size_t>(OpKind::receive)] = 1;
+    plan.sqs_json = plan.tenants = plan.announce = plan.tours = 1;
     const ShrinkResult result = shrink(plan, {.invariant = "L3", .seconds = 60});
     ASSERT_TRUE(result.failed);
     EXPECT_EQ(result.invariant, "L3");
@@ -79,6 +81,7 @@ TEST(Shrink, leaves_what_it_takes) {
     EXPECT_EQ(result.plan.operations[0].kind, OpKind::send);
     EXPECT_EQ(result.plan.operations[1].kind, OpKind::receive);
     EXPECT_EQ(result.plan.clients, 1);
+    EXPECT_EQ(switch_names(switches_of(result.plan)), std::vector<std::string>{"native"});
     EXPECT_EQ(result.plan.settle_ms, 2'500);
     const auto file = RunPlan::parse(result.to_file());
     ASSERT_TRUE(file.has_value());

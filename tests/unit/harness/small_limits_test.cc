@@ -43,8 +43,7 @@ TEST(SmallLimits, are_lines_of_a_plan) {
 
 TEST(Extras, are_read_back_as_they_were_printed) {
     for (uint64_t seed = 1; seed <= 100; ++seed) {
-        RunPlan plan = make_plan(seed, true);
-        add_extras(plan, hostile_per_cent);
+        const RunPlan plan = swarm_plan(seed);
         const Result<RunPlan> read = RunPlan::parse(plan.to_string());
         ASSERT_TRUE(read.has_value()) << read.error().to_string();
         EXPECT_EQ(read->to_string(), plan.to_string());

@@ -60,7 +60,7 @@ struct Drawn {
 Drawn drawn_with(const SwarmWeights& weights) {
     Drawn drawn;
     for (uint64_t seed = 1; seed <= 200; ++seed) {
-        const RunPlan plan = make_plan(seed, true, PlanKind::swarm, weights);
+        const RunPlan plan = swarm_plan(seed, {.weights = weights});
         for (const sim::Fault& fault : plan.faults.faults) {
             drawn.drifts += fault.kind == FaultKind::clock_drift ? 1 : 0;
             drawn.resets += fault.kind == FaultKind::reset ? 1 : 0;
@@ -97,7 +97,7 @@ TEST(SwarmWeights, of_one_kind_leave_the_others_alone) {
     size_t more = 0;
     for (uint64_t seed = 1; seed <= 100; ++seed) {
         const RunPlan usual = make_plan(seed, true);
-        const RunPlan bent = make_plan(seed, true, PlanKind::swarm, *weights);
+        const RunPlan bent = make_plan(seed, true, *weights);
         // The budget may be used up.
         if (std::set<size_t>{5, 15, 40, 60, 90}.contains(bent.faults.faults.size())) continue;
         EXPECT_EQ(others(bent), others(usual)) << seed;
@@ -119,8 +119,7 @@ TEST(SwarmWeights, a_steered_run_is_had_again_by_its_seed_weights_and_aims) {
         ASSERT_TRUE(weights.has_value()) << report.weights;
         EXPECT_EQ(report.weights.empty(), report.result.seed <= 6);
         weighed += report.weights.empty() ? 0 : 1;
-        RunPlan plan = make_plan(report.result.seed, true, PlanKind::swarm, *weights);
-        add_extras(plan, options.hostile, *weights);
+        RunPlan plan = swarm_plan(report.result.seed, {.weights = *weights});
         for (const std::string& aim : report.aims) add_aim(plan, *CoverageCell::parse(aim));
         EXPECT_EQ(run(plan).trace_hash, report.result.trace_hash) << report.result.seed;
     });

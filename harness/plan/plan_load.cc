@@ -1,0 +1,78 @@
+#include "harness/plan/plan_load.h"
+
+#include <algorithm>
+
+#include "harness/plan/plan_draws.h"
+
+namespace quern::harness {
+
+namespace {
+
+constexpr int64_t plan_calls_min = 400;
+constexpr int64_t sparse_calls_max = 900;  // of a plan that mostly waits for time to pass
+constexpr int64_t sparse_from_ms = 40'000;
+constexpr int64_t think_ms_min = 20;
+// The CPU time of a plan's calls. A few plans get more, since large snapshots and long logs need many calls.
+constexpr int64_t usual_budget_us = 200'000;
+constexpr int64_t large_budget_us = 1'000'000;
+constexpr int64_t large_budget_per_cent = 5;
+
+// The time from one call of a client to its next, apart from the pause: a round trip, and a share of the long polls.
+int64_t call_ms(const RunPlan& plan) { return 10 + plan.wait_ms_max / 24; }
+
+// Estimates the CPU time that one call takes to simulate and check. Only the proportions matter.
+int64_t call_cost_us(const RunPlan& plan) {
+    const int64_t native_us = 100 + 8 * plan.batch_max + plan.body_bytes_max * (6 + plan.batch_max) / 4'000;
+    return plan.uses_sqs() ? native_us * 3 / 2 : native_us;
+}
+
+void pace_for(RunPlan& plan, int64_t calls) {
+    plan.think_ms = std::max(think_ms_min, plan.clients * plan.hands * plan.chaos_ms / calls - call_ms(plan));
+}
+
+}  // namespace
+
+void use_basic_weights(RunPlan& plan) { std::copy_n(usual_weights.begin(), basic_kind_count, plan.weights.begin()); }
+
+// An operation that is wanted enough also comes where the seed leaves it out.
+void steer_weights(RunPlan& plan, const SwarmWeights& towards, size_t first, size_t end) {
+    for (size_t i = first; i < end; ++i) {
+        const uint32_t weight = towards.operations[i];
+        const int64_t least = weight >= SwarmWeights::wanted && i < basic_kind_count ? usual_weights[i] : 0;
+        plan.weights[i] = std::max(plan.weights[i] * weight / SwarmWeights::usual, least);
+    }
+}
+
+void raise_weights_for_features(RunPlan& plan) {
+    const auto at_least = [&plan](OpKind kind, int64_t weight) {
+        weight_in(plan, kind) = std::max(weight_in(plan, kind), weight);
+    };
+    if (plan.dead_letters != 0 || plan.pauses != 0 || plan.partitions != 0 || plan.size_limits != 0) {
+        at_least(OpKind::set_attributes, 16);
+        at_least(OpKind::create_queue, 8);
+    }
+    if (plan.partitions != 0) at_least(OpKind::purge, 8);
+    if (weight_in(plan, OpKind::add_permission) > 0) at_least(OpKind::status, 30);
+}
+
+int64_t expected_calls(const RunPlan& plan) {
+    return plan.clients * plan.hands * plan.chaos_ms / (plan.think_ms + call_ms(plan));
+}
+
+void fit_load_to_budget(RunPlan& plan, int64_t chaos_ms_min) {
+    const bool large = PlanDraws(plan.seed, Concern::swarm).chance(40, large_budget_per_cent);
+    int64_t calls_max = (large ? large_budget_us : usual_budget_us) / call_cost_us(plan);
+    if (plan.chaos_ms >= sparse_from_ms) calls_max = std::min(calls_max, sparse_calls_max);
+    const int64_t calls_min = std::min(plan_calls_min, calls_max);
+    if (expected_calls(plan) < calls_min) {
+        // The clients of a hot queue need the other groups to be nearly idle.
+        if (plan.hot_queue != 0) return;
+        pace_for(plan, calls_min);
+        while (plan.hands < 4 && expected_calls(plan) < calls_min / 2) plan.hands *= 2;
+    } else if (expected_calls(plan) > calls_max) {
+        plan.chaos_ms = std::max(chaos_ms_min, plan.chaos_ms * calls_max / expected_calls(plan) / 1'000 * 1'000);
+        if (expected_calls(plan) > calls_max) pace_for(plan, calls_max);
+    }
+}
+
+}  // namespace quern::harness
