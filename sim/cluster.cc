@@ -14,17 +14,17 @@ Cluster::Cluster(World& world, const ClusterShape& shape) : world_(world), shape
     for (uint32_t i = 1; i <= shape_.storage_nodes && (shape_.founders == 0 || i <= shape_.founders); ++i) {
         metadata::NodeRecord record;
         record.id = NodeId(i);
-        record.host = fmt::format("s{}", i);
+        record.host = fmt::format("{}s{}", shape_.name_prefix, i);
         record.peer_port = peer_port;
         record.client_port = shape_.balancers == 0 ? client_port : 0;
         records_.push_back(std::move(record));
     }
     const node::Role storage_role = shape_.balancers == 0 ? node::Role::all : node::Role::storage;
     for (uint32_t i = 1; i <= shape_.storage_nodes; ++i) {
-        add_place(fmt::format("s{}", i), storage_role, NodeId(i));
+        add_place(fmt::format("{}s{}", shape_.name_prefix, i), storage_role, NodeId(i));
     }
     for (uint32_t i = 1; i <= shape_.balancers; ++i) {
-        add_place(fmt::format("b{}", i), node::Role::balancer, NodeId(1000 + i));
+        add_place(fmt::format("{}b{}", shape_.name_prefix, i), node::Role::balancer, NodeId(1000 + i));
     }
     for (std::unique_ptr<Place>& place : places_) {
         Place* p = place.get();
@@ -96,7 +96,7 @@ void Cluster::add_place(const std::string& name, node::Role role, NodeId id) {
     const bool stores = role != node::Role::balancer;
     if (stores && shape_.zones > 0) config.zone = fmt::format("z{}", (id.value - 1) % shape_.zones + 1);
     for (uint32_t i = 1; i <= shape_.storage_nodes && shape_.founders > 0; ++i) {
-        config.join.push_back({fmt::format("s{}", i), peer_port});
+        config.join.push_back({fmt::format("{}s{}", shape_.name_prefix, i), peer_port});
     }
     if (stores && id.value <= records_.size()) {
         homes_[id].machine = place->machine;

@@ -54,6 +54,7 @@ struct ClusterShape {
     uint16_t admin_port = 0;  // on every node; 0: none
     bool doors = false;       // balancers speak SQS at `sqs_port`
     replica::ReplicaObserver* observer = nullptr;
+    std::string name_prefix{};  // of its machines, so that a world can have several clusters
 };
 
 constexpr uint16_t peer_port = 9000;

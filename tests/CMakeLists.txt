@@ -78,7 +78,7 @@ quern_tests(daemon tests/unit/daemon MODULES node os
                     system/daemon/disk_size.cc system/daemon/relative_paths.cc
                     system/daemon/settings.cc)
 quern_tests(node tests/unit/node MODULES node client sim)
-quern_tests(backup tests/unit/backup MODULES backups cli_job)
+quern_tests(backup tests/unit/backup MODULES sim backup cli_job)
 quern_tests(disk tests/unit/disk MODULES salvage SOURCES tests/unit/storage/mem_disk.cc tests/unit/storage/mem_world.cc)
 quern_tests(drawn tests/unit/drawn MODULES drawn)
 quern_tests(stopped tests/unit/stopped MODULES stopped simworld)

@@ -90,8 +90,9 @@ void ReplicaAuditor::applied(NodeId self, GroupId group, const raft::Entry& entr
     members_.applied(group, entry);
     if (group == metadata_group) {
         const replica::ReplicaHost* host = cluster_.host(self);
-        if (host != nullptr) members_.catalogue_applied(host->catalogue());
-        if (host != nullptr && on_catalogue_) on_catalogue_(host->catalogue());
+        if (host == nullptr) return;
+        members_.catalogue_applied(host->catalogue());
+        for (auto& watcher : on_catalogue_) watcher(host->catalogue());
         return;
     }
     bodies_.applied(self, group, entry.index);

@@ -37,8 +37,10 @@ public:
     void watch(sim::Cluster& cluster) { cluster_.watch(cluster); }
     // Adds a callback for each command that a data group's replica applies.
     void watch_commands(Callback<void(const AppliedCommand&)>* applied) { on_command_.push_back(applied); }
-    // Sets a callback for each entry that a replica of the catalogue applies.
-    void watch_catalogue(Callback<void(const metadata::Catalogue&)> applied) { on_catalogue_ = std::move(applied); }
+    // Adds a callback for each entry that a replica of the catalogue applies.
+    void watch_catalogue(Callback<void(const metadata::Catalogue&)> applied) {
+        on_catalogue_.push_back(std::move(applied));
+    }
     // See BodyAudit::excuse.
     void excuse_disks(Callback<bool(NodeId)> damaged) { bodies_.excuse(std::move(damaged)); }
     MessageAudit& messages() { return messages_; }
@@ -98,7 +100,7 @@ private:
     MembershipAudit members_{cluster_};
     LossLedger losses_{cluster_};
     std::vector<Callback<void(const AppliedCommand&)>*> on_command_;
-    Callback<void(const metadata::Catalogue&)> on_catalogue_;
+    std::vector<Callback<void(const metadata::Catalogue&)>> on_catalogue_;
     ActivityWatch on_activity_;
 };
 

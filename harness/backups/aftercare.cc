@@ -3,191 +3,172 @@
 #include <fmt/format.h>
 
 #include "system/backup/restore.h"
+#include "system/metadata/validate.h"
 
 namespace quern::harness {
 
 namespace {
 
-constexpr Duration patience = Duration::seconds(120);
+using Peeked = std::vector<wire::PeekResponse::Message>;
 
-Failure wrong(std::string what) { return fail(Error(ErrorCode::corrupt, std::move(what))); }
-
-template <typename Body>
-Result<Body> ask(backup::Calls& calls, const std::string& queue, wire::Operation operation) {
-    wire::Request request = backup::request_of(std::move(operation));
-    request.queue_name = queue;
-    const Result<backup::Calls::Answers> answers = calls.ask_all({request});
-    if (!answers) return fail(answers.error());
-    return std::get<Body>(answers->front().body);
+template <typename T>
+Result<void> success_of(const Result<T>& result) {
+    return result ? Result<void>() : fail(result.error());
 }
 
-bool comes_true(BackupSite& site, const std::function<bool()>& is_so) {
-    for (const sim::SimTime end = site.world().now() + patience; site.world().now() < end;
-         site.world().run_for(Duration::milliseconds(20))) {
-        if (is_so()) return true;
-    }
-    return false;
+Result<Peeked> read_queue(RestoreSite& site, const std::string& queue) {
+    Result<Peeked> found;
+    (void)site.eventually([&] { return success_of(found = site.peek_all(queue)); });
+    return found;
 }
 
-std::string_view error_of(const wire::ReceivedMessage& message) {
-    return message.label().origin.value_or(queue::Origin{}).error;
+// Returns the size of a message in a queue of another name, where it loses its history.
+uint64_t size_without_origin(const BackedUpMessage& message) {
+    queue::Label label = *queue::decode_label(message.content, message.label_bytes);
+    label.origin.reset();
+    std::string encoded;
+    return message.content.size() - message.label_bytes + queue::append_label(label, encoded);
 }
 
-// Returns the bodies in a queue, of those with or without a certain last error.
-std::multiset<std::string> bodies_in(BackupSite& site, backup::Calls& calls, const std::string& queue,
-                                     std::string_view error, bool with) {
-    Result<std::vector<wire::ReceivedMessage>> all;
-    if (!comes_true(site, [&] { return (all = peek_all(calls, queue)).has_value(); })) return {"it cannot be read"};
-    std::multiset<std::string> bodies;
-    for (const wire::ReceivedMessage& message : *all) {
-        if ((error_of(message) == error) == with) bodies.emplace(message.body());
-    }
-    return bodies;
-}
-
-const metadata::QueueRecord& saved_record(const backup::Contents& contents, const std::string& queue) {
-    return *contents.catalogue().find_queue(metadata::QueueName{metadata::default_account, queue});
+bool is_copy_of(const wire::PeekResponse::Message& copy, const BackedUpMessage& saved) {
+    const wire::ReceivedMessage& message = copy.message;
+    return message.content.text().substr(0, message.content.size() - message.label_bytes) ==
+               as_text(saved.content.first(saved.content.size() - saved.label_bytes)) &&
+           message.body_bytes == saved.body_bytes && !message.label().origin && message.receive_count == 0 &&
+           message.label().group == queue::decode_label(saved.content, saved.label_bytes)->group;
 }
 
 }  // namespace
 
-Result<std::vector<wire::ReceivedMessage>> peek_all(backup::Calls& calls, const std::string& queue) {
-    std::vector<wire::ReceivedMessage> all;
-    for (;;) {
-        const auto page = ask<wire::PeekResponse>(
-            calls, queue, wire::PeekRequest{all.empty() ? MessageSeq(1) : all.back().seq.next(), 1000});
-        if (!page) return fail(page.error());
-        if (page->messages.empty()) return all;
-        for (const wire::PeekResponse::Message& one : page->messages) all.push_back(one.message);
-    }
-}
-
-Result<void> await_dead_letters(BackupSite& site, const std::string& source) {
-    backup::Calls calls = site.calls_of(site.add_client());
-    const bool have_left = comes_true(site, [&] {
-        const auto status = ask<wire::QueueStatusResponse>(calls, source, wire::QueueStatusRequest{});
-        return status && status->transfers.leaving == 0;
-    });
-    return have_left ? Result<void>() : wrong("restored dead letters do not leave " + source);
-}
-
-Result<std::vector<std::string>> saved_bodies(const backup::Contents& contents, const std::string& queue) {
-    std::vector<std::string> bodies;
-    const auto gather = [&bodies](const std::vector<queue::SavedMessage>& messages) {
-        for (const queue::SavedMessage& message : messages)
-            bodies.emplace_back(as_text(message.content.first(message.body_bytes)));
-        return Result<void>();
+Result<void> check_backup_send(RestoreSite& site, MemoryStore& store, const backup::Contents& contents,
+                               const metadata::QueueRecord& source, backup::Calls* sender) {
+    std::vector<BackedUpMessage> saved = messages_in(contents, source);
+    const auto is_far_ahead = [&](const BackedUpMessage& one) {
+        return one.due > contents.manifest().cut.plus_ms(86'400'000);
     };
-    if (Result<void> read = contents.visit(gather, &saved_record(contents, queue)); !read) return fail(read.error());
-    return bodies;
-}
-
-Result<void> check_backup_send(BackupSite& site, const backup::Contents& contents, const std::string& queue) {
-    const std::string target = "again.fifo";
-    const Result<std::vector<std::string>> saved = saved_bodies(contents, queue);
-    const auto backlogs = contents.verify([](uint64_t) {});
-    if (!saved || !backlogs) return wrong("the backup cannot be read");
-    if (saved->empty()) return {};
-    const metadata::QueueRecord& source = saved_record(contents, queue);
-    const wire::CreateQueueRequest create{
-        {.queue_bytes_max = backlogs->at(source.id).usage.bytes, .overflow = Overflow::drop_oldest}, {}};
-    backup::Calls calls = site.calls_of(site.add_client());
-    if (!comes_true(site, [&] { return ask<wire::QueueResponse>(calls, target, create).has_value(); }))
-        return wrong("no queue can be created");
-    site.strike(Duration::seconds(1));
-    site.world().run_for(Duration::milliseconds(300));
+    if (saved.size() < 2 || std::ranges::any_of(saved, is_far_ahead)) return {};
+    backup::SendAgainOptions options{.skip = site.prng().chance(1, 3) ? site.prng().below(saved.size() - 1) : 0};
+    saved.erase(saved.begin(), saved.begin() + static_cast<int64_t>(options.skip));
+    const std::string target =
+        fmt::format("again{}{}", source.id.value, metadata::is_fifo_name(source.name.name) ? ".fifo" : "");
+    QueueAttributes attributes{.queue_messages_max = saved.size(), .overflow = Overflow::drop_oldest};
+    for (const BackedUpMessage& message : saved) attributes.queue_bytes_max += size_without_origin(message);
+    QueueAttributes tight = attributes;
+    if (sender == nullptr)
+        --(site.prng().chance(1, 2) && tight.queue_bytes_max > 1 ? tight.queue_bytes_max : tight.queue_messages_max);
+    if (sender != nullptr) attributes = {};
+    const auto change = [&](const wire::Operation& operation) {
+        return site.eventually(
+            [&] { return success_of(request_to<wire::QueueResponse>(site.calls(), target, operation)); });
+    };
+    const auto set = [&](uint8_t paused) {
+        attributes.paused = paused;
+        return change(wire::SetAttributesRequest{attributes, metadata::attribute_mask_all()});
+    };
     uint64_t reported = 0;
-    const Result<backup::SentAgain> sent =
-        backup::send_again(calls, contents, source, target, [&reported](uint64_t count) { reported = count; });
+    const auto send = [&] {
+        return backup::send_again(
+            sender != nullptr ? *sender : site.calls(), contents, source, target,
+            [&](uint64_t count) { reported = count; }, options);
+    };
+    if (Result<void> created = change(wire::CreateQueueRequest{tight, {}}); !created) return created;
+    if (const auto sent = send(); sent || sent.error().outcome != Outcome::not_applied)
+        return wrong("backup send does not refuse a target that could lose messages");
+    if (Result<void> enlarged = set(0); !enlarged) return enlarged;
+    // The command reads each page a second time to send it. By then the target may be paused, so that it has to wait.
+    std::set<std::string> read;
+    bool pauses = site.prng().chance(1, 3);
+    store.before_access = [&](const std::string& name) {
+        if (!read.insert(name).second && std::exchange(pauses, false)) (void)set(sends_paused);
+    };
+    options.on_wait = [&](ErrorCode) { (void)set(0); };
+    site.strike(Duration::seconds(1));
+    const Result<backup::SentAgain> sent = send();
     site.heal();
-    if (!sent && (site.is_quiet() || sent.error().code == ErrorCode::invalid_argument))
-        return wrong("backup send has failed: " + sent.error().detail);
-    Result<std::vector<wire::ReceivedMessage>> found;
-    if (!comes_true(site, [&] { return (found = peek_all(calls, target)).has_value(); })) return fail(found.error());
-    const size_t least = sent ? saved->size() : reported;
-    const size_t most = !sent && sent.error().outcome == Outcome::not_applied ? 0 : saved->size();
-    const auto is_same = [](const wire::ReceivedMessage& one, const std::string& body) { return one.body() == body; };
-    if (found->size() < least || found->size() > most ||
-        !std::equal(found->begin(), found->end(), saved->begin(), is_same))
-        return wrong(
-            fmt::format("backup send has reported {} of {} messages, but the target's {} are not the first ones",
-                        reported, saved->size(), found->size()));
-    return {};
+    store.before_access = [](const std::string&) {};
+    // The client outwaits all other faults.
+    const auto is_of_fault = [](ErrorCode code) {
+        return code == ErrorCode::insufficient_storage || code == ErrorCode::protocol_error;
+    };
+    if (!sent && !(site.has_faults() && is_of_fault(sent.error().code)))
+        return wrong("backup send fails: " + sent.error().to_string());
+    const Result<Peeked> found = read_queue(site, target);
+    if (!found) return fail(found.error());
+    const size_t most = !sent && sent.error().outcome == Outcome::not_applied ? 0 : saved.size();
+    if (found->size() >= reported && found->size() <= most && (!sent || (sent->messages == most && reported == most)) &&
+        std::equal(found->begin(), found->end(), saved.begin(), is_copy_of))
+        return {};
+    return wrong(
+        fmt::format("backup send reports {} of the {} messages of {}, but the target's {} are not the first ones",
+                    reported, saved.size(), source.name.name, found->size()));
 }
 
-Result<void> check_last_errors(BackupSite& site, const std::set<std::string>& reported) {
-    backup::Calls calls = site.calls_of(site.add_client());
-    Result<std::vector<wire::ReceivedMessage>> dead;
-    if (!comes_true(site, [&] { return (dead = peek_all(calls, "dead")).has_value(); })) return fail(dead.error());
-    for (const wire::ReceivedMessage& message : *dead) {
-        const std::string_view error = error_of(message);
-        if (error != CutLedger::error_for(message.body()) &&
-            (!error.empty() || reported.contains(std::string(message.body()))))
-            return wrong(fmt::format("dead letter {} has the last error '{}'", message.seq.value, error));
-    }
-    return {};
-}
-
-Result<void> check_chosen_redrive(BackupSite& site, const std::string& source) {
-    backup::Calls calls = site.calls_of(site.add_client());
-    const std::string error = CutLedger::error_for("");
-    const std::multiset<std::string> others = bodies_in(site, calls, "dead", error, false);
-    std::multiset<std::string> expected = bodies_in(site, calls, "dead", error, true);
-    expected.merge(bodies_in(site, calls, source, "", true));
-    site.strike(Duration::seconds(2));
-    const bool ended = comes_true(site, [&] {
-        const auto status = ask<wire::QueueStatusResponse>(calls, "dead", wire::QueueStatusRequest{});
-        if (!status) return false;
-        if (!status->transfers.redrives.empty()) return !status->transfers.redrives.back().is_active();
-        (void)ask<wire::RedriveResponse>(calls, "dead", wire::StartRedriveRequest{{"", 40, {source, error}}});
-        return false;
+Result<void> check_chosen_redrive(RestoreSite& site, const std::string& dead, const queue::Choice& choice) {
+    const Result<Peeked> before = read_queue(site, dead);
+    site.strike(Duration::seconds(1));
+    const Result<void> ended = site.eventually([&]() -> Result<void> {
+        const auto status = request_to<wire::QueueStatusResponse>(site.calls(), dead, wire::QueueStatusRequest{});
+        if (!status) return fail(status.error());
+        const std::vector<queue::Redrive>& redrives = status->transfers.redrives;
+        if (redrives.empty())
+            (void)request_to<wire::RedriveResponse>(site.calls(), dead, wire::StartRedriveRequest{{"", 40, choice}});
+        return redrives.empty() || redrives.back().is_active() ? wrong("a redrive does not end") : Result<void>();
     });
     site.heal();
-    if (!ended) return wrong("the redrive does not end");
-    if (bodies_in(site, calls, "dead", "any", false) != others || bodies_in(site, calls, source, "", true) != expected)
-        return wrong("the redrive has moved other messages than those that were chosen");
-    return {};
+    if (!ended) return ended;
+    std::map<std::pair<bool, std::string>, int> balance;  // by whether a message belongs in the source, and its body
+    const auto count = [&](const Result<Peeked>& messages, std::optional<bool> in_source, int each) {
+        for (const wire::PeekResponse::Message& one : messages.value_or(Peeked(1))) {
+            const bool chosen = one.message.label().origin.value_or(queue::Origin{}).error == choice.error;
+            balance[{in_source.value_or(chosen), std::string(one.message.body())}] += each;
+        }
+    };
+    count(before, std::nullopt, 1);
+    count(read_queue(site, dead), false, -1);
+    count(read_queue(site, choice.source), true, -1);
+    const bool is_even = std::ranges::all_of(balance, [](const auto& one) { return one.second == 0; });
+    return is_even ? Result<void>() : wrong("a redrive has moved other messages than those that were chosen");
 }
 
-Result<void> check_spare_node(BackupSite& site, std::span<const char* const> queues, Prng& prng) {
-    const auto& machines = site.cluster().storage_machines();
+Result<void> check_spare_node(RestoreSite& site, const std::vector<const metadata::QueueRecord*>& queues) {
+    const std::vector<sim::Machine*>& machines = site.cluster().storage_machines();
     if (machines.size() < 3) return {};
-    backup::Calls calls = site.calls_of(site.add_client());
     // A node that has just come back may not count yet.
-    sim::Machine& returning = *machines[prng.below(machines.size())];
-    if (returning.running()) returning.kill();
-    site.world().run_for(Duration::milliseconds(static_cast<int64_t>(prng.below(3000))));
-    sim::Machine* spare = nullptr;
-    std::string said;
-    const size_t chosen = prng.below(machines.size());
-    const sim::SimTime back = site.world().now() + Duration::seconds(1);
-    const bool found = comes_true(site, [&] {
-        if (!returning.running() && site.world().now() > back) returning.start();
-        const auto status =
-            ask<wire::ClusterStatusResponse>(calls, "", wire::ClusterStatusRequest{std::make_shared<metadata::Look>()});
-        const node::Node* node = site.cluster().node_on(*machines[chosen]);
-        said = status ? status->observation->sentence : status.error().detail;
-        if (!status || node == nullptr || metadata::has(status->observation->needed, node->id())) return false;
-        spare = machines[chosen];
-        return std::ranges::count(status->observation->problems, "group_stopped", &metadata::Problem::code) == 0;
+    sim::Machine& returning = *machines[site.prng().below(machines.size())];
+    sim::Machine& spare = *machines[site.prng().below(machines.size())];
+    returning.kill();
+    const sim::SimTime back = site.bed().now() + Duration::milliseconds(static_cast<int64_t>(site.prng().below(2000)));
+    const Result<void> allowed = site.eventually([&]() -> Result<void> {
+        if (!returning.running() && site.bed().now() > back) returning.start();
+        // A damaged disk may keep one node down, and then the others are rightly needed.
+        if (std::ranges::any_of(machines, [&](const sim::Machine* one) { return site.cluster().fails_to_start(*one); }))
+            return {};
+        const auto status = request_to<wire::ClusterStatusResponse>(
+            site.calls(), "", wire::ClusterStatusRequest{std::make_shared<metadata::Look>()});
+        if (!status) return fail(status.error());
+        const metadata::Observation& seen = *status->observation;
+        const node::Node* node = site.cluster().node_on(spare);
+        if (node == nullptr || metadata::has(seen.needed, node->id()) ||
+            std::ranges::count(seen.problems, "group_stopped", &metadata::Problem::code) > 0)
+            return wrong(fmt::format("long after the faults {} is still needed: {}", spare.name(), seen.sentence));
+        spare.kill();
+        return {};
     });
-    // Seeds 119 and 214: a damaged disk keeps one of three nodes down, so the others are rightly needed.
-    if (!found && site.lacks_a_disk()) return {};
-    if (!found)
-        return wrong(fmt::format("long after the faults {} is still needed: {}", machines[chosen]->name(), said));
-    spare->kill();
-    for (const char* queue : queues) {
+    if (!allowed || spare.running()) return allowed;
+    for (const metadata::QueueRecord* queue : queues) {
+        const std::string& name = queue->name.name;
         Result<wire::ExplainResponse> why;
-        if (!comes_true(site, [&] {
-                return (why = ask<wire::ExplainResponse>(calls, queue, wire::ExplainRequest{})).has_value();
+        if (!site.eventually([&] {
+                return success_of(why = request_to<wire::ExplainResponse>(site.calls(), name, wire::ExplainRequest{}));
             }))
-            return wrong(fmt::format("the cluster could do without {}, but now {} stands still", spare->name(), queue));
+            return wrong(
+                fmt::format("the cluster could do without {}, but now {} does not respond", spare.name(), name));
+        // A ready message may also become a dead letter, or expire.
         if (std::ranges::count(why->findings, "ready", &queue::Finding::reason) == 0 ||
-            queue == std::string_view("poison"))
+            queue->attributes.receives_max != 0 || queue->attributes.retention_ms < 3'600'000)
             continue;
-        const auto received = ask<wire::ReceiveResponse>(calls, queue, wire::ReceiveRequest{1, 1000});
-        if (received && received->messages.empty())
-            return wrong(fmt::format("{} is called ready, and hands out nothing", queue));
+        const auto received = request_to<wire::ReceiveResponse>(site.calls(), name, wire::ReceiveRequest{1, 1000});
+        if (received && received->messages.empty()) return wrong(name + " is called ready, but delivers nothing");
     }
     return {};
 }

@@ -2,220 +2,239 @@
 
 #include <fmt/format.h>
 
+#include "harness/audit/turn_steps.h"
 #include "harness/backups/aftercare.h"
-#include "harness/backups/busy_client.h"
-#include "harness/backups/site.h"
-#include "system/backup/restore.h"
+#include "harness/model/group_judge.h"
+#include "harness/plan/concerns.h"
+#include "harness/testbed/client_numbers.h"
+#include "harness/testbed/judging.h"
 
 namespace quern::harness {
 
 namespace {
 
-constexpr const char* busy_queues[] = {"dead", "poison", "plain", "order.fifo", "in", "out"};
-constexpr Duration faults_last = Duration::seconds(10);
-// A node that has lost its time, or a cluster whose clocks were ahead, needs a while after the faults.
-constexpr Duration done_after_heal_within = Duration::seconds(120);
+constexpr const char* failing_queue = "backup-jobs";
+constexpr const char* failed_queue = "backup-dead";
+// Large backups cost much CPU time. So one starts early if the queues grow beyond two pages, and a huge one is not restored.
+constexpr uint64_t backup_starts_at_bytes = 3u << 20;
+constexpr uint64_t restored_bytes_max = 12u << 20;
 
-using Places = std::map<QueueId, GroupId>;
-
-Places places_in(const metadata::Catalogue& catalogue) {
-    Places places;
-    for (const metadata::QueueRecord* record : catalogue.queues_after({}, SIZE_MAX)) places[record->id] = record->group;
-    return places;
-}
-
-class BackupRun {
-public:
-    explicit BackupRun(uint64_t seed) : seed_(seed), prng_(seed) {}
-    BackupResult execute();
-
-private:
-    sim::ClusterShape drawn_shape(uint32_t nodes);
-    Result<void> prepare(backup::Calls& calls);
-    // Repeats `attempt` under faults and after them, until it succeeds. Without faults the first one must.
-    Result<void> persist(BackupSite& site, uint64_t& repeated, const std::function<Result<void>()>& attempt);
-    Result<void> back_up(uint32_t nodes);
-    Result<QueueContents> restore(uint32_t nodes);
-    Result<QueueContents> read_back(BackupSite& site);
-
-    const uint64_t seed_;
-    Prng prng_;
-    CutLedger ledger_;
-    MemoryStore store_;
-    wire::CreateUserResponse user_;
-    ClusterTime cut_;
-    std::map<ClusterTime, Places> places_;  // for each cut, where the queues were when its last page was read
-    bool one_moment_ = false;
-    bool kept_errors_ = true;
-    BackupResult result_;
-};
-
-sim::ClusterShape BackupRun::drawn_shape(uint32_t nodes) {
-    sim::ClusterShape shape{.storage_nodes = nodes, .balancers = static_cast<uint32_t>(2 * prng_.below(2))};
-    shape.data_groups = static_cast<uint32_t>(2 + prng_.below(3));
-    shape.snapshot_entries = 30 + prng_.below(300);
-    shape.segment_bytes = 256u << 10;
-    shape.payload_cache_bytes = prng_.chance(1, 2) ? 16u << 10 : 0;
-    shape.tuning.catalogue_chunk_bytes = 512u << prng_.below(6);
-    if (prng_.chance(1, 2)) shape.scrub.interval = Duration::seconds(2);
-    return shape;
-}
-
-Result<void> BackupRun::prepare(backup::Calls& calls) {
-    for (const char* name : busy_queues) {
-        wire::CreateQueueRequest create;
-        if (name == std::string_view("poison")) {
-            create.attributes.receives_max = 1;
-            create.policies = metadata::QueuePolicies{"dead"};
-        }
-        wire::Request request = backup::request_of(std::move(create));
-        request.queue_name = name;
-        if (const auto made = calls.ask_all({request}); !made) return fail(made.error());
-    }
-    const auto user = backup::body_of<wire::CreateUserResponse>(calls.ask(wire::CreateUserRequest{"reader", ""}));
-    if (!user) return fail(user.error());
-    user_ = *user;
-    const auto granted =
-        calls.ask(wire::GrantRequest{"reader", {metadata::Effect::allow, action_bit(metadata::Action::peek), ""}});
-    return granted ? Result<void>() : fail(granted.error());
-}
-
-Result<void> BackupRun::persist(BackupSite& site, uint64_t& repeated, const std::function<Result<void>()>& attempt) {
-    const sim::SimTime end = site.world().now() + faults_last + done_after_heal_within;
-    for (;; ++repeated, site.world().run_for(Duration::milliseconds(500))) {
-        Result<void> done = attempt();
-        if (done || site.is_quiet() || site.world().now() > end) return done;
-    }
-}
-
-Result<void> BackupRun::back_up(uint32_t nodes) {
-    using Job = BusyClient::Job;
-    BackupSite site(seed_, drawn_shape(nodes));
-    if (!site.cluster().wait_healthy(Duration::seconds(60)))
-        return fail(ErrorCode::unavailable, "the cluster did not come up");
-    backup::Calls calls = site.calls_of(site.add_client());
-    if (Result<void> prepared = prepare(calls); !prepared) return prepared;
-    ledger_.lead_to("poison", "dead", false);
-    ledger_.lead_to("in", "out", true);
-    const BusyClient::Order orders[] = {
-        {Job::send, "plain"},
-        {Job::consume, "plain"},
-        {Job::send, "order.fifo"},
-        {Job::consume, "order.fifo"},
-        {Job::send, "poison"},
-        {Job::fail, "poison"},
-        {Job::send, "in"},
-        {Job::forward, "in", "out"},
-        {Job::move, "plain", prng_.chance(1, 2) ? "dead" : "poison", site.cluster().shape().data_groups}};
-    std::deque<BusyClient> clients;
-    for (const BusyClient::Order& order : orders) clients.emplace_back(site.add_client(), ledger_, order, prng_.next());
-    const sim::SimTime healed = site.world().now() + faults_last;
-    site.strike(faults_last);
-    site.world().run_for(Duration::milliseconds(static_cast<int64_t>(1000 + prng_.below(4000))));
-    backup::CreateOptions options{
-        .cutter = 1, .bytes_per_second = prng_.chance(1, 2) ? 40'000u : 0u, .lead = Duration::milliseconds(500)};
-    options.on_setback = [&](const Error& why) {
-        ++result_.cuts_lost;
-        if (site.is_quiet()) result_.violations.push_back("a cut was lost without any fault: " + why.to_string());
-    };
-    options.on_progress = [&](uint64_t) {
-        const replica::ReplicaHost* leader = site.cluster().leader_of(metadata_group);
-        if (leader != nullptr) places_[leader->catalogue().settings().upkeep.cut] = places_in(leader->catalogue());
-    };
-    const Result<void> done = persist(site, result_.cuts_lost, [&]() -> Result<void> {
-        const Result<backup::Created> created = backup::create(calls, store_, options);
-        if (created) cut_ = created->manifest.cut;
-        return created ? Result<void>() : fail(created.error());
-    });
-    result_.under_faults = !site.is_quiet() && site.world().now() < healed;
-    one_moment_ = site.keeps_time();
-    ledger_.times_are_exact = site.is_quiet();
-    if (site.fills_disks()) kept_errors_ = false;
-    site.world().run_for(Duration::milliseconds(200));  // answers that are on their way
-    return done;
-}
-
-// Reads as the user of the old cluster.
-Result<QueueContents> BackupRun::read_back(BackupSite& site) {
-    backup::Calls calls = site.calls_of(site.add_client(user_.key_id, user_.secret));
-    QueueContents contents;
-    for (const char* name : busy_queues) {
-        const auto messages = peek_all(calls, name);
-        if (!messages) return fail(messages.error());
-        for (const wire::ReceivedMessage& message : *messages) contents[name].emplace_back(message.body());
-    }
-    return contents;
-}
-
-Result<QueueContents> BackupRun::restore(uint32_t nodes) {
-    BackupSite site(~seed_, drawn_shape(nodes));
-    if (!site.cluster().wait_healthy(Duration::seconds(60)))
-        return fail(ErrorCode::unavailable, "the cluster did not come up");
-    const Result<backup::Contents> contents = backup::Contents::open(store_, {});
-    if (!contents) return fail(contents.error());
-    if (places_.contains(cut_) && places_.at(cut_) != places_in(contents->catalogue()))
-        result_.violations.emplace_back("a queue has moved to another group while the backup was read");
-    const ClusterKeys keys(site.cluster().config_of(*site.cluster().machines().front()).cluster_secrets);
-    // The first command is broken off at some point, as by Ctrl-C.
-    client::Client& client = site.add_client();
-    uint64_t waits_left = prng_.below(30);
-    const auto run_until = [&](Callback<bool()> done, Duration within) {
-        site.world().run_until(std::move(done), within);
-        waits_left -= waits_left > 0 ? 1 : 0;
-    };
-    backup::Calls broken_off(client, run_until, [&waits_left] { return waits_left == 0; });
-    backup::Calls calls = site.calls_of(client);
-    if (!backup::restore(broken_off, *contents, {&keys})) {
-        site.strike(Duration::seconds(3));
-        site.world().run_for(Duration::milliseconds(static_cast<int64_t>(prng_.below(2000))));
-        const Result<void> done = persist(site, ++result_.restores_resumed, [&]() -> Result<void> {
-            const Result<backup::Restored> restored = backup::restore(calls, *contents, {&keys});
-            // The answer to the last step of an earlier attempt may have been lost.
-            const bool was_complete = !restored && (restored.error().detail.starts_with("the cluster is not empty") ||
-                                                    restored.error().detail.starts_with("the restore is over"));
-            return restored || was_complete ? Result<void>() : fail(restored.error());
-        });
-        if (!done) return fail(done.error());
-        site.heal();
-    }
-    if (Result<void> moved = await_dead_letters(site, "poison"); !moved) return fail(moved.error());
-    Result<QueueContents> found;
-    uint64_t repeated = 0;
-    (void)persist(site, repeated, [&] { return (found = read_back(site)) ? Result<void>() : fail(found.error()); });
-    if (!found) return found;
-    // A backup has the last errors only of messages that had reached the dead-letter queue.
-    const Result<std::vector<std::string>> not_moved = saved_bodies(*contents, "poison");
-    if (!not_moved) return fail(not_moved.error());
-    for (const std::string& body : *not_moved) ledger_.reported.erase(body);
-    Result<void> cared = check_last_errors(site, kept_errors_ ? ledger_.reported : std::set<std::string>());
-    if (cared) cared = check_chosen_redrive(site, "poison");
-    if (cared) cared = check_backup_send(site, *contents, "order.fifo");
-    if (cared) cared = check_spare_node(site, busy_queues, prng_);
-    if (!cared) result_.violations.push_back("after the restore: " + cared.error().detail);
-    return found;
-}
-
-BackupResult BackupRun::execute() {
-    constexpr uint32_t sizes[] = {3, 5, 1, 4};
-    const uint64_t first = prng_.below(2);
-    if (const Result<void> done = back_up(sizes[first]); !done) {
-        result_.violations.push_back("there is no backup: " + done.error().to_string());
-        return result_;
-    }
-    const Result<QueueContents> found = restore(sizes[(first + 1 + prng_.below(3)) % 4]);
-    if (!found) {
-        result_.violations.push_back("the backup does not come back: " + found.error().to_string());
-        return result_;
-    }
-    const CutLedger::Verdict verdict = ledger_.judge(*found, cut_, one_moment_);
-    result_.violations.insert(result_.violations.end(), verdict.wrong.begin(), verdict.wrong.end());
-    result_.required = verdict.required;
-    result_.forbidden = verdict.forbidden;
-    return result_;
-}
+std::string last_error_of(std::string_view body) { return "error " + std::to_string(body.size() % 3); }
 
 }  // namespace
 
-BackupResult run_backup(uint64_t seed) { return BackupRun(seed).execute(); }
+BackupRun::BackupRun(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor)
+    : bed_(bed),
+      faults_(faults),
+      supervisor_(supervisor),
+      prng_(draw(bed.plan().seed, Concern::backups, 0, 0)),
+      points_(bed),
+      client_(bed.host().client_env(client_numbers::backups),
+              {bed.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret}),
+      calls_(
+          client_, [this](Callback<bool()> done, Duration within) { wait(std::move(done), within); },
+          [this] { return bed_.now() >= end_ || !bed_.clock().time_left(); }) {}
+
+bool BackupRun::is_fault_free() const {
+    const RunPlan& plan = bed_.plan();
+    return undisturbed_before_drill(plan, faults_.faults()) && has_usual_limits(plan) &&
+           plan.disk_mib >= RunPlan{}.disk_mib && plan.partitions == 0;
+}
+
+uint64_t BackupRun::live_bytes() const {
+    uint64_t bytes = 0;
+    for (const GroupId group : bed_.cluster().groups()) {
+        const GroupJudge* model = bed_.auditor().judge(group);
+        if (model == nullptr) continue;
+        for (const auto& [id, queue] : model->queues()) bytes += queue.counters().live_bytes;
+    }
+    return bytes;
+}
+
+void BackupRun::wait(Callback<bool()> done, Duration within) {
+    turn_steps = 0;  // the operator's work is no turn of a node
+    for (const sim::SimTime end = std::min(bed_.now() + within, end_);
+         !done() && bed_.now() < end && bed_.clock().time_left();)
+        supervisor_.run_until([&done] { return done(); }, std::min(Duration::milliseconds(100), end - bed_.now()));
+}
+
+// Small limits may leave no room for the operator's queues, or for last errors.
+bool BackupRun::prepare(Administrator& administrator) {
+    using metadata::Action;
+    if (!has_usual_limits(bed_.plan())) return true;
+    return administrator.create_user("backup", sender_) &&
+           administrator.grant("backup", "again", action_bit(Action::send) | action_bit(Action::get_attributes)) &&
+           administrator.create_queue(failed_queue) && administrator.create_queue("backup.fifo") && fill_queues();
+}
+
+// Five messages become dead letters at once. Three more will at the next receive.
+Result<void> BackupRun::fill_queues() {
+    const wire::CreateQueueRequest create{
+        {.receives_max = 1}, {{"team", "backups"}}, metadata::QueuePolicies{failed_queue}};
+    if (auto created = request_to<wire::QueueResponse>(calls_, failing_queue, create); !created)
+        return fail(created.error());
+    for (size_t i = 0; i < 8; ++i) {
+        for (const bool fifo : {false, true}) {
+            const std::string body(1 + i, 'x');
+            const auto message = client::OutgoingMessage::of(body, fifo ? queue::Label{"group", body} : queue::Label{});
+            const wire::SendRequest send{{{message.content.span(), message.body_bytes, -1, message.label_bytes}}};
+            if (auto sent = request_to<wire::SendResponse>(calls_, fifo ? "backup.fifo" : failing_queue, send); !sent)
+                return fail(sent.error());
+        }
+    }
+    const auto received = request_to<wire::ReceiveResponse>(calls_, failing_queue, wire::ReceiveRequest{8, 0});
+    if (!received || received->messages.size() != 8) return wrong("the messages cannot be received");
+    std::array<wire::ChangeVisibilityRequest, 2> changes;
+    for (const wire::ReceivedMessage& message : received->messages) {
+        const bool is_first = message.body_bytes <= 5;
+        changes[0].entries.push_back(
+            {message.receipt, is_first ? 0 : queue::lease_as_it_is, last_error_of(message.body())});
+        if (!is_first) changes[1].entries.push_back({message.receipt, 0});
+    }
+    const bool good = request_to<wire::ChangeVisibilityResponse>(calls_, failing_queue, changes[0]) &&
+                      request_to<wire::ReceiveResponse>(calls_, failing_queue, wire::ReceiveRequest{1, 0}) &&
+                      request_to<wire::ChangeVisibilityResponse>(calls_, failing_queue, changes[1]);
+    return good ? Result<void>() : wrong("the messages cannot be released");
+}
+
+sim::SimTime BackupRun::draw_start() {
+    return bed_.now() +
+           Duration::milliseconds(bed_.plan().chaos_ms * static_cast<int64_t>(prng_.between(10, 60)) / 100);
+}
+
+void BackupRun::work(sim::SimTime start, sim::SimTime end) {
+    end_ = end;
+    while (bed_.now() < start && live_bytes() < backup_starts_at_bytes && !calls_.interrupted())
+        calls_.wait(Duration::milliseconds(100));
+    const size_t wanted = prng_.chance(1, 3) && live_bytes() < backup_starts_at_bytes ? 2 : 1;
+    for (; cuts_.size() < wanted && !calls_.interrupted(); calls_.wait(Duration::milliseconds(500))) back_up();
+    if (!cuts_.empty() && !faults_.faults().empty()) ++bed_.tallies()["backups.under_faults"];
+}
+
+void BackupRun::back_up() {
+    bed_.tell("backup", "begins");
+    backup::CreateOptions options{.cutter = 1, .lead = Duration::milliseconds(prng_.chance(1, 4) ? 2000 : 500)};
+    if (prng_.chance(1, 2)) options.bytes_per_second = live_bytes() + 10'000;
+    if (prng_.chance(1, 2)) options.interval_ms = 3'600'000;
+    options.on_setback = [this](const Error& why) {
+        ++bed_.tallies()["backups.points_lost"];
+        bed_.tell("backup", last_error_ = why.to_string());
+        if (is_fault_free() && !calls_.interrupted())
+            bed_.found("Q34", "a backup fails without any fault: " + last_error_);
+    };
+    // Dead letters set out while the backup point is ahead.
+    OwnedTimer timer(client_.env().timers);
+    if (!sender_.key_id.empty())
+        timer.start(calls_.now() + Duration::milliseconds(300), [this] {
+            client_.receive(failing_queue, {1, 0}, [](const auto&) {});
+        });
+    // A slow store gives clients the time to delete messages that the backup has yet to read.
+    store_.before_access = [this, is_first = true](const std::string& name) mutable {
+        if (name == backup::latest_manifest || !std::exchange(is_first, false)) return;
+        calls_.wait(Duration::milliseconds(static_cast<int64_t>(prng_.below(1500))));
+        for (uint32_t group = 1; is_fault_free() && !sender_.key_id.empty() && group <= bed_.plan().data_groups;
+             ++group)
+            (void)request_to<wire::QueueResponse>(calls_, failed_queue, wire::MoveQueueRequest{GroupId(group)});
+    };
+    const sim::SimTime start = bed_.now();
+    const Result<backup::Created> created = backup::create(calls_, store_, options);
+    store_.before_access = [](const std::string&) {};
+    if (!created) return options.on_setback(created.error());
+    const backup::Manifest& manifest = created->manifest;
+    bed_.tell("backup", fmt::format("has {} messages in {} queues as of {}", manifest.messages, manifest.queues,
+                                    manifest.cut.ms));
+    if (const Result<void> good = check(*created, options, bed_.now() - start); !good)
+        bed_.found("Q34", fmt::format("in the backup as of {}, {}", manifest.cut.ms, good.error().detail));
+    cuts_.push_back(manifest.cut);
+    ++bed_.tallies()["backups.taken"];
+}
+
+Result<void> BackupRun::check(const backup::Created& created, const backup::CreateOptions& options, Duration took) {
+    const Result<backup::Contents> contents = backup::Contents::open(store_, {});
+    if (!contents) return fail(contents.error());
+    if (Result<void> same = points_.check(*contents, is_fault_free()); !same) return same;
+    const backup::Manifest& manifest = contents->manifest();
+    const metadata::Catalogue& catalogue = contents->catalogue();
+    uint64_t bytes = 0;
+    for (const std::string& piece : manifest.catalogue) bytes += store_.files.at(backup::data_name(piece)).size();
+    for (const backup::Manifest::Page& page : manifest.pages)
+        bytes += store_.files.at(backup::data_name(page.sha256)).size();
+    const bool all_is_new = cuts_.empty() && last_error_.empty();
+    if (manifest.cut != created.manifest.cut || manifest.previous != (cuts_.empty() ? ClusterTime{} : cuts_.back()) ||
+        manifest.cluster != catalogue.cluster() || manifest.queues != catalogue.queue_count() ||
+        manifest.users != catalogue.user_count() || manifest.bytes != bytes || manifest.left_out != 0 ||
+        created.bytes_written > bytes || (all_is_new && created.bytes_written != bytes))
+        return wrong("the manifest has wrong figures");
+    if (const metadata::QueueRecord* dead =
+            catalogue.find_queue(metadata::QueueName{metadata::default_account, failed_queue})) {
+        for (const BackedUpMessage& message : messages_in(*contents, *dead)) {
+            if (queue::decode_label(message.content, message.label_bytes)->origin.value_or(queue::Origin{}).error !=
+                last_error_of(message.bytes.text().substr(0, message.body_bytes)))
+                return wrong("a dead letter lacks its own last error");
+        }
+    }
+    if (!is_fault_free() || calls_.interrupted()) return {};
+    if (options.bytes_per_second != 0 &&
+        bytes * 1000 / options.bytes_per_second > static_cast<uint64_t>(took.to_milliseconds()))
+        return wrong("the rate limit was exceeded");
+    const auto status = request_to<wire::ClusterStatusResponse>(calls_, "", wire::ClusterStatusRequest{});
+    if (!status) return {};
+    const metadata::Upkeep& upkeep = status->settings->upkeep;
+    const bool is_noted = upkeep.cut.ms == 0 && upkeep.backup == manifest.cut &&
+                          upkeep.backup_interval_ms ==
+                              options.interval_ms.value_or(cuts_.empty() ? 86'400'000 : upkeep.backup_interval_ms);
+    return is_noted ? Result<void>() : wrong("the cluster has not learnt that it is complete");
+}
+
+void BackupRun::settle(Administrator& administrator) {
+    // Nodes with full disks abandon backups.
+    const bool has_space = bed_.plan().disk_mib >= RunPlan{}.disk_mib;
+    end_ = bed_.now() + Duration::seconds(has_space ? 120 : 10);
+    for (; cuts_.empty() && !calls_.interrupted(); calls_.wait(Duration::milliseconds(500))) back_up();
+    if (cuts_.empty() && has_space && bed_.clock().time_left())
+        bed_.found("Q34", "no backup succeeds after the heal: " + last_error_);
+    // A backup point whose end was lost would expire only after ten minutes.
+    end_ = sim::SimTime::never();
+    wait([this] { return client_.calls_under_way() == 0; }, Duration::seconds(40));
+    for (const ClusterTime cut :
+         is_fault_free() && last_error_.empty() ? std::vector<ClusterTime>() : points_.announced()) {
+        for (const GroupId group : bed_.cluster().groups()) {
+            wire::Request end = backup::request_of(wire::CutRequest{wire::CutRequest::Step::end, group, cut});
+            if (group == metadata_group)
+                end.operation = wire::UpkeepRequest{{metadata::ChangeUpkeep::Step::end_cut, cut}};
+            administrator.ask(end, {ErrorCode::not_found});
+        }
+    }
+    if (!sender_.key_id.empty() && !administrator.delete_queues("backup") && bed_.clock().time_left())
+        bed_.found("L15", "the operator's queues cannot be deleted after the heal");
+}
+
+void BackupRun::restore() {
+    if (cuts_.empty()) return;
+    const Result<backup::Contents> contents = backup::Contents::open(store_, cuts_[prng_.below(cuts_.size())]);
+    if (!contents) return bed_.found("Q34", "a backup was lost by a later one: " + contents.error().detail);
+    if (contents->manifest().bytes > restored_bytes_max) return;
+    bed_.tell("phase", fmt::format("the backup as of {} is restored into a new cluster", contents->manifest().cut.ms));
+    site_ = std::make_unique<RestoreSite>(bed_, prng_);
+    const bool with_users = prng_.chance(3, 4);
+    const bool has_own = !sender_.key_id.empty();
+    Result<void> good = check_restore(*site_, store_, *contents, with_users);
+    if (good && has_own) good = check_chosen_redrive(*site_, failed_queue, {failing_queue, last_error_of("")});
+    const auto queues = queues_in(*contents);
+    std::vector<const metadata::QueueRecord*> sources;
+    std::ranges::copy_if(queues, std::back_inserter(sources),
+                         [](const auto* queue) { return metadata::is_fifo_name(queue->name.name); });
+    if (!sources.empty()) sources = {sources[prng_.below(sources.size())]};
+    if (!queues.empty()) sources.push_back(queues[prng_.below(queues.size())]);
+    for (size_t i = 0; good && i < sources.size() && (i == 0 || sources[i] != sources[0]); ++i) {
+        std::optional<backup::Calls> sender;
+        if (with_users && has_own && prng_.chance(1, 3)) sender.emplace(site_->connect(sender_.key_id, sender_.secret));
+        good = check_backup_send(*site_, store_, *contents, *sources[i], sender ? &*sender : nullptr);
+    }
+    if (good) good = check_spare_node(*site_, queues);
+    if (!bed_.clock().time_left()) return;
+    if (!good) bed_.found("Q34", "after the restore: " + good.error().to_string());
+    ++bed_.tallies()["backups.restored"];
+}
 
 }  // namespace quern::harness

@@ -1,22 +1,53 @@
-// One run of `quern-sim backups`: a busy cluster is backed up under faults, the backup is restored into a cluster of another
-// size in a new world, also under faults, and what that has is judged by what the first one's clients were answered.
+// An operator who backs up the run's cluster while clients work and faults strike, and at the end restores the backup
+// into a new cluster (Q34). The operator also owns a user and three small queues, whose names begin with "backup". They
+// hold what the workload may lack: last errors, dead letters in transit at the backup point, and FIFO messages.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <vector>
+#include "harness/backups/backup_points.h"
+#include "harness/backups/memory_store.h"
+#include "harness/backups/site.h"
+#include "harness/testbed/administrator.h"
 
 namespace quern::harness {
 
-struct BackupResult {
-    std::vector<std::string> violations;
-    uint64_t cuts_lost = 0;     // so that the backup took another one, or was begun again
-    bool under_faults = false;  // the backup was complete before the faults had ended
-    uint64_t restores_resumed = 0;
-    uint64_t required = 0;  // messages that had to be there
-    uint64_t forbidden = 0;
-};
+class BackupRun {
+public:
+    // All must outlive this object.
+    BackupRun(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor);
 
-BackupResult run_backup(uint64_t seed);
+    bool prepare(Administrator& administrator);
+    // Returns when the first backup should start, if the clients start now.
+    sim::SimTime draw_start();
+    // Takes one or two backups from `start` on. At `end` the command is interrupted.
+    void work(sim::SimTime start, sim::SimTime end);
+    // After the heal: takes a backup if faults have prevented it, ends abandoned backup points, and deletes the queues.
+    void settle(Administrator& administrator);
+    // Stops the run's cluster for good, and restores one of the backups into a new one.
+    void restore();
+    // Returns the new cluster; null if there is none.
+    sim::Cluster* new_cluster() { return site_ ? &site_->cluster() : nullptr; }
+
+private:
+    bool is_fault_free() const;
+    uint64_t live_bytes() const;
+    void wait(Callback<bool()> done, Duration within);
+    Result<void> fill_queues();
+    void back_up();
+    Result<void> check(const backup::Created& created, const backup::CreateOptions& options, Duration took);
+
+    TestBed& bed_;
+    const FaultInjector& faults_;
+    Supervisor& supervisor_;
+    Prng prng_;
+    BackupPoints points_;
+    MemoryStore store_;
+    client::Client client_;
+    sim::SimTime end_ = sim::SimTime::never();  // calls are interrupted from then on
+    backup::Calls calls_;
+    hostile::Credentials sender_;    // empty if the operator has no queues
+    std::vector<ClusterTime> cuts_;  // of complete backups
+    std::string last_error_;         // why the last attempt failed, if any did
+    std::unique_ptr<RestoreSite> site_;
+};
 
 }  // namespace quern::harness

@@ -1,64 +1,59 @@
-// A simulated cluster under a drawn plan of faults, whose stopped nodes are started again.
+// The new cluster into which a backup is restored. It lives in the run's world, on machines rs1, rs2, … and rb1, and has
+// short bursts of faults of its own if the run's plan has any.
 #pragma once
 
-#include "sim/cluster.h"
+#include "harness/testbed/test_bed.h"
 #include "sim/faults/fault_run.h"
 #include "system/backup/calls.h"
-#include "system/backup/store.h"
+#include "system/base/prng.h"
 
 namespace quern::harness {
 
-class BackupSite {
+inline Failure wrong(std::string what) { return fail(Error(ErrorCode::corrupt, std::move(what))); }
+
+template <typename Body>
+Result<Body> request_to(backup::Calls& calls, const std::string& queue, wire::Operation operation) {
+    wire::Request request = backup::request_of(std::move(operation));
+    request.queue_name = queue;
+    Result<backup::Calls::Answers> responses = calls.ask_all({request});
+    if (!responses) return fail(responses.error());
+    return backup::body_of<Body>(std::move(responses->front()));
+}
+
+class RestoreSite {
 public:
-    BackupSite(uint64_t seed, const sim::ClusterShape& shape);
+    // Both outlive this object. It stops the run's first cluster for good.
+    RestoreSite(TestBed& bed, Prng& prng);
 
-    sim::World& world() { return world_; }
+    TestBed& bed() { return bed_; }
+    Prng& prng() { return prng_; }
     sim::Cluster& cluster() { return cluster_; }
-    // Makes a client on a machine of its own, which no fault strikes. It ends with this object.
-    client::Client& add_client(const std::string& key = sim::admin_key_id,
-                               const std::string& secret = sim::admin_secret);
-    backup::Calls calls_of(client::Client& client);
+    backup::Calls& calls() { return calls_; }
+    // Returns the calls of a new client. They count as interrupted after `waits_max` waits, or when the run is over.
+    backup::Calls connect(const std::string& key_id, const std::string& secret, uint64_t waits_max = UINT64_MAX);
+    // Repeats `attempt` until it succeeds, or for two minutes. Returns its last result.
+    Result<void> eventually(const std::function<Result<void>()>& attempt);
+    Result<std::vector<wire::PeekResponse::Message>> peek_all(const std::string& queue);
 
-    // Lets faults strike for so long from now, or in some runs none.
+    // Injects faults for so long from now, and loses responses until heal().
     void strike(Duration length);
     void heal();
-    bool is_quiet() const { return faults_ == nullptr || faults_->plan().faults.empty(); }
-    // True if no fault can have put the leaders' times far apart.
-    bool keeps_time() const;
-    bool fills_disks() const;
-    // True if a node refuses to start, since a fault has damaged its disk. Nobody here brings a new one.
-    bool lacks_a_disk() const;
+    bool has_faults() const { return !bed_.plan().faults.faults.empty(); }
 
 private:
-    void restart_stopped();
+    void run_until(Callback<bool()> done, Duration within);
 
-    sim::World world_;
+    TestBed& bed_;
+    Prng& prng_;
     sim::Cluster cluster_;
-    std::unique_ptr<sim::Atlas> atlas_;
+    sim::Atlas atlas_;
     std::unique_ptr<sim::FaultRun> faults_;
+    sim::SimTime deadline_;
+    sim::SimTime next_restart_;
     size_t stops_seen_ = 0;
-    std::set<std::string> bad_disks_;  // the machines whose disks a plan may have damaged
     size_t failures_seen_ = 0;
-    OwnedTimer timer_;
     std::vector<std::unique_ptr<client::Client>> clients_;
-};
-
-// Keeps backups in memory.
-class MemoryStore final : public backup::Store {
-public:
-    std::string place() const override { return "memory"; }
-    Result<std::string> get(const std::string& name) override {
-        return files.contains(name) ? Result<std::string>(files.at(name)) : fail(ErrorCode::not_found, name);
-    }
-    Result<bool> add(const std::string& name, std::string_view bytes) override {
-        return files.emplace(name, bytes).second;
-    }
-    Result<void> publish(const std::string& name, std::string_view bytes) override {
-        files[name] = bytes;
-        return {};
-    }
-
-    std::map<std::string, std::string> files;
+    backup::Calls calls_;
 };
 
 }  // namespace quern::harness

@@ -1,10 +1,10 @@
-// quern-sim backups takes backups under faults, restores them into new worlds, and judges what comes back.
+// quern-sim backups is a campaign in which every run has a backup.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
 #include <cstdio>
 
-#include "harness/backups/backup_run.h"
+#include "harness/campaign/campaign.h"
 #include "harness/campaign/planted_switch.h"
 #include "harness/main/commands.h"
 
@@ -18,7 +18,19 @@ struct BackupsOptions {
     std::string bug;
 };
 
+void print_backup_violation(const SeedReport& report) {
+    const RunResult& run = report.result;
+    if (run.violations.empty()) return;
+    fmt::print("VIOLATION in seed {}: {} {}; {} in all\n", run.seed, run.violations.front().invariant,
+               run.violations.front().text, run.violation_count);
+    std::fflush(stdout);
+}
+
 int run_backups(const BackupsOptions& options) {
+    CampaignOptions campaign;
+    campaign.first_seed = options.first;
+    campaign.last_seed = options.first + options.count - 1;
+    campaign.kind = PlanKind::backups;
     if (!options.bug.empty()) {
         const auto found = std::ranges::find(planted_bugs, options.bug, &PlantedBugInfo::name);
         if (found == std::end(planted_bugs) || !planted_bugs_built()) {
@@ -26,31 +38,22 @@ int run_backups(const BackupsOptions& options) {
             return exit_usage;
         }
         plant(found->bug);
+        campaign.program = "quern-sim-planted";
+        campaign.bug = options.bug;
+        campaign.stop_at_first = true;
     }
-    BackupResult sum;
-    uint64_t failed = 0;
-    uint64_t under_faults = 0;
-    uint64_t done = 0;
-    for (; done < options.count && (failed == 0 || options.bug.empty()); ++done) {
-        const BackupResult result = run_backup(options.first + done);
-        if (!result.violations.empty()) {
-            fmt::print("VIOLATION in seed {}: {}; {} in all\n", options.first + done, result.violations.front(),
-                       result.violations.size());
-            std::fflush(stdout);
-            ++failed;
-        }
-        under_faults += result.under_faults ? 1 : 0;
-        sum.cuts_lost += result.cuts_lost;
-        sum.restores_resumed += result.restores_resumed;
-        sum.required += result.required;
-        sum.forbidden += result.forbidden;
-    }
+    CampaignResult result = run_campaign(campaign, print_backup_violation);
+    auto& counts = result.total.tallies;
     fmt::print(
         "{} seeds, {} with violations; {} backups were complete while faults struck; {} cuts were lost, and {} "
         "restores "
         "resumed; {} messages had to be there, and {} must not\n",
-        done, failed, under_faults, sum.cuts_lost, sum.restores_resumed, sum.required, sum.forbidden);
-    return failed == 0 ? 0 : exit_failed;
+        result.seeds, result.failed_seeds.size(), counts["backups.under_faults"], counts["backups.points_lost"],
+        counts["backups.restores_resumed"], counts["backups.messages"], counts["backups.messages_gone"]);
+    if (result.failed_seeds.empty()) return result.good() ? 0 : exit_failed;
+    fmt::print("replay: {}{}\n", replay_command(result.failed_seeds.front(), true, campaign.kind, campaign.program),
+               options.bug.empty() ? "" : " --bug " + options.bug);
+    return exit_failed;
 }
 
 }  // namespace

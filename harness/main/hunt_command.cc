@@ -59,10 +59,7 @@ int HuntCommand::run(char** argv) {
         options_.bugs.push_back(bug);
     }
     if (names_.empty()) {
-        // The bugs of backups come last, and campaigns take no backups.
-        for (const PlantedBugInfo& info : planted_bugs) {
-            if (info.bug < PlantedBug::cut_one_entry_late) options_.bugs.push_back(info.bug);
-        }
+        for (const PlantedBugInfo& info : planted_bugs) options_.bugs.push_back(info.bug);
     }
     options_.progress = true;
     options_.plant = plant;

@@ -40,6 +40,12 @@ public:
 
     LogIndex index() const { return index_; }
     const std::map<QueueId, ReferenceQueue>& queues() const { return queues_; }
+    // Returns copies of the open queues, and of those that a move has closed.
+    std::map<QueueId, ReferenceQueue> stored_queues() const {
+        std::map<QueueId, ReferenceQueue> all = queues_;
+        for (const auto& [id, copy] : closed_) all.emplace(id, copy.queue);
+        return all;
+    }
     uint64_t commands() const { return commands_; }
 
 private:

@@ -1,5 +1,6 @@
 #include "harness/run/run.h"
 
+#include "harness/backups/backup_run.h"
 #include "harness/drills/run_drill.h"
 #include "harness/model/group_judge.h"
 #include "harness/plan/switches.h"
@@ -7,6 +8,8 @@
 #include "harness/scenarios/calm_watch.h"
 #include "harness/scenarios/disk_filler.h"
 #include "harness/settle/core.h"
+#include "harness/settle/scrub_check.h"
+#include "harness/testbed/client_numbers.h"
 #include "harness/testbed/judging.h"
 
 namespace quern::harness {
@@ -29,11 +32,15 @@ Run::Run(const RunPlan& plan, RunOptions options)
             {bed_.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret, {}}),
       settling_(bed_, faults_, supervisor_, crew_) {}
 
+Run::~Run() = default;
+
 RunResult Run::execute() {
     const bool whole = come_up() && prepare() && work_under_faults() && (plan_.stop_ms > 0 || (settle() && drill()));
     if (whole) judge_history(bed_, faults_.faults(), drill_.at_ns);
     bed_.history().ended_ns = bed_.now().ns;
-    if (options_.state) options_.state(describe_state(bed_.world(), bed_.cluster()));
+    if (whole && plan_.stop_ms == 0) scrub_and_restore();
+    sim::Cluster* restored = backups_ ? backups_->new_cluster() : nullptr;
+    if (options_.state) options_.state(describe_state(bed_.world(), restored != nullptr ? *restored : bed_.cluster()));
     if (options_.faults) options_.faults(faults_.faults());
     CheckOptions outside = check_options(plan_, faults_.faults());
     outside.drain_ms = plan_.settle_ms;  // the run has judged this itself
@@ -67,6 +74,8 @@ bool Run::prepare() {
     if (plan_.queue_moves > 0) moves_ = std::make_unique<QueueOperator>(bed_, supervisor_, crew_);
     good = good && (!members_ || members_->prepare()) && (!hot_ || hot_->prepare(administrator));
     good = good && (!features_ || features_->prepare(administrator));
+    if (plan_.backups != 0) backups_ = std::make_unique<BackupRun>(bed_, faults_, supervisor_);
+    good = good && (!backups_ || backups_->prepare(administrator));
     if (!good && bed_.clock().time_left()) {
         bed_.found("L2", "queues and users could not be created, without any fault");
     }
@@ -93,8 +102,15 @@ bool Run::work_under_faults() {
     if (moves_) moves_->start(end - bed_.now());
     if (hot_) hot_->start(end - bed_.now());
     if (features_) features_->start();
+    if (backups_) {
+        // Both block while they let the world run, so they take turns.
+        const sim::SimTime start = backups_->draw_start();
+        if (tours_) tours_->go_until(end, start);
+        backups_->work(start, end);
+    }
     if (tours_) tours_->go_until(end);
     supervisor_.wait(end - bed_.now());
+    check_scrub_is_silent(bed_, faults_);
     if (undisturbed_before_drill(plan_, faults_.faults()) && has_usual_limits(plan_)) calm.judge();
     return bed_.clock().time_left();
 }
@@ -115,6 +131,7 @@ std::vector<sim::Machine*> Run::client_machines() {
     if (features_) machines.push_back(&bed_.host().machine(client_numbers::of_sqs));
     if (listing_) machines.push_back(&bed_.host().machine(ListingRun::client_number));
     if (tours_) machines.push_back(&bed_.host().machine(Tours::client_number));
+    if (backups_) machines.push_back(&bed_.host().machine(client_numbers::backups));
     return machines;
 }
 
@@ -143,6 +160,7 @@ bool Run::settle() {
     Administrator administrator(bed_, supervisor_, crew_);
     if (features_ && has_little_memory(plan_)) features_->abandon(administrator);
     if (plan_.probes != 0) settling_.probe();
+    if (backups_) backups_->settle(administrator);
     if (members_) members_->settle_beside_messages();
     if (hot_) hot_->settle(administrator);
     if (features_ && !has_little_memory(plan_)) features_->settle(administrator);
@@ -156,6 +174,7 @@ bool Run::settle() {
     if (members_ && members_->waited_for_room()) members_->settle();
     if (plan_.fills_disk != 0) fill_and_purge_disks(bed_, supervisor_, crew_);
     settling_.converge();
+    check_scrub_is_silent(bed_, faults_);
     return bed_.clock().time_left();
 }
 
@@ -174,6 +193,13 @@ bool Run::drill() {
     settling_.converge();
     drill.judge();
     return bed_.clock().time_left();
+}
+
+// These come after the history is checked, since they leave the cluster damaged or stopped.
+void Run::scrub_and_restore() {
+    Administrator administrator(bed_, supervisor_, crew_);
+    check_scrub_repairs(bed_, faults_, supervisor_, administrator);
+    if (backups_ && bed_.verdict().good() && bed_.clock().time_left()) backups_->restore();
 }
 
 // --- the result ---------------------------------------------------------------------------------------

@@ -12,6 +12,7 @@
 //   moves       an operator who moves queues between groups                          queue_operator.h
 //   hot         clients of a queue that gets parts                                   hot_queue.h
 //   features    clients of FIFO queues, tenants and dead letters                     feature_queues.h
+//   backups     an operator who takes backups, and restores one at the end           backup_run.h
 //   calm        what must not happen without a fault                                 calm_watch.h
 //   hostile     hostile clients                                                      hostile_run.h
 //   settling    answers, the drain, equal replicas                                   settling.h
@@ -37,10 +38,13 @@
 
 namespace quern::harness {
 
+class BackupRun;
+
 class Run {
 public:
     // `plan` must outlive this object.
     Run(const RunPlan& plan, RunOptions options);
+    ~Run();
     RunResult execute();
 
 private:
@@ -50,6 +54,7 @@ private:
     bool work_under_faults();
     bool settle();
     bool drill();
+    void scrub_and_restore();
 
     std::vector<sim::Machine*> client_machines();
     void heal();
@@ -72,6 +77,7 @@ private:
     std::unique_ptr<QueueOperator> moves_;      // likewise
     std::unique_ptr<HotQueue> hot_;             // likewise
     std::unique_ptr<FeatureQueues> features_;   // likewise
+    std::unique_ptr<BackupRun> backups_;        // likewise
     Settling settling_;
     int64_t begun_ns_ = 0;
     struct {

@@ -30,16 +30,16 @@ Tours::Tours(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor)
       administrator_(bed.host().client_env(client_number), options_of(bed, sim::admin_key_id, sim::admin_secret)),
       random_(draw(bed.plan().seed, Concern::tours, 0, 0)) {}
 
-void Tours::go_until(sim::SimTime end) {
+void Tours::go_until(sim::SimTime end, sim::SimTime last_start) {
     constexpr std::array all = {&Tours::keys,     &Tours::permissions, &Tours::accounts, &Tours::records,
                                 &Tours::messages, &Tours::bounds,      &Tours::cluster,  &Tours::handshakes,
                                 &Tours::frames,   &Tours::tokens};
     constexpr size_t conversations = 3;  // the last ones
     end_ = end;
-    for (uint64_t number = 0; bed_.now() < end && bed_.clock().time_left(); ++number) {
+    for (; bed_.now() < std::min(end, last_start) && bed_.clock().time_left(); ++number_) {
         lost_ = false;
         queue_id_ = {};
-        name_ = queue_ = fmt::format("{}{:04}", name_prefix, number);
+        name_ = queue_ = fmt::format("{}{:04}", name_prefix, number_);
         (this->*all[random_.below(may_converse() ? all.size() : all.size() - conversations)])();
         guest_.reset();
         supervisor_.wait(std::min(Duration::milliseconds(300), end - bed_.now()));

@@ -20,7 +20,8 @@ public:
     // All must outlive this object.
     Tours(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor);
     // Makes tours, and returns at `end` at the latest.
-    void go_until(sim::SimTime end);
+    // No tour begins after `last_start`.
+    void go_until(sim::SimTime end, sim::SimTime last_start = sim::SimTime::never());
     // Deletes the queues of lost tours.
     void clear_up(Administrator& administrator);
 
@@ -77,9 +78,10 @@ private:
     std::unique_ptr<client::Client> guest_;
     Prng random_;
     sim::SimTime end_;
-    std::string name_;   // of the tour's user, and of its queue
-    std::string queue_;  // that calls are about
-    QueueId queue_id_;   // with which they name it; 0: by its name alone
+    uint64_t number_ = 0;  // of the next tour
+    std::string name_;     // of the tour's user, and of its queue
+    std::string queue_;    // that calls are about
+    QueueId queue_id_;     // with which they name it; 0: by its name alone
     bool lost_ = false;
     std::vector<std::string> secrets_;  // and ids of all keys so far
 };

@@ -43,6 +43,7 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
     shape.zones = static_cast<uint32_t>(plan.zones);
     shape.doors = plan.features != 0 || plan.uses_sqs();
     shape.announce = plan.announce != 0;
+    shape.scrub.interval = Duration::milliseconds(plan.scrub_ms);
     shape.names_askers = plan.names_askers != 0;
     shape.notes_key_uses = plan.notes_key_uses != 0;
     if (plan.member_changes > 0) shape.balance = metadata::Balance::on;  // drills switch it on when they begin

@@ -1,7 +1,7 @@
 # Campaigns of quern-sim. Their canary needs quern-sim-planted, which only the full tier builds.
 quern_tests_need(quern-sim)
 add_test(NAME sim.default_campaign COMMAND quern-sim run --seeds 1..30 --no-canary)
-add_test(NAME backups.seeds_are_silent COMMAND quern-sim backups --count 40)
+add_test(NAME backups.seeds_are_silent COMMAND quern-sim backups --count 10)
 add_test(NAME campaign.a_shard_without_canary_voids_it
          COMMAND sh -c "$<TARGET_FILE:quern-sim> run --seeds 1..2 --no-canary --out lone.jsonl && $<TARGET_FILE:quern-sim> merge lone.jsonl")
 set_tests_properties(campaign.a_shard_without_canary_voids_it PROPERTIES PASS_REGULAR_EXPRESSION "VOID")

@@ -186,7 +186,6 @@ const std::vector<Room>& test_bed_rooms() {
          {"system/base", "system/os", "harness/history", "harness/plan", "harness/run"},
          {},
          {"nlohmann/", "posix"}},
-        {"harness/backups", {"system/base", "sim", "system/client", "system/backup"}, {}, {}},
         {"harness/shrink", {"system/base", "harness/plan", "harness/campaign"}, {}, {}},
         {"harness/drawn", {"system/base", "harness/campaign"}, {}, {"nlohmann/", "posix"}},
         {"harness/explain",
@@ -196,7 +195,7 @@ const std::vector<Room>& test_bed_rooms() {
          {"nlohmann/", "posix"}},
         {"harness/main",
          {"system/base", "harness/history", "harness/checkers", "harness/plan", "harness/run", "harness/campaign",
-          "harness/shrink", "harness/explain", "harness/drawn", "harness/backups"},
+          "harness/shrink", "harness/explain", "harness/drawn"},
          {"harness/testbed/heap_use.h", "harness/testbed/poisoned_memory.h"},
          {"nlohmann/", "CLI/", "posix"}},
         // Judges of stopped nodes must apply their logs first.
@@ -226,8 +225,9 @@ const std::vector<Room>& run_layers() {
                       {"malloc.h"}};
         std::vector<Room> layers;
         for (const char* folder : {"harness/audit", "harness/testbed", "harness/settle", "harness/scenarios",
-                                   "harness/drills", "harness/run"}) {
+                                   "harness/drills", "harness/backups", "harness/run"}) {
             layer.folder = folder;
+            if (layer.folder == "harness/backups") layer.folders.emplace_back("system/backup");
             layers.push_back(layer);
             layer.folders.emplace_back(folder);
         }

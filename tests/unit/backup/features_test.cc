@@ -1,5 +1,4 @@
 // A restore and `backup send` together with each feature of a queue.
-#include "harness/backups/aftercare.h"
 #include "system/metadata/validate.h"
 #include "tests/unit/backup/place.h"
 
@@ -43,10 +42,14 @@ struct BackedUp : Place {
         }
     }
     Bodies bodies(const std::string& queue) {
-        const auto messages = harness::peek_all(calls, queue).value();
         Bodies all;
-        for (const wire::ReceivedMessage& message : messages) all.emplace_back(message.body());
-        return all;
+        for (MessageSeq last;;) {
+            const auto page =
+                body_of<wire::PeekResponse>(ask_as(calls, queue, wire::PeekRequest{last.next(), 1000})).value();
+            if (page.messages.empty()) return all;
+            for (const wire::PeekResponse::Message& one : page.messages) all.emplace_back(one.message.body());
+            last = page.messages.back().message.seq;
+        }
     }
     std::vector<wire::ReceivedMessage> receive(const std::string& queue, int64_t visibility_ms, uint32_t count = 1) {
         return get<wire::ReceiveResponse>(queue, wire::ReceiveRequest{count, 0, visibility_ms}).messages;

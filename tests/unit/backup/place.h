@@ -3,7 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "harness/backups/site.h"
+#include "harness/backups/memory_store.h"
+#include "sim/cluster.h"
 #include "system/backup/cut.h"
 #include "system/backup/restore.h"
 
@@ -12,14 +13,41 @@ namespace quern::backup {
 using Step = metadata::ChangeUpkeep::Step;
 using GroupStep = wire::CutRequest::Step;
 
+class Site {
+public:
+    explicit Site(const sim::ClusterShape& shape) : world_({.seed = 5}), cluster_(world_, shape) {}
+
+    sim::World& world() { return world_; }
+    sim::Cluster& cluster() { return cluster_; }
+    // Makes a client on a machine of its own. It ends with this object.
+    client::Client& add_client(const std::string& key = sim::admin_key_id,
+                               const std::string& secret = sim::admin_secret) {
+        Env& env = world_.add_machine({.name = "c" + std::to_string(clients_.size() + 1)}).env();
+        client::Options options{cluster_.client_endpoints(), key, secret};
+        options.request_timeout = Duration::seconds(10);
+        return *clients_.emplace_back(std::make_unique<client::Client>(env, std::move(options)));
+    }
+    Calls calls_of(client::Client& client) {
+        return {client, [this](Callback<bool()> done, Duration within) { world_.run_until(std::move(done), within); }};
+    }
+
+private:
+    sim::World world_;
+    sim::Cluster cluster_;
+    std::vector<std::unique_ptr<client::Client>> clients_;
+};
+
 struct Place {
-    explicit Place(const sim::ClusterShape& shape = {.snapshot_entries = 20}) : site(5, shape) {
+    explicit Place(const sim::ClusterShape& shape = {.snapshot_entries = 20}) : site(shape) {
         QUERN_ASSERT(site.cluster().wait_healthy(Duration::seconds(20)));
     }
     Result<wire::Response> ask(const std::string& queue, wire::Operation operation) {
+        return ask_as(asker ? *asker : calls, queue, std::move(operation));
+    }
+    static Result<wire::Response> ask_as(Calls& user, const std::string& queue, wire::Operation operation) {
         wire::Request request = request_of(std::move(operation));
         request.queue_name = queue;
-        const Result<Calls::Answers> answers = (asker ? *asker : calls).ask_all({request});
+        const Result<Calls::Answers> answers = user.ask_all({request});
         return answers ? Result<wire::Response>(answers->front()) : fail(answers.error());
     }
     ErrorCode code(const std::string& queue, wire::Operation operation) {
@@ -50,7 +78,7 @@ struct Place {
     void ask_through(const Calls& other) { asker.emplace(other); }
     void pass(Duration time) { site.world().run_for(time); }
 
-    harness::BackupSite site;
+    Site site;
     Calls calls = site.calls_of(site.add_client());
     std::optional<Calls> asker;  // of ask(), if it is not `calls`
 };

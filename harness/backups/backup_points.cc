@@ -1,0 +1,146 @@
+#include "harness/backups/backup_points.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "harness/model/group_judge.h"
+#include "system/base/checksum.h"
+
+namespace quern::harness {
+
+namespace {
+
+constexpr int64_t backup_pause_ms = 50;
+constexpr std::string_view fact_names = "(hash, size, group, sent, due, receives, first received, source, leaving)";
+using Facts = std::tuple<uint64_t, uint64_t, std::string, int64_t, int64_t, uint32_t, int64_t, uint64_t, bool>;
+
+Facts facts_of(const ReferenceQueue::Message& m) {
+    const bool leaving = m.leaving != ReferenceQueue::Message::Leaving::no;
+    const int64_t due_ms = m.state == queue::MessageState::delayed && !leaving ? m.due_ms : 0;
+    const uint32_t receives = m.epoch - (m.state == queue::MessageState::leased ? 1 : 0);
+    return {m.body_hash, m.size_bytes,        m.group,        m.sent_ms, due_ms,
+            receives,    m.first_received_ms, m.source.value, leaving};
+}
+
+Facts facts_of(const queue::SavedMessage& m) {
+    const uint64_t hash = hash64(m.content.first(m.content.size() - m.label_bytes));
+    const std::string group(queue::decode_label(m.content, m.label_bytes)->group);
+    return {hash,           m.content.size(), group, m.sent.ms, m.due.ms, m.receive_count, m.first_received.ms,
+            m.source.value, m.batch != 0};
+}
+
+template <typename Record>
+std::vector<Record> copies_of(const std::vector<const Record*>& records) {
+    std::vector<Record> copies;
+    copies.reserve(records.size());
+    for (const Record* record : records) copies.push_back(*record);
+    return copies;
+}
+
+Failure differs(queue::MessageId id, const std::string& how) {
+    return fail(ErrorCode::corrupt, fmt::format("message {} of queue {} {}", id.seq.value, id.queue.value, how));
+}
+
+}  // namespace
+
+BackupPoints::BackupPoints(TestBed& bed)
+    : bed_(bed), on_command_([this](const AppliedCommand& applied) { on_command(applied); }) {
+    bed.auditor().watch_commands(&on_command_);
+    bed.auditor().watch_catalogue([this](const metadata::Catalogue& catalogue) { on_catalogue(catalogue); });
+}
+
+std::vector<ClusterTime> BackupPoints::announced() const {
+    std::vector<ClusterTime> cuts;
+    for (const auto& [cut, point] : points_) cuts.push_back(cut);
+    return cuts;
+}
+
+// The model gets a command after this does, so at an entry's first command it still has the state before that entry.
+void BackupPoints::on_command(const AppliedCommand& applied) {
+    const GroupJudge* model = bed_.auditor().judge(applied.group);
+    if (model != nullptr && applied.index < model->index()) return;
+    std::set<ClusterTime>& ahead = ahead_[applied.group];
+    for (; !ahead.empty() && *ahead.begin() < applied.time; ahead.erase(ahead.begin()))
+        points_[*ahead.begin()].groups[applied.group] = {applied.time, model->stored_queues()};
+    const auto* hold = std::get_if<queue::HoldCut>(&applied.command.operation);
+    if (hold != nullptr && hold->step == queue::HoldCut::Step::begin && hold->at >= applied.time) {
+        ahead.insert(points_.try_emplace(hold->at).first->first);
+    } else if (const auto* admitted = std::get_if<queue::AdmitReply>(&applied.reply.result)) {
+        const auto& admit = std::get<queue::AdmitTransfer>(applied.command.operation);
+        batches_.try_emplace({admit.source, admit.batch},
+                             Batch{applied.command.queue, admitted->through, applied.time});
+    } else if (const auto* end = std::get_if<queue::EndTransfer>(&applied.command.operation)) {
+        const auto batch = batches_.find({applied.command.queue, end->batch});
+        if (batch != batches_.end() && std::holds_alternative<queue::Done>(applied.reply.result))
+            batch->second.ended = std::min(batch->second.ended, applied.time);
+    }
+}
+
+void BackupPoints::on_catalogue(const metadata::Catalogue& catalogue) {
+    const metadata::Upkeep& upkeep = catalogue.settings().upkeep;
+    if (!upkeep.has_cut(catalogue.time())) return;
+    for (const QueueId id : catalogue.moving_queues()) {
+        if (catalogue.find_queue(id)->move && bed_.verdict().good())
+            bed_.found("Q34", fmt::format("queue {} moves to another group during a backup", id.value));
+    }
+    Point& point = points_[upkeep.cut];
+    if (catalogue.time() > upkeep.cut) {
+        // A node reports no entries while it starts, so the last one before the backup point may have been missed.
+        point.is_final |= catalogue.index() == point.index.next();
+    } else if (catalogue.index() > point.index) {
+        point.index = catalogue.index();
+        point.queues = copies_of(catalogue.queues_after({}, SIZE_MAX));
+        point.users = copies_of(catalogue.list_users("", SIZE_MAX));
+    }
+}
+
+// Returns the last message of a batch that the backup must have in the target instead of the source.
+MessageSeq BackupPoints::arrived(const backup::Contents& contents, QueueId source, uint64_t batch) const {
+    const auto found = batches_.find({source, batch});
+    if (found == batches_.end() || found->second.admitted > contents.manifest().cut) return {};
+    const metadata::QueueRecord* target = contents.catalogue().find_queue(found->second.target);
+    return target != nullptr && target->state == metadata::QueueStateKind::active ? found->second.through
+                                                                                  : MessageSeq{};
+}
+
+Result<void> BackupPoints::check(const backup::Contents& contents, bool fault_free) {
+    const ClusterTime cut = contents.manifest().cut;
+    Point& point = points_[cut];
+    const auto queues = copies_of(contents.catalogue().queues_after({}, SIZE_MAX));
+    if (point.is_final &&
+        (queues != point.queues || copies_of(contents.catalogue().list_users("", SIZE_MAX)) != point.users))
+        return fail(ErrorCode::corrupt, "its queues or users are not those of the backup point");
+    for (const auto& [key, batch] : batches_) {
+        if (batch.through && batch.ended <= cut && batch.admitted > cut)
+            return differs({key.first, batch.through}, "was between two queues, and is in neither");
+    }
+    std::map<queue::MessageId, Facts> expected;
+    for (const metadata::QueueRecord& record : queues) {
+        if (record.state != metadata::QueueStateKind::active) continue;
+        const auto group = point.groups.find(record.group);
+        if (group == point.groups.end() || (fault_free && group->second.next_entry <= cut.plus_ms(backup_pause_ms)))
+            return fail(ErrorCode::corrupt,
+                        fmt::format("group {} did not pause at the backup point", record.group.value));
+        const ReferenceQueue& queue = group->second.queues[record.id];
+        const MessageSeq through = arrived(contents, record.id, queue.batches);
+        for (const auto& [seq, message] : queue.live()) {
+            if (!queue.has_expired(message, cut.ms) && !(seq <= through && queue.batch.contains(seq)))
+                expected[{record.id, seq}] = facts_of(message);
+        }
+        bed_.tallies()["backups.messages_gone"] += queue.counters().sent - queue.counters().live();
+    }
+    bed_.tallies()["backups.messages"] += expected.size();
+    const Result<void> read = contents.visit([&expected](const std::vector<queue::SavedMessage>& page) -> Result<void> {
+        for (const queue::SavedMessage& message : page) {
+            const auto live = expected.extract(message.id);
+            if (!live) return differs(message.id, "was not there at the backup point, or is in another queue too");
+            if (live.mapped() != facts_of(message))
+                return differs(message.id,
+                               fmt::format("has {} = {}, not {}", fact_names, facts_of(message), live.mapped()));
+        }
+        return {};
+    });
+    return !read || expected.empty() ? read : differs(expected.begin()->first, "is missing");
+}
+
+}  // namespace quern::harness

@@ -1,0 +1,50 @@
+// Keeps the state of the catalogue and of the reference model at each backup point, and compares backups with it (Q34).
+#pragma once
+
+#include "harness/model/reference_queue.h"
+#include "harness/testbed/test_bed.h"
+#include "system/backup/contents.h"
+
+namespace quern::harness {
+
+class BackupPoints {
+public:
+    // `bed` outlives this object, and its cluster does not run afterwards.
+    explicit BackupPoints(TestBed& bed);
+
+    // Returns all backup points that any group has heard of.
+    std::vector<ClusterTime> announced() const;
+    // Returns the first difference as an error. Without faults, groups must also have paused after the backup point.
+    Result<void> check(const backup::Contents& contents, bool fault_free);
+
+private:
+    struct Group {
+        ClusterTime next_entry;
+        std::map<QueueId, ReferenceQueue> queues;
+    };
+    struct Point {
+        LogIndex index;         // of the catalogue
+        bool is_final = false;  // the catalogue's next entry is known to be later than the backup point
+        std::vector<metadata::QueueRecord> queues;
+        std::vector<metadata::UserRecord> users;
+        std::map<GroupId, Group> groups;
+    };
+    // Of dead letters or of a redrive.
+    struct Batch {
+        QueueId target;
+        MessageSeq through;  // the last message that the target took
+        ClusterTime admitted = ClusterTime::never();
+        ClusterTime ended = ClusterTime::never();
+    };
+    void on_command(const AppliedCommand& applied);
+    void on_catalogue(const metadata::Catalogue& catalogue);
+    MessageSeq arrived(const backup::Contents& contents, QueueId source, uint64_t batch) const;
+
+    TestBed& bed_;
+    Callback<void(const AppliedCommand&)> on_command_;
+    std::map<ClusterTime, Point> points_;
+    std::map<GroupId, std::set<ClusterTime>> ahead_;
+    std::map<std::pair<QueueId, uint64_t>, Batch> batches_;  // by source and number
+};
+
+}  // namespace quern::harness

@@ -1,0 +1,24 @@
+// Restores a backup into a new cluster, and compares the two (Q34).
+#pragma once
+
+#include "harness/backups/memory_store.h"
+#include "harness/backups/site.h"
+#include "system/backup/contents.h"
+
+namespace quern::harness {
+
+// A message of a backup that owns its content.
+struct BackedUpMessage : queue::SavedMessage {
+    Buffer bytes;
+};
+// Returns the messages of a queue and all its partitions, in the order in which they are restored. The backup is intact.
+std::vector<BackedUpMessage> messages_in(const backup::Contents& contents, const metadata::QueueRecord& queue);
+
+// Returns the queues of the default account, without their further partitions.
+std::vector<const metadata::QueueRecord*> queues_in(const backup::Contents& contents);
+
+// A restore must refuse a damaged store and a wrong secret. Then it is interrupted, and resumed under faults. Returns
+// what was wrong as an error.
+Result<void> check_restore(RestoreSite& site, MemoryStore& store, const backup::Contents& contents, bool with_users);
+
+}  // namespace quern::harness
