@@ -26,7 +26,7 @@ void draw_cluster(RunPlan& plan) {
     plan.sync_us = knobs.one_of(7, {20, 80, 80, 1'000, 8'000});
 }
 
-void draw_workload(RunPlan& plan, const PlanDrawsWeights& towards) {
+void draw_workload(RunPlan& plan, const SwarmWeights& towards) {
     const PlanDraws w(plan.seed, Concern::swarm);
     plan.clients = w.one_of(1, {2, 4, 8, 8, 8, 12});
     plan.worker_clients = w.one_of(2, {0, 1, 1, 2});

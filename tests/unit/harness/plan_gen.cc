@@ -147,7 +147,7 @@ rc::Seq<uint64_t> smaller_sets(uint64_t switches) {
 
 // Draws each switch as often as a campaign does, and the rarest ones more often.
 rc::Gen<uint64_t> generated_switches() {
-    constexpr int64_t per_cent_min = 6;
+    static constexpr int64_t per_cent_min = 6;
     const auto sets = rc::gen::exec([] {
         const auto lots = rc::gen::resize(rc::kNominalSize, rc::gen::inRange<int64_t>(0, 100));
         uint64_t wanted = 0;
