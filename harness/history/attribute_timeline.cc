@@ -65,7 +65,7 @@ int64_t value_of(const Operation& op, Attribute attribute) {
 Interval effect_of(const Operation& op) {
     // A retry that finds the policy as it wants it writes nothing, so nothing stops an attempt that is still in flight.
     const bool edits_policy = op.kind == OpKind::add_permission || op.kind == OpKind::remove_permission;
-    return {op.invoked_ns, edits_policy && op.sqs.attempts > 1 ? never_ns : op.settled_ns()};
+    return {op.invoked_ns, edits_policy && op.sqs.doubtful > 0 ? never_ns : op.settled_ns()};
 }
 
 template <typename Visit>
@@ -76,19 +76,19 @@ void QueueTimeline::for_each_register(Visit visit) {
     for (auto& [name, label] : labels_) visit(label);
 }
 
-QueueTimeline::QueueTimeline(const std::vector<const Operation*>& changes) : known_(true) {
-    find_existence(changes);
-    for (const Operation* op : changes) {
+QueueTimeline::QueueTimeline(std::vector<const Operation*> changes) : known_(true), changes_(std::move(changes)) {
+    find_existence();
+    for (const Operation* op : changes_) {
         for (const auto& [key, value] : op->tags) tags_.try_emplace(key);
         if (!op->label.empty()) labels_.try_emplace(op->label);
     }
-    for (const Operation* op : changes) op->kind == OpKind::create_queue ? add_creation(*op) : add_change(*op);
+    for (const Operation* op : changes_) op->kind == OpKind::create_queue ? add_creation(*op) : add_change(*op);
     for_each_register([](auto& each) { each.finish(); });
 }
 
-void QueueTimeline::find_existence(const std::vector<const Operation*>& changes) {
+void QueueTimeline::find_existence() {
     exists_.may_write(false, {-1, -1});
-    for (const Operation* op : changes) {
+    for (const Operation* op : changes_) {
         if (op->kind == OpKind::create_queue) write_register(exists_, true, *op);
         if (op->kind == OpKind::delete_queue) write_register(exists_, false, *op);
     }
@@ -109,8 +109,7 @@ void QueueTimeline::add_creation(const Operation& op) {
         for (auto& [name, label] : labels_) label.may_write(false, when);
     }
     // This also ends the changes that overlapped the deletion.
-    const Interval before{op.invoked_ns - 1, op.invoked_ns - 1};
-    if (op.ok() && !may_exist(before)) for_each_register([&op](auto& each) { each.overwrite(during(op)); });
+    if (op.ok() && !may_exist(just_before(op))) for_each_register([&op](auto& each) { each.overwrite(during(op)); });
 }
 
 void QueueTimeline::add_change(const Operation& op) {
@@ -137,6 +136,12 @@ void QueueTimeline::add_change(const Operation& op) {
         default:
             if (!op.label.empty()) write_register(labels_.at(op.label), op.kind == OpKind::add_permission, op);
     }
+}
+
+bool QueueTimeline::may_be_deleted_by(int64_t time_ns) const {
+    return !known_ || std::ranges::any_of(changes_, [time_ns](const Operation* op) {
+        return op->kind == OpKind::delete_queue && op->invoked_ns <= time_ns;
+    });
 }
 
 int64_t QueueTimeline::least(Attribute attribute, Interval when) const {
@@ -171,8 +176,8 @@ AttributeTimeline::AttributeTimeline(const History& history) {
         if (changes_catalogue(op.kind) && op.possible()) changes[op.queue].push_back(&op);
     }
     const auto creates = [](const Operation* op) { return op->kind == OpKind::create_queue && !op->hostile; };
-    for (const auto& [name, ops] : changes) {
-        if (std::ranges::any_of(ops, creates)) queues_.try_emplace(name, ops);
+    for (auto& [name, ops] : changes) {
+        if (std::ranges::any_of(ops, creates)) queues_.try_emplace(name, std::move(ops));
     }
 }
 

@@ -45,6 +45,8 @@ int64_t value_of(const QueueAttributes& attributes, Attribute attribute);
 // Returns what a create or set asks for, or what a status reports.
 int64_t value_of(const Operation& op, Attribute attribute);
 
+inline bool is_fifo_queue(std::string_view name) { return name.ends_with(".fifo"); }
+
 // Returns when an operation that did not definitely fail may have changed the catalogue.
 Interval effect_of(const Operation& op);
 
@@ -55,12 +57,14 @@ public:
 
     QueueTimeline() = default;
     // `changes` are the operations on the name that change the catalogue and did not definitely fail.
-    explicit QueueTimeline(const std::vector<const Operation*>& changes);
+    explicit QueueTimeline(std::vector<const Operation*> changes);
 
     // False if the history does not create the queue. Then everything is possible, and the registers are empty.
     bool known() const { return known_; }
     bool may_exist(Interval when) const { return !known_ || exists_.may_be(true, when); }
     bool may_be_absent(Interval when) const { return !known_ || exists_.may_be(false, when); }
+    // True if a queue of this name may have been deleted at this time or earlier.
+    bool may_be_deleted_by(int64_t time_ns) const;
 
     // These bound an attribute during `when`. If the queue is not known or cannot exist then, they return 0 and
     // `unbounded`, which is small enough to be converted from milliseconds to nanoseconds and added to a time.
@@ -74,6 +78,8 @@ public:
     bool may_be_paused(uint8_t what, Interval when) const;
     bool may_be_unpaused(uint8_t what, Interval when) const;
 
+    const std::vector<const Operation*>& changes() const { return changes_; }
+    const Register<bool>& existence() const { return exists_; }
     const Register<int64_t>& of(Attribute attribute) const { return attributes_[static_cast<size_t>(attribute)]; }
     // The empty name stands for none.
     const Register<std::string>& dead_letter_queue() const { return dead_letter_queue_; }
@@ -84,11 +90,12 @@ public:
 private:
     template <typename Visit>
     void for_each_register(Visit visit);
-    void find_existence(const std::vector<const Operation*>& changes);
+    void find_existence();
     void add_creation(const Operation& op);
     void add_change(const Operation& op);
 
     bool known_ = false;
+    std::vector<const Operation*> changes_;
     Register<bool> exists_;
     std::array<Register<int64_t>, attribute_count> attributes_;
     Register<std::string> dead_letter_queue_;
@@ -98,7 +105,7 @@ private:
 
 class AttributeTimeline {
 public:
-    // Keeps no reference to `history`.
+    // `history` must outlive this object.
     explicit AttributeTimeline(const History& history);
 
     // Takes any name.

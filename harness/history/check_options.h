@@ -28,6 +28,13 @@ struct CheckOptions {
     int64_t drain_ms = 0;
     // True if the history holds every deletion of a queue that anybody asked for.
     bool deletions_told = false;
+    // True if the history holds every change of the queues that it creates, and reads report all that they were told.
+    // Only then are attributes, listings, redrives and the causes of application errors checked.
+    bool changes_recorded = false;
+    // True if a listing may show queues that the history does not create.
+    bool lists_other_queues = false;
+    // True if a user may use up its share of the catalogue.
+    bool catalogue_may_be_full = false;
 
     // History files lack the fields below.
 

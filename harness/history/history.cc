@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/history/attribute_timeline.h"
 #include "system/base/telemetry/log.h"
 
 namespace quern::harness {
@@ -29,11 +30,93 @@ std::string_view op_outcome_name(OpOutcome outcome) {
 
 namespace {
 
-std::string arguments(const Operation& op) {
+// Shows what a set changes, or what a create names. Native calls that use no queue feature show nothing.
+std::string settings_text(const Operation& op) {
+    const bool creates = op.kind == OpKind::create_queue;
+    const bool uses_features = op.attribute_mask >= mask_of(Attribute::content_deduplication) ||
+                               op.attributes.has_rules() || op.attributes.partitions > 1 || is_fifo_queue(op.queue);
     std::string text;
+    if (!op.is_sqs() && !uses_features) return text;
+    for (size_t i = 0; i < attribute_count; ++i) {
+        const auto attribute = static_cast<Attribute>(i);
+        const int64_t value = value_of(op, attribute);
+        if (creates ? value != value_of(QueueAttributes{}, attribute) : (op.attribute_mask & mask_of(attribute)) != 0) {
+            text += fmt::format(" {}={}", attribute_name(attribute), value);
+        }
+    }
+    const std::string& target = op.policy.dead_letter_queue;
+    if (creates ? !target.empty() : (op.attribute_mask & dead_letter_queue_mask) != 0) {
+        text += " dead_letter_queue=" + (target.empty() ? "none" : target);
+    }
+    return text;
+}
+
+std::string tags_text(const Operation& op) {
+    constexpr size_t shown_max = 8;
+    if (op.tags.size() > shown_max) return fmt::format(" ({} tags)", op.tags.size());
+    std::string text;
+    for (const auto& [key, value] : op.tags) {
+        text += " #" + printable(key, 24) + (op.kind == OpKind::untag ? "" : "=" + printable(value, 24));
+    }
+    return text;
+}
+
+std::string destination_text(const RedriveInfo& redrive) {
+    return " to=" + (redrive.destination.empty() ? "sources" : redrive.destination) +
+           (redrive.per_second == 0 ? "" : fmt::format(" rate={}/s", redrive.per_second));
+}
+
+std::string management_arguments(const Operation& op) {
+    std::string text;
+    if (op.kind == OpKind::create_queue || op.kind == OpKind::set_attributes) text += settings_text(op);
+    if (op.kind != OpKind::list_tags) text += tags_text(op);
+    if (!op.prefix.empty()) text += " prefix=" + op.prefix;
+    if (!op.after.empty()) text += " after=" + op.after;
+    const bool lists =
+        op.kind == OpKind::list_queues || op.kind == OpKind::list_sources || op.kind == OpKind::list_redrives;
+    if (lists && op.messages_max != 0) text += fmt::format(" max={}", op.messages_max);
+    if (!op.label.empty()) text += " label=" + op.label;
+    for (const RedriveInfo& redrive : op.redrives) {
+        if (op.kind == OpKind::redrive) text += destination_text(redrive);
+        if (op.kind == OpKind::cancel_redrive) text += fmt::format(" id={}", redrive.id);
+    }
+    return text;
+}
+
+std::string management_results(const Operation& op) {
+    std::string text = op.kind == OpKind::list_tags ? tags_text(op) : "";
+    for (const std::string& name : op.names) text += " " + printable(name);
+    if (op.more) text += " (more)";
+    for (const RedriveInfo& redrive : op.redrives) {
+        if (op.kind == OpKind::redrive) text += fmt::format(" id={}", redrive.id);
+        if (op.kind == OpKind::cancel_redrive) text += fmt::format(" moved={}", redrive.moved);
+        if (op.kind != OpKind::list_redrives) continue;
+        text += fmt::format(" {{id={} {}{} moved={}/{}}}", redrive.id, queue::redrive_state_name(redrive.state),
+                            destination_text(redrive), redrive.moved, redrive.to_move);
+    }
+    return text;
+}
+
+// Returns, for example, " [sqs_json SendMessage, 3 attempts, 400 InvalidParameterValue]".
+std::string sqs_text(const Operation& op) {
+    if (!op.is_sqs()) return "";
+    const SqsDetails& sqs = op.sqs;
+    std::string text = fmt::format(" [{}{}{}", protocol_name(op.protocol), sqs.action.empty() ? "" : " ", sqs.action);
+    if (sqs.attempts > 1) text += fmt::format(", {} attempts", sqs.attempts);
+    if (sqs.doubtful > 0) text += fmt::format(", {} in doubt", sqs.doubtful);
+    if (sqs.retried_after != ErrorCode::ok) text += fmt::format(", retried after {}", error_name(sqs.retried_after));
+    if (!sqs.error.empty()) text += fmt::format(", {} {}", sqs.status, printable(sqs.error));
+    return text + "]";
+}
+
+std::string arguments(const Operation& op) {
+    std::string text = management_arguments(op);
     for (const SentMessage& m : op.sent) {
         text += fmt::format(" {:08x}:{}B", static_cast<uint32_t>(m.hash), m.size_bytes);
         if (m.delay_ms >= 0) text += fmt::format("+{}ms", m.delay_ms);
+        if (!m.group_id.empty()) text += ",group=" + m.group_id;
+        if (!m.dedup_id.empty()) text += ",dedup=" + m.dedup_id;
+        if (m.priority != 0) text += fmt::format(",priority={}", m.priority);
     }
     for (const ReceiptUse& r : op.receipts) {
         text += fmt::format(" {}{}/{}", r.genuine ? "" : "forged ", r.receipt.seq.value, r.receipt.epoch.value);
@@ -42,6 +125,7 @@ std::string arguments(const Operation& op) {
     if (op.kind == OpKind::receive) {
         text += fmt::format(" max={} wait={}ms", op.messages_max, op.wait_ms);
         if (op.visibility_ms >= 0) text += fmt::format(" visibility={}ms", op.visibility_ms);
+        if (!op.attempt_id.empty()) text += " attempt=" + op.attempt_id;
     }
     if (!op.subject.empty()) text += " of " + op.subject;
     return text;
@@ -56,18 +140,24 @@ std::string answer(const Operation& op) {
             m.error == ErrorCode::ok ? fmt::format(" seq={}", m.seq.value) : fmt::format(" {}", error_name(m.error));
     }
     for (const SeenMessage& m : op.seen) {
-        text += fmt::format(" {}/{} n={} {:08x} until={}", m.seq.value, m.epoch.value, m.receive_count,
-                            static_cast<uint32_t>(m.hash), m.leased_until.ms);
+        text += fmt::format(" {}/{} n={} {:08x}", m.seq.value, m.epoch.value, m.receive_count,
+                            static_cast<uint32_t>(m.hash));
+        if (!op.is_sqs()) text += fmt::format(" until={}", m.leased_until.ms);
+        if (!m.group_id.empty()) text += " group=" + m.group_id;
+        if (!m.from_queue.empty()) text += fmt::format(" from={}:{}", m.from_queue, m.from_seq.value);
     }
     for (const ReceiptUse& r : op.receipts) text += fmt::format(" {}", error_name(r.result));
     if (op.kind == OpKind::status) {
         const queue::Counters& c = op.counters;
-        text += fmt::format(
-            " ready={} delayed={} leased={} sent={} deleted={} expired={} purged={} "
-            "dropped={}",
-            c.ready, c.delayed, c.leased, c.sent, c.deleted, c.expired, c.purged, c.dropped);
+        text += fmt::format(" ready={} delayed={} leased={}", c.ready, c.delayed, c.leased);
+        if (!op.is_sqs()) {
+            text += fmt::format(" sent={} deleted={} expired={} purged={} dropped={}", c.sent, c.deleted, c.expired,
+                                c.purged, c.dropped);
+        }
     }
-    if (op.kind == OpKind::purge) text += fmt::format(" purged={}", op.purged);
+    if (op.kind == OpKind::purge && !op.is_sqs()) text += fmt::format(" purged={}", op.purged);
+    text += management_results(op);
+    if (op.is_sqs() && op.at.queue) text += fmt::format(" [q={}]", op.at.queue.value);
     if (op.at.index) {
         text += fmt::format(" [q={} g={} ix={} T={}]", op.at.queue.value, op.at.group.value, op.at.index.value,
                             op.at.time.ms);
@@ -80,8 +170,9 @@ std::string answer(const Operation& op) {
 std::string to_string(const Operation& op) {
     std::string text = fmt::format("c{}#{} {} {}{}{}", op.client, op.ordinal, op_kind_name(op.kind), op.queue,
                                    arguments(op), op.user.empty() || op.user == "admin" ? "" : " by " + op.user);
-    if (!op.returned()) return text + " -> (no answer)";
-    return text + fmt::format(" -> {} ({} ms)", answer(op), (op.returned_ns - op.invoked_ns) / 1'000'000);
+    if (!op.returned()) return text + " -> (no answer)" + sqs_text(op);
+    return text +
+           fmt::format(" -> {}{} ({} ms)", answer(op), sqs_text(op), (op.returned_ns - op.invoked_ns) / 1'000'000);
 }
 
 queue::Receipt peek_receipt(ByteSpan bytes) {

@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "harness/history/attribute_timeline.h"
+
 namespace quern::harness {
 
 namespace {
@@ -30,6 +32,8 @@ Json to_json(const SentMessage& m) {
     put<int64_t>(out, "delay_ms", m.delay_ms, -1);
     put_text(out, "group_id", m.group_id);
     put_text(out, "dedup_id", m.dedup_id);
+    if (m.body_hash != 0) out["body_hash"] = hash_text(m.body_hash);
+    put<uint32_t>(out, "priority", m.priority, 0);
     put_error(out, "error", m.error);
     put<uint64_t>(out, "seq", m.seq.value, 0);
     put<int64_t>(out, "limit", m.limit, -1);
@@ -51,6 +55,9 @@ Json to_json(const SeenMessage& m, bool peeked) {
     put_text(out, "group_id", m.group_id);
     put_text(out, "from_queue", m.from_queue);
     put<uint64_t>(out, "from_seq", m.from_seq.value, 0);
+    put<uint64_t>(out, "from_id", m.from_id.value, 0);
+    put_text(out, "dedup_id", m.dedup_id);
+    put<uint32_t>(out, "priority", m.priority, 0);
     return out;
 }
 
@@ -62,7 +69,9 @@ Json to_json(const ReceiptUse& use, OpKind kind) {
     return out;
 }
 
-Json to_json(const QueueAttributes& a, const QueuePolicy& p) {
+Json attributes_to_json(const Operation& op) {
+    const QueueAttributes& a = op.attributes;
+    const QueuePolicy& p = op.policy;
     Json out = {{"message_bytes_max", a.message_bytes_max},
                 {"queue_messages_max", a.queue_messages_max},
                 {"queue_bytes_max", a.queue_bytes_max},
@@ -72,9 +81,14 @@ Json to_json(const QueueAttributes& a, const QueuePolicy& p) {
                 {"retention_ms", a.retention_ms},
                 {"receive_wait_ms", a.receive_wait_ms},
                 {"leased_messages_max", a.leased_messages_max}};
+    put<uint64_t>(out, "partitions", a.partitions, 1);
+    put(out, "content_deduplication", a.content_deduplication != 0, false);
+    put(out, "group_deduplication", a.group_deduplication != 0, false);
+    put<uint32_t>(out, "priority_levels", a.priority_levels, 1);
+    put<uint32_t>(out, "paused", a.paused, 0);
     put(out, "fifo", p.fifo, false);
     put<int64_t>(out, "dedup_window_ms", p.dedup_window_ms, 0);
-    put<uint32_t>(out, "receives_max", p.receives_max, 0);
+    put<int64_t>(out, "receives_max", value_of(op, Attribute::receives_max), 0);
     put_text(out, "dead_letter_queue", p.dead_letter_queue);
     return out;
 }
@@ -85,16 +99,50 @@ Json to_json(const queue::Counters& c) {
             {"purged", c.purged}, {"dropped", c.dropped}};
 }
 
+Json to_json(const RedriveInfo& redrive) {
+    Json out = {{"id", redrive.id}, {"state", queue::redrive_state_name(redrive.state)}};
+    put_text(out, "destination", redrive.destination);
+    put<uint32_t>(out, "per_second", redrive.per_second, 0);
+    put<uint64_t>(out, "moved", redrive.moved, 0);
+    put<uint64_t>(out, "to_move", redrive.to_move, 0);
+    return out;
+}
+
+Json to_json(const SqsDetails& sqs) {
+    Json out = {{"action", sqs.action}};
+    put<uint32_t>(out, "attempts", sqs.attempts, 0);
+    put<uint32_t>(out, "doubtful", sqs.doubtful, 0);
+    put<int64_t>(out, "own_delay_ms", sqs.own_delay_ms, 0);
+    put<uint32_t>(out, "status", sqs.status, 0);
+    put_text(out, "error", sqs.error);
+    put_error(out, "retried_after", sqs.retried_after);
+    put_text(out, "violation", sqs.violation);
+    put(out, "forgery_accepted", sqs.forgery_accepted, false);
+    return out;
+}
+
+void put_management_details(Json& out, const Operation& op) {
+    if (!op.tags.empty()) out["tags"] = op.tags;
+    put_text(out, "prefix", op.prefix);
+    put_text(out, "after", op.after);
+    if (!op.names.empty()) out["names"] = op.names;
+    put(out, "more", op.more, false);
+    put_text(out, "label", op.label);
+    for (const RedriveInfo& redrive : op.redrives) out["redrives"].push_back(to_json(redrive));
+}
+
 void put_details(Json& out, const Operation& op) {
     put<uint32_t>(out, "messages_max", op.messages_max, 0);
     put<int64_t>(out, "wait_ms", op.wait_ms, 0);
+    put(out, "default_wait", op.default_wait, false);
+    put_text(out, "attempt_id", op.attempt_id);
     put<int64_t>(out, "visibility_ms", op.visibility_ms, -1);
     for (const SentMessage& m : op.sent) out["sent"].push_back(to_json(m));
     for (const SeenMessage& m : op.seen) out["seen"].push_back(to_json(m, op.kind == OpKind::peek));
     for (const ReceiptUse& use : op.receipts) out["receipts"].push_back(to_json(use, op.kind));
     const bool made = op.kind == OpKind::create_queue || op.kind == OpKind::set_attributes;
     if (made || (op.kind == OpKind::status && op.ok())) {
-        out["attributes"] = to_json(op.attributes, op.policy);
+        out["attributes"] = attributes_to_json(op);
     }
     put<uint32_t>(out, "attribute_mask", op.attribute_mask, 0);
     if (op.kind == OpKind::status && op.ok()) out["counters"] = to_json(op.counters);
@@ -107,6 +155,7 @@ std::string text_of(const Json& json) { return json.dump(-1, ' ', true, Json::er
 
 std::string to_json_line(const Operation& op) {
     Json out = {{"type", "op"}, {"client", op.client}, {"ordinal", op.ordinal}, {"kind", op_kind_name(op.kind)}};
+    if (op.is_sqs()) out["protocol"] = protocol_name(op.protocol);
     put_text(out, "queue", op.queue);
     put_text(out, "user", op.user);
     put_text(out, "subject", op.subject);
@@ -125,6 +174,8 @@ std::string to_json_line(const Operation& op) {
     put(out, "draining", op.draining, false);
     put(out, "hostile", op.hostile, false);
     put_details(out, op);
+    put_management_details(out, op);
+    if (op.is_sqs()) out["sqs"] = to_json(op.sqs);
     return text_of(out);
 }
 
@@ -138,6 +189,9 @@ std::string to_json_lines(const HistoryFile& file) {
     put<int64_t>(head, "prompt_ms", file.options.prompt_ms, 0);
     put<int64_t>(head, "drain_ms", file.options.drain_ms, 0);
     put(head, "deletions_told", file.options.deletions_told, false);
+    put(head, "changes_recorded", file.options.changes_recorded, false);
+    put(head, "lists_other_queues", file.options.lists_other_queues, false);
+    put(head, "catalogue_may_be_full", file.options.catalogue_may_be_full, false);
     std::string text = text_of(head) + "\n";
     for (const Phase& phase : file.history.phases) {
         Json line = {{"type", "phase"}, {"name", phase.name}, {"from_ns", phase.from_ns}, {"until_ns", phase.until_ns}};

@@ -63,12 +63,7 @@ public:
         value = field->get<bool>();
     }
     void text(const char* name, std::string& value) {
-        const json* field = find(name);
-        if (field == nullptr) return;
-        if (!field->is_string() || field->get_ref<const std::string&>().size() > history_text_bytes_max) {
-            return complain(fmt::format("{}: a text of at most {} bytes is needed", name, history_text_bytes_max));
-        }
-        value = field->get<std::string>();
+        if (const json* field = find(name)) take_text(name, *field, value);
     }
     void hash(const char* name, uint64_t& value) {
         std::string digits;
@@ -77,6 +72,18 @@ public:
         if (error == std::errc() && end == digits.data() + digits.size() && digits.size() == 16) return;
         complain(fmt::format("{}: 16 hexadecimal digits are needed", name));
     }
+    void texts(const char* name, std::vector<std::string>& values) {
+        list(name, [&](const json& element) { take_text(name, element, values.emplace_back()); });
+    }
+    void text_map(const char* name, std::map<std::string, std::string>& values) {
+        const json* field = find(name);
+        if (field == nullptr) return;
+        if (!field->is_object() || field->size() > history_parts_max) {
+            return complain(fmt::format("{}: an object of at most {} texts is needed", name, history_parts_max));
+        }
+        for (auto at = field->begin(); at != field->end(); ++at) take_text(name, at.value(), values[at.key()]);
+    }
+    bool has(const char* name) const { return find(name) != nullptr; }
     void error(const char* name, ErrorCode& value) {
         std::string text_value;
         text(name, text_value);
@@ -109,6 +116,12 @@ public:
     }
 
 private:
+    void take_text(const char* name, const json& field, std::string& value) {
+        if (!field.is_string() || field.get_ref<const std::string&>().size() > history_text_bytes_max) {
+            return complain(fmt::format("{}: a text of at most {} bytes is needed", name, history_text_bytes_max));
+        }
+        value = field.get<std::string>();
+    }
     const json* find(const char* name) const {
         if (!object_.is_object()) return nullptr;
         const auto found = object_.find(name);
@@ -126,6 +139,8 @@ SentMessage read_sent(const json& element, std::string& wrong) {
     in.number("delay_ms", m.delay_ms, -1);
     in.text("group_id", m.group_id);
     in.text("dedup_id", m.dedup_id);
+    if (in.has("body_hash")) in.hash("body_hash", m.body_hash);
+    in.number("priority", m.priority, 0, UINT8_MAX);
     in.error("error", m.error);
     in.number("seq", m.seq.value);
     in.number("limit", m.limit, -1);
@@ -156,6 +171,9 @@ SeenMessage read_seen(const json& element, std::string& wrong) {
     in.text("group_id", m.group_id);
     in.text("from_queue", m.from_queue);
     in.number("from_seq", m.from_seq.value);
+    in.number("from_id", m.from_id.value);
+    in.text("dedup_id", m.dedup_id);
+    in.number("priority", m.priority, 0, UINT8_MAX);
     return m;
 }
 
@@ -183,9 +201,19 @@ void read_attributes(Fields& in, QueueAttributes& a, QueuePolicy& p) {
     in.number("retention_ms", a.retention_ms);
     in.number("receive_wait_ms", a.receive_wait_ms);
     in.number("leased_messages_max", a.leased_messages_max);
+    in.number("partitions", a.partitions);
+    bool by_content = false;
+    bool by_group = false;
+    in.flag("content_deduplication", by_content);
+    in.flag("group_deduplication", by_group);
+    a.content_deduplication = by_content ? 1 : 0;
+    a.group_deduplication = by_group ? 1 : 0;
+    in.number("priority_levels", a.priority_levels, 0, UINT8_MAX);
+    in.number("paused", a.paused, 0, sends_paused | receives_paused);
     in.flag("fifo", p.fifo);
     in.number("dedup_window_ms", p.dedup_window_ms);
     in.small("receives_max", p.receives_max);
+    a.receives_max = static_cast<uint16_t>(std::min<uint32_t>(p.receives_max, UINT16_MAX));
     in.text("dead_letter_queue", p.dead_letter_queue);
 }
 
@@ -215,14 +243,41 @@ void read_name(Fields& in, const char* field, Enum& value, size_t count, Name na
     in.complain(fmt::format("{}: not known", field));
 }
 
+RedriveInfo read_redrive(const json& element, std::string& wrong) {
+    constexpr size_t state_count = static_cast<size_t>(queue::RedriveState::failed) + 1;
+    RedriveInfo redrive;
+    Fields in(element, wrong);
+    in.number("id", redrive.id);
+    if (in.has("state")) read_name(in, "state", redrive.state, state_count, queue::redrive_state_name);
+    in.text("destination", redrive.destination);
+    in.small("per_second", redrive.per_second);
+    in.number("moved", redrive.moved);
+    in.number("to_move", redrive.to_move);
+    return redrive;
+}
+
+void read_sqs_details(Fields& in, SqsDetails& sqs) {
+    in.text("action", sqs.action);
+    in.small("attempts", sqs.attempts);
+    in.small("doubtful", sqs.doubtful);
+    in.number("own_delay_ms", sqs.own_delay_ms, 0, UINT32_MAX);
+    in.small("status", sqs.status);
+    in.text("error", sqs.error);
+    in.error("retried_after", sqs.retried_after);
+    in.text("violation", sqs.violation);
+    in.flag("forgery_accepted", sqs.forgery_accepted);
+}
+
 bool about_a_queue(OpKind kind) {
-    return kind != OpKind::grant && kind != OpKind::revoke && kind != OpKind::change_members;
+    return kind != OpKind::grant && kind != OpKind::revoke && kind != OpKind::change_members &&
+           kind != OpKind::list_queues && kind != OpKind::bad_request;
 }
 
 void read_heading(Fields& in, Operation& op) {
     in.small("client", op.client);
     in.small("ordinal", op.ordinal);
     read_name(in, "kind", op.kind, op_kind_count, op_kind_name);
+    if (in.has("protocol")) read_name(in, "protocol", op.protocol, protocol_count, protocol_name);
     in.text("queue", op.queue);
     in.text("user", op.user);
     in.text("subject", op.subject);
@@ -262,6 +317,16 @@ Operation read_operation(const json& object, std::string& wrong) {
     in.small("attribute_mask", op.attribute_mask);
     in.object("counters", [&op](Fields& c) { read_counters(c, op.counters); });
     in.number("purged", op.purged);
+    in.flag("default_wait", op.default_wait);
+    in.text("attempt_id", op.attempt_id);
+    in.text_map("tags", op.tags);
+    in.text("prefix", op.prefix);
+    in.text("after", op.after);
+    in.texts("names", op.names);
+    in.flag("more", op.more);
+    in.text("label", op.label);
+    in.list("redrives", [&](const json& e) { op.redrives.push_back(read_redrive(e, wrong)); });
+    in.object("sqs", [&op](Fields& sqs) { read_sqs_details(sqs, op.sqs); });
     const bool sends = op.kind == OpKind::send;
     const bool sees = op.kind == OpKind::receive || op.kind == OpKind::peek;
     const bool uses = op.kind == OpKind::remove || op.kind == OpKind::change_visibility;
@@ -301,6 +366,9 @@ Result<void> HistoryReader::line(std::string_view text) {
         in.number("prompt_ms", file_.options.prompt_ms);
         in.number("drain_ms", file_.options.drain_ms);
         in.flag("deletions_told", file_.options.deletions_told);
+        in.flag("changes_recorded", file_.options.changes_recorded);
+        in.flag("lists_other_queues", file_.options.lists_other_queues);
+        in.flag("catalogue_may_be_full", file_.options.catalogue_may_be_full);
         began_ = true;
     } else if (type == "op") {
         if (file_.history.operations.size() == history_operations_max) return bad("too many operations");

@@ -22,6 +22,7 @@ struct Interval {
 
 // Returns the time from an operation's request to its response.
 inline Interval during(const Operation& op) { return {op.invoked_ns, op.returned_ns}; }
+inline Interval just_before(const Operation& op) { return {op.invoked_ns - 1, op.invoked_ns - 1}; }
 
 // Add all writes, in any order, then call finish() once, then ask.
 template <typename Value>

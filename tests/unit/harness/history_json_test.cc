@@ -54,6 +54,56 @@ TEST(HistoryJson, what_is_judged_survives) {
     EXPECT_TRUE(verdict.names("Q12"));
 }
 
+TEST(HistoryJson, every_field_of_sqs_and_management_calls_survives) {
+    const std::string text =
+        R"({"type":"history","version":1,"clock_slack_ms":1000,"changes_recorded":true,"lists_other_queues":true,)"
+        R"("catalogue_may_be_full":true})"
+        "\n"
+        R"({"type":"op","client":1,"ordinal":0,"kind":"create_queue","protocol":"sqs_query","queue":"q","invoked_ns":1,)"
+        R"("outcome":"info","attributes":{"message_bytes_max":1,"queue_messages_max":2,"queue_bytes_max":3,)"
+        R"("drop_oldest":true,"visibility_ms":4,"delay_ms":5,"retention_ms":6,"receive_wait_ms":7,)"
+        R"("leased_messages_max":8,"partitions":9,"content_deduplication":true,"group_deduplication":true,)"
+        R"("priority_levels":2,"paused":3,"receives_max":5},"tags":{"a":"1","b":""},"sqs":{"action":"CreateQueue",)"
+        R"("attempts":3,"doubtful":2,"own_delay_ms":9,"status":500,"error":"InternalFailure",)"
+        R"("retried_after":"unavailable","violation":"no request id","forgery_accepted":true}})"
+        "\n"
+        R"({"type":"op","client":1,"ordinal":1,"kind":"list_queues","invoked_ns":2,"outcome":"info","prefix":"q",)"
+        R"("after":"q0","names":["q1","q2"],"more":true,"label":"p","redrives":[{"id":2,"state":"cancelling",)"
+        R"("destination":"d","per_second":3,"moved":4,"to_move":5}]})"
+        "\n"
+        R"({"type":"op","client":1,"ordinal":2,"kind":"send","queue":"q","invoked_ns":3,"outcome":"info",)"
+        R"("sent":[{"hash":"0000000000000001","bytes":1,"body_hash":"0000000000000002","priority":3}]})"
+        "\n"
+        R"({"type":"op","client":1,"ordinal":3,"kind":"receive","queue":"q","invoked_ns":4,"outcome":"info",)"
+        R"("default_wait":true,"attempt_id":"a","seen":[{"seq":1,"hash":"0000000000000001","bytes":1,"sent":0,)"
+        R"("from_id":7,"dedup_id":"d","priority":3}]})"
+        "\n" +
+        end;
+    const auto file = parse_history(text);
+    ASSERT_TRUE(file.has_value()) << file.error().to_string();
+    EXPECT_EQ(to_json_lines(*file), text);
+    EXPECT_EQ(file->history.operations[0].attributes.receives_max, 5);
+}
+
+TEST(HistoryText, an_sqs_call_shows_its_arguments_action_and_error) {
+    Operation op;
+    op.kind = OpKind::set_attributes;
+    op.queue = "orders";
+    op.attribute_mask = mask_of(Attribute::visibility_ms);
+    op.returned_ns = 2'000'000;
+    op.outcome = OpOutcome::fail;
+    op.error = ErrorCode::access_denied;
+    EXPECT_EQ(to_string(op), "c0#0 set_attributes orders -> fail access_denied (2 ms)");
+    op.protocol = Protocol::sqs_json;
+    op.sqs.action = "SetQueueAttributes";
+    op.sqs.attempts = 2;
+    op.sqs.status = 403;
+    op.sqs.error = "AccessDenied";
+    EXPECT_EQ(to_string(op),
+              "c0#0 set_attributes orders visibility_ms=30000 -> fail access_denied "
+              "[sqs_json SetQueueAttributes, 2 attempts, 403 AccessDenied] (2 ms)");
+}
+
 TEST(HistoryJson, unknown_fields_are_passed_over) {
     EXPECT_EQ(complaint(head +
                         "{\"type\":\"op\",\"kind\":\"purge\",\"queue\":\"q\",\"invoked_ns\":1,"
