@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/checkers/application_errors.h"
 #include "harness/checkers/checkers.h"
 
 namespace quern::harness {
@@ -149,9 +150,9 @@ void check_access(const HistoryIndex& index, const CheckOptions& options, Verdic
     }
     for (const Operation& op : index.history().operations) {
         const auto found = changes.find(op.user);
-        if (found == changes.end()) continue;
+        if (found == changes.end() || op.kind == OpKind::bad_request) continue;
         check_granted(op, found->second, verdict);
-        if (!op.ok()) continue;
+        if (!op.ok() || has_only_malformed_receipts(op)) continue;
         const Operation* last = nullptr;
         bool may_be_granted = false;  // by a grant of unknown outcome
         for (const Operation* change : found->second) {
@@ -195,7 +196,14 @@ void check_history(const History& history, const CheckOptions& options, Verdict&
     check_counters(index, verdict);
     check_time(index, options, verdict);
     check_fences(index, verdict);
-    check_existence(index, options, verdict);
+    const AttributeTimeline timeline(history);
+    check_existence(history, timeline, options, verdict);
+    if (options.changes_recorded) {
+        check_application_errors(history, timeline, options, verdict);
+        check_listings(history, timeline, options, verdict);
+        check_redrives(history, timeline, verdict);
+        check_readback(history, timeline, verdict);
+    }
     check_access(index, options, verdict);
     check_positions(index, verdict);
     check_fifo(index, verdict);

@@ -6,6 +6,7 @@
 // lower bound. A checker reports a violation only if no order within these bounds explains the history.
 #pragma once
 
+#include "harness/history/attribute_timeline.h"
 #include "harness/history/check_options.h"
 #include "harness/history/history_index.h"
 #include "harness/history/verdict.h"
@@ -28,7 +29,8 @@ void check_counters(const HistoryIndex& index, Verdict& verdict);
 // Q15: judges delays, retention and cluster time itself.
 void check_time(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict);
 // Q13 and Q18: a queue exists until somebody may have deleted it.
-void check_existence(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict);
+void check_existence(const History& history, const AttributeTimeline& timeline, const CheckOptions& options,
+                     Verdict& verdict);
 // Judges Q17 (purge fence) and Q18 (incarnation fence).
 void check_fences(const HistoryIndex& index, Verdict& verdict);
 // Q19: a revoked permission stops working, and a granted one works.
@@ -53,6 +55,18 @@ void check_emptiness(const HistoryIndex& index, const CheckOptions& options, Ver
 void check_phases(const HistoryIndex& index, Verdict& verdict);
 // True if check_phases() can judge something: the history has a pair of phases, and the first of them went well.
 bool phases_tell(const History& history);
+
+// The next four need CheckOptions::changes_recorded.
+// Q21: an application error has its cause, and a certain cause gives an error. Q29: a pause takes effect.
+void check_application_errors(const History& history, const AttributeTimeline& timeline, const CheckOptions& options,
+                              Verdict& verdict);
+// Q22: pages of queues and of dead-letter sources.
+void check_listings(const History& history, const AttributeTimeline& timeline, const CheckOptions& options,
+                    Verdict& verdict);
+// Q30: what starts, cancels and lists of redrives report.
+void check_redrives(const History& history, const AttributeTimeline& timeline, Verdict& verdict);
+// Q33: attributes, tags and permissions read back as they were written.
+void check_readback(const History& history, const AttributeTimeline& timeline, Verdict& verdict);
 
 // Runs all of these checkers.
 void check_history(const History& history, const CheckOptions& options, Verdict& verdict);

@@ -94,8 +94,9 @@ uint64_t HostileJudge::asked(Role role, const wire::Request& request) {
     std::visit([&op](const auto& operation) { tell(op, operation); }, request.operation);
     const OpKind kind = op.kind;
     const bool receives = kind == OpKind::receive;
-    // The id may be that of the queue that honest clients use.
-    const std::string queue = op.queue = request.queue ? queue_name(0) : request.queue_name;
+    // The id may be that of the queue that honest clients use. A create ignores it.
+    const bool by_id = request.queue && kind != OpKind::create_queue;
+    const std::string queue = op.queue = by_id ? queue_name(0) : request.queue_name;
     const bool allowed = may(role, kind, queue);
     // One receive that may take effect at any time says as much as thousands of them.
     if (allowed && !(receives && std::exchange(receive_told_, true))) {

@@ -65,6 +65,15 @@ bool has_narrow_log(const RunPlan& plan) {
     return Duration::microseconds(rounds * (plan.sync_us + 2 * plan.latency_us)) > tuning.attempt_timeout;
 }
 
+bool has_small_catalogue(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    const TableSizes usual;
+    return (plan.small_tables != 0 && !plan.attacks.empty()) ||
+           limits.tables.catalogue.queues_max != usual.catalogue.queues_max ||
+           limits.tables.catalogue.queue_records_bytes_max != usual.catalogue.queue_records_bytes_max;
+}
+
 Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, int64_t drill_ns) {
     const auto has = [&faults](sim::FaultKind kind) {
         return std::any_of(faults.begin(), faults.end(),
@@ -120,6 +129,9 @@ CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& f
     if (undisturbed(plan, faults) && !has_narrow_log(plan)) options.prompt_ms = 1'000;
     options.deletions_told = plan.attacks.empty() && plan.library_clients == 0 && plan.tours == 0 &&
                              plan.hot_queue == 0 && plan.features == 0;
+    options.changes_recorded = true;
+    options.lists_other_queues = plan.listings != 0 || !plan.attacks.empty();
+    options.catalogue_may_be_full = has_small_catalogue(plan);
     if (most_clocks_are_right(plan, faults)) options.started_wall_ms = sim::world_epoch.ns / 1'000'000;
     return options;
 }
