@@ -22,7 +22,8 @@ using queue::RedriveState;
 bool is_over(RedriveState state) { return state > RedriveState::cancelling; }
 
 size_t redrives_per_page(const Operation& list) {
-    return list.messages_max == 0 ? limits::redrives_max : std::min<size_t>(list.messages_max, limits::redrives_max);
+    const bool is_paged = list.is_sqs() && list.messages_max != 0;
+    return is_paged ? std::min<size_t>(list.messages_max, limits::redrives_max) : limits::redrives_max;
 }
 
 // SQS names only a running redrive. The other ids follow from that one, or from the list being complete.

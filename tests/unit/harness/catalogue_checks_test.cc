@@ -9,6 +9,8 @@ namespace {
 
 using queue::RedriveState;
 
+RedriveInfo redrive(uint64_t id, RedriveState state = RedriveState::running) { return {id, state, ""}; }
+
 // A history with the queues "orders" and "dead". Each call takes 10 ms and begins 10 ms after the one before.
 class CatalogueChecks : public testing::Test {
 protected:
@@ -416,12 +418,12 @@ TEST_F(CatalogueChecks, a_redrive_is_listed_as_it_was_started) {
     EXPECT_TRUE(shows({{1, RedriveState::running, "orders", 5, 10, 9}}, "Q30: a redrive has moved more"));
     EXPECT_TRUE(shows({{1, RedriveState::failed, "orders", 5, 0, 9}}, "Q30: a redrive has failed"));
     EXPECT_TRUE(shows({{1, RedriveState::cancelled, "orders", 5, 0, 9}}, "Q30: a redrive is cancelled"));
-    EXPECT_TRUE(shows({started, {2}}, "Q30: a redrive is active although"));
-    EXPECT_TRUE(shows({{1, RedriveState::completed, "orders", 5}, {2}}, "Q30: more redrives"));
+    EXPECT_TRUE(shows({started, redrive(2)}, "Q30: a redrive is active although"));
+    EXPECT_TRUE(shows({{1, RedriveState::completed, "orders", 5}, redrive(2)}, "Q30: more redrives"));
 }
 
 TEST_F(CatalogueChecks, a_redrive_only_moves_forward) {
-    redrives(OpKind::redrive, {{1}});
+    redrives(OpKind::redrive, {redrive(1)});
     RedriveInfo& first = redrives(OpKind::list_redrives, {{1, RedriveState::running, "", 0, 4, 9}}).redrives[0];
     RedriveInfo& second = redrives(OpKind::list_redrives, {{1, RedriveState::running, "", 0, 5, 9}}).redrives[0];
     EXPECT_TRUE(is_legal());
@@ -432,9 +434,9 @@ TEST_F(CatalogueChecks, a_redrive_only_moves_forward) {
 }
 
 TEST_F(CatalogueChecks, a_cancel_stops_the_running_redrive) {
-    redrives(OpKind::redrive, {{1}});
-    Operation& cancel = redrives(OpKind::cancel_redrive, {{1}});
-    RedriveInfo& listed = redrives(OpKind::list_redrives, {{1, RedriveState::cancelled}}).redrives[0];
+    redrives(OpKind::redrive, {redrive(1)});
+    Operation& cancel = redrives(OpKind::cancel_redrive, {redrive(1)});
+    RedriveInfo& listed = redrives(OpKind::list_redrives, {redrive(1, RedriveState::cancelled)}).redrives[0];
     EXPECT_TRUE(is_legal());
     listed.state = RedriveState::running;
     EXPECT_TRUE(reports("Q30: a cancelled redrive goes on"));
@@ -442,14 +444,14 @@ TEST_F(CatalogueChecks, a_cancel_stops_the_running_redrive) {
     EXPECT_TRUE(reports("Q30: a running redrive could not be cancelled"));
     listed.state = RedriveState::completed;
     EXPECT_TRUE(is_legal());
-    redrives(OpKind::cancel_redrive, {{2}});
+    redrives(OpKind::cancel_redrive, {redrive(2)});
     EXPECT_TRUE(reports("Q30: a redrive that was not running"));
 }
 
 TEST_F(CatalogueChecks, only_an_active_redrive_keeps_another_from_starting) {
-    redrives(OpKind::redrive, {{1}});
-    RedriveInfo& listed = redrives(OpKind::list_redrives, {{1}}).redrives[0];
-    Operation& second = reject(redrives(OpKind::redrive, {{}}), ErrorCode::already_exists);
+    redrives(OpKind::redrive, {redrive(1)});
+    RedriveInfo& listed = redrives(OpKind::list_redrives, {redrive(1)}).redrives[0];
+    Operation& second = reject(redrives(OpKind::redrive, {redrive(0)}), ErrorCode::already_exists);
     EXPECT_TRUE(is_legal());
     listed.state = RedriveState::completed;
     EXPECT_TRUE(reports("Q30: a redrive was rejected"));
@@ -459,7 +461,7 @@ TEST_F(CatalogueChecks, only_an_active_redrive_keeps_another_from_starting) {
     add(OpKind::delete_queue, "dead");
     add(OpKind::create_queue, "dead");
     redrives(OpKind::list_redrives, {});
-    redrives(OpKind::redrive, {{1}});
+    redrives(OpKind::redrive, {redrive(1)});
     EXPECT_TRUE(is_legal());
 }
 
@@ -476,7 +478,7 @@ TEST_F(CatalogueChecks, a_redrive_needs_a_fitting_source_and_destination) {
     EXPECT_TRUE(reports("Q21: the error invalid_argument"));
     take_back();
     set(Attribute::partitions, 2, "dead");
-    redrives(OpKind::redrive, {{1}});
+    redrives(OpKind::redrive, {redrive(1)});
     EXPECT_TRUE(reports("Q21: a request was accepted although the queue is partitioned"));
 }
 
