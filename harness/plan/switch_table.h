@@ -27,7 +27,7 @@ constexpr uint64_t all_switches = (uint64_t{1} << switch_count) - 1;
 constexpr uint64_t sqs_switches = bits_of(Switch::sqs_json, Switch::sqs_query);
 constexpr uint64_t protocol_switches = bit_of(Switch::native) | sqs_switches;
 constexpr uint64_t feature_switches = bit_of(Switch::native) - 1;
-// With these the planner moves groups, leaders and queues by itself.
+// With these the planner moves groups and leaders, or removes partitions, by itself.
 constexpr uint64_t rebalancing_switches = bits_of(Switch::member_changes, Switch::partitions, Switch::hot_queue);
 
 struct IllegalPair {

@@ -47,6 +47,32 @@ std::set<int64_t> times_of(const RunPlan& plan) {
     return times;
 }
 
+// Returns the operation with one optional argument each at its default.
+std::vector<PlannedOperation> with_fewer_arguments(const PlannedOperation& op) {
+    std::vector<PlannedOperation> all;
+    const auto reset = [&](auto field) { all.emplace_back(op).*field = PlannedOperation{}.*field; };
+    reset(&PlannedOperation::protocol);
+    reset(&PlannedOperation::variant);
+    reset(&PlannedOperation::attempt);
+    reset(&PlannedOperation::explain);
+    reset(&PlannedOperation::after);
+    reset(&PlannedOperation::destination);
+    reset(&PlannedOperation::per_second);
+    for (const auto& [name, value] : op.settings) all.emplace_back(op).settings.erase(name);
+    for (const auto& [key, value] : op.tags) all.emplace_back(op).tags.erase(key);
+    for (size_t i = 0; i < op.receipts.size(); ++i) all.emplace_back(op).receipts[i].error = 0;
+    for (size_t i = 0; i < op.bodies.size(); ++i) {
+        const auto reset_of_body = [&](auto field) { all.emplace_back(op).bodies[i].*field = 0; };
+        reset_of_body(&PlannedBody::group);
+        reset_of_body(&PlannedBody::dedup);
+        reset_of_body(&PlannedBody::priority);
+        reset_of_body(&PlannedBody::attributes);
+        reset_of_body(&PlannedBody::same);
+    }
+    std::erase(all, op);
+    return all;
+}
+
 }  // namespace
 
 void Shrinker::simpler_operation(size_t at) {
@@ -66,6 +92,13 @@ void Shrinker::simpler_operation(size_t at) {
     };
     each(&PlannedOperation::bodies);
     each(&PlannedOperation::receipts);
+    for (bool simpler = true; simpler;) {
+        std::vector<RunPlan> plans;
+        for (PlannedOperation& op : with_fewer_arguments(best_.operations[at])) {
+            plans.emplace_back(best_).operations[at] = std::move(op);
+        }
+        simpler = accept_first(std::move(plans));
+    }
     for (size_t i = 0; i < best_.operations[at].bodies.size(); ++i) {
         change([i](PlannedOperation& op) { op.bodies[i].delay_ms = -1; });
         if (best_.operations[at].bodies[i].size_bytes != 16) {
