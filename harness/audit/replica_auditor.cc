@@ -157,8 +157,8 @@ void ReplicaAuditor::read_ends(NodeId self, GroupId group, uint64_t read, LogInd
                 changes ? raft->configuration_at(index) : newest, newest);
 }
 
-void ReplicaAuditor::activity(NodeId self, GroupId, replica::Activity activity, bool on) {
-    if (cluster_.watching() && on_activity_) on_activity_(self, activity, on);
+void ReplicaAuditor::activity(NodeId self, GroupId group, replica::Activity activity, bool on) {
+    if (cluster_.watching() && on_activity_) on_activity_(self, group, activity, on);
 }
 
 }  // namespace quern::harness

@@ -47,7 +47,7 @@ public:
     const MembershipAudit& members() const { return members_; }
     LossLedger& losses() { return losses_; }
     // Sets a callback for the activities that replicas begin and end.
-    using ActivityWatch = Callback<void(NodeId, replica::Activity, bool on)>;
+    using ActivityWatch = Callback<void(NodeId, GroupId, replica::Activity, bool on)>;
     void watch_activities(ActivityWatch told) { on_activity_ = std::move(told); }
     // Ends the watching, before the cluster is destroyed.
     void stop() { cluster_.stop(); }

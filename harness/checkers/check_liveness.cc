@@ -1,4 +1,4 @@
-// Judges what must happen eventually, as far as clients can tell: L2, L4, L5, L10, L12, L13, L14.
+// Judges what must happen eventually, as far as clients can tell: L2, L10, L12, L13, L14.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -12,87 +12,6 @@ namespace {
 
 // An answer may come this long after its deadline, since frames travel and loops are busy.
 constexpr int64_t grace_ns = 5'000 * ms_ns;
-// The cluster notices at the latest after this time that a lease has ended.
-constexpr int64_t sweep_ms = 3'000;
-constexpr uint64_t leased_bound_far = 10'000;  // queues with a lower bound may keep messages back
-
-// A time in which a message of a queue was ready to be received.
-struct Offer {
-    int64_t from_ns = 0;
-    int64_t until_ns = 0;
-    const Operation* taken = nullptr;
-    const char* invariant = "L5";
-};
-
-// Adds the time from the answer to the send until the first receive that got the message was asked.
-void add_first_offer(const HistoryIndex& index, const MessageStory& story, std::vector<Offer>& offers) {
-    const OpPart& send = story.sends[0];
-    const int64_t delay = send.sent().delay_ms;
-    if (delay > 0 || (delay < 0 && index.queue(send.op->queue).delay_ms_max > 0)) return;
-    if (story.leases[0].seen().epoch.value != 1) return;
-    offers.push_back({send.op->returned_ns, story.leases[0].op->invoked_ns, story.leases[0].op, "L5"});
-}
-
-// Adds the times from the end of a lease until the next receive that got the message was asked.
-void add_later_offers(const HistoryIndex& index, const MessageStory& story, const CheckOptions& options,
-                      std::vector<Offer>& offers) {
-    const int64_t noticed_ms = sweep_ms + options.sweep_ms_per_message * std::ssize(index.messages());
-    for (size_t i = 1; i < story.leases.size(); ++i) {
-        const OpPart& before = story.leases[i - 1];
-        if (story.leases[i].seen().epoch != before.seen().epoch.next()) continue;
-        const int64_t ended_ms = before.seen().leased_until.ms - options.started_wall_ms;
-        int64_t ended_ns = (ended_ms + options.clock_slack_ms + noticed_ms) * ms_ns;
-        for (const OpPart& change : story.changes) {
-            if (change.op->possible()) ended_ns = INT64_MAX;
-        }
-        if (ended_ns >= story.leases[i].op->invoked_ns) continue;
-        offers.push_back(
-            {std::max(ended_ns, before.op->returned_ns), story.leases[i].op->invoked_ns, story.leases[i].op, "L4"});
-    }
-}
-
-bool fifo(const MessageStory& story) {
-    return std::any_of(story.leases.begin(), story.leases.end(),
-                       [](const OpPart& lease) { return !lease.seen().group_id.empty(); });
-}
-
-void compare_offers(std::vector<Offer>& offers, const std::vector<const Operation*>& empty, Verdict& verdict) {
-    std::sort(offers.begin(), offers.end(), [](const Offer& a, const Offer& b) { return a.from_ns < b.from_ns; });
-    size_t next = 0;
-    const Offer* longest = nullptr;  // of those that began before
-    for (const Operation* op : empty) {
-        for (; next < offers.size() && offers[next].from_ns < op->invoked_ns; ++next) {
-            if (longest == nullptr || offers[next].until_ns > longest->until_ns) longest = &offers[next];
-        }
-        if (longest == nullptr || longest->until_ns <= op->returned_ns) continue;
-        verdict.add(longest->invariant,
-                    fmt::format("a queue was called empty while a message lay there: {}; it was taken "
-                                "later by {}",
-                                to_string(*op), to_string(*longest->taken)),
-                    op->returned_ns);
-        return;
-    }
-}
-
-// True if the receive may have been repeated because its answer was lost. The second answer holds only what is still
-// leased to it: nothing, if the repetition came after the end of the lease.
-bool may_be_a_repetition(const HistoryIndex& index, const Operation& op) {
-    const int64_t visibility_ms = op.visibility_ms >= 0 ? op.visibility_ms : index.queue(op.queue).visibility_ms_min;
-    return op.returned_ns - op.invoked_ns >= visibility_ms * ms_ns;
-}
-
-// L5: a waiting receive is woken by the message that arrives.
-void check_wake(const MessageStory& story, const CheckOptions& options, Verdict& verdict) {
-    const OpPart& lease = story.leases[0];
-    if (options.prompt_ms == 0 || lease.seen().epoch.value != 1) return;
-    const int64_t there_ns = std::max(story.sends[0].op->returned_ns, lease.op->invoked_ns);
-    const int64_t took_ns = lease.op->returned_ns - there_ns;
-    if (took_ns <= options.prompt_ms * ms_ns) return;
-    verdict.add("L5",
-                fmt::format("a receive waited {} ms while a message lay there: {}; sent by {}", took_ns / ms_ns,
-                            to_string(*lease.op), to_string(*story.sends[0].op)),
-                lease.op->returned_ns);
-}
 
 // --- phases -----------------------------------------------------------------------------------------
 
@@ -169,28 +88,6 @@ void check_answered(const HistoryIndex& index, Verdict& verdict) {
         verdict.add(membership ? "L10" : "L2",
                     fmt::format("{} {}", late ? "not answered in time:" : "neither done nor undone:", to_string(op)),
                     bound);
-    }
-}
-
-void check_emptiness(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict) {
-    if (options.damage) return;
-    std::map<QueueId, std::vector<Offer>> offers;
-    for (const auto& [key, story] : index.messages()) {
-        if (story.sends.empty() || story.leases.empty() || fifo(story)) continue;
-        if (index.queue(story.sends[0].op->queue).leased_messages_min < leased_bound_far) continue;
-        const size_t before = offers[key.first].size();
-        add_first_offer(index, story, offers[key.first]);
-        if (offers[key.first].size() > before) check_wake(story, options, verdict);
-        if (options.started_wall_ms != 0) add_later_offers(index, story, options, offers[key.first]);
-    }
-    std::map<QueueId, std::vector<const Operation*>> empty;
-    for (const Operation& op : index.history().operations) {
-        if (op.kind != OpKind::receive || !op.ok() || !op.seen.empty()) continue;
-        if (!may_be_a_repetition(index, op)) empty[op.at.queue].push_back(&op);
-    }
-    for (auto& [queue, list] : offers) {
-        const auto found = empty.find(queue);
-        if (found != empty.end()) compare_offers(list, found->second, verdict);
     }
 }
 

@@ -1,21 +1,22 @@
 #include "harness/checkers/check_reasons.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+
+#include "harness/checkers/application_errors.h"
 
 namespace quern::harness {
 
 namespace {
 
-bool has_reason(const Operation& op, const Reasons& reasons, bool faults) {
-    switch (op.error) {
-        case ErrorCode::ok:
-        case ErrorCode::queue_does_not_exist: return true;  // check_existence judges it
-        case ErrorCode::queue_already_exists: return op.kind == OpKind::create_queue;
-        case ErrorCode::over_limit: return op.kind == OpKind::receive || op.kind == OpKind::create_queue;
-        case ErrorCode::access_denied: return !op.user.empty();
-        case ErrorCode::insufficient_storage: return reasons.full_disks;
-        case ErrorCode::protocol_error: return reasons.corrupt_bytes;
-        default: return faults && comes_of_faults(op.error);
+bool has_reason(const Operation& op, ErrorCode error, const Disturbances& disturbances) {
+    if (error == ErrorCode::ok || is_application_error(error)) return true;  // check_application_errors has those
+    switch (error) {
+        case ErrorCode::insufficient_storage: return disturbances.excuse(op, Excuse::storage);
+        case ErrorCode::protocol_error: return disturbances.excuse(op, Excuse::protocol);
+        case ErrorCode::unauthenticated: return op.is_sqs() && disturbances.excuse(op, Excuse::clock);
+        default: return comes_of_faults(error) && disturbances.excuse(op, Excuse::service);
     }
 }
 
@@ -25,6 +26,16 @@ bool chased_its_queue(const History& history, const Operation& call) {
                return op.kind == OpKind::create_queue && op.ok() && op.queue == call.queue &&
                       op.invoked_ns <= call.returned_ns && op.returned_ns >= call.invoked_ns;
            });
+}
+
+bool is_prompt(const History& history, const Operation& op, LatencyBounds bounds) {
+    const int64_t dead_letters_ms = op.kind == OpKind::receive ? bounds.dead_letters_ms : 0;
+    const int64_t beyond_ms =
+        (op.returned_ns - op.invoked_ns) / 1'000'000 - op.wait_ms - op.sqs.own_delay_ms - dead_letters_ms;
+    if (beyond_ms <= bounds.call_ms_max) return true;
+    // The queue's own wait begins again if the queue is deleted and created again.
+    return beyond_ms <= LatencyBounds{}.call_ms_max &&
+           ((op.default_wait && op.wait_ms > 0) || chased_its_queue(history, op));
 }
 
 }  // namespace
@@ -44,20 +55,30 @@ bool comes_of_faults(ErrorCode code) {
     }
 }
 
-void check_reasons(const History& history, const Reasons& reasons, Verdict& verdict) {
+std::map<std::string, uint64_t> check_reasons(const History& history, const Disturbances& disturbances,
+                                              LatencyBounds bounds, Verdict& verdict) {
+    uint64_t calls = 0;
+    uint64_t strict = 0;
+    std::map<std::string_view, uint64_t> excused;
     for (const Operation& op : history.operations) {
         if (op.hostile || !op.returned()) continue;
-        const int64_t took_ms = (op.returned_ns - op.invoked_ns) / 1'000'000;
-        const bool faults = reasons.faults && op.returned_ns >= reasons.faults_from_ns;
-        const bool may_wait_anew = op.wait_ms > 0 && op.wait_ms == reasons.queues_wait_ms;
-        const int64_t slack_ms = may_wait_anew ? Reasons{}.call_ms_max : reasons.call_ms_max;
-        if (!has_reason(op, reasons, faults)) {
-            verdict.add("Q21", "a call was refused for a reason that was not there: " + to_string(op), op.returned_ns);
-        } else if (!faults && took_ms > op.wait_ms + slack_ms) {
-            if (took_ms <= op.wait_ms + Reasons{}.call_ms_max && chased_its_queue(history, op)) continue;
-            verdict.add("L2", "a call was slow though nothing was in its way: " + to_string(op), op.returned_ns);
+        const Disturbance* cause = disturbances.find(op, Excuse::service);
+        ++calls;
+        ++(cause == nullptr ? strict : excused[cause->reason]);
+        if (!has_reason(op, op.error, disturbances)) {
+            verdict.add("Q21", "a call failed, and no fault explains it: " + to_string(op), op.returned_ns);
+        } else if (!has_reason(op, op.sqs.retried_after, disturbances)) {
+            verdict.add("Q21",
+                        fmt::format("an attempt failed with {}, and no fault explains it: {}",
+                                    error_name(op.sqs.retried_after), to_string(op)),
+                        op.returned_ns);
+        } else if (cause == nullptr && !is_prompt(history, op, bounds)) {
+            verdict.add("L2", "a call was slow, and no fault explains it: " + to_string(op), op.returned_ns);
         }
     }
+    std::map<std::string, uint64_t> tallies = {{"calls", calls}, {"calls.strict", strict}};
+    for (const auto& [reason, count] : excused) tallies[fmt::format("calls.excused.{}", reason)] = count;
+    return tallies;
 }
 
 }  // namespace quern::harness

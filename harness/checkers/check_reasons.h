@@ -1,29 +1,29 @@
-// Judges whether each refusal and each delay has a reason that was there. Unlike the other checkers it has to know
-// what happened to the cluster, so it judges simulated runs alone.
+// Checks that each error and each delay has a cause. Unlike the other checkers it has to know what happened to the
+// cluster, so it applies to simulated runs only.
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "harness/history/disturbances.h"
 #include "harness/history/history.h"
 #include "harness/history/verdict.h"
 
 namespace quern::harness {
 
-// Says what may have been in the way of a call.
-struct Reasons {
-    bool faults = false;  // anything at all: faults, attacks, a drill, too little room for sessions
-    bool full_disks = false;
-    bool corrupt_bytes = false;
-    int64_t faults_from_ns = 0;   // calls that ended before have met none
-    int64_t call_ms_max = 1'000;  // beyond its wait, without faults
-    // A receive with this wait may have left it to its queue. Then it waits anew if the queue is deleted and created
-    // again.
-    int64_t queues_wait_ms = -1;
+// How long a call that nothing disturbs may take beyond its wait.
+struct LatencyBounds {
+    int64_t call_ms_max = 1'000;
+    int64_t dead_letters_ms = 0;  // in addition for a receive, which may wait until its dead letters have moved
 };
 
-// Q21: an honest client is refused only for a reason that was there. L2: without faults, each call ends soon
-// after its wait.
-void check_reasons(const History& history, const Reasons& reasons, Verdict& verdict);
+// Q21: a call of a well-behaved client fails only for a real cause. L2: unless it is disturbed, it ends soon after its
+// wait. Returns the tallies "calls", "calls.strict" and "calls.excused.REASON".
+std::map<std::string, uint64_t> check_reasons(const History& history, const Disturbances& disturbances,
+                                              LatencyBounds bounds, Verdict& verdict);
 
-// True for the errors that any fault explains.
+// True for the errors that Excuse::service explains.
 bool comes_of_faults(ErrorCode code);
 
 }  // namespace quern::harness

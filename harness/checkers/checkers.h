@@ -49,7 +49,7 @@ void check_answered(const HistoryIndex& index, Verdict& verdict);
 // L3: a client that empties a queue after the faults comes to an end.
 void check_drained(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict);
 // L5: no receive finds a queue empty while a message is ready there. L4: nor while only a lease that has ended keeps
-// one away.
+// one away. An undisturbed poll is woken by a message, and otherwise waits as long as it asked.
 void check_emptiness(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict);
 // Judges L12 (recovery from overload), L13 (fairness) and L14 (one slow node) by comparing phases of the history.
 void check_phases(const HistoryIndex& index, Verdict& verdict);

@@ -11,6 +11,7 @@
 
 #include "harness/history/history.h"
 #include "harness/history/register.h"
+#include "system/base/time.h"
 
 namespace quern::harness {
 
@@ -28,6 +29,10 @@ constexpr Excuse operator|(Excuse a, Excuse b) {
 }
 constexpr bool includes(Excuse set, Excuse one) {
     return (static_cast<unsigned>(set) & static_cast<unsigned>(one)) != 0;
+}
+
+inline Interval extended(Interval when, Duration more) {
+    return {when.from_ns, when.until_ns == never_ns ? never_ns : when.until_ns + more.ns};
 }
 
 struct Disturbance {

@@ -3,6 +3,7 @@
 #include "harness/backups/backup_run.h"
 #include "harness/drills/run_drill.h"
 #include "harness/model/group_judge.h"
+#include "harness/plan/drill.h"
 #include "harness/plan/switches.h"
 #include "harness/run/run_state.h"
 #include "harness/scenarios/calm_watch.h"
@@ -10,6 +11,7 @@
 #include "harness/settle/core.h"
 #include "harness/settle/scrub_check.h"
 #include "harness/testbed/client_numbers.h"
+#include "harness/testbed/disturbance_log.h"
 #include "harness/testbed/judging.h"
 
 namespace quern::harness {
@@ -36,7 +38,7 @@ Run::~Run() = default;
 
 RunResult Run::execute() {
     const bool whole = come_up() && prepare() && work_under_faults() && (plan_.stop_ms > 0 || (settle() && drill()));
-    if (whole) judge_history(bed_, faults_.faults(), drill_.at_ns);
+    if (whole) judge_history(bed_, faults_.faults());
     bed_.history().ended_ns = bed_.now().ns;
     if (whole && plan_.stop_ms == 0) scrub_and_restore();
     sim::Cluster* restored = backups_ ? backups_->new_cluster() : nullptr;
@@ -91,6 +93,7 @@ bool Run::prepare() {
 bool Run::work_under_faults() {
     bed_.tell("phase", "clients begin, and faults");
     CalmWatch calm(bed_);
+    if (CalmWatch::applies(bed_)) bed_.disturbances().before_next([&calm] { calm.judge(); });
     faults_.start(client_machines());
     begun_ns_ = bed_.now().ns;
     crew_.start(options_.written);
@@ -111,7 +114,7 @@ bool Run::work_under_faults() {
     if (tours_) tours_->go_until(end);
     supervisor_.wait(end - bed_.now());
     check_scrub_is_silent(bed_, faults_);
-    if (undisturbed_before_drill(plan_, faults_.faults()) && has_usual_limits(plan_)) calm.judge();
+    bed_.disturbances().end_calm();
     return bed_.clock().time_left();
 }
 
@@ -182,7 +185,8 @@ bool Run::settle() {
 // drain may still be open then.
 bool Run::drill() {
     if (plan_.drill == 0 || !bed_.verdict().good()) return true;
-    drill_.at_ns = bed_.now().ns;
+    const bool fills_disks = plan_.drill == static_cast<int64_t>(Drill::full_disks) || hand_over_fills_disk(plan_);
+    bed_.disturbances().excuse_rest("drill", fills_disks ? Excuse::service | Excuse::storage : Excuse::service);
     RunDrill drill(bed_, faults_, supervisor_, crew_, settling_);
     bed_.history().drained = false;
     if (!drill.perform()) return false;

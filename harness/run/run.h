@@ -81,7 +81,6 @@ private:
     Settling settling_;
     int64_t begun_ns_ = 0;
     struct {
-        int64_t at_ns = INT64_MAX;  // when it began
         uint64_t begun = 0;
         uint64_t judged = 0;
     } drill_;

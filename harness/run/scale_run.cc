@@ -7,6 +7,7 @@
 
 #include "harness/scenarios/cluster_operator.h"
 #include "harness/settle/settling.h"
+#include "harness/testbed/disturbance_log.h"
 #include "harness/testbed/judging.h"
 #include "harness/testbed/world_watch.h"
 
@@ -73,8 +74,9 @@ ScaleRun::ScaleRun(const ScaleShape& shape)
 }
 
 ScaleResult ScaleRun::execute(Callback<uint64_t()>& heap) {
+    bed_.disturbances().excuse_rest("membership", Excuse::service);
     const bool whole = come_up() && grow() && settle() && make_idle_queues("more", shape_.queues);
-    if (whole) judge_history(bed_, faults_.faults(), INT64_MAX);
+    if (whole) judge_history(bed_, faults_.faults());
     if (whole) measure(heap);
     result_.violations = bed_.verdict().violations();
     result_.violation_count = bed_.verdict().count();

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "harness/scenarios/tours.h"
-#include "harness/testbed/client_numbers.h"
+#include "harness/testbed/judging.h"
 
 namespace quern::harness {
 
@@ -22,6 +22,11 @@ bool lacks_snapshot(const replica::ReplicaHost& host, uint64_t snapshot_entries)
 
 }  // namespace
 
+bool CalmWatch::applies(TestBed& bed) {
+    return has_usual_limits(bed.plan()) && bed.plan().sessions_max == 0 &&
+           bed.cluster().shape().balance != metadata::Balance::on;
+}
+
 CalmWatch::CalmWatch(TestBed& bed) : bed_(bed) {
     for (const sim::Machine* machine : bed.cluster().machines()) {
         warnings_.push_back(machine->log().warnings());
@@ -33,7 +38,7 @@ CalmWatch::CalmWatch(TestBed& bed) : bed_(bed) {
 }
 
 void CalmWatch::judge() {
-    const auto found = [this](const std::string& what) { bed_.found("L19", "without any fault " + what); };
+    const auto found = [this](const std::string& what) { bed_.found("L19", "before any fault " + what); };
     if (const std::string& trouble = bed_.auditor().messages().trouble(); !trouble.empty()) found(trouble);
     const std::vector<sim::Machine*> machines = bed_.cluster().machines();
     for (size_t i = 0; i < machines.size(); ++i) {
@@ -44,16 +49,16 @@ void CalmWatch::judge() {
             found(machines[i]->name() + " has not taken a snapshot that was due long ago");
         }
     }
-    // Tours log in again and again, and the client of SQS hangs up at will. All others need one connection for each of their roles.
+    // Tours log in again and again, and SQS clients hang up at will. All others need one connection for each role.
     const std::string tourist = fmt::format("c{}", Tours::client_number);
-    const std::string sdk = fmt::format("c{}", client_numbers::of_sqs);
     sim::World& world = bed_.world();
     for (uint32_t from = 0; from < world.machine_count(); ++from) {
+        const std::string& name = world.machine(from).name();
+        if (name == tourist || (from >= machines.size() && bed_.cluster().shape().doors)) continue;
         const uint64_t roles = from < machines.size() && bed_.plan().balancers == 0 ? 2 : 1;
         for (const sim::Machine* to : machines) {
             const uint64_t made = world.fabric().streams_made(from, to->index());
-            const std::string& name = world.machine(from).name();
-            if (made <= std::max(roles, connects_[{from, to->index()}]) || name == tourist || name == sdk) continue;
+            if (made <= std::max(roles, connects_[{from, to->index()}])) continue;
             found(fmt::format("{} connected {} times to {}", name, made, to->name()));
         }
     }

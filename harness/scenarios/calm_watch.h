@@ -12,6 +12,9 @@ namespace quern::harness {
 
 class CalmWatch {
 public:
+    // False if the plan makes the cluster work around something from the start: small limits, or the planner.
+    static bool applies(TestBed& bed);
+
     // Begins to watch a cluster that has come up. `bed` must outlive this object.
     explicit CalmWatch(TestBed& bed);
     // To be called if nothing has disturbed the cluster since then.

@@ -9,6 +9,7 @@
 
 #include "harness/plan/concerns.h"
 #include "harness/testbed/awaited_call.h"
+#include "harness/testbed/disturbance_log.h"
 #include "harness/testbed/footprint.h"
 
 namespace quern::harness {
@@ -70,6 +71,7 @@ void fill_and_purge_disks(TestBed& bed, Supervisor& supervisor, ClientCrew& crew
     // The smallest supported disk holds five log segments beside the reserve, which is two segments here.
     const uint64_t segments = 7 + bounded(draw(bed.plan().seed, Concern::full_disk, 0, 0), 3);
     bed.tell("operator", fmt::format("the disks shrink to {} log segments", segments));
+    const size_t window = bed.disturbances().open("full_disks", Excuse::service | Excuse::storage);
     std::vector<std::pair<sim::Platter*, uint64_t>> sizes;
     for (sim::Machine* machine : bed.cluster().storage_machines()) {
         if (bed.cluster().host_on(*machine) == nullptr) continue;
@@ -81,6 +83,7 @@ void fill_and_purge_disks(TestBed& bed, Supervisor& supervisor, ClientCrew& crew
     }
     std::string left = fill_and_purge(bed, supervisor, crew, segments);
     for (const auto& [disk, bytes] : sizes) disk->set_quota(bytes);
+    bed.disturbances().close(window);
     if (!administrator.delete_queues(filler_queue) && left.empty()) left = "the queue cannot be deleted";
     if (!left.empty() && bed.clock().time_left()) bed.found("L9", "small disks were filled, and " + left);
 }

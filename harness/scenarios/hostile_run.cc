@@ -4,6 +4,7 @@
 
 #include "harness/plan/concerns.h"
 #include "harness/scenarios/stolen_logins.h"
+#include "harness/testbed/disturbance_log.h"
 
 namespace quern::harness {
 
@@ -102,6 +103,8 @@ void HostileRun::begin() {
     // Not in the drill, where times are judged: a batch of 4 MB occupies such a link for 32 ms.
     if (std::any_of(plan.attacks.begin(), plan.attacks.end(), hostile::needs_real_links))
         give_links_a_rate(bed_, bed_.cluster().machines(), gigabit);
+    const Duration first{std::ranges::min(plan.attacks, {}, &hostile::Attack::at_ns).at_ns};
+    disturbance_ = bed_.disturbances().open("attack", Excuse::service, first);
     begin(plan.attacks);
     for (const hostile::Attack& attack : plan.attacks) {
         if (hostile::links_break(attack)) break_links(attack);
@@ -223,6 +226,7 @@ void HostileRun::evict() {
     newcomers_.reset();
     const bool good = end_rights() && tempt() && administrator_.delete_user(user_name(Role::receiver)) &&
                       administrator_.delete_queues(hostile::own_prefix);
+    bed_.disturbances().close(disturbance_);
     if (good || !bed_.clock().time_left()) return;
     bed_.found("H2", "an administrator cannot delete hostile users and their queues");
 }

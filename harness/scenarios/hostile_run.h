@@ -51,6 +51,7 @@ private:
     std::optional<Newcomers> newcomers_;
     bool links_broke_ = false;  // broken on purpose, so the outcome of what they carried is unknown
     bool all_is_well_ = false;  // nothing is wrong except the attacks, so newcomers are judged
+    size_t disturbance_ = 0;    // the window in which the attacks excuse calls
     LifeGuard guard_;
 };
 

@@ -7,6 +7,7 @@
 
 #include "harness/plan/concerns.h"
 #include "harness/testbed/disk_audit.h"
+#include "harness/testbed/disturbance_log.h"
 #include "harness/testbed/resting_log.h"
 #include "sim/faults/plan_generate.h"
 
@@ -75,12 +76,14 @@ FaultInjector::FaultInjector(TestBed& bed, RunOptions& options) : bed_(bed), opt
 }
 
 void FaultInjector::follow_nodes() {
-    bed_.auditor().watch_activities([this](NodeId node, replica::Activity activity, bool on) {
+    bed_.auditor().watch_activities([this](NodeId node, GroupId group, replica::Activity activity, bool on) {
+        bed_.disturbances().activity(*bed_.cluster().machine_of(node), group, activity, on);
         const uint32_t machine = bed_.cluster().machine_of(node)->index();
         if (on) return states_.begins(state_of(activity), machine);
         states_.ends(state_of(activity), machine, bed_.now().ns);
     });
     bed_.cluster().on_boot([this](const sim::Machine& machine, bool over) {
+        if (over && !bed_.cluster().fails_to_start(machine)) bed_.disturbances().node_started(machine);
         if (machine.name()[0] != 's') return;
         const replica::ReplicaHost* host =
             over && swaps_disk(machine.name()) ? bed_.cluster().host_on(machine) : nullptr;
@@ -124,6 +127,7 @@ void FaultInjector::lose_last_syncs(NodeId node) {
     }
     if (lost == 0) return;
     note_damage(machine);
+    bed_.disturbances().data_lost(machine);
     bed_.world().counters().struck(sim::FaultKind::lost_write, lost);
     bed_.tell("lie", fmt::format("{} has lost its last {} syncs, with {} entries", machine.name(), lost, entries));
 }
@@ -189,6 +193,7 @@ void FaultInjector::start(const std::vector<sim::Machine*>& clients) {
 void FaultInjector::heal(const std::vector<sim::Machine*>& machines) {
     bed_.world().fault_points().silence();
     disks_lie_ = false;
+    bed_.disturbances().heal(machines);
     run_->heal_core(machines);
     healed_ = true;
 }
@@ -235,6 +240,7 @@ void FaultInjector::state_begins(ProtocolState state, uint32_t machine) {
 }
 
 void FaultInjector::fault_strikes(const sim::Fault& fault, const sim::Machine* machine) {
+    bed_.disturbances().fault_strikes(fault, machine);
     for (const sim::Machine* each : bed_.cluster().storage_machines()) {
         if (!each->running()) states_.died(each->index());
     }

@@ -6,8 +6,8 @@
 
 #include "harness/checkers/check_reasons.h"
 #include "harness/model/group_judge.h"
-#include "harness/plan/drill.h"
 #include "harness/plan/node_limits.h"
+#include "harness/testbed/disturbance_log.h"
 
 namespace quern::harness {
 
@@ -23,24 +23,32 @@ bool is_of_clock(const sim::Fault& fault) {
            fault.kind == sim::FaultKind::clock_drift;
 }
 
-// True if a majority of clocks is right, so that cluster time is right.
-bool most_clocks_are_right(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
-    std::set<std::string> wrong;
-    for (const sim::Fault& fault : faults) {
-        if (is_of_clock(fault)) wrong.insert(fault.a.begin(), fault.a.end());
-    }
+// Returns the time in the plan at which no majority of clocks is right any more; never_ns if that does not happen. A
+// node may go by what a clock showed for `memory` after its fault has ended.
+int64_t clocks_go_wrong_at(const RunPlan& plan, const std::vector<sim::Fault>& faults, Duration memory) {
     // The clocks of group 0's voters count, and it may have as few as a data group.
-    return wrong.size() <= static_cast<size_t>((plan.founders > 0 ? plan.replication : plan.storage_nodes) - 1) / 2;
+    const auto tolerated = static_cast<size_t>((plan.founders > 0 ? plan.replication : plan.storage_nodes) - 1) / 2;
+    const int64_t heal_ns = Duration::milliseconds(plan.chaos_ms).ns;
+    int64_t first_ns = never_ns;
+    for (const sim::Fault& last : faults) {
+        if (!sets_clock_wrong(last)) continue;
+        std::set<std::string> wrong;
+        for (const sim::Fault& fault : faults) {
+            const bool counts = fault.at <= last.at && (fault.end().ns >= heal_ns || last.at <= fault.end() + memory);
+            if (counts && sets_clock_wrong(fault)) wrong.insert(fault.a.begin(), fault.a.end());
+        }
+        std::erase_if(wrong, [](const std::string& machine) { return machine.starts_with('b'); });
+        if (wrong.size() > tolerated) first_ns = std::min(first_ns, last.at.ns);
+    }
+    return first_ns;
 }
 
-bool undisturbed(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
-    return undisturbed_before_drill(plan, faults) && plan.drill == 0;
-}
+constexpr int64_t wake_up_ms = 1'000;
 
 // Returns how long a call may take without faults. On quick hardware that is shorter than any attempt of a client, so a
 // lost request or answer shows although the client asks again. On slow hardware the catalogue often changes while a
 // call is under way, and each time the call starts again after a pause.
-int64_t call_ms_max(const RunPlan& plan) { return has_quick_hardware(plan) ? 250 : Reasons{}.call_ms_max; }
+int64_t call_ms_max(const RunPlan& plan) { return has_quick_hardware(plan) ? 250 : LatencyBounds{}.call_ms_max; }
 
 // Returns how long the sweep of one message takes, if each entry waits for a sync and an answer. With the usual limit
 // that is less than a millisecond, and counts as nothing.
@@ -74,22 +82,23 @@ bool has_small_catalogue(const RunPlan& plan) {
            limits.tables.catalogue.queue_records_bytes_max != usual.catalogue.queue_records_bytes_max;
 }
 
-Reasons reasons_of(const RunPlan& plan, const std::vector<sim::Fault>& faults, int64_t drill_ns) {
-    const auto has = [&faults](sim::FaultKind kind) {
-        return std::any_of(faults.begin(), faults.end(),
-                           [kind](const sim::Fault& fault) { return fault.kind == kind; });
-    };
+LatencyBounds latency_bounds(const RunPlan& plan) {
+    // A receive asks each partition in turn.
+    const int64_t waits = plan.dead_letters == 0 ? 0 : plan.partitions != 0 ? 3 : 1;
+    return {call_ms_max(plan), waits * usual_tuning.dead_letter_wait.to_milliseconds()};
+}
+
+// Adds what no event marks: limits that the workload may reach at any time, and cluster time that may have gone wrong.
+void add_lasting_excuses(Disturbances& disturbances, const RunPlan& plan, const std::vector<sim::Fault>& faults) {
+    if (throttles(plan.limits) || plan.sessions_max != 0 || has_narrow_log(plan) || has_narrow_watch(plan)) {
+        disturbances.add({"small_limits"});
+    }
+    if (plan.disk_mib < RunPlan{}.disk_mib || has_little_memory(plan))
+        disturbances.add({"small_limits", Excuse::storage});
     // Each permission that a tour takes away makes other calls start again. That may outlast a hurried client.
-    const bool hurried = plan.tours != 0 && plan.request_timeout_ms < call_ms_max(plan);
-    const bool hindered = hurried || has_narrow_log(plan) || has_narrow_watch(plan);
-    return {.faults = hindered || !undisturbed(plan, faults),
-            .full_disks = has(sim::FaultKind::disk_full) || plan.disk_mib < RunPlan{}.disk_mib ||
-                          plan.drill == static_cast<int64_t>(Drill::full_disks) || hand_over_fills_disk(plan) ||
-                          has_little_memory(plan),
-            .corrupt_bytes = has(sim::FaultKind::corrupt_bytes),
-            .faults_from_ns = !hindered && undisturbed_before_drill(plan, faults) ? drill_ns : 0,
-            .call_ms_max = call_ms_max(plan),
-            .queues_wait_ms = plan.wait_ms_max};
+    if (plan.tours != 0 && plan.request_timeout_ms < call_ms_max(plan)) disturbances.add({"short_timeouts"});
+    const int64_t wrong_ns = clocks_go_wrong_at(plan, faults, Duration::milliseconds(plan.ping_ms));
+    if (wrong_ns != never_ns) disturbances.add({"clock", Excuse::service | Excuse::clock, {wrong_ns, never_ns}});
 }
 
 }  // namespace
@@ -126,21 +135,29 @@ CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& f
     options.revocation_ms = 5'000;
     options.sweep_ms_per_message = sweep_ms_per_message(plan);
     options.damage = std::any_of(faults.begin(), faults.end(), damages_disk);
-    if (undisturbed(plan, faults) && !has_narrow_log(plan)) options.prompt_ms = 1'000;
+    if (undisturbed_before_drill(plan, faults) && plan.drill == 0 && !has_narrow_log(plan))
+        options.prompt_ms = wake_up_ms;
     options.deletions_told = plan.attacks.empty() && plan.library_clients == 0 && plan.tours == 0 &&
                              plan.hot_queue == 0 && plan.features == 0;
     options.changes_recorded = true;
     options.lists_other_queues = plan.listings != 0 || !plan.attacks.empty();
     options.catalogue_may_be_full = has_small_catalogue(plan);
-    if (most_clocks_are_right(plan, faults)) options.started_wall_ms = sim::world_epoch.ns / 1'000'000;
+    options.clocks_wrong_from_ns = clocks_go_wrong_at(plan, faults, usual_tuning.clock_sample_age_max);
+    options.early_started_wall_ms = sim::world_epoch.ns / 1'000'000;
+    if (options.clocks_wrong_from_ns == never_ns) options.started_wall_ms = options.early_started_wall_ms;
     return options;
 }
 
-void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults, int64_t drill_ns) {
+void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults) {
     History& history = bed.history();
     history.ended_ns = bed.now().ns;
-    check_history(history, check_options(bed.plan(), faults), bed.verdict());
-    check_reasons(history, reasons_of(bed.plan(), faults, drill_ns), bed.verdict());
+    Disturbances disturbances = bed.disturbances().resolve();
+    add_lasting_excuses(disturbances, bed.plan(), faults);
+    CheckOptions options = check_options(bed.plan(), faults);
+    options.disturbances = &disturbances;
+    options.prompt_ms = wake_up_ms;
+    check_history(history, options, bed.verdict());
+    bed.tallies().merge(check_reasons(history, disturbances, latency_bounds(bed.plan()), bed.verdict()));
     const GroupId last_group = bed.cluster().last_group();
     for (const Operation& op : history.operations) {
         for (uint32_t g = 1; g <= last_group.value; ++g) {

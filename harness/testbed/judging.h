@@ -26,7 +26,7 @@ bool timers_may_be_late(const sim::Machine& machine, const std::vector<sim::Faul
 CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& faults);
 
 // Checks the history against all invariants of clients, and each answer against the model of its group. Violations go
-// into the verdict. `drill_ns` is when the drill began, if there was one.
-void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults, int64_t drill_ns);
+// into the verdict.
+void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults);
 
 }  // namespace quern::harness

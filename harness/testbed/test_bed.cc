@@ -2,6 +2,7 @@
 
 #include "harness/plan/drill.h"
 #include "harness/plan/node_limits.h"
+#include "harness/testbed/disturbance_log.h"
 
 namespace quern::harness {
 
@@ -89,9 +90,12 @@ TestBed::TestBed(const RunPlan& plan, RunOptions& options)
       host_(world_, clock_),
       recorder_(host_),
       auditor_(world_, verdict_, static_cast<uint64_t>(plan.deep_per_million)),
-      cluster_(world_, cluster_shape(plan, auditor_)) {
+      cluster_(world_, cluster_shape(plan, auditor_)),
+      disturbances_(std::make_unique<DisturbanceLog>(*this)) {
     auditor_.watch(cluster_);
 }
+
+TestBed::~TestBed() { auditor_.stop(); }
 
 void TestBed::tell(std::string_view what, const std::string& text) {
     if (recorder_.telling()) recorder_.tell("run", what, text);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 
 #include "harness/audit/replica_auditor.h"
@@ -13,11 +14,13 @@
 
 namespace quern::harness {
 
+class DisturbanceLog;
+
 class TestBed {
 public:
     // Both must outlive this object. No event has run yet.
     TestBed(const RunPlan& plan, RunOptions& options);
-    ~TestBed() { auditor_.stop(); }
+    ~TestBed();
 
     const RunPlan& plan() const { return plan_; }
     sim::World& world() { return world_; }
@@ -29,6 +32,7 @@ public:
     History& history() { return recorder_.history(); }
     ReplicaAuditor& auditor() { return auditor_; }
     Verdict& verdict() { return verdict_; }
+    DisturbanceLog& disturbances() { return *disturbances_; }
     // See RunResult::tallies.
     std::map<std::string, uint64_t>& tallies() { return tallies_; }
 
@@ -47,6 +51,7 @@ private:
     Recorder recorder_;
     ReplicaAuditor auditor_;
     sim::Cluster cluster_;
+    std::unique_ptr<DisturbanceLog> disturbances_;
 };
 
 // Limits all links between these machines; 0: no limit.

@@ -98,6 +98,9 @@ public:
     // `observer` is called with each segment that sets out. It must not change the world. An empty callback ends
     // this.
     void set_observer(Callback<void(const Flight&)> observer) { observer_ = std::move(observer); }
+    // `told` is called when a host sends data on a stream whose other end has died or failed. `silently`: not even a
+    // reset will come back. It must not change the world.
+    void watch_dead_streams(Callback<void(HostIndex from, bool silently)> told) { dead_streams_ = std::move(told); }
 
     // What follows is for SimNetwork and its handles (sim_network.cc).
     struct Bound {
@@ -156,6 +159,7 @@ private:
     };
 
     Callback<void(const Flight&)> observer_;
+    Callback<void(HostIndex, bool)> dead_streams_;
     Link& link(HostIndex from, HostIndex to) { return links_[from][to]; }
     const Link& link(HostIndex from, HostIndex to) const { return links_[from][to]; }
     const Host* find_host(const std::string& name) const;

@@ -112,6 +112,10 @@ void Fabric::transmit(StreamId id, int side, Segment segment) {
     Stream& stream = *find(id);
     StreamEnd& from = stream.ends[side];
     const StreamEnd& to = stream.ends[1 - side];
+    const bool dead = to.gone || to.failed != ErrorCode::ok;
+    if ((dead || from.black_hole) && segment.what == Segment::What::data && dead_streams_) {
+        dead_streams_(from.host, from.black_hole);
+    }
     const bool unreachable = blocked(from.host, to.host) || !hosts_[to.host].powered || from.black_hole;
     if (unreachable || !from.held.empty()) {
         // A reset is never sent again; the next byte that arrives here asks for another.

@@ -21,6 +21,7 @@ bool SimFaultPoints::fire(FaultPoint point) {
         draw(board_.seed_, Concern::fault_point_fire, machine_ ^ static_cast<uint64_t>(i), ++ordinals_[i]);
     if (bounded(random, 1'000'000) >= chance) return false;
     ++board_.fired_[i];
+    if (board_.watch_) board_.watch_(point, machine_);
     return true;
 }
 

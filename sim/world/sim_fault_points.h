@@ -8,6 +8,7 @@
 #include <set>
 
 #include "sim/world/draws.h"
+#include "system/base/callback.h"
 #include "system/base/fault_point.h"
 
 namespace quern::sim {
@@ -22,6 +23,8 @@ public:
     void activate();
     void silence() { per_million_.fill(0); }
     void set(FaultPoint point, uint32_t per_million) { per_million_[index(point)] = per_million; }
+    // `fired` is called at each firing, with the identity of the machine. It must not change the world.
+    void watch(Callback<void(FaultPoint, uint64_t machine)> fired) { watch_ = std::move(fired); }
 
     uint32_t per_million(FaultPoint point) const { return per_million_[index(point)]; }
     uint64_t passed(FaultPoint point) const { return passed_[index(point)]; }
@@ -34,6 +37,7 @@ private:
     std::array<uint32_t, points> per_million_{};
     std::array<uint64_t, points> passed_{};
     std::array<uint64_t, points> fired_{};
+    Callback<void(FaultPoint, uint64_t)> watch_;
 };
 
 // One machine's view of the board, with its own draws.

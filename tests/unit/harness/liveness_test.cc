@@ -1,6 +1,8 @@
 // Tests the checkers of what must happen eventually, as clients see it.
 #include <gtest/gtest.h>
 
+#include "harness/history/attribute_timeline.h"
+#include "harness/history/disturbances.h"
 #include "tests/unit/harness/written_history.h"
 
 namespace quern::harness {
@@ -124,6 +126,120 @@ TEST(Waiting, who_waits_is_woken) {
     waited.invoked_ns = 5 * ms;
     waited.returned_ns = 3'000 * ms;
     EXPECT_TRUE(h.fails("L5", options));
+}
+
+CheckOptions in_simulator(const Disturbances& disturbances) {
+    return {.started_wall_ms = 1, .prompt_ms = 1'000, .disturbances = &disturbances};
+}
+
+TEST(Emptiness, damage_excuses_only_its_groups_while_it_lasts_and_peers_cannot_help) {
+    WrittenHistory h;
+    h.send(10, "a", 1);
+    h.receive_nothing(20);
+    h.receive(30, "a", 1, 1);
+    const auto fails = [&h](uint32_t group, Interval when, bool peers_are_cut_off) {
+        Disturbances disturbances;
+        disturbances.place("orders", GroupId(1), {});
+        disturbances.add({"damage", Excuse::damage, when, {GroupId(group)}});
+        if (peers_are_cut_off) disturbances.add({"network"});
+        return h.fails("L5", in_simulator(disturbances));
+    };
+    EXPECT_FALSE(fails(1, {15 * ms, 25 * ms}, true));
+    EXPECT_TRUE(fails(2, {15 * ms, 25 * ms}, true));
+    EXPECT_TRUE(fails(1, {5 * ms, 15 * ms}, true));
+    EXPECT_TRUE(fails(1, {25 * ms, never_ns}, true));
+    EXPECT_TRUE(fails(1, {15 * ms, 25 * ms}, false));
+}
+
+TEST(Emptiness, a_paused_queue_may_be_empty_until_it_resumes) {
+    for (const int64_t at : {30, 50}) {
+        WrittenHistory h;
+        h.send(10, "a", 1);
+        const auto pause = [&h](int64_t when, uint8_t paused) {
+            Operation& set = h.add(OpKind::set_attributes, when, when + 1);
+            set.attribute_mask = mask_of(Attribute::paused);
+            set.attributes.paused = paused;
+        };
+        pause(20, receives_paused);
+        pause(40, 0);
+        h.receive_nothing(at);
+        h.receive(60, "a", 1, 1);
+        EXPECT_EQ(h.fails("L5"), at == 50);
+    }
+}
+
+TEST(Emptiness, a_fifo_message_is_ready_once_those_before_it_in_its_group_are_deleted) {
+    for (const int64_t at : {40, 60}) {
+        WrittenHistory h;
+        h.history.operations[0].policy.fifo = true;
+        h.send(10, "a", 1).sent[0].group_id = "g";
+        h.send(20, "b", 2).sent[0].group_id = "g";
+        h.receive(30, "a", 1, 1).seen[0].group_id = "g";
+        h.remove(50, 1, 1);
+        h.receive_nothing(at);
+        h.receive(70, "b", 2, 1).seen[0].group_id = "g";
+        EXPECT_EQ(h.fails("L5"), at == 60);
+    }
+}
+
+TEST(Emptiness, a_delay_keeps_a_message_away_no_longer_than_it_lasts) {
+    WrittenHistory h;
+    const Disturbances none;
+    h.send(10, "a", 1).sent[0].delay_ms = 2'000;
+    Operation& empty = h.receive_nothing(3'100);
+    h.receive(9'000, "a", 1, 1);
+    EXPECT_TRUE(h.fails("L5", in_simulator(none)));
+    empty.invoked_ns = 2'900 * ms;
+    EXPECT_FALSE(h.fails("L5", in_simulator(none)));
+}
+
+TEST(Emptiness, an_sqs_lease_ends_as_its_receive_or_its_last_change_says) {
+    WrittenHistory h;
+    const Disturbances none;
+    h.send(10, "a", 1);
+    Operation& first = h.receive(20, "a", 1, 1);
+    first.protocol = Protocol::sqs_query;
+    first.seen[0].leased_until = {};
+    first.visibility_ms = 5'000;
+    Operation& change = h.change(30, 1, 1, 0);
+    h.receive_nothing(3'000);
+    h.receive(9'000, "a", 1, 2);
+    EXPECT_TRUE(h.fails("L4", in_simulator(none)));
+    WrittenHistory::fail(change);
+    EXPECT_FALSE(h.fails("L4", in_simulator(none)));
+    first.visibility_ms = 1'000;
+    EXPECT_TRUE(h.fails("L4", in_simulator(none)));
+    h.history.operations[0].policy.receives_max = 1;  // it may be a dead letter that waits
+    h.history.operations[0].attributes.receives_max = 1;
+    EXPECT_FALSE(h.fails("L4", in_simulator(none)));
+}
+
+TEST(Waiting, a_fault_excuses_only_the_polls_that_overlap_it) {
+    WrittenHistory h;
+    Operation& poll = h.add(OpKind::receive, 5, 3'000);
+    poll.wait_ms = 2'995;
+    h.send(10, "a", 1);
+    h.receive(2'000, "a", 1, 1);
+    Disturbances faults;
+    faults.add({"pause", Excuse::service, {3'001 * ms, never_ns}});
+    EXPECT_TRUE(h.fails("L5", in_simulator(faults)));
+    faults.add({"pause", Excuse::service, {0, 5 * ms}});
+    EXPECT_FALSE(h.fails("L5", in_simulator(faults)));
+}
+
+TEST(Waiting, an_empty_poll_lasts_as_long_as_it_or_its_queue_says) {
+    WrittenHistory h;
+    const Disturbances none;
+    Operation& poll = h.add(OpKind::receive, 10, 3'010);
+    poll.wait_ms = 3'000;
+    EXPECT_FALSE(h.fails("L5", in_simulator(none)));
+    poll.wait_ms = 4'000;
+    EXPECT_TRUE(h.fails("L5", in_simulator(none)));
+    poll.default_wait = true;
+    for (const int64_t wait_ms : {0, 3'000, 4'000}) {
+        h.history.operations[0].attributes.receive_wait_ms = wait_ms;
+        EXPECT_EQ(h.fails("L5", in_simulator(none)), wait_ms != 3'000) << wait_ms;
+    }
 }
 
 // Adds a hundred statuses of that length, starting at that moment.

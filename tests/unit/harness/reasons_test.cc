@@ -7,28 +7,62 @@
 namespace quern::harness {
 namespace {
 
-bool passes(const WrittenHistory& written, const Reasons& reasons) {
+constexpr int64_t second_ns = 1'000'000'000;
+
+Disturbances disturbed_by(Disturbance disturbance) {
+    Disturbances disturbances;
+    disturbances.add(std::move(disturbance));
+    return disturbances;
+}
+
+bool passes(const WrittenHistory& written, const Disturbances& disturbances, LatencyBounds bounds = {}) {
     Verdict verdict;
-    check_reasons(written.history, reasons, verdict);
+    check_reasons(written.history, disturbances, bounds, verdict);
     return verdict.good();
 }
 
-bool may_refuse(ErrorCode error, const Reasons& reasons, const char* user = "") {
+bool may_fail(ErrorCode error, const Disturbances& disturbances, int64_t at_ms = 10) {
     WrittenHistory written;
-    Operation& send = written.send(10, "a", 1);
-    send.user = user;
-    WrittenHistory::fail(send, error);
-    return passes(written, reasons);
+    WrittenHistory::fail(written.send(at_ms, "a", 1), error);
+    return passes(written, disturbances);
 }
 
-TEST(Reasons, a_refusal_needs_its_own) {
-    EXPECT_TRUE(may_refuse(ErrorCode::unavailable, {.faults = true}));
-    EXPECT_FALSE(may_refuse(ErrorCode::unavailable, {}));
-    EXPECT_TRUE(may_refuse(ErrorCode::insufficient_storage, {.full_disks = true}));
-    EXPECT_FALSE(may_refuse(ErrorCode::insufficient_storage, {.faults = true}));
-    EXPECT_TRUE(may_refuse(ErrorCode::access_denied, {}, "worker"));
-    EXPECT_FALSE(may_refuse(ErrorCode::access_denied, {.faults = true}));
-    EXPECT_FALSE(may_refuse(ErrorCode::needs_attributes, {true, true, true}));
+TEST(Reasons, an_error_needs_its_own) {
+    const Disturbances outage = disturbed_by({"network"});
+    const Disturbances all =
+        disturbed_by({"disk", Excuse::service | Excuse::storage | Excuse::protocol | Excuse::clock});
+    EXPECT_TRUE(may_fail(ErrorCode::unavailable, outage));
+    EXPECT_FALSE(may_fail(ErrorCode::unavailable, {}));
+    for (const ErrorCode error : {ErrorCode::insufficient_storage, ErrorCode::protocol_error}) {
+        EXPECT_TRUE(may_fail(error, all));
+        EXPECT_FALSE(may_fail(error, outage));
+    }
+    EXPECT_FALSE(may_fail(ErrorCode::needs_attributes, all));
+    EXPECT_FALSE(may_fail(ErrorCode::unauthenticated, all));  // a native login has no date
+}
+
+TEST(Reasons, a_fault_excuses_no_call_before_it_or_long_after_it) {
+    const Disturbances fault = disturbed_by({"network", Excuse::service, {5 * second_ns, 8 * second_ns}});
+    EXPECT_FALSE(may_fail(ErrorCode::unavailable, fault, 4'998));
+    EXPECT_TRUE(may_fail(ErrorCode::unavailable, fault, 4'999));
+    EXPECT_TRUE(may_fail(ErrorCode::unavailable, fault, 8'000));
+    EXPECT_FALSE(may_fail(ErrorCode::unavailable, fault, 8'001));
+}
+
+TEST(Reasons, a_fault_excuses_only_the_groups_that_it_affects) {
+    Disturbances fault = disturbed_by({.reason = "disk", .groups = {GroupId(2)}});
+    EXPECT_TRUE(may_fail(ErrorCode::unavailable, fault));  // the queue may be anywhere
+    fault.place("orders", GroupId(1), {0, 2 * second_ns});
+    fault.place("orders", GroupId(2), {second_ns, never_ns});
+    EXPECT_FALSE(may_fail(ErrorCode::unavailable, fault, 10));
+    EXPECT_TRUE(may_fail(ErrorCode::unavailable, fault, 1'000));
+}
+
+TEST(Reasons, a_disturbance_of_one_queue_or_client_excuses_no_other) {
+    EXPECT_TRUE(may_fail(ErrorCode::timed_out, disturbed_by({.reason = "queue_move", .queue = "orders"})));
+    EXPECT_FALSE(may_fail(ErrorCode::timed_out, disturbed_by({.reason = "queue_move", .queue = "mail"})));
+    EXPECT_TRUE(may_fail(ErrorCode::timed_out, disturbed_by({.reason = "network", .clients = {1}})));
+    EXPECT_FALSE(may_fail(ErrorCode::timed_out, disturbed_by({.reason = "network", .clients = {2}})));
 }
 
 TEST(Reasons, a_poll_ends_with_its_wait) {
@@ -38,7 +72,21 @@ TEST(Reasons, a_poll_ends_with_its_wait) {
     EXPECT_TRUE(passes(written, {}));
     poll.wait_ms = 3'999;
     EXPECT_FALSE(passes(written, {}));
-    EXPECT_TRUE(passes(written, {.faults = true}));
+    EXPECT_TRUE(passes(written, disturbed_by({"network"})));
+    EXPECT_TRUE(passes(written, {}, {.dead_letters_ms = 1}));
+}
+
+TEST(Reasons, an_sqs_call_has_the_time_that_its_client_added_and_hides_no_error) {
+    WrittenHistory written;
+    Operation& send = written.add(OpKind::send, 10, 2'010);
+    send.protocol = Protocol::sqs_json;
+    send.sqs.own_delay_ms = 999;
+    EXPECT_FALSE(passes(written, {}));
+    send.sqs.own_delay_ms = 1'000;
+    EXPECT_TRUE(passes(written, {}));
+    send.sqs.retried_after = ErrorCode::unavailable;
+    EXPECT_FALSE(passes(written, {}));
+    EXPECT_TRUE(passes(written, disturbed_by({"network"})));
 }
 
 TEST(Reasons, a_call_has_more_time_if_its_queue_is_made_anew_twice_meanwhile) {
@@ -46,19 +94,22 @@ TEST(Reasons, a_call_has_more_time_if_its_queue_is_made_anew_twice_meanwhile) {
     written.add(OpKind::send, 10, 310);
     written.add(OpKind::create_queue, 20, 21);
     written.add(OpKind::create_queue, 400, 401);
-    EXPECT_FALSE(passes(written, {.call_ms_max = 250}));
+    EXPECT_FALSE(passes(written, {}, {250}));
     written.add(OpKind::create_queue, 100, 101);
-    EXPECT_TRUE(passes(written, {.call_ms_max = 250}));
+    EXPECT_TRUE(passes(written, {}, {250}));
     written.add(OpKind::send, 10, 1'011);
-    EXPECT_FALSE(passes(written, {.call_ms_max = 250}));
+    EXPECT_FALSE(passes(written, {}, {250}));
 }
 
-TEST(Reasons, faults_excuse_nothing_that_ended_before_them) {
+TEST(Reasons, tally_where_the_calls_went) {
     WrittenHistory written;
-    const int64_t returned_ns = written.add(OpKind::send, 10, 210).returned_ns;
-    EXPECT_TRUE(passes(written, {.faults = true, .faults_from_ns = returned_ns, .call_ms_max = 199}));
-    EXPECT_FALSE(passes(written, {.faults = true, .faults_from_ns = returned_ns + 1, .call_ms_max = 199}));
-    EXPECT_TRUE(passes(written, {.faults = true, .faults_from_ns = returned_ns + 1, .call_ms_max = 200}));
+    written.send(1'000, "a", 1);
+    written.send(3'000, "b", 2);
+    written.send(4'000, "c", 3).hostile = true;
+    Verdict verdict;
+    const std::map<std::string, uint64_t> expected = {{"calls", 3}, {"calls.strict", 2}, {"calls.excused.pause", 1}};
+    const Disturbances fault = disturbed_by({"pause", Excuse::service, {second_ns, 2 * second_ns}});
+    EXPECT_EQ(check_reasons(written.history, fault, {}, verdict), expected);
 }
 
 TEST(Reasons, a_watch_is_narrow_only_with_small_answers_slow_links_and_many_callers) {
