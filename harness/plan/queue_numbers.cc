@@ -8,7 +8,8 @@ namespace quern::harness {
 
 namespace {
 
-constexpr std::array<std::string_view, 4> feature_queue_names = {"q-a.fifo", "q-b.fifo", "q-dead", "q-dead.fifo"};
+constexpr std::array<std::string_view, 5> feature_queue_names = {"q-a.fifo", "q-b.fifo", "q-dead", "q-dead.fifo",
+                                                                 "q-probe"};
 
 }  // namespace
 

@@ -8,6 +8,7 @@
 #include "harness/run/run_state.h"
 #include "harness/scenarios/calm_watch.h"
 #include "harness/scenarios/disk_filler.h"
+#include "harness/scenarios/poison_messages.h"
 #include "harness/settle/core.h"
 #include "harness/settle/scrub_check.h"
 #include "harness/testbed/client_numbers.h"
@@ -68,14 +69,15 @@ bool Run::prepare() {
     if (plan_.library_clients > 0) library_ = std::make_unique<LibraryRun>(bed_, faults_, supervisor_);
     if (plan_.tours != 0) tours_ = std::make_unique<Tours>(bed_, faults_, supervisor_);
     if (plan_.hot_queue != 0) hot_ = std::make_unique<HotQueue>(bed_, faults_, supervisor_);
-    if (plan_.features != 0) features_ = std::make_unique<FeatureQueues>(bed_, supervisor_);
-    if (plan_.listings != 0 && plan_.attacks.empty() && !tours_ && !hot_ && !features_)
+    if (plan_.subscriptions != 0) subscriber_ = std::make_unique<SubscriptionRun>(bed_, supervisor_);
+    if (plan_.listings != 0 && plan_.attacks.empty() && !tours_ && !hot_ && !subscriber_)
         listing_ = std::make_unique<ListingRun>(bed_);
     good = good && (!library_ || library_->prepare(administrator)) && (!listing_ || listing_->prepare(administrator));
     if (plan_.founders > 0) members_ = std::make_unique<ClusterOperator>(bed_, faults_, supervisor_, crew_);
     if (plan_.queue_moves > 0) moves_ = std::make_unique<QueueOperator>(bed_, supervisor_, crew_);
     good = good && (!members_ || members_->prepare()) && (!hot_ || hot_->prepare(administrator));
-    good = good && (!features_ || features_->prepare(administrator));
+    good = good && (!subscriber_ || subscriber_->prepare(administrator));
+    maybe_run_state_trial(bed_);
     if (plan_.backups != 0) backups_ = std::make_unique<BackupRun>(bed_, faults_, supervisor_);
     good = good && (!backups_ || backups_->prepare(administrator));
     if (!good && bed_.clock().time_left()) {
@@ -104,7 +106,8 @@ bool Run::work_under_faults() {
     if (members_) members_->start(end - bed_.now());
     if (moves_) moves_->start(end - bed_.now());
     if (hot_) hot_->start(end - bed_.now());
-    if (features_) features_->start();
+    if (subscriber_) subscriber_->start();
+    if (plan_.partitions != 0) partitions_.start(end - bed_.now());
     if (backups_) {
         // Both block while they let the world run, so they take turns.
         const sim::SimTime start = backups_->draw_start();
@@ -128,10 +131,7 @@ std::vector<sim::Machine*> Run::client_machines() {
     for (uint32_t i = 0; hot_ && i < HotQueue::clients; ++i) {
         machines.push_back(&bed_.host().machine(HotQueue::first_client + i));
     }
-    for (uint32_t i = 0; features_ && i < FeatureQueues::clients; ++i) {
-        machines.push_back(&bed_.host().machine(FeatureQueues::first_client + i));
-    }
-    if (features_) machines.push_back(&bed_.host().machine(client_numbers::of_sqs));
+    if (subscriber_) machines.push_back(&bed_.host().machine(client_numbers::subscriber));
     if (listing_) machines.push_back(&bed_.host().machine(ListingRun::client_number));
     if (tours_) machines.push_back(&bed_.host().machine(Tours::client_number));
     if (backups_) machines.push_back(&bed_.host().machine(client_numbers::backups));
@@ -144,7 +144,7 @@ void Run::heal() {
     if (library_) library_->finish();
     if (listing_) listing_->stop();
     if (hot_) hot_->rest();
-    if (features_) features_->rest();
+    if (subscriber_) subscriber_->rest();
     if (hostile_) hostile_->rest();
     std::vector<sim::Machine*> machines = choose_core(bed_, faults_);
     supervisor_.keep_up(machines);
@@ -161,15 +161,19 @@ bool Run::settle() {
     if (hostile_ && bed_.clock().time_left()) hostile_->evict();
     settling_.await_answers();
     Administrator administrator(bed_, supervisor_, crew_);
-    if (features_ && has_little_memory(plan_)) features_->abandon(administrator);
+    if (subscriber_) subscriber_->settle(administrator);
     if (plan_.probes != 0) settling_.probe();
     if (backups_) backups_->settle(administrator);
     if (members_) members_->settle_beside_messages();
     if (hot_) hot_->settle(administrator);
-    if (features_ && !has_little_memory(plan_)) features_->settle(administrator);
-    if (moves_) moves_->settle();
+    settling_.await_transfers();
+    maybe_send_many_poison_messages(bed_, supervisor_, administrator);
+    // The planner tries again and again to remove a closed partition that has messages, and each try is a move.
+    if (moves_ && plan_.partitions == 0) moves_->settle();
     settling_.await_repairs();
     settling_.drain(plan_.queues);
+    settling_.await_partitions();
+    if (moves_ && plan_.partitions != 0) moves_->settle();
     if (!bed_.clock().time_left()) return false;
     settling_.leaders().check_stability();
     if (library_) library_->settle(administrator);
@@ -213,6 +217,7 @@ RunResult Run::result() {
     result.seed = plan_.seed;
     result.switches = switches_of(plan_);
     result.tallies = bed_.tallies();
+    tally_sqs_calls(bed_.history(), result.tallies);
     result.violations = bed_.verdict().violations();
     result.violation_count = bed_.verdict().count();
     count_events(result);

@@ -11,7 +11,8 @@
 //   members     an operator who adds, drains and removes nodes                       cluster_operator.h
 //   moves       an operator who moves queues between groups                          queue_operator.h
 //   hot         clients of a queue that gets parts                                   hot_queue.h
-//   features    clients of FIFO queues, tenants and dead letters                     feature_queues.h
+//   partitions  an operator who adds and closes partitions                           partition_operator.h
+//   subscriber  a client that consumes through a subscription                        subscription_run.h
 //   backups     an operator who takes backups, and restores one at the end           backup_run.h
 //   calm        what must not happen without a fault                                 calm_watch.h
 //   hostile     hostile clients                                                      hostile_run.h
@@ -23,12 +24,13 @@
 #include <memory>
 
 #include "harness/scenarios/cluster_operator.h"
-#include "harness/scenarios/feature_queues.h"
 #include "harness/scenarios/hostile_run.h"
 #include "harness/scenarios/hot_queue.h"
 #include "harness/scenarios/library_run.h"
 #include "harness/scenarios/listing_run.h"
+#include "harness/scenarios/partition_operator.h"
 #include "harness/scenarios/queue_operator.h"
+#include "harness/scenarios/subscription_run.h"
 #include "harness/scenarios/tours.h"
 #include "harness/settle/settling.h"
 #include "harness/testbed/fault_injector.h"
@@ -69,15 +71,16 @@ private:
     FaultInjector faults_;
     Supervisor supervisor_;
     ClientCrew crew_;
-    std::unique_ptr<HostileRun> hostile_;       // null: the plan has no attack
-    std::unique_ptr<LibraryRun> library_;       // null: the plan has none
-    std::unique_ptr<ListingRun> listing_;       // likewise
-    std::unique_ptr<Tours> tours_;              // likewise
-    std::unique_ptr<ClusterOperator> members_;  // likewise
-    std::unique_ptr<QueueOperator> moves_;      // likewise
-    std::unique_ptr<HotQueue> hot_;             // likewise
-    std::unique_ptr<FeatureQueues> features_;   // likewise
-    std::unique_ptr<BackupRun> backups_;        // likewise
+    std::unique_ptr<HostileRun> hostile_;          // null: the plan has no attack
+    std::unique_ptr<LibraryRun> library_;          // null: the plan has none
+    std::unique_ptr<ListingRun> listing_;          // likewise
+    std::unique_ptr<Tours> tours_;                 // likewise
+    std::unique_ptr<ClusterOperator> members_;     // likewise
+    std::unique_ptr<QueueOperator> moves_;         // likewise
+    std::unique_ptr<HotQueue> hot_;                // likewise
+    std::unique_ptr<SubscriptionRun> subscriber_;  // likewise
+    std::unique_ptr<BackupRun> backups_;           // likewise
+    PartitionOperator partitions_{bed_};
     Settling settling_;
     int64_t begun_ns_ = 0;
     struct {

@@ -1,6 +1,7 @@
 #include "harness/scenarios/hot_queue.h"
 
 #include "harness/plan/concerns.h"
+#include "harness/testbed/footprint.h"
 #include "harness/testbed/judging.h"
 #include "system/metadata/validate.h"
 
@@ -67,12 +68,7 @@ bool HotQueue::await(Duration within, Callback<bool()> reached) {
 
 // Returns how many parts the newest catalogue has records of.
 size_t HotQueue::records() {
-    const metadata::Catalogue* newest = nullptr;
-    for (const sim::Machine* machine : bed_.cluster().storage_machines()) {
-        const replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
-        if (host == nullptr || (newest != nullptr && host->catalogue().version() <= newest->version())) continue;
-        newest = &host->catalogue();
-    }
+    const metadata::Catalogue* newest = newest_catalogue(bed_.cluster());
     if (newest == nullptr) return 0;
     const auto is_part = [](const metadata::QueueRecord* record) { return record->whole_name() == HotClient::queue; };
     return static_cast<size_t>(std::ranges::count_if(newest->queues_after({}, limits::queues_max), is_part));

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "harness/plan/concerns.h"
-#include "harness/workload/door_client.h"
 
 namespace quern::harness {
 
@@ -29,8 +28,8 @@ void QueueOperator::move(uint64_t number) {
         return bounded(draw(plan.seed, Concern::moves, number, what), static_cast<uint64_t>(count));
     };
     wire::Request request;
-    request.queue_name = queue_name(one_of(1, plan.queues));
-    if (plan.features != 0 && one_of(4, 4) == 0) request.queue_name = DoorClient::queue;
+    const std::vector<uint64_t> queues = workload_queues(plan);
+    request.queue_name = queue_name(queues[one_of(1, std::ssize(queues))]);
     const std::vector<GroupId> groups = bed_.cluster().groups();
     const GroupId to = groups[1 + one_of(2, std::ssize(groups) - 1)];
     request.operation = wire::MoveQueueRequest{to};

@@ -11,6 +11,7 @@
 #include "harness/settle/rest.h"
 #include "harness/testbed/disk_audit.h"
 #include "harness/testbed/footprint.h"
+#include "harness/testbed/judging.h"
 
 namespace quern::harness {
 
@@ -20,6 +21,7 @@ constexpr Duration converge_within = Duration::seconds(30);
 constexpr Duration answer_grace = Duration::seconds(5);
 constexpr Duration probe_timeout = Duration::seconds(20);
 constexpr uint32_t first_probe_ordinal = 1'000'000;
+constexpr Duration partitions_end_within = Duration::seconds(240);
 constexpr Duration slice = Duration::milliseconds(100);
 
 // True if bytes are corrupted for good on links of a running storage node outside the core. Each bad frame ends a
@@ -43,7 +45,10 @@ void Settling::await_answers() {
     const Recorder& recorder = bed_.recorder();
     const Duration answers =
         Duration::milliseconds(plan.request_timeout_ms + plan.wait_ms_max) + answer_grace + Duration::seconds(20);
-    const sim::SimTime end = bed_.now() + answers;
+    sim::SimTime end = bed_.now() + answers;
+    for (const Operation& op : recorder.history().operations) {
+        if (op.is_sqs() && !op.returned()) end.ns = std::max(end.ns, op.deadline_ns + answer_grace.ns);
+    }
     while (recorder.open_count() > 0 && bed_.now() < end && bed_.clock().time_left()) {
         supervisor_.run_until([&recorder] { return recorder.open_count() == 0; }, slice);
     }
@@ -75,12 +80,35 @@ void Settling::probe() {
     };
     for (const auto& client : crew_.all()) send(*client, std::nullopt);
     const std::vector<Endpoint> endpoints = bed_.cluster().client_endpoints();
+    std::vector<size_t> healed;
     for (sim::Machine* machine : supervisor_.core()) {
         for (size_t i = 0; i < endpoints.size(); ++i) {
-            if (endpoints[i].host == machine->name() && !faults_.damaged(*machine)) send(crew_.first(), i);
+            if (endpoints[i].host == machine->name() && !faults_.damaged(*machine)) healed.push_back(i);
         }
     }
+    for (const size_t endpoint : healed) send(crew_.first(), endpoint);
     await_answers();
+    if (bed_.plan().uses_sqs()) features_.probe_sqs(healed);
+}
+
+// While messages fill the nodes' memory, transfers wait for the drain.
+void Settling::await_transfers() {
+    const RunPlan& plan = bed_.plan();
+    const bool transfers = plan.dead_letters != 0 || may_perform(plan, OpKind::redrive);
+    if (transfers && !has_little_memory(plan)) features_.await_transfers();
+}
+
+void Settling::await_partitions() {
+    const sim::SimTime limit = bed_.now() + partitions_end_within;
+    for (int round = 1; drain_->done() && bed_.clock().time_left(); ++round) {
+        const std::string queue = features_.partitioned_queue();
+        if (queue.empty()) return;
+        if (bed_.now() >= limit)
+            return bed_.found("L34", "long after the heal the empty queue " + queue + " keeps its partitions");
+        supervisor_.wait(slice);
+        // A call that its client gave up may have added a message, or allowed partitions again.
+        if (round % 200 == 0) drain(bed_.plan().queues);
+    }
 }
 
 void Settling::await_repairs() { check_repaired(bed_, storage_of(supervisor_.core(), bed_, faults_)); }
@@ -99,6 +127,7 @@ void Settling::drain(int64_t queues) {
         bed_.found("L3", "the queues could not be drained: " + drain_->state());
     }
     bed_.history().drained = drain_->done();
+    if (drain_->done() && has_little_memory(bed_.plan())) features_.free_deduplication_ids();
 }
 
 void Settling::converge() {

@@ -33,13 +33,14 @@ Footprint footprint_of(sim::Cluster& cluster, const sim::Machine& machine) {
         for (const QueueId queue : data->state().queues()) {
             footprint.live_bytes += data->state().counters(queue).live_bytes;
             footprint.live_messages += data->state().counters(queue).live();
+            footprint.records += data->state().usage(queue).messages;
         }
     }
     return footprint;
 }
 
 bool is_memory_crowded(sim::Cluster& cluster, const sim::Machine& machine, uint64_t more) {
-    const uint64_t held = (footprint_of(cluster, machine).live_messages + more) * replica::MessageRoom::message_bytes;
+    const uint64_t held = (footprint_of(cluster, machine).records + more) * replica::MessageRoom::message_bytes;
     return held >= cluster.shape().message_memory_bytes / 4 * 3;
 }
 
@@ -47,6 +48,16 @@ bool is_memory_crowded(sim::Cluster& cluster) {
     return std::ranges::any_of(cluster.storage_machines(), [&cluster](const sim::Machine* machine) {
         return is_memory_crowded(cluster, *machine, 0);
     });
+}
+
+const metadata::Catalogue* newest_catalogue(sim::Cluster& cluster) {
+    const metadata::Catalogue* newest = nullptr;
+    for (const sim::Machine* machine : cluster.storage_machines()) {
+        const replica::ReplicaHost* host = cluster.host_on(*machine);
+        if (host == nullptr || (newest != nullptr && host->catalogue().version() <= newest->version())) continue;
+        newest = &host->catalogue();
+    }
+    return newest;
 }
 
 }  // namespace quern::harness

@@ -11,6 +11,7 @@ struct Footprint {
     uint64_t body_bytes = 0;
     uint64_t live_bytes = 0;  // of messages that exist
     uint64_t live_messages = 0;
+    uint64_t records = 0;  // the messages, and what else counts toward the memory for them, such as deduplication ids
     // Memory of queues and their messages. Remembered answers to clients are not included, since they stay until the
     // clients acknowledge them, nor are caches of fixed size.
     uint64_t memory_bytes = 0;
@@ -23,5 +24,8 @@ Footprint footprint_of(sim::Cluster& cluster, const sim::Machine& machine);
 bool is_memory_crowded(sim::Cluster& cluster);
 // The same for one node, if it held so many messages more.
 bool is_memory_crowded(sim::Cluster& cluster, const sim::Machine& machine, uint64_t more);
+
+// Returns the catalogue of the highest version that a running node has; null if none runs.
+const metadata::Catalogue* newest_catalogue(sim::Cluster& cluster);
 
 }  // namespace quern::harness

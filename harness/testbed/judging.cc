@@ -137,8 +137,8 @@ CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& f
     options.damage = std::any_of(faults.begin(), faults.end(), damages_disk);
     if (undisturbed_before_drill(plan, faults) && plan.drill == 0 && !has_narrow_log(plan))
         options.prompt_ms = wake_up_ms;
-    options.deletions_told = plan.attacks.empty() && plan.library_clients == 0 && plan.tours == 0 &&
-                             plan.hot_queue == 0 && plan.features == 0;
+    options.deletions_told =
+        plan.attacks.empty() && plan.library_clients == 0 && plan.tours == 0 && plan.hot_queue == 0;
     options.changes_recorded = true;
     options.lists_other_queues = plan.listings != 0 || !plan.attacks.empty();
     options.catalogue_may_be_full = has_small_catalogue(plan);

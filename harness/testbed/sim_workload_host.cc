@@ -1,5 +1,9 @@
 #include "harness/testbed/sim_workload_host.h"
 
+#include <algorithm>
+
+#include "sim/cluster.h"
+
 namespace quern::harness {
 
 sim::Machine& SimWorkloadHost::machine(uint32_t number) {
@@ -16,6 +20,20 @@ uint64_t SimWorkloadHost::at(int64_t at_ns, uint32_t client, uint64_t identity, 
     const sim::EventId id =
         world_.scheduler().at({at_ns}, machine(client).owner(), sim::EventKind::user, identity, std::move(what));
     return uint64_t{id.generation} << 32 | id.slot;
+}
+
+uint16_t SimWorkloadHost::sqs_port() const { return sim::sqs_port; }
+
+std::function<uint64_t()> SimWorkloadHost::corruption_counter(uint32_t client, const std::vector<Endpoint>& gateways) {
+    std::vector<uint32_t> hosts{machine(client).index()};
+    for (uint32_t index = 0; index < world_.machine_count(); ++index) {
+        if (std::ranges::count(gateways, world_.machine(index).name(), &Endpoint::host) > 0) hosts.push_back(index);
+    }
+    return [this, hosts] {
+        uint64_t count = 0;
+        for (const uint32_t host : hosts) count += world_.fabric().corrupted_for(host);
+        return count;
+    };
 }
 
 void SimWorkloadHost::cancel(uint64_t id) {

@@ -22,6 +22,8 @@ public:
         return clock_.run_until(std::move(done), within);
     }
     bool time_left() override { return clock_.time_left(); }
+    uint16_t sqs_port() const override;
+    std::function<uint64_t()> corruption_counter(uint32_t client, const std::vector<Endpoint>& gateways) override;
     void note(uint64_t word) override { world_.scheduler().note(word); }
     bool telling() const override { return world_.trace().enabled(); }
     void tell(std::string_view who, std::string_view what, std::string_view text) override {

@@ -36,18 +36,25 @@ void let_parts_come_and_go(Tuning& tuning) {
     tuning.moved_group_rest = std::min(tuning.moved_group_rest, Duration::seconds(30));
 }
 
+// The planner closes and removes partitions after each round of load reports.
+void remove_partitions_quickly(const RunPlan& plan, Tuning& tuning) {
+    tuning.part_closing_time = std::min(tuning.part_closing_time, Duration::milliseconds(500));
+    tuning.pings_per_report = std::min<size_t>(tuning.pings_per_report, plan.ping_ms < 500 ? 3 : 1);
+}
+
 sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& observer) {
     sim::ClusterShape shape;
     shape.storage_nodes = static_cast<uint32_t>(plan.storage_nodes);
     shape.founders = static_cast<uint32_t>(plan.founders);
     shape.founding_ordered = plan.whole_list == 0;
     shape.zones = static_cast<uint32_t>(plan.zones);
-    shape.doors = plan.features != 0 || plan.uses_sqs();
+    shape.doors = plan.uses_sqs();
     shape.announce = plan.announce != 0;
     shape.scrub.interval = Duration::milliseconds(plan.scrub_ms);
     shape.names_askers = plan.names_askers != 0;
     shape.notes_key_uses = plan.notes_key_uses != 0;
-    if (plan.member_changes > 0) shape.balance = metadata::Balance::on;  // drills switch it on when they begin
+    // Drills switch it on when they begin.
+    if (plan.member_changes > 0 || plan.hot_queue != 0) shape.balance = metadata::Balance::on;
     shape.balancers = static_cast<uint32_t>(plan.balancers);
     shape.data_groups = static_cast<uint32_t>(plan.data_groups);
     shape.replication = static_cast<uint32_t>(plan.replication);
@@ -72,6 +79,7 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
         shape.tuning.load_period = std::min(shape.tuning.load_period, Duration::seconds(10));
     }
     if (plan.hot_queue != 0) let_parts_come_and_go(shape.tuning);
+    if (plan.partitions != 0) remove_partitions_quickly(plan, shape.tuning);
     if (plan.drill == static_cast<int64_t>(Drill::hard_moves)) shape.tuning.bodies_per_chunk = 4;  // for many chunks
     shape.tables = limits.tables;
     if (plan.sessions_max > 0) shape.tables.group.sessions.sessions_max = static_cast<size_t>(plan.sessions_max);

@@ -1,5 +1,7 @@
 #include "harness/workload/client_crew.h"
 
+#include "harness/workload/queue_requests.h"
+
 namespace quern::harness {
 
 namespace {
@@ -10,16 +12,30 @@ constexpr const char* worker_name = "worker";
 }  // namespace
 
 void ClientCrew::add(WorkClient::Identity identity) {
+    if (!clients_.empty()) identity.cluster = first().library().cluster();
     clients_.push_back(std::make_unique<WorkClient>(host_, plan_, recorder_, options_.endpoints, std::move(identity)));
 }
 
 bool ClientCrew::create_queues() {
     add({1, "", options_.admin_key_id, options_.admin_secret, plan_.worker_clients > 0 ? worker_name : ""});
-    for (int64_t i = 0; i < plan_.queues; ++i) {
-        const auto number = static_cast<uint64_t>(i);
-        if (!create_queue(number, queue_attributes(plan_, number))) return false;
+    for (const uint64_t queue : workload_queues(plan_)) {
+        if (is_dead_letter_queue(queue) && !create_usual_queue(queue)) return false;
+    }
+    for (const uint64_t queue : workload_queues(plan_)) {
+        if (!is_dead_letter_queue(queue) && !create_usual_queue(queue)) return false;
     }
     return true;
+}
+
+bool ClientCrew::create_usual_queue(uint64_t number) {
+    PlannedOperation planned;
+    planned.kind = OpKind::create_queue;
+    planned.queue = number;
+    Operation op;
+    op.kind = planned.kind;
+    wire::Request request;
+    op.queue = request.queue_name = queue_name(number);
+    return build_queue_request(plan_, planned, op, request) && ask_until_done(op, request);
 }
 
 void ClientCrew::add_others() {

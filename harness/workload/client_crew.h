@@ -41,6 +41,7 @@ public:
 
 private:
     void add(WorkClient::Identity identity);
+    bool create_usual_queue(uint64_t number);
     bool ask_until_done(const Operation& op, const wire::Request& request);
     bool grant_worker_all();
 

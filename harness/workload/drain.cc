@@ -22,17 +22,24 @@ bool is_gone(const Operation& op) {
 
 }  // namespace
 
-Drain::Drain(WorkloadHost& host, WorkClient& client, int64_t queues) : host_(host), client_(client), queues_(queues) {}
+Drain::Drain(WorkloadHost& host, WorkClient& client, int64_t queues) : host_(host), client_(client) {
+    for (int64_t number = 0; number < queues; ++number) queues_.push_back(static_cast<uint64_t>(number));
+    if (client.plan().uses_sqs() && client.plan().probes != 0) queues_.push_back(queue_numbers::probe);
+    for (const uint64_t queue : workload_queues(client.plan())) {
+        if (is_feature_queue(queue)) queues_.push_back(queue);
+    }
+}
 
 Drain::~Drain() { host_.cancel(timer_); }
 
 void Drain::next_queue() {
     ++progress_;
-    if (++queue_ == queues_) {
-        done_ = true;
-        return;
+    if (++place_ == queues_.size()) {
+        place_ = 0;
+        done_ = !transfers_seen_ || arrivals_before_ == arrivals_;
+        arrivals_before_ = std::exchange(arrivals_, 0);
     }
-    receive();
+    if (!done_) receive();
 }
 
 void Drain::again_later() {
@@ -46,7 +53,7 @@ void Drain::receive() {
     op.messages_max = messages_max;
     op.visibility_ms = visibility_ms;
     wire::Request request;
-    request.queue_name = queue_name(static_cast<uint64_t>(queue_));
+    request.queue_name = name();
     op.wait_ms = std::exchange(wait_ms_, 0);
     request.operation = wire::ReceiveRequest{messages_max, op.wait_ms, visibility_ms};
     client_.perform(std::move(op), std::move(request), [this](const Operation& o) { received(o); });
@@ -54,7 +61,7 @@ void Drain::receive() {
 
 void Drain::received(const Operation& op) {
     if (is_gone(op)) return next_queue();
-    state_ = fmt::format("queue {}: {}", queue_name(static_cast<uint64_t>(queue_)), to_string(op));
+    state_ = fmt::format("queue {}: {}", name(), to_string(op));
     if (!op.ok()) return again_later();
     if (op.seen.empty()) return status();
     remove();
@@ -70,7 +77,7 @@ void Drain::remove() {
         deletion.receipts.push_back(receipt);
     }
     wire::Request request;
-    request.queue_name = queue_name(static_cast<uint64_t>(queue_));
+    request.queue_name = name();
     request.operation = std::move(deletion);
     client_.perform(std::move(op), std::move(request), [this](const Operation& done) {
         for (const ReceiptUse& use : done.receipts) {
@@ -85,15 +92,43 @@ void Drain::status() {
     op.kind = OpKind::status;
     op.draining = true;
     wire::Request request;
-    request.queue_name = queue_name(static_cast<uint64_t>(queue_));
+    request.queue_name = name();
     request.operation = wire::QueueStatusRequest{};
-    client_.perform(std::move(op), std::move(request), [this](const Operation& o) {
-        if (is_gone(o)) return next_queue();
-        state_ = fmt::format("queue {}: {}", queue_name(static_cast<uint64_t>(queue_)), to_string(o));
-        if (o.ok() && o.counters.live() == 0) return next_queue();
-        if (o.ok()) wait_ms_ = patience_ms;
-        again_later();
-    });
+    client_.perform(std::move(op), std::move(request), [this](const Operation& o) { on_status(o); });
+}
+
+void Drain::on_status(const Operation& op) {
+    if (is_gone(op)) return next_queue();
+    state_ = fmt::format("queue {}: {}", name(), to_string(op));
+    if (!op.ok()) return again_later();
+    const queue::Transfers& transfers = client_.last_transfers();
+    transfers_seen_ = transfers_seen_ || transfers != queue::Transfers{};
+    if (remove_obstacle(op)) return;
+    const bool moving = transfers.leaving > 0 || (!transfers.redrives.empty() && transfers.redrives.back().is_active());
+    if (op.counters.live() == 0 && !moving) {
+        arrivals_ += op.counters.sent;
+        return next_queue();
+    }
+    if (!moving) wait_ms_ = patience_ms;
+    again_later();
+}
+
+// Returns false if the status shows none.
+bool Drain::remove_obstacle(const Operation& op) {
+    PlannedOperation change;
+    change.queue = queues_[place_];
+    const std::vector<queue::Redrive>& redrives = client_.last_transfers().redrives;
+    if (op.attributes.paused != 0 || op.attributes.receives_max != 0 || op.attributes.partitions != 1) {
+        change.kind = OpKind::set_attributes;
+        change.settings = {{"paused", 0}, {"receives_max", 0}, {dead_letter_setting, no_queue}, {"partitions", 1}};
+    } else if (!redrives.empty() && redrives.back().state == queue::RedriveState::running) {
+        change.kind = OpKind::cancel_redrive;
+        change.redrive_id = redrives.back().id;
+    } else {
+        return false;
+    }
+    client_.ask_for_drain(change, [this](const Operation& done) { done.ok() ? receive() : again_later(); });
+    return true;
 }
 
 }  // namespace quern::harness

@@ -1,5 +1,6 @@
 #include "harness/workload/recorder.h"
 
+#include "harness/workload/queue_requests.h"
 #include "system/base/checksum.h"
 
 namespace quern::harness {
@@ -19,11 +20,20 @@ SeenMessage seen_of(const wire::ReceivedMessage& message) {
     SeenMessage seen;
     seen.seq = message.seq;
     seen.receive_count = message.receive_count;
-    seen.hash = hash64(message.content.span());
-    seen.size_bytes = static_cast<uint32_t>(message.content.size());
+    seen.size_bytes = static_cast<uint32_t>(message.content.size() - message.label_bytes);
+    seen.hash = hash64(message.content.span().first(seen.size_bytes));
     seen.sent = message.sent;
     seen.first_received = message.first_received;
     seen.leased_until = message.leased_until;
+    const queue::Label label = message.label();
+    seen.group_id = label.group;
+    seen.dedup_id = label.deduplication;
+    seen.priority = label.priority;
+    if (label.origin) {
+        seen.from_queue = label.origin->queue;
+        seen.from_id = label.origin->id.queue;
+        seen.from_seq = label.origin->id.seq;
+    }
     return seen;
 }
 
@@ -53,6 +63,21 @@ void take(Operation& op, const wire::PurgeResponse& body) { op.purged = body.pur
 void take(Operation& op, const wire::QueueStatusResponse& body) {
     op.counters = body.counters;
     op.attributes = body.record.attributes;
+    op.policy = queue_policy(op.queue, op.attributes, *body.record.policies);
+    if (op.kind == OpKind::list_tags) op.tags = body.record.tags;
+    if (op.kind != OpKind::list_redrives) return;
+    for (const queue::Redrive& one : body.transfers.redrives) {
+        op.redrives.push_back({one.id, one.state, one.destination, one.per_second, one.moved, one.to_move});
+    }
+}
+void take(Operation& op, const wire::ListQueuesResponse& body) {
+    op.names = body.names;
+    op.more = body.more;
+}
+void take(Operation& op, const wire::RedriveResponse& body) {
+    if (op.redrives.empty()) return;
+    op.redrives.front().id = body.id;
+    op.redrives.front().moved = body.moved;
 }
 void take(Operation& op, const wire::QueueResponse& body) { op.at.queue = body.record.id; }
 template <typename Other>
@@ -73,6 +98,13 @@ uint64_t hash_of_answer(const Operation& op) {
 }
 
 }  // namespace
+
+void tally_sqs_calls(const History& history, std::map<std::string, uint64_t>& tallies) {
+    for (const Operation& op : history.operations) {
+        if (op.is_sqs() && op.ok()) ++tallies["sqs.action." + op.sqs.action];
+        if (!op.sqs.error.empty()) ++tallies["sqs.error." + op.sqs.error];
+    }
+}
 
 size_t Recorder::invoke(Operation operation) {
     operation.invoked_ns = host_.now_ns();

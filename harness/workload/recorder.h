@@ -42,4 +42,7 @@ private:
     Watch* answered_ = nullptr;
 };
 
+// Counts successful SQS calls as "sqs.action.NAME", and SQS errors as "sqs.error.CODE".
+void tally_sqs_calls(const History& history, std::map<std::string, uint64_t>& tallies);
+
 }  // namespace quern::harness

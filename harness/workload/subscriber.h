@@ -1,10 +1,10 @@
 // The only producer and consumer of a FIFO queue. It takes its messages through a client::Subscription, and judges that
-// this keeps to its credit (C4) and to the order of each group (Q7).
+// this keeps to its credit (C4) and to the order of each group (Q7), and that each message is as it was sent, once (Q10, Q12).
 #pragma once
 
+#include <map>
 #include <set>
 
-#include "harness/invariants/message_ledger.h"
 #include "system/base/prng.h"
 #include "system/client/subscription.h"
 
@@ -12,26 +12,31 @@ namespace quern::harness {
 
 class Subscriber {
 public:
-    static constexpr const char* queue = "f-push.fifo";
+    static constexpr const char* queue = "push.fifo";
 
-    // `client`, `ledger` and `found` must outlive this object.
-    Subscriber(client::Client& client, uint64_t seed, MessageLedger& ledger, MessageLedger::Found& found);
+    using Found = Callback<void(const char* invariant, std::string text)>;
+    // `client` must outlive this object.
+    Subscriber(client::Client& client, uint64_t seed, Found found);
     void start();
+    // From now on it sends nothing, and finishes each message quickly.
+    void finish() { finishing_ = true; }
     void stop();
-    size_t finished() const { return finished_.size(); }
+    // Counts the acknowledged messages that are not finished.
+    size_t unfinished() const { return unfinished_.size(); }
 
 private:
     void later(uint64_t ms_max, Callback<void()> what);
     void send();
+    void identify(std::string_view body, std::string_view group, MessageSeq seq);
     void begin_work(const wire::ReceivedMessage& message);
     void end_work(const wire::ReceivedMessage& message);
 
     client::Client& client_;
     Prng random_;
-    MessageLedger& ledger_;
-    MessageLedger::Found& found_;
+    Found found_;
     const size_t credit_;
-    uint64_t last_body_ = 0;
+    bool finishing_ = false;
+    std::map<std::string, MessageSeq, std::less<>> sent_;  // by body, which starts with the group; 0: no id is known
     std::set<std::pair<std::string, MessageSeq>> unfinished_;  // acknowledged ones, by group
     std::set<MessageSeq> finished_;
     std::optional<client::Subscription> subscription_;

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "harness/workload/sqs/sqs_client.h"
+#include "harness/workload/texts.h"
+
 namespace quern::harness {
 
 namespace {
@@ -9,25 +12,14 @@ namespace {
 constexpr size_t receipts_kept_max = 64;
 constexpr int64_t receive_wait_ms_max = 20'000;  // of any queue; a client does not know that of its own
 
-}  // namespace
-
-QueueAttributes queue_attributes(const RunPlan& plan, uint64_t number) {
-    if (plan.plain_queues != 0) return {};
-    auto one_of = [&](uint64_t ordinal, std::initializer_list<int64_t> values) {
-        return values.begin()[bounded(draw(plan.seed, Concern::queue, number, ordinal), values.size())];
-    };
-    QueueAttributes a;
-    a.visibility_ms = one_of(1, {300, 2'000, plan.visibility_ms_max, plan.visibility_ms_max});
-    a.delay_ms = std::min(plan.delay_ms_max, one_of(2, {0, 0, 0, 200, 2'000}));
-    a.receive_wait_ms = std::min(plan.wait_ms_max, one_of(3, {0, 0, 1'000, 4'000}));
-    a.queue_messages_max = static_cast<uint64_t>(one_of(4, {0, 0, 0, 3, 20, 60}));
-    a.queue_bytes_max = static_cast<uint64_t>(one_of(5, {0, 0, 0, 5'000, 100'000}));
-    a.overflow = one_of(6, {0, 0, 0, 0, 1}) == 1 ? Overflow::drop_oldest : Overflow::reject;
-    a.message_bytes_max = static_cast<uint64_t>(one_of(7, {1'024, 262'144, 1'048'576, 1'048'576}));
-    a.retention_ms = one_of(8, {60'000, 345'600'000, 345'600'000, 345'600'000});
-    a.leased_messages_max = static_cast<uint64_t>(one_of(9, {120'000, 120'000, 120'000, 10}));
-    return a;
+SqsOptions sqs_timeouts(const RunPlan& plan, const client::CallOptions& options) {
+    SqsOptions sqs;
+    sqs.request_timeout = std::max(options.timeout, Duration::milliseconds(plan.request_timeout_ms));
+    sqs.attempt_timeout = std::max(options.timeout / 4, Duration::milliseconds(plan.attempt_timeout_ms));
+    return sqs;
 }
+
+}  // namespace
 
 client::Options client_options(const RunPlan& plan, std::vector<Endpoint> endpoints, std::string key_id,
                                std::string secret) {
@@ -47,7 +39,10 @@ WorkClient::WorkClient(WorkloadHost& host, const RunPlan& plan, Recorder& record
       plan_(plan),
       recorder_(recorder),
       identity_(std::move(identity)),
-      env_(host.client_env(identity_.number)) {
+      env_(host.client_env(identity_.number)),
+      endpoints_(endpoints),
+      mix_(plan),
+      deletes_queues_(may_perform(plan, OpKind::delete_queue)) {
     client_ =
         std::make_unique<client::Client>(env_, client_options(plan, endpoints, identity_.key_id, identity_.secret));
     for (int64_t slot = 0; slot < plan.hands; ++slot) {
@@ -69,6 +64,7 @@ void WorkClient::start() {
 void WorkClient::stop() {
     working_ = false;
     for (auto& slot : slots_) slot->cancel();
+    for (auto& sdk : sdks_) sdk.second->settle();
 }
 
 void WorkClient::schedule_planned() {
@@ -87,9 +83,77 @@ bool WorkClient::ask(const PlannedOperation& planned, Done done, client::CallOpt
     Operation op;
     wire::Request request;
     if (!build(planned, op, request)) return false;
-    perform(std::move(op), std::move(request), std::move(done), options);
-    contents_.clear();
+    submit(planned, std::move(op), std::move(request), std::move(done), options);
     return true;
+}
+
+void WorkClient::ask_for_drain(const PlannedOperation& planned, Done done) {
+    Operation op;
+    op.draining = true;
+    wire::Request request;
+    const bool built = build(planned, op, request);
+    QUERN_ASSERT(built);
+    submit(planned, std::move(op), std::move(request), std::move(done), {});
+}
+
+void WorkClient::submit(const PlannedOperation& planned, Operation op, wire::Request request, Done done,
+                        client::CallOptions options) {
+    if (planned.explain) {
+        // It changes nothing, and its findings are prose. So it stays out of the history, and only assertions check it.
+        wire::Request question;
+        question.queue_name = request.queue_name;
+        question.operation = wire::ExplainRequest{MessageSeq(*planned.explain)};
+        client_->call(std::move(question), [](const Result<wire::Response>&) {});
+    }
+    if (op.is_sqs()) {
+        perform_over_sqs(std::move(op), request, planned.variant, std::move(done), options);
+    } else {
+        perform(std::move(op), std::move(request), std::move(done), options);
+    }
+    contents_.clear();
+}
+
+SqsOptions WorkClient::sqs_options(const client::CallOptions& options) {
+    SqsOptions sqs = sqs_timeouts(plan_, options);
+    sqs.endpoints = options.endpoint ? std::vector{endpoints_.at(*options.endpoint)} : endpoints_;
+    for (Endpoint& gateway : sqs.endpoints) gateway.port = host_.sqs_port();
+    sqs.key_id = identity_.key_id;
+    sqs.secret = identity_.secret;
+    sqs.seed = draw(plan_.seed, Concern::sqs, identity_.number, options.endpoint ? 1 + *options.endpoint : 0);
+    sqs.cluster = [this] { return identity_.cluster == ClusterId{} ? client_->cluster() : identity_.cluster; };
+    sqs.corrupted = host_.corruption_counter(identity_.number, sqs.endpoints);
+    // Hostile clients send bodies of their own.
+    if (plan_.attacks.empty())
+        sqs.attributes_of = [](std::string_view body) { return attributes_text(body, body.size()); };
+    sqs.calls_are_remembered = !throttles(plan_.limits) && plan_.sessions_max == 0;
+    return sqs;
+}
+
+void WorkClient::perform_over_sqs(Operation op, const wire::Request& request, uint64_t variant, Done done,
+                                  const client::CallOptions& options) {
+    std::unique_ptr<SqsClient>& sdk = sdks_[options.endpoint];
+    if (sdk == nullptr) {
+        sdk = std::make_unique<SqsClient>(env_, sqs_options(options));
+        if (!working_) sdk->settle();
+    }
+    op.client = identity_.number;
+    op.user = identity_.user;
+    op.deadline_ns = host_.now_ns() + SqsClient::time_limit(sqs_timeouts(plan_, options), op).ns;
+    const size_t index = recorder_.invoke(std::move(op));
+    ++under_way_;
+    auto completed = [this, index, done = std::move(done)](SqsResult result) mutable {
+        Operation& recorded = recorder_.history().operations[index];
+        recorded.sqs = std::move(result.details);
+        recorded.names = std::move(result.names);
+        on_answer(index, std::move(result.response), std::move(done));
+    };
+    Callback<void(std::string)> repeat_failed;
+    if (!deletes_queues_) {
+        repeat_failed = [this, index](std::string violation) {
+            recorder_.history().operations[index].sqs.violation = std::move(violation);
+        };
+    }
+    sdk->call(recorder_.history().operations[index], request, variant, std::move(completed), std::move(repeat_failed));
 }
 
 void WorkClient::schedule(uint32_t slot) {
@@ -103,7 +167,7 @@ void WorkClient::schedule(uint32_t slot) {
 void WorkClient::perform(Operation op, wire::Request request, Done done, client::CallOptions options) {
     op.client = identity_.number;
     op.user = identity_.user;
-    op.queue = request.queue_name;
+    if (op.kind != OpKind::list_sources) op.queue = request.queue_name;
     const auto* receive = std::get_if<wire::ReceiveRequest>(&request.operation);
     const int64_t wait_ms = receive == nullptr ? 0 : receive->wait_ms < 0 ? receive_wait_ms_max : receive->wait_ms;
     const Duration timeout = std::max(options.timeout, Duration::milliseconds(plan_.request_timeout_ms));
@@ -122,6 +186,10 @@ void WorkClient::on_answer(size_t index, Result<wire::Response> response, Done d
     --under_way_;
     const Operation& op = recorder_.complete(index, response);
     last_receipts_.clear();
+    const bool keeps_receipts = mix_.observe(op);
+    if (const auto* status = op.ok() ? std::get_if<wire::QueueStatusResponse>(&response->body) : nullptr) {
+        last_transfers_ = status->transfers;
+    }
     if (op.kind == OpKind::receive && op.ok()) {
         uint32_t part = 0;
         for (const auto& message : std::get<wire::ReceiveResponse>(response->body).messages) {
@@ -129,6 +197,7 @@ void WorkClient::on_answer(size_t index, Result<wire::Response> response, Done d
             if (op.draining) continue;
             held_.push_back({op.queue, message.receipt, {op.ordinal, part++}});
             received_.emplace(held_.back().name, held_.back());
+            if (!keeps_receipts) held_.pop_back();
         }
         while (held_.size() > receipts_kept_max) held_.pop_front();
     }

@@ -1,6 +1,7 @@
-// One client of the workload. It runs in an environment of its own, on the client library, and has hands that each
-// make one call after another. Its k-th operation depends only on (seed, client, k) and on the receipts that it holds
-// then. If the plan lists operations, the client makes those at their times instead.
+// One client of the workload. It runs in an environment of its own, and has hands that each make one call after
+// another, through the client library or a simulated AWS SDK. Its k-th operation depends only on (seed, client, k) and
+// on its earlier operations and their results. If the plan lists operations, the client makes those at their times
+// instead.
 #pragma once
 
 #include <deque>
@@ -10,15 +11,15 @@
 
 #include "harness/plan/concerns.h"
 #include "harness/plan/run_plan.h"
+#include "harness/workload/feature_mix.h"
 #include "harness/workload/queues.h"
 #include "harness/workload/recorder.h"
 #include "system/client/client.h"
 
 namespace quern::harness {
 
-// Returns the attributes with which a queue is created. They are the same for all clients, so that creating it twice
-// agrees.
-QueueAttributes queue_attributes(const RunPlan& plan, uint64_t number);
+class SqsClient;
+struct SqsOptions;
 
 // Returns the options of a client with that key that behaves as the plan says.
 client::Options client_options(const RunPlan& plan, std::vector<Endpoint> endpoints, std::string key_id,
@@ -32,6 +33,7 @@ public:
         std::string key_id;
         std::string secret;
         std::string subject;  // whose permissions this client grants and revokes; empty: nobody's
+        ClusterId cluster{};  // if it is known; a client that uses only SQS never learns it
     };
     // All must outlive this object.
     WorkClient(WorkloadHost& host, const RunPlan& plan, Recorder& recorder, const std::vector<Endpoint>& endpoints,
@@ -52,14 +54,19 @@ public:
     // Makes the call of a planned operation. Returns false if it needs a receipt that does not exist; then `done` is
     // not called.
     bool ask(const PlannedOperation& planned, Done done, client::CallOptions options = {});
+    // Does the same for an operation that belongs to the drain.
+    void ask_for_drain(const PlannedOperation& planned, Done done);
     // Returns the content of a message of this client, which is unique if `size` leaves room for that.
     Buffer content(uint32_t ordinal, size_t part, size_t size) const;
     // True for clients of the administrator, whose permissions never change.
     bool of_administrator() const { return identity_.user.empty(); }
     uint32_t number() const { return identity_.number; }
+    const RunPlan& plan() const { return plan_; }
     client::Client& library() { return *client_; }
     // Returns the receipts of the last receive that were not deleted yet, for the drain.
     const std::vector<wire::ReceiptBytes>& last_receipts() const { return last_receipts_; }
+    // Returns the transfers that the last native status has shown. Valid during its callback.
+    const queue::Transfers& last_transfers() const { return last_transfers_; }
 
 private:
     using ReceiptName = std::pair<uint32_t, uint32_t>;  // ordinal of the receive, part
@@ -87,9 +94,16 @@ private:
 
     // Turns a planned operation into a call. Returns false if none of its receipts is there.
     bool build(const PlannedOperation& planned, Operation& op, wire::Request& request);
+    bool build_arguments(const PlannedOperation& planned, Operation& op, wire::Request& request);
+    queue::SendEntry build_message(uint32_t ordinal, uint32_t part, const PlannedBody& body, SentMessage& sent);
     void build_send(const PlannedOperation& planned, Operation& op, wire::Request& request);
     bool build_receipts(const PlannedOperation& planned, Operation& op, wire::Request& request);
     void build_access(Operation& op, wire::Request& request);
+    void submit(const PlannedOperation& planned, Operation op, wire::Request request, Done done,
+                client::CallOptions options);
+    SqsOptions sqs_options(const client::CallOptions& options);
+    void perform_over_sqs(Operation op, const wire::Request& request, uint64_t variant, Done done,
+                          const client::CallOptions& options);
     void on_answer(size_t index, Result<wire::Response> response, Done done);
 
     WorkloadHost& host_;
@@ -97,7 +111,11 @@ private:
     Recorder& recorder_;
     Identity identity_;
     Env& env_;
+    const std::vector<Endpoint> endpoints_;
     std::unique_ptr<client::Client> client_;
+    std::map<std::optional<size_t>, std::unique_ptr<SqsClient>> sdks_;  // by the gateway to which each is confined
+    FeatureMix mix_;
+    const bool deletes_queues_;
     std::vector<std::unique_ptr<OwnedTimer>> slots_;
     std::vector<uint64_t> planned_;
     Written* written_ = nullptr;
@@ -109,6 +127,7 @@ private:
     std::deque<Held> used_;                 // receipts that were used once
     std::map<ReceiptName, Held> received_;  // every receipt by its name
     std::vector<wire::ReceiptBytes> last_receipts_;
+    queue::Transfers last_transfers_;
     std::vector<Buffer> contents_;  // of the send being built
 };
 

@@ -3,6 +3,9 @@
 #include <bit>
 #include <cstring>
 
+#include "harness/workload/queue_requests.h"
+#include "harness/workload/sqs/sqs_client.h"
+#include "harness/workload/texts.h"
 #include "harness/workload/work_client.h"
 #include "system/base/checksum.h"
 #include "system/base/limits.h"
@@ -13,7 +16,9 @@ namespace quern::harness {
 namespace {
 
 constexpr size_t used_kept_max = 32;
-constexpr size_t content_header_bytes = 16;
+constexpr size_t content_header_bytes = unique_message_bytes;
+// From this size on, the attributes are part of it, so that messages can have exactly a queue's maximum size.
+constexpr size_t size_includes_attributes_from = 1'000;
 
 }  // namespace
 
@@ -38,19 +43,24 @@ void WorkClient::act(uint32_t hand) {
     Operation op;
     wire::Request request;
     if (!draw_operation(planned) || !build(planned, op, request)) return schedule(hand);
+    planned.protocol = op.protocol;
+    if (!op.is_sqs()) planned.variant = 0;
     if (written_ != nullptr) (*written_)(planned);
-    perform(std::move(op), std::move(request), [this, hand](const Operation&) { schedule(hand); });
-    contents_.clear();
+    submit(planned, std::move(op), std::move(request), [this, hand](const Operation&) { schedule(hand); }, {});
 }
 
 bool WorkClient::draw_operation(PlannedOperation& planned) {
     planned.client = identity_.number;
     planned.ordinal = next_ordinal_++;
     planned.at_ns = host_.now_ns() - began_ns_;
+    if (mix_.begin(planned)) return true;
     Dice dice(plan_.seed, identity_.number, planned.ordinal);
     planned.queue = dice.below(static_cast<uint64_t>(plan_.queues));
     planned.kind = choose(dice);
-    return draw_arguments(planned, dice);
+    if (mix_.is_on()) mix_.choose_target(planned);
+    if (!draw_arguments(planned, dice)) return false;
+    if (mix_.is_on()) mix_.add_features(planned);
+    return true;
 }
 
 OpKind WorkClient::choose(Dice& dice) const {
@@ -85,7 +95,7 @@ bool WorkClient::draw_arguments(PlannedOperation& planned, Dice& dice) {
         case OpKind::purge:
         case OpKind::status:
         case OpKind::create_queue:
-        case OpKind::delete_queue: return true;
+        case OpKind::delete_queue:
         case OpKind::redrive:
         case OpKind::cancel_redrive:
         case OpKind::list_redrives:
@@ -97,7 +107,7 @@ bool WorkClient::draw_arguments(PlannedOperation& planned, Dice& dice) {
         case OpKind::list_sources:
         case OpKind::add_permission:
         case OpKind::remove_permission:
-        case OpKind::bad_request:
+        case OpKind::bad_request: return true;
         case OpKind::change_members: return false;  // the product has no such request
         case OpKind::count: break;
     }
@@ -139,7 +149,9 @@ void WorkClient::draw_receive(PlannedOperation& planned, Dice& dice) const {
 WorkClient::Held WorkClient::take_receipt(Dice& dice) {
     const bool again = !used_.empty() && (held_.empty() || dice.per_cent(plan_.stale_per_cent));
     if (again) return used_[dice.below(used_.size())];
-    const size_t at = dice.below(3) == 0 ? dice.below(held_.size()) : 0;
+    size_t at = dice.below(3) == 0 ? dice.below(held_.size()) : 0;
+    // FIFO groups advance only by deletes that come in time.
+    if (mix_.is_on() && dice.below(3) > 0) at = held_.size() - 1;
     Held taken = held_[at];
     held_.erase(held_.begin() + static_cast<std::ptrdiff_t>(at));
     used_.push_back(taken);
@@ -155,7 +167,7 @@ bool WorkClient::draw_receipts(PlannedOperation& planned, Dice& dice) {
         const Held held = take_receipt(dice);
         // A request is about one queue. Rarely a receipt of another queue is mixed in.
         if (i == 0 && !dice.per_cent(plan_.forged_per_cent)) {
-            planned.queue = std::stoull(held.queue.substr(1));
+            planned.queue = queue_number(held.queue).value();
         }
         if (held.queue != queue_name(planned.queue) && !dice.per_cent(plan_.forged_per_cent)) {
             held_.push_back(held);
@@ -180,16 +192,27 @@ bool WorkClient::draw_receipts(PlannedOperation& planned, Dice& dice) {
 // --- calls ------------------------------------------------------------------------------------------
 
 bool WorkClient::build(const PlannedOperation& planned, Operation& op, wire::Request& request) {
+    if (!build_arguments(planned, op, request)) return false;
+    op.protocol = plan_.uses_sqs() && host_.sqs_port() != 0 ? planned.protocol : Protocol::native;
+    if (op.is_sqs() && !SqsClient::can_express(op, request)) op.protocol = Protocol::native;
+    if (!op.is_sqs() && op.kind == OpKind::list_redrives) op.messages_max = 0;  // a status shows them all
+    return op.is_sqs() || !is_sqs_only(op.kind);
+}
+
+bool WorkClient::build_arguments(const PlannedOperation& planned, Operation& op, wire::Request& request) {
     op.ordinal = planned.ordinal;
     op.kind = planned.kind;
     op.messages_max = planned.kind == OpKind::receive || planned.kind == OpKind::peek ? planned.messages_max : 0;
-    request.queue_name = queue_name(planned.queue);
+    op.queue = request.queue_name = queue_name(planned.queue);
     switch (planned.kind) {
         case OpKind::send: build_send(planned, op, request); return true;
         case OpKind::receive:
             op.wait_ms = planned.wait_ms >= 0 ? planned.wait_ms : plan_.wait_ms_max;
             op.visibility_ms = planned.visibility_ms;
-            request.operation = wire::ReceiveRequest{planned.messages_max, planned.wait_ms, planned.visibility_ms};
+            op.default_wait = planned.wait_ms < 0;
+            op.attempt_id = id_text('a', planned.attempt);
+            request.operation = wire::ReceiveRequest{planned.messages_max, planned.wait_ms, planned.visibility_ms,
+                                                     false, op.attempt_id};
             return true;
         case OpKind::remove:
         case OpKind::change_visibility: return build_receipts(planned, op, request);
@@ -197,41 +220,20 @@ bool WorkClient::build(const PlannedOperation& planned, Operation& op, wire::Req
         case OpKind::peek:
             request.operation = wire::PeekRequest{MessageSeq(planned.from_seq), op.messages_max};
             return true;
-        case OpKind::status: request.operation = wire::QueueStatusRequest{}; return true;
-        case OpKind::create_queue:
-            op.attributes = queue_attributes(plan_, planned.queue);
-            request.operation = wire::CreateQueueRequest{op.attributes, {}};
-            return true;
-        case OpKind::delete_queue: request.operation = wire::DeleteQueueRequest{}; return true;
-        case OpKind::set_attributes:
-            op.attributes = queue_attributes(plan_, planned.like_queue);
-            op.attribute_mask = planned.mask;
-            request.operation = wire::SetAttributesRequest{op.attributes, op.attribute_mask};
-            return true;
         case OpKind::grant:
         case OpKind::revoke:
             if (identity_.subject.empty()) return false;
             build_access(op, request);
             return true;
-        case OpKind::redrive:
-        case OpKind::cancel_redrive:
-        case OpKind::list_redrives:
-        case OpKind::tag:
-        case OpKind::untag:
-        case OpKind::list_tags:
-        case OpKind::lookup:
-        case OpKind::list_queues:
-        case OpKind::list_sources:
-        case OpKind::add_permission:
-        case OpKind::remove_permission:
-        case OpKind::bad_request:
-        case OpKind::change_members: return false;
-        case OpKind::count: break;
+        default: return build_queue_request(plan_, planned, op, request);
     }
-    QUERN_UNREACHABLE();
 }
 
 Buffer WorkClient::content(uint32_t ordinal, size_t part, size_t size) const {
+    if (plan_.uses_sqs()) {
+        const std::string header = header_text({identity_.number, ordinal, static_cast<uint32_t>(part)});
+        return Buffer::copy_of(body_text(header, std::max<size_t>(size, 1)));
+    }
     const uint64_t words[2] = {uint64_t{identity_.number} << 32 | ordinal, part};
     static_assert(content_header_bytes == sizeof words && std::endian::native == std::endian::little);
     Prng filler(draw(plan_.seed, Concern::content, words[0], words[1]));
@@ -245,20 +247,37 @@ Buffer WorkClient::content(uint32_t ordinal, size_t part, size_t size) const {
     return std::move(bytes).freeze();
 }
 
+queue::SendEntry WorkClient::build_message(uint32_t ordinal, uint32_t part, const PlannedBody& body,
+                                           SentMessage& sent) {
+    sent.delay_ms = body.delay_ms;
+    sent.group_id = id_text('g', body.group);
+    sent.dedup_id = id_text('d', body.dedup);
+    sent.priority = body.priority;
+    client::OutgoingMessage message;
+    if (body == PlannedBody{body.size_bytes, body.delay_ms}) {
+        message = client::OutgoingMessage::of(content(ordinal, part, body.size_bytes));
+    } else {
+        // Attributes follow from the body's header, so that a receiver can tell which ones it should have.
+        const bool has_header = body.size_bytes >= unique_message_bytes || body.same != 0;
+        const std::string header = header_text({identity_.number, ordinal, part, has_header ? body.attributes : 0u});
+        const std::string attributes = attributes_text(header, body.size_bytes);
+        const size_t size =
+            body.size_bytes - (body.size_bytes >= size_includes_attributes_from ? attributes.size() : 0);
+        const std::string text =
+            body_text(body.same == 0 ? header : header_text({0, body.same}), std::max<size_t>(size, 1));
+        message = client::OutgoingMessage::of(text, {sent.group_id, sent.dedup_id, sent.priority}, attributes);
+    }
+    const ByteSpan bytes = contents_.emplace_back(std::move(message.content)).span();
+    sent.size_bytes = static_cast<uint32_t>(bytes.size() - message.label_bytes);
+    sent.hash = hash64(bytes.first(sent.size_bytes));
+    sent.body_hash = message.body_bytes == sent.size_bytes ? sent.hash : hash64(bytes.first(message.body_bytes));
+    return {bytes, message.body_bytes, body.delay_ms, message.label_bytes};
+}
+
 void WorkClient::build_send(const PlannedOperation& planned, Operation& op, wire::Request& request) {
     wire::SendRequest send;
-    for (size_t i = 0; i < planned.bodies.size(); ++i) {
-        contents_.push_back(content(planned.ordinal, i, planned.bodies[i].size_bytes));
-        queue::SendEntry entry;
-        entry.content = contents_.back().span();
-        entry.body_bytes = static_cast<uint32_t>(entry.content.size());
-        entry.delay_ms = planned.bodies[i].delay_ms;
-        SentMessage sent;
-        sent.hash = hash64(entry.content);
-        sent.size_bytes = entry.body_bytes;
-        sent.delay_ms = entry.delay_ms;
-        op.sent.push_back(std::move(sent));
-        send.entries.push_back(entry);
+    for (uint32_t i = 0; i < planned.bodies.size(); ++i) {
+        send.entries.push_back(build_message(planned.ordinal, i, planned.bodies[i], op.sent.emplace_back()));
     }
     request.operation = std::move(send);
 }
@@ -279,7 +298,7 @@ bool WorkClient::build_receipts(const PlannedOperation& planned, Operation& op, 
         use.visibility_ms = receipt.visibility_ms;
         op.receipts.push_back(use);
         deletion.receipts.push_back(bytes);
-        change.entries.push_back({bytes, use.visibility_ms});
+        change.entries.push_back({bytes, use.visibility_ms, error_text(receipt.error)});
     }
     if (op.receipts.empty()) return false;
     if (op.kind == OpKind::remove) {

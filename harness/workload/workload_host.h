@@ -3,10 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string_view>
+#include <vector>
 
 #include "system/base/callback.h"
 #include "system/io/env.h"
+#include "system/io/network.h"
 
 namespace quern::harness {
 
@@ -30,6 +33,11 @@ public:
     virtual bool run_until(Callback<bool()> done, Duration within) = 0;
     // Says whether the run may go on.
     virtual bool time_left() = 0;
+
+    // Returns the port at which the hosts of the clients' endpoints serve SQS; 0 if they do not.
+    virtual uint16_t sqs_port() const { return 0; }
+    // Returns a function that counts the segments that were corrupted on their way to the client or to the gateways.
+    virtual std::function<uint64_t()> corruption_counter(uint32_t, const std::vector<Endpoint>&) { return {}; }
 
     // Adds a word to the hash that two equal runs must have in common.
     virtual void note(uint64_t) {}

@@ -179,7 +179,7 @@ const std::vector<Room>& test_bed_rooms() {
         {"harness/workload",
          {"system/base", "system/io", "system/client", "harness/history", "harness/hostile", "harness/plan"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "harness/invariants/belief_rules.h",
-          "harness/invariants/part_rules.h", "harness/invariants/message_ledger.h", "system/http/date.h",
+          "harness/invariants/part_rules.h", "system/wire/message_attributes.h", "system/http/date.h",
           "system/wire/client_messages.h"},
          {}},
         {"harness/campaign",
