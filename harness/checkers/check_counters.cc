@@ -50,7 +50,7 @@ public:
 
     void run() {
         for (const Operation& op : index_.history().operations) count(op);
-        for (const auto& [key, story] : index_.messages()) count_gone(story);
+        for (const auto& [key, story] : index_.messages()) count_message(key, story);
         for (auto& [name, tally] : queues_) {
             for (Tally* one : {&tally.asked, &tally.deletions, &tally.offered, &tally.offered_bytes, &tally.gone,
                                &tally.gone_bytes}) {
@@ -70,24 +70,42 @@ public:
     }
 
 private:
+    // A label counts toward the size of a queue.
+    static uint64_t stored_bytes_max(const SentMessage& sent) {
+        constexpr uint64_t label_bytes_max = 8;  // without its texts
+        const bool has_label = !sent.group_id.empty() || !sent.dedup_id.empty() || sent.priority != 0;
+        return sent.size_bytes + (has_label ? label_bytes_max + sent.group_id.size() + sent.dedup_id.size() : 0);
+    }
+    // So does the trace header that a gateway adds.
+    static uint64_t trace_bytes_max(const Operation& op) { return op.is_sqs() ? 300 : 0; }
+
     void count(const Operation& op) {
         if (op.kind == OpKind::send && op.possible()) {
-            queues_[op.queue].asked.add(op.invoked_ns, op.sent.size());
-            const auto accepted = static_cast<uint64_t>(std::count_if(
-                op.sent.begin(), op.sent.end(), [](const SentMessage& m) { return m.error == ErrorCode::ok; }));
-            if (op.ok()) incarnations_[op.at.queue].accepted.add(op.returned_ns, accepted);
-            for (const SentMessage& sent : op.sent) {
-                if (op.ok() && sent.error != ErrorCode::ok) continue;
-                queues_[op.queue].offered.add(op.invoked_ns, 1);
-                queues_[op.queue].offered_bytes.add(op.invoked_ns, sent.size_bytes);
+            QueueTally& tally = queues_[op.queue];
+            const uint64_t times = was_retried(op) && index_.queue(op.queue).partitioned ? 2 : 1;
+            tally.asked.add(op.invoked_ns, times * op.sent.size());
+            for (size_t i = 0; i < op.sent.size(); ++i) {
+                const OpPart send{&op, i};
+                if (!send.accepted() && !send.in_doubt()) continue;
+                const uint64_t copies = index_.may_reach_next_queue(op) ? 2 : times;
+                tally.offered.add(op.invoked_ns, copies);
+                tally.offered_bytes.add(op.invoked_ns, copies * (stored_bytes_max(op.sent[i]) + trace_bytes_max(op)));
             }
-        }
-        if (op.kind == OpKind::receive && op.ok()) {
-            incarnations_[op.at.queue].delivered.add(op.returned_ns, op.seen.size());
         }
         if (op.kind == OpKind::remove && op.possible()) {
             queues_[op.queue].deletions.add(op.invoked_ns, op.receipts.size());
         }
+    }
+
+    void count_message(MessageKey key, const MessageStory& story) {
+        if (story.queue.empty()) return;
+        IncarnationTally& tally = incarnations_[key.first];
+        tally.accepted.add(story.known_ns(), 1);
+        for (size_t i = 0; i < story.leases.size(); ++i) {
+            const bool repeats = i > 0 && story.leases[i - 1].seen().epoch == story.leases[i].seen().epoch;
+            if (!repeats) tally.delivered.add(story.leases[i].op->returned_ns, 1);
+        }
+        count_gone(story);
     }
 
     void count_gone(const MessageStory& story) {
@@ -100,55 +118,78 @@ private:
         if (first == nullptr) return;
         QueueTally& tally = queues_[first->queue];
         tally.gone.add(first->returned_ns, 1);
-        if (!story.sends.empty()) tally.gone_bytes.add(first->returned_ns, story.sends.front().sent().size_bytes);
+        if (const OpPart* send = index_.sender(story)) tally.gone_bytes.add(first->returned_ns, send->sent().size_bytes);
     }
 
-    // A queue may refuse a message as too much only if it can have been full at some moment of the call.
+    // A queue may refuse a message as too much only if it can have been full at some moment of the call. In a FIFO queue
+    // the later entries of the group are refused with it.
     void judge_refusals(const Operation& op) {
         if (op.kind != OpKind::send || !op.returned()) return;
         for (const SentMessage& sent : op.sent) {
             const ErrorCode error = op.ok() ? sent.error : op.error;
-            if (error == ErrorCode::queue_full && !may_be_full(op, sent.size_bytes)) {
+            if (error != ErrorCode::queue_full) continue;
+            if (!may_be_full(op, stored_bytes_max(sent) + trace_bytes_max(op))) {
                 return verdict_.add("S1", "a queue that cannot have been full refused a message: " + to_string(op),
                                     op.returned_ns);
             }
+            if (index_.queue(op.queue).fifo) return;
         }
     }
 
     bool may_be_full(const Operation& op, uint64_t bytes) {
-        const QueueStory& story = index_.queue(op.queue);
-        if (story.creations.empty() || !story.settings.empty()) return true;  // its limits are not known
+        const QueueTimeline& timeline = index_.timeline().queue(op.queue);
+        if (!timeline.known()) return true;
+        const bool any_amount = index_.queue(op.queue).takes_transfers();
         const QueueTally& tally = queues_[op.queue];
-        const uint64_t messages = tally.offered.before(op.returned_ns) - tally.gone.before(op.invoked_ns);
-        const uint64_t held = tally.offered_bytes.before(op.returned_ns) - tally.gone_bytes.before(op.invoked_ns);
-        return std::any_of(story.creations.begin(), story.creations.end(), [&](const Operation* creation) {
-            const QueueAttributes& a = creation->attributes;
-            return (a.queue_messages_max != 0 && messages + 1 > a.queue_messages_max) ||
-                   (a.queue_bytes_max != 0 && held + bytes > a.queue_bytes_max);
-        });
+        const auto reaches = [&](Attribute limit, uint64_t amount) {
+            return timeline.of(limit).any(during(op), [&](int64_t most) {
+                return most != 0 && (any_amount || amount > static_cast<uint64_t>(most));
+            });
+        };
+        return reaches(Attribute::queue_messages_max,
+                       tally.offered.before(op.returned_ns) - tally.gone.before(op.invoked_ns) + 1) ||
+               reaches(Attribute::queue_bytes_max,
+                       tally.offered_bytes.before(op.returned_ns) - tally.gone_bytes.before(op.invoked_ns) + bytes);
     }
 
+    // A message that moves to another queue counts as deleted here, and as sent there. A partitioned queue reports the id
+    // of its first partition, which lives as long as the queue.
     void judge(const Operation& op, const QueueStory& story) {
         const queue::Counters& c = op.counters;
+        const QueueTally& all = queues_[op.queue];
+        expect(op,
+               story.takes_transfers() ||
+                   c.live() <= all.offered.before(op.returned_ns) - all.gone.before(op.invoked_ns),
+               "more messages than were sent and not deleted");
+        if (op.is_sqs()) return;
         const uint64_t gone = c.deleted + c.expired + c.purged + c.dropped;
         expect(op, c.sent == c.live() + gone, "messages sent are not all live or gone");
         expect(op, c.live() > 0 || c.live_bytes == 0, "an empty queue holds bytes");
         const IncarnationTally& mine = incarnations_[op.at.queue];
-        const QueueTally& all = queues_[op.queue];
         expect(op, c.sent >= mine.accepted.before(op.invoked_ns), "fewer sent than were accepted");
-        expect(op, c.sent <= all.asked.before(op.returned_ns), "more sent than clients asked for");
+        expect(op, story.takes_transfers() || c.sent <= all.asked.before(op.returned_ns),
+               "more sent than clients asked for");
         expect(op, c.received >= mine.delivered.before(op.invoked_ns), "fewer received than were delivered");
-        expect(op, c.deleted <= all.deletions.before(op.returned_ns), "more deleted than clients asked for");
-        expect(op, c.dropped == 0 || story.drop_oldest, "dropped from a queue that rejects");
+        expect(op, !story.targets.empty() || c.deleted <= all.deletions.before(op.returned_ns),
+               "more deleted than clients asked for");
+        const QueueTimeline& timeline = index_.timeline().queue(op.queue);
+        expect(op, c.dropped == 0 || timeline.may_be(Attribute::overflow, 1, {0, op.returned_ns}),
+               "dropped from a queue that rejects");
         judge_size(op, story);
     }
 
-    // Judges the size of queues whose attributes never changed, since their limits held at every log index.
+    // A limit holds unless it was higher before. An empty queue takes one transferred message of any size.
     void judge_size(const Operation& op, const QueueStory& story) {
-        if (!story.settings.empty()) return;
+        const auto exceeds = [&](Attribute attribute, uint64_t limit, uint64_t amount) {
+            return limit != 0 && amount > limit && std::ranges::none_of(story.settings, [&](const Operation* set) {
+                       return set->possible() && set->invoked_ns < op.returned_ns &&
+                              (set->attribute_mask & mask_of(attribute)) != 0;
+                   });
+        };
         const QueueAttributes& a = op.attributes;
-        const bool many = a.queue_messages_max != 0 && op.counters.live() > a.queue_messages_max;
-        const bool much = a.queue_bytes_max != 0 && op.counters.live_bytes > a.queue_bytes_max;
+        const bool many = exceeds(Attribute::queue_messages_max, a.queue_messages_max, op.counters.live());
+        const bool much = exceeds(Attribute::queue_bytes_max, a.queue_bytes_max, op.counters.live_bytes) &&
+                          (op.counters.live() > 1 || !story.takes_transfers());
         if (!many && !much) return;
         verdict_.add("S1",
                      fmt::format("the queue holds {} messages, {} bytes; it may hold {} and {}: "

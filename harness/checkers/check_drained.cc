@@ -31,7 +31,7 @@ void follow(const Operation& op, Emptying& queue) {
     if (!op.returned()) return;
     const bool gone = op.outcome == OpOutcome::fail && op.error == ErrorCode::queue_does_not_exist;
     const bool empty = op.kind == OpKind::status && op.ok() && op.counters.live() == 0;
-    queue.done = queue.done || gone || empty;
+    if (gone || (op.kind == OpKind::status && op.ok())) queue.done = gone || empty;
     if (removed_something(op)) queue.progress_ns = std::max(queue.progress_ns, op.returned_ns);
 }
 
@@ -44,8 +44,11 @@ void check_drained(const HistoryIndex& index, const CheckOptions& options, Verdi
     for (const Operation& op : history.operations) {
         if (op.draining) follow(op, queues[op.queue]);
     }
+    // A queue may wait for its turn, or for its dead-letter queue to be emptied.
+    int64_t progress_ns = 0;
+    for (const auto& [name, queue] : queues) progress_ns = std::max(progress_ns, queue.progress_ns);
     for (const auto& [name, queue] : queues) {
-        const int64_t bound = queue.progress_ns + options.drain_ms * 1'000'000;
+        const int64_t bound = progress_ns + options.drain_ms * 1'000'000;
         if (queue.done || history.ended_ns < bound) continue;
         verdict.add("L3",
                     fmt::format("the queue {} is not empty, and nothing came out of it for {} ms: {}", name,

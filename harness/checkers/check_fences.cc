@@ -10,24 +10,23 @@ namespace quern::harness {
 
 namespace {
 
-// Q17: a message that was accepted before a purge was asked for is not seen by clients that ask after the purge.
-void check_purges(const HistoryIndex& index, Verdict& verdict) {
-    for (const auto& [key, story] : index.messages()) {
-        if (story.sends.empty()) continue;
-        const Operation& send = *story.sends[0].op;
-        for (const Operation* purge : index.queue(send.queue).purges) {
-            if (!purge->ok() || purge->at.queue != key.first) continue;
-            if (send.returned_ns >= purge->invoked_ns) continue;
-            for (const auto* parts : {&story.leases, &story.peeks}) {
-                for (const OpPart& seen : *parts) {
-                    if (seen.op->invoked_ns <= purge->returned_ns) continue;
-                    verdict.add("Q17",
-                                fmt::format("a purged message came back: {}; purged by {}", to_string(*seen.op),
-                                            to_string(*purge)),
-                                seen.op->returned_ns);
-                }
-            }
-        }
+// Q17, Q18: a message that existed before a purge or deletion began is not seen by clients that ask after its end.
+void check_removals(const MessageStory& story, const std::vector<const Operation*>& removals, Verdict& verdict) {
+    if (removals.empty() || story.sighting() == nullptr) return;
+    const Operation* last = story.sighting()->op;
+    for (const auto* parts : {&story.leases, &story.peeks}) {
+        for (const OpPart& seen : *parts) last = seen.op->invoked_ns > last->invoked_ns ? seen.op : last;
+    }
+    for (auto at = std::ranges::upper_bound(removals, story.known_ns(), {}, &Operation::invoked_ns);
+         at != removals.end() && (*at)->invoked_ns < last->invoked_ns; ++at) {
+        const Operation& removal = **at;
+        if (!removal.ok() || last->invoked_ns <= removal.returned_ns) continue;
+        const bool purge = removal.kind == OpKind::purge;
+        return verdict.add(purge ? "Q17" : "Q18",
+                           fmt::format("a {} came back: {}; removed by {}",
+                                       purge ? "purged message" : "message of a deleted queue", to_string(*last),
+                                       to_string(removal)),
+                           last->returned_ns);
     }
 }
 
@@ -45,11 +44,14 @@ std::map<QueueId, const Operation*> deletions(const HistoryIndex& index) {
 }
 
 // True if the answer shows which incarnation has the name. Answers without an index did not come from a group; of
-// those only the ones from the catalogue count.
-bool names_incarnation(const Operation& op) {
+// those only the ones from the catalogue and SQS's message ids count. Further partitions have ids of their own.
+bool names_incarnation(const HistoryIndex& index, const Operation& op) {
     if (!op.ok() || !op.at.queue || op.queue.empty()) return false;
-    return op.at.index || op.kind == OpKind::create_queue || op.kind == OpKind::delete_queue ||
-           op.kind == OpKind::set_attributes;
+    if (op.kind == OpKind::create_queue || op.kind == OpKind::delete_queue || op.kind == OpKind::set_attributes) {
+        return true;
+    }
+    if (index.queue(op.queue).partitioned) return op.at.index && (op.kind == OpKind::status || op.kind == OpKind::purge);
+    return op.at.index || (op.is_sqs() && (op.kind == OpKind::send || op.kind == OpKind::receive));
 }
 
 // Returns for each incarnation of each name when an answer first showed that one or a later one. The ids of a name
@@ -57,7 +59,7 @@ bool names_incarnation(const Operation& op) {
 std::map<std::string, std::map<QueueId, int64_t>> successions(const HistoryIndex& index) {
     std::map<std::string, std::map<QueueId, int64_t>> seen;
     for (const Operation& op : index.history().operations) {
-        if (!names_incarnation(op)) continue;
+        if (!names_incarnation(index, op)) continue;
         int64_t& first = seen[op.queue].try_emplace(op.at.queue, never_ns).first->second;
         first = std::min(first, op.returned_ns);
     }
@@ -74,7 +76,7 @@ std::map<std::string, std::map<QueueId, int64_t>> successions(const HistoryIndex
 void check_succession(const HistoryIndex& index, Verdict& verdict) {
     const auto seen = successions(index);
     for (const Operation& op : index.history().operations) {
-        if (!names_incarnation(op)) continue;
+        if (!names_incarnation(index, op)) continue;
         const auto& incarnations = seen.at(op.queue);
         const auto later = incarnations.upper_bound(op.at.queue);
         if (later == incarnations.end() || later->second >= op.invoked_ns) continue;
@@ -110,7 +112,10 @@ void check_incarnations(const HistoryIndex& index, Verdict& verdict) {
 }  // namespace
 
 void check_fences(const HistoryIndex& index, Verdict& verdict) {
-    check_purges(index, verdict);
+    for (const auto& [key, story] : index.messages()) {
+        check_removals(story, index.queue(story.queue).purges, verdict);
+        check_removals(story, index.queue(story.queue).deletions, verdict);
+    }
     check_incarnations(index, verdict);
     check_succession(index, verdict);
 }
@@ -191,7 +196,7 @@ void check_history(const History& history, const CheckOptions& options, Verdict&
     check_no_loss(index, verdict);
     check_origin(index, verdict);
     check_deleted(index, verdict);
-    check_leases(index, verdict);
+    check_leases(index, options, verdict);
     check_receipts(index, verdict);
     check_counters(index, verdict);
     check_time(index, options, verdict);
@@ -206,7 +211,7 @@ void check_history(const History& history, const CheckOptions& options, Verdict&
     }
     check_access(index, options, verdict);
     check_positions(index, verdict);
-    check_fifo(index, verdict);
+    check_fifo(index, options, verdict);
     check_deduplication(index, options, verdict);
     check_dead_letters(index, verdict);
     check_answered(index, verdict);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "harness/checkers/checkers.h"
+#include "harness/checkers/lease_times.h"
 
 namespace quern::harness {
 
@@ -14,22 +15,25 @@ struct Line {                                                          // of one
     std::vector<std::pair<MessageSeq, OpPart>> leases;
 };
 
-bool may_be_delayed(const HistoryIndex& index, const OpPart& send) {
-    const int64_t delay = send.sent().delay_ms;
-    return delay > 0 || (delay < 0 && index.queue(send.op->queue).delay_ms_max > 0);
+// SQS reports a message's group only if it is asked to. Returns an empty id if nobody has seen it.
+std::string fifo_group_of(const HistoryIndex& index, const MessageStory& story) {
+    for (const OpPart& lease : story.leases) {
+        if (!lease.seen().group_id.empty()) return lease.seen().group_id;
+    }
+    const OpPart* send = index.sender(story);
+    return send == nullptr ? "" : send->sent().group_id;
 }
 
 // Q7: goes from the last message to the first and remembers the earliest moment at which a later one was handed out.
-void check_order(const HistoryIndex& index, const std::string& name, const Line& line, Verdict& verdict) {
+// Only first deliveries count, since a dead letter that becomes ready again has been overtaken.
+void check_order(const std::string& name, const Line& line, Verdict& verdict) {
     const Operation* overtook = nullptr;
     for (auto it = line.messages.rbegin(); it != line.messages.rend(); ++it) {
-        const MessageStory& story = *it->second;
-        if (story.leases.empty() || story.leases[0].seen().epoch.value != 1) continue;
-        const Operation& first = *story.leases[0].op;
-        const bool there = overtook != nullptr && !story.sends.empty() &&
-                           story.sends[0].op->returned_ns < overtook->invoked_ns &&
-                           !may_be_delayed(index, story.sends[0]);
-        if (there && overtook->returned_ns < first.invoked_ns) {
+        const OpPart& lease = it->second->leases[0];
+        const Operation& first = *lease.op;
+        // A repeated attempt id may show a lease that an earlier call took.
+        const bool is_first = lease.seen().epoch.value == 1 && first.attempt_id.empty();
+        if (is_first && overtook != nullptr && overtook->returned_ns < first.invoked_ns) {
             verdict.add("Q7",
                         fmt::format("message {} of group {} was overtaken: {}; before it came {}", it->first.value,
                                     name, to_string(first), to_string(*overtook)),
@@ -39,8 +43,9 @@ void check_order(const HistoryIndex& index, const std::string& name, const Line&
     }
 }
 
-void check_batches(const History& history, Verdict& verdict) {
-    for (const Operation& op : history.operations) {
+void check_batches(const HistoryIndex& index, Verdict& verdict) {
+    for (const Operation& op : index.history().operations) {
+        if (op.seen.size() < 2 || !index.queue(op.queue).fifo) continue;
         std::map<std::string, MessageSeq> last;
         for (size_t i = 0; op.kind == OpKind::receive && op.ok() && i < op.seen.size(); ++i) {
             if (op.seen[i].group_id.empty()) continue;
@@ -53,31 +58,30 @@ void check_batches(const History& history, Verdict& verdict) {
     }
 }
 
-// True if somebody may have ended the lease before `moment_ns`, other than by letting it run out.
+// True if somebody may have removed the leased message before `moment_ns`. Nothing else does: a FIFO queue neither
+// drops nor expires it.
 bool may_have_ended(const HistoryIndex& index, const MessageStory& story, const OpPart& lease, int64_t moment_ns) {
     auto before = [&](const OpPart& part) { return part.op->possible() && part.op->invoked_ns < moment_ns; };
     if (std::any_of(story.deletes.begin(), story.deletes.end(), before)) return true;
-    if (std::any_of(story.changes.begin(), story.changes.end(), before)) return true;
     const QueueStory& queue = index.queue(lease.op->queue);
-    for (const auto* sweeps : {&queue.purges, &queue.deletions}) {
-        for (const Operation* op : *sweeps) {
-            if (op->possible() && op->invoked_ns < moment_ns) return true;
-        }
-    }
-    return queue.receives_max > 0 || queue.drop_oldest;
+    const Interval since{lease.op->invoked_ns, moment_ns};
+    return index.may_happen(queue.purges, since) || index.may_happen(queue.deletions, since);
 }
 
-void check_gate(const HistoryIndex& index, const std::string& name, Line& line,
-                const std::map<MessageSeq, const MessageStory*>& stories, Verdict& verdict) {
+void check_gate(const HistoryIndex& index, const CheckOptions& options, const std::string& name, Line& line,
+                Verdict& verdict) {
+    const std::map<MessageSeq, const MessageStory*> stories(line.messages.begin(), line.messages.end());
     std::stable_sort(line.leases.begin(), line.leases.end(),
                      [](const auto& a, const auto& b) { return a.second.op->invoked_ns < b.second.op->invoked_ns; });
     for (size_t i = 0; i < line.leases.size(); ++i) {
         const auto& [held, lease] = line.leases[i];
-        const ClusterTime until = lease.seen().leased_until;
+        const ClusterTime until = ends_at_least(index, options, *stories.at(held), lease);
         for (size_t j = i + 1; j < line.leases.size(); ++j) {
             const auto& [seq, other] = line.leases[j];
-            if (other.op->at.time >= until) break;
-            if (seq <= held || other.op->invoked_ns <= lease.op->returned_ns) continue;
+            const ClusterTime taken = taken_at_most(options, other);
+            if (taken == ClusterTime::never()) continue;
+            if (taken >= until) break;
+            if (seq <= held || !other.op->attempt_id.empty() || other.op->invoked_ns <= lease.op->returned_ns) continue;
             if (may_have_ended(index, *stories.at(held), lease, other.op->returned_ns)) continue;
             verdict.add("Q8",
                         fmt::format("message {} of group {} was handed out while {} is leased: "
@@ -91,20 +95,21 @@ void check_gate(const HistoryIndex& index, const std::string& name, Line& line,
 
 }  // namespace
 
-void check_fifo(const HistoryIndex& index, Verdict& verdict) {
+void check_fifo(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict) {
     std::map<std::pair<QueueId, std::string>, Line> lines;
     for (const auto& [key, story] : index.messages()) {
-        if (story.leases.empty() || story.leases[0].seen().group_id.empty()) continue;
-        Line& line = lines[{key.first, story.leases[0].seen().group_id}];
+        if (story.leases.empty() || !index.queue(story.queue).fifo) continue;
+        const std::string group = fifo_group_of(index, story);
+        if (group.empty()) continue;
+        Line& line = lines[{key.first, group}];
         line.messages.emplace_back(key.second, &story);
         for (const OpPart& lease : story.leases) line.leases.emplace_back(key.second, lease);
     }
     for (auto& [key, line] : lines) {
-        check_order(index, key.second, line, verdict);
-        const std::map<MessageSeq, const MessageStory*> stories(line.messages.begin(), line.messages.end());
-        check_gate(index, key.second, line, stories, verdict);
+        check_order(key.second, line, verdict);
+        check_gate(index, options, key.second, line, verdict);
     }
-    if (!lines.empty()) check_batches(index.history(), verdict);
+    if (!lines.empty()) check_batches(index, verdict);
 }
 
 }  // namespace quern::harness

@@ -1,9 +1,11 @@
-// Q1: no accepted message is lost.
+// Q1: no message is lost, also not on its way through dead-letter queues and redrives.
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
 #include "harness/checkers/checkers.h"
+#include "harness/checkers/checkers_internal.h"
 
 namespace quern::harness {
 
@@ -16,42 +18,127 @@ bool certainly_stale(const MessageStory& story, const OpPart& deletion) {
     });
 }
 
+// The attempts of an SDK's delete are separate requests, so the last one's refusal says nothing about the others.
 bool message_may_be_deleted(const MessageStory& story) {
     return std::any_of(story.deletes.begin(), story.deletes.end(), [&](const OpPart& deletion) {
-        return deletion.op->possible() && !certainly_stale(story, deletion);
+        const Operation& op = *deletion.op;
+        const bool refused = op.ok() && deletion.use().result != ErrorCode::ok && !was_retried(op);
+        return op.possible() && !refused && !certainly_stale(story, deletion);
     });
 }
 
-// True if one of these purges or deletions may have taken effect after the send had begun.
-bool may_be_swept(const std::vector<const Operation*>& sweeps, const Operation& send) {
-    return std::any_of(sweeps.begin(), sweeps.end(), [&](const Operation* sweep) {
-        return sweep->possible() && sweep->settled_ns() > send.invoked_ns;
-    });
-}
+class LossCheck {
+public:
+    explicit LossCheck(const HistoryIndex& index) : index_(index) {
+        for (const auto& [key, story] : index.messages()) {
+            if (story.sends.empty() && story.sighting() != nullptr) {
+                copies_.emplace(story.sighting()->seen().hash, &story);
+            }
+        }
+        for (const auto& [name, queue] : index.queues()) {
+            for (const Operation* op : queue.purges) {
+                if (!op->draining) purges_[name].push_back(op);  // the drain purges only empty queues
+            }
+        }
+    }
 
-bool justly_gone(const HistoryIndex& index, const MessageStory& story, const Operation& send) {
-    const QueueStory& queue = index.queue(send.queue);
-    if (message_may_be_deleted(story) || queue.drop_oldest) return true;
-    if (may_be_swept(queue.purges, send) || may_be_swept(queue.deletions, send)) return true;
-    // The answer may be to a repetition, long after the request first took effect.
-    const int64_t took_ms = (send.returned_ns - send.invoked_ns) / 1'000'000 + 1;
-    const ClusterTime sent = story.leases.empty() ? send.at.time.plus_ms(-took_ms) : story.leases[0].seen().sent;
-    return index.latest(send.at.queue).ms - sent.ms >= queue.retention_ms_min;
-}
+    bool is_lost(MessageKey key, const MessageStory& story) const {
+        if (story.queue.empty() || message_may_be_deleted(story)) return false;
+        const std::vector<OpPart> senders = index_.possible_senders(story);
+        // The message was stored after `born_ns`, and was still there at some time after `alive_ns`.
+        int64_t born_ns = senders.empty() ? 0 : never_ns;
+        for (const OpPart& send : senders) born_ns = std::min(born_ns, send.op->invoked_ns);
+        int64_t alive_ns = born_ns;
+        for (const OpPart& lease : story.leases) alive_ns = std::max(alive_ns, lease.op->invoked_ns);
+        const ClusterTime sent = sent_at_least(story);
+        if (may_be_removed(story.queue, key.first, sent, {born_ns, alive_ns})) return false;
+        if (!may_have_left(story.queue, {born_ns, alive_ns})) return true;
+        for (const std::string& name : index_.queue(story.queue).reachable) {
+            if (may_be_removed(name, {}, sent, {alive_ns, alive_ns})) return false;
+        }
+        if (story.sighting() != nullptr) return !has_later_copy(story, story.sighting()->seen().hash, alive_ns);
+        return std::ranges::none_of(
+            senders, [&](const OpPart& send) { return has_later_copy(story, send.sent().hash, alive_ns); });
+    }
+
+private:
+    struct Life {
+        int64_t born_ns = 0;
+        int64_t alive_ns = 0;
+    };
+
+    ClusterTime sent_at_least(const MessageStory& story) const {
+        if (story.sighting() != nullptr && story.sighting()->seen().sent.ms != 0) return story.sighting()->seen().sent;
+        const OpPart* send = index_.sender(story);
+        if (send == nullptr || send->op->is_sqs()) return index_.earliest();
+        // The answer may be to a repetition, long after the request first took effect.
+        return send->op->at.time.plus_ms(-(send->op->returned_ns - send->op->invoked_ns) / ms_ns - 1);
+    }
+
+    // True if the queue may have removed the message without a delete. `id` is 0 if it is not known.
+    bool may_be_removed(const std::string& name, QueueId id, ClusterTime sent, Life life) const {
+        const QueueStory& queue = index_.queue(name);
+        const QueueTimeline& timeline = index_.timeline().queue(name);
+        const Interval later{life.alive_ns, never_ns};
+        const auto purges = purges_.find(name);
+        if (purges != purges_.end() && index_.may_happen(purges->second, later)) return true;
+        if (index_.may_happen(queue.deletions, later)) return true;
+        const queue::Counters* totals = final_totals(queue, id, life.alive_ns);
+        const bool limited =
+            timeline.most(Attribute::queue_messages_max, later) != 0 || timeline.most(Attribute::queue_bytes_max, later) != 0;
+        const bool drops = limited && timeline.may_be(Attribute::overflow, 1, later);
+        if (drops && (totals == nullptr || totals->dropped > 0)) return true;
+        if (totals != nullptr && totals->expired == 0) return false;
+        const int64_t retention_ms = timeline.least(Attribute::retention_ms, later);
+        if (id && !queue.over_sqs && !queue.partitioned) return index_.latest(id).ms - sent.ms >= retention_ms;
+        return index_.latest().ms - sent.ms >= retention_ms ||
+               (index_.history().ended_ns - life.born_ns) / ms_ns >= retention_ms;
+    }
+
+    // Returns the counters of a status that found the queue empty after `alive_ns`; null if there is none.
+    static const queue::Counters* final_totals(const QueueStory& queue, QueueId id, int64_t alive_ns) {
+        if (queue.partitioned || queue.statuses.empty()) return nullptr;
+        const Operation& last = *queue.statuses.back();
+        const bool tells = last.ok() && last.draining && !last.is_sqs() && last.at.queue == id &&
+                           last.invoked_ns > alive_ns && last.counters.live() == 0;
+        return tells ? &last.counters : nullptr;
+    }
+
+    // A redrive takes only the messages that were there when it began.
+    bool may_have_left(const std::string& name, Life life) const {
+        return index_.timeline().queue(name).most(Attribute::receives_max, {life.alive_ns, never_ns}) > 0 ||
+               index_.may_happen(index_.queue(name).redrives, {life.born_ns, never_ns});
+    }
+
+    // That copy is checked in its turn.
+    bool has_later_copy(const MessageStory& story, uint64_t hash, int64_t alive_ns) const {
+        const std::set<std::string>& reachable = index_.queue(story.queue).reachable;
+        const auto [begin, end] = copies_.equal_range(hash);
+        return std::any_of(begin, end, [&](const auto& entry) {
+            const MessageStory& copy = *entry.second;
+            return &copy != &story && reachable.contains(copy.queue) && copy.known_ns() > alive_ns;
+        });
+    }
+
+    const HistoryIndex& index_;
+    std::multimap<uint64_t, const MessageStory*> copies_;  // by hash: the messages that no send's response names
+    std::map<std::string, std::vector<const Operation*>> purges_;
+};
 
 }  // namespace
 
 void check_no_loss(const HistoryIndex& index, Verdict& verdict) {
     if (!index.history().drained) return;
+    const LossCheck check(index);
     for (const auto& [key, story] : index.messages()) {
-        if (story.sends.empty()) continue;
-        const Operation& send = *story.sends[0].op;
-        if (justly_gone(index, story, send)) continue;
-        if (index.dead_letters().contains({send.queue, key.second})) continue;  // Q16 judges it
+        // Only the queues that the history creates are drained.
+        if (story.sends.empty() && !index.timeline().queue(story.queue).known()) continue;
+        if (!check.is_lost(key, story)) continue;
+        const bool sent = !story.sends.empty();
         verdict.add("Q1",
-                    fmt::format("message {} of queue {} is lost: accepted by {}; received {} "
-                                "times, and nobody deleted it",
-                                key.second.value, key.first.value, to_string(send), story.leases.size()),
+                    fmt::format("{} is lost: {} by {}; received {} times, and nobody deleted it", name_of(key),
+                                sent ? "accepted" : "seen", to_string(*(sent ? story.sends[0] : *story.sighting()).op),
+                                story.leases.size()),
                     index.history().ended_ns);
     }
 }

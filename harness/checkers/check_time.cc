@@ -32,20 +32,22 @@ void check_monotone(const HistoryIndex& index, Verdict& verdict) {
     }
 }
 
-// True if the operation made a log entry. Receipts that are all invalid are refused without one.
-bool stamps_its_time(const Operation& op) {
+// True if the response comes from a log entry. Receipts that are all invalid are refused without one, and a partitioned
+// queue reports the position of the last partition only.
+bool stamps_its_time(const HistoryIndex& index, const Operation& op) {
     if (op.kind == OpKind::send || op.kind == OpKind::purge) return true;
-    return std::any_of(op.receipts.begin(), op.receipts.end(),
-                       [](const ReceiptUse& use) { return use.result != ErrorCode::receipt_invalid; });
+    const auto invalid = std::ranges::count(op.receipts, ErrorCode::receipt_invalid, &ReceiptUse::result);
+    return invalid < std::ssize(op.receipts) && (invalid == 0 || !index.queue(op.queue).partitioned);
 }
 
 void check_truth(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict) {
-    if (options.started_wall_ms == 0) return;
     for (const Operation& op : index.history().operations) {
         if (!op.ok() || !op.at.index) continue;
-        const int64_t asked = options.started_wall_ms + op.invoked_ns / 1'000'000;
-        const int64_t answered = options.started_wall_ms + op.returned_ns / 1'000'000;
-        const bool early = stamps_its_time(op) && op.at.time.ms < asked - options.clock_slack_ms;
+        const int64_t started_ms = options.started_wall_ms_at(op.returned_ns);
+        if (started_ms == 0) continue;
+        const int64_t asked = started_ms + op.invoked_ns / 1'000'000;
+        const int64_t answered = started_ms + op.returned_ns / 1'000'000;
+        const bool early = op.at.time.ms < asked - options.clock_slack_ms && stamps_its_time(index, op);
         const bool late = op.at.time.ms > answered + options.clock_slack_ms;
         if (!early && !late) continue;
         verdict.add("Q15",
@@ -56,36 +58,49 @@ void check_truth(const HistoryIndex& index, const CheckOptions& options, Verdict
     }
 }
 
+void check_delay(const HistoryIndex& index, const OpPart& send, const OpPart& lease, Verdict& verdict) {
+    const SeenMessage& seen = lease.seen();
+    const Operation& op = *lease.op;
+    const int64_t delay = send.sent().delay_ms >= 0
+                              ? send.sent().delay_ms
+                              : index.timeline().queue(op.queue).least(Attribute::delay_ms, during(*send.op));
+    if (seen.first_received < seen.sent.plus_ms(delay)) {
+        verdict.add("Q15",
+                    fmt::format("received {} ms after it was sent with a delay of {}: {}",
+                                seen.first_received.ms - seen.sent.ms, delay, to_string(op)),
+                    op.returned_ns);
+    }
+    if (!send.op->is_sqs() && seen.sent > send.op->at.time) {
+        verdict.add("Q15", "a message was sent later than its send was answered: " + to_string(op), op.returned_ns);
+    }
+}
+
+void check_retention(const HistoryIndex& index, const OpPart& lease, Verdict& verdict) {
+    const SeenMessage& seen = lease.seen();
+    const Operation& op = *lease.op;
+    if (!op.attempt_id.empty()) return;  // it may renew a lease, during which a FIFO message does not expire
+    const bool exact = !op.is_sqs() && op.visibility_ms >= 0;
+    const ClusterTime taken = exact ? seen.leased_until.plus_ms(-op.visibility_ms) : seen.first_received;
+    const int64_t retention = index.timeline().queue(op.queue).most(Attribute::retention_ms, during(op));
+    if (taken.ms - seen.sent.ms < retention) return;
+    verdict.add("Q15",
+                fmt::format("delivered {} ms after it was sent, past retention ({}): {}", taken.ms - seen.sent.ms,
+                            retention, to_string(op)),
+                op.returned_ns);
+}
+
 void check_message(const HistoryIndex& index, const MessageStory& story, Verdict& verdict) {
+    const OpPart* send = index.sender(story);
+    const SeenMessage* first = nullptr;
     for (const OpPart& lease : story.leases) {
         const SeenMessage& seen = lease.seen();
-        const Operation& op = *lease.op;
-        if (!story.sends.empty()) {
-            const int64_t delay = std::max<int64_t>(0, story.sends[0].sent().delay_ms);
-            if (seen.first_received < seen.sent.plus_ms(delay)) {
-                verdict.add("Q15",
-                            fmt::format("received {} ms after it was sent with a delay of {}: "
-                                        "{}",
-                                        seen.first_received.ms - seen.sent.ms, delay, to_string(op)),
-                            op.returned_ns);
-            }
-            if (seen.sent > story.sends[0].op->at.time) {
-                verdict.add("Q15", "a message was sent later than its send was answered: " + to_string(op),
-                            op.returned_ns);
-            }
-        }
-        const int64_t retention = index.queue(op.queue).retention_ms_max;
-        const int64_t visibility = std::max<int64_t>(0, op.visibility_ms);
-        const ClusterTime taken = op.visibility_ms < 0 ? seen.first_received : seen.leased_until.plus_ms(-visibility);
-        if (retention > 0 && taken.ms - seen.sent.ms >= retention) {
-            verdict.add("Q15",
-                        fmt::format("delivered {} ms after it was sent, past retention ({}): "
-                                    "{}",
-                                    taken.ms - seen.sent.ms, retention, to_string(op)),
-                        op.returned_ns);
-        }
-        if (seen.sent != story.leases[0].seen().sent || seen.first_received != story.leases[0].seen().first_received) {
-            verdict.add("Q15", "the times of a message changed: " + to_string(op), op.returned_ns);
+        // SQS reports times only if it is asked to, and for a dead letter those of its first queue.
+        if (lease.op->is_sqs() && (seen.sent.ms == 0 || seen.first_received.ms == 0 || story.sends.empty())) continue;
+        if (send != nullptr) check_delay(index, *send, lease, verdict);
+        check_retention(index, lease, verdict);
+        if (first == nullptr) first = &seen;
+        if (seen.sent != first->sent || seen.first_received != first->first_received) {
+            verdict.add("Q15", "the times of a message changed: " + to_string(*lease.op), lease.op->returned_ns);
         }
     }
 }

@@ -21,7 +21,7 @@ void check_origin(const HistoryIndex& index, Verdict& verdict);
 // Q3: a deleted message is never handed out again.
 void check_deleted(const HistoryIndex& index, Verdict& verdict);
 // Judges Q4 (one holder of a lease at a time) and Q6 (receive counts).
-void check_leases(const HistoryIndex& index, Verdict& verdict);
+void check_leases(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict);
 // Q5: a stale receipt has no effect.
 void check_receipts(const HistoryIndex& index, Verdict& verdict);
 // Q14: the counters of every status agree with what clients did, and the queue never exceeds its maximum size (S).
@@ -39,10 +39,10 @@ void check_access(const HistoryIndex& index, const CheckOptions& options, Verdic
 void check_positions(const HistoryIndex& index, Verdict& verdict);
 
 // Q7: order within a FIFO group. Q8: while one of its messages is leased, no later one is handed out.
-void check_fifo(const HistoryIndex& index, Verdict& verdict);
+void check_fifo(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict);
 // Q9: two sends with one deduplication id are one message within the window, and two outside of it.
 void check_deduplication(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict);
-// Q16: a dead letter has one live copy, whose count begins anew. L11: a poison message becomes a dead letter.
+// Q16: a dead letter or redriven message has one live copy. L11: a poison message becomes a dead letter.
 void check_dead_letters(const HistoryIndex& index, Verdict& verdict);
 // L2: every call is answered in time. L10: so is a change of members, with a definite outcome.
 void check_answered(const HistoryIndex& index, Verdict& verdict);
