@@ -39,13 +39,18 @@ const replica::QueueService* AuditedCluster::data(NodeId node, GroupId group) co
     return on != nullptr ? on->data(group) : nullptr;
 }
 
-ClusterTime AuditedCluster::created(QueueId queue) const {
+const metadata::QueueRecord* AuditedCluster::queue_record(QueueId queue) const {
     for (const sim::Machine* machine : cluster_->storage_machines()) {
         const replica::ReplicaHost* on = cluster_->host_on(*machine);
         const auto* record = on != nullptr ? on->catalogue().find_queue(queue) : nullptr;
-        if (record != nullptr) return record->created;
+        if (record != nullptr) return record;
     }
-    return {};
+    return nullptr;
+}
+
+ClusterTime AuditedCluster::created(QueueId queue) const {
+    const metadata::QueueRecord* record = queue_record(queue);
+    return record != nullptr ? record->created : ClusterTime{};
 }
 
 ReplicaRecord& AuditedCluster::record(NodeId node, GroupId group) {

@@ -54,6 +54,8 @@ public:
     replica::ReplicaHost* host(NodeId node) const;
     const raft::Raft* core(NodeId node, GroupId group) const;
     const replica::QueueService* data(NodeId node, GroupId group) const;
+    // Returns null if no node knows the queue.
+    const metadata::QueueRecord* queue_record(QueueId queue) const;
     // When the catalogue created the queue; zero if no node knows it.
     ClusterTime created(QueueId queue) const;
     // Returns what is remembered of a replica. The first call after a restart begins a new life of it.

@@ -6,6 +6,13 @@ namespace quern::harness {
 
 ModelAudit::ModelAudit(AuditedCluster& cluster, Verdict& verdict) : cluster_(cluster), verdict_(verdict) {
     effects_.created = [this](QueueId queue) { return cluster_.created(queue); };
+    effects_.journal.name_of = [this](QueueId queue) -> std::optional<JournalName> {
+        const metadata::QueueRecord* record = cluster_.queue_record(queue);
+        if (record == nullptr) return std::nullopt;
+        const std::string account = record->name.account == metadata::default_account ? "" : record->name.account + ":";
+        return JournalName{account + std::string(record->whole_name()),
+                           record->is_further_part() ? record->parts.all.front().id : queue};
+    };
 }
 
 ModelAudit::~ModelAudit() = default;

@@ -25,6 +25,7 @@ public:
     void level_raised(GroupId group, LogIndex index, uint32_t level);
     // Returns null if the group has applied nothing yet.
     const GroupJudge* judge(GroupId group) const;
+    const Journal& journal() const { return effects_.journal; }
 
 private:
     struct Group {

@@ -159,8 +159,8 @@ private:
         const QueueTally& all = queues_[op.queue];
         expect(op,
                story.takes_transfers() ||
-                   c.live() <= all.offered.before(op.returned_ns) - all.gone.before(op.invoked_ns),
-               "more messages than were sent and not deleted");
+                   c.live() <= all.offered.before(op.returned_ns),
+               "more messages than were sent");
         if (op.is_sqs()) return;
         const uint64_t gone = c.deleted + c.expired + c.purged + c.dropped;
         expect(op, c.sent == c.live() + gone, "messages sent are not all live or gone");

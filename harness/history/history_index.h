@@ -27,8 +27,8 @@ struct OpPart {
     bool in_doubt() const;
 };
 
-// True if an SDK may have sent the call more than once. An attempt that it abandoned may arrive at any later time.
-inline bool was_retried(const Operation& op) { return op.is_sqs() && (op.sqs.attempts > 1 || !op.returned()); }
+// True if an SDK may have abandoned an attempt at the call, which may arrive at any later time.
+inline bool was_retried(const Operation& op) { return op.is_sqs() && (op.sqs.doubtful > 0 || !op.returned()); }
 
 using MessageKey = std::pair<QueueId, MessageSeq>;
 using ContentKey = std::pair<std::string, uint64_t>;  // queue name, hash

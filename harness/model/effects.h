@@ -6,6 +6,7 @@
 #include <map>
 #include <vector>
 
+#include "harness/model/journal.h"
 #include "harness/model/reference_queue.h"
 #include "harness/model/token_map.h"
 #include "system/base/ids.h"
@@ -48,6 +49,7 @@ struct Effects {
     };
     std::map<std::pair<QueueId, uint64_t>, Batch> batches;  // by source and number
     std::set<QueueId> dropped;
+    Journal journal;
     GroupBounds bounds;
     // Returns when the catalogue created a queue; 0 if nobody knows.
     std::function<ClusterTime(QueueId)> created = [](QueueId) { return ClusterTime{}; };

@@ -40,6 +40,10 @@ void GroupJudge::raise_level(uint32_t level) {
 void GroupJudge::begin(LogIndex index, ClusterTime time, int64_t now_ns, uint32_t level) {
     // A node that is still starting reports only entries with commands. The others have no time, but end what is due.
     while (index_ && index_.next() < index) begin(index_.next(), time_, now_ns);
+    // The entry before has no end() then, nor if the node that applied it died.
+    for (const QueueId id : touched_) {
+        if (queues_.contains(id)) effects_.journal.add_state(id, queues_.at(id), now_ns_);
+    }
     now_ns_ = now_ns;
     index_ = index;
     if (time < time_) {
@@ -84,6 +88,7 @@ void GroupJudge::end(const std::function<queue::Counters(QueueId)>& counters_of)
         if (queue == queues_.end()) continue;
         const queue::Counters& mine = queue->second.counters();
         const queue::Counters theirs = counters_of(id);
+        effects_.journal.add_state(id, queue->second, now_ns_);
         counted_[id].emplace_back(index_, mine);
         if (mine == theirs) continue;
         found("Q14", fmt::format("queue {} counts ready {} delayed {} leased {} bytes {} sent {} received "
@@ -187,6 +192,8 @@ void GroupJudge::command(const queue::Command& command, const queue::Reply& repl
     }
     if (std::holds_alternative<queue::DropQueue>(command.operation)) return drop(command);
     if (std::holds_alternative<queue::Tick>(command.operation)) return;
+    if (std::holds_alternative<queue::HoldCut>(command.operation)) return;
+    effects_.journal.add_command(command, reply, now_ns_);
     if (judge_move(command, reply) || !check_token(command, reply)) return;
     if (const Error* error = std::get_if<Error>(&reply.result)) return refused(command, *error);
     const auto at = queues_.find(command.queue);
@@ -252,6 +259,7 @@ void GroupJudge::ensure(const queue::Command& command, const queue::EnsureQueue&
     if (!fresh && at->second.version >= command.record_version) return;
     at->second.version = command.record_version;
     at->second.attributes = operation.attributes;
+    effects_.journal.add_attributes(command.queue, operation.attributes);
     touched_.insert(command.queue);
 }
 
@@ -264,6 +272,7 @@ void GroupJudge::drop(const queue::Command& command) {
     if (at == queues_.end()) return;
     at->second.purge();
     note_removed(command.queue, at->second);
+    effects_.journal.add_closing(command.queue, now_ns_);
     queues_.erase(at);
 }
 

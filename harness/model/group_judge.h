@@ -30,7 +30,7 @@ public:
 
     // Checks that an ok answer to a client agrees with the log.
     void check_answer(const Operation& op) const;
-    // Checks that a refused send is in no log.
+    // Checks that a refused send, or a refused entry of one, is in no log.
     void check_refused(const Operation& op) const;
     // True if a message of this content was ever accepted.
     bool was_sent(uint64_t hash) const { return sent_.contains(hash); }
@@ -50,8 +50,8 @@ public:
 
 private:
     struct Birth {
-        uint64_t hash = 0;
-        uint32_t size_bytes = 0;
+        ContentHash hash;
+        bool fifo = false;
         LogIndex born;
         LogIndex gone{UINT64_MAX};
         ClusterTime sent;
@@ -104,6 +104,7 @@ private:
     void check_redriven(ReferenceQueue& queue, const queue::BeginTransfer& begin, const std::vector<MessageSeq>& taken);
     void admit_transfer(QueueId id, ReferenceQueue& queue, const queue::AdmitTransfer& admit,
                         const queue::AdmitReply& reply);
+    void check_label(const queue::AdmitTransfer& admit, size_t entry, const ReferenceQueue::Message& original) const;
     void end_transfer(QueueId id, ReferenceQueue& queue, const queue::EndTransfer& end);
     // judge_moves.cc
     bool judge_move(const queue::Command& command, const queue::Reply& reply);

@@ -26,7 +26,8 @@ void GroupJudge::check_answer(const Operation& op) const {
         for (const SentMessage& sent : op.sent) {
             if (sent.error != ErrorCode::ok) continue;
             const auto birth = births_.find({op.at.queue, sent.seq});
-            if (birth == births_.end() || birth->second.hash != sent.hash) {
+            // A duplicate in a FIFO queue names the first message.
+            if (birth == births_.end() || (!birth->second.hash.matches(sent.hash) && !birth->second.fifo)) {
                 wrong("Q1", "a send was answered as done that is not in the log");
             } else if (birth->second.born > op.at.index) {
                 wrong("Q1", "a send was answered before its index");
@@ -35,7 +36,7 @@ void GroupJudge::check_answer(const Operation& op) const {
     }
     for (const SeenMessage& seen : op.seen) {
         const auto birth = births_.find({op.at.queue, seen.seq});
-        if (birth == births_.end() || birth->second.hash != seen.hash) {
+        if (birth == births_.end() || !birth->second.hash.matches(seen.hash)) {
             wrong("Q12", "a message was handed out whose bytes are not in the log");
             continue;
         }
@@ -54,7 +55,8 @@ void GroupJudge::check_answer(const Operation& op) const {
             wrong("Q4", "a lease ends at another time than its holder was told");
         }
     }
-    if (op.kind == OpKind::status) {
+    // The counts of several partitions are sums; check_effects() checks those.
+    if (op.kind == OpKind::status && !effects_.journal.has_partitions(op.at.queue)) {
         const auto counted = counted_.find(op.at.queue);
         const queue::Counters* there = counted == counted_.end() ? nullptr : counters_at(counted->second, op.at.index);
         if (there == nullptr || *there != op.counters) {
@@ -69,8 +71,9 @@ void GroupJudge::check_answer(const Operation& op) const {
 // Q13: a refused send is in no log. Only contents of some size are unique, so smaller ones are skipped.
 void GroupJudge::check_refused(const Operation& op) const {
     constexpr uint32_t unique_bytes = 16;
-    if (op.kind != OpKind::send || op.outcome != OpOutcome::fail || !op.returned()) return;
+    if (op.kind != OpKind::send || op.outcome == OpOutcome::info || !op.returned()) return;
     for (const SentMessage& sent : op.sent) {
+        if (op.ok() && sent.error == ErrorCode::ok) continue;
         if (sent.size_bytes < unique_bytes || !was_sent(sent.hash)) continue;
         verdict_.add("Q13", "a send that was refused is in the log: " + to_string(op), op.returned_ns);
     }

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include "harness/model/group_judge.h"
-#include "system/base/checksum.h"
 
 namespace quern::harness {
 
@@ -12,14 +11,6 @@ namespace {
 
 constexpr int64_t twelve_hours_ms = 12LL * 3600 * 1000;
 constexpr int64_t delay_ms_max = int64_t{1} << 50;
-
-// Returns the size of the trace header that an SQS gateway has put last among a message's attributes.
-size_t bytes_of_trace(std::string_view message) {
-    constexpr std::string_view name = "AWSTraceHeader";
-    constexpr size_t prefix_bytes = 6;
-    const size_t at = message.rfind(name);
-    return at == std::string_view::npos ? 0 : message.size() - at + prefix_bytes;
-}
 
 // Returns the error that a message must get, however much room there is.
 ErrorCode error_of(const queue::SendEntry& entry, const ReferenceQueue& queue, bool must_come_due) {
@@ -42,16 +33,16 @@ ErrorCode error_of(const queue::SendEntry& entry, const ReferenceQueue& queue, b
 MessageSeq GroupJudge::store(QueueId id, ReferenceQueue& queue, const queue::SendEntry& entry, int64_t delay_ms,
                              QueueId source) {
     const queue::Label label = queue::decode_label(entry.content, entry.label_bytes).value_or(queue::Label{});
-    const uint64_t hash = hash64(entry.content);
+    const ContentHash hash = ContentHash::of(entry);
     ReferenceQueue::Message message{static_cast<uint32_t>(entry.content.size())};
     message.group = label.group;
     message.priority = std::min(label.priority, static_cast<uint8_t>(queue.attributes.priority_levels - 1));
-    message.body_hash =
-        entry.label_bytes == 0 ? hash : hash64(entry.content.first(entry.content.size() - entry.label_bytes));
+    message.body_hash = hash.whole;
     message.source = source;
     const MessageSeq seq = queue.accept(message, delay_ms, time_.ms);
-    sent_.insert(hash);
-    births_[{id, seq}] = {hash, message.size_bytes, index_, LogIndex(UINT64_MAX), time_};
+    sent_.insert(hash.without_trace);
+    effects_.journal.add_message(id, hash, entry);
+    births_[{id, seq}] = {hash, queue.attributes.fifo, index_, LogIndex(UINT64_MAX), time_};
     return seq;
 }
 

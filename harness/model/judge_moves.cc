@@ -64,6 +64,7 @@ void GroupJudge::seal(QueueId id, CatalogueVersion move) {
     }
     effects_.seals[{id, move}] = {this, time_, queue->second};
     effects_.places[id] = {GroupId{}, move};
+    effects_.journal.add_closing(id, now_ns_);
     closed_[id] = {move, std::move(queue->second)};
     queues_.erase(queue);
 }

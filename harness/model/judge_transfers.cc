@@ -99,6 +99,8 @@ void GroupJudge::admit_transfer(QueueId id, ReferenceQueue& queue, const queue::
             if (original == batch.messages.end() || original->second.body_hash != copy.body_hash ||
                 original->second.group != copy.group) {
                 found("Q12", "a message has changed on its way to another queue");
+            } else {
+                check_label(admit, i, original->second);
             }
             batch.taken.insert(expected.through);
         }
@@ -106,6 +108,29 @@ void GroupJudge::admit_transfer(QueueId id, ReferenceQueue& queue, const queue::
     if (reply.through != batch.judged->through || reply.obstacle != batch.judged->obstacle) {
         found("Q16", fmt::format("a queue says that it has taken a batch up to message {}, but has up to {}",
                                  reply.through.value, batch.judged->through.value));
+    }
+}
+
+// A dead letter records its first id and times, and all its receives. A redriven message records nothing.
+void GroupJudge::check_label(const queue::AdmitTransfer& admit, size_t entry,
+                             const ReferenceQueue::Message& original) const {
+    const QueueJournal* source = effects_.journal.find(admit.source);
+    const queue::MessageId id{admit.source, admit.numbers[entry]};
+    if (source == nullptr || source->message(id.seq) == nullptr) return;
+    const queue::Label label =
+        queue::decode_label(admit.entries[entry].content, admit.entries[entry].label_bytes).value_or(queue::Label{});
+    queue::Label expected = label_from(source->message(id.seq)->label);
+    if (original.leaving == Leaving::dead) {
+        if (!expected.origin) expected.origin = {{}, id, {original.sent_ms}, {original.first_received_ms}};
+        expected.origin->queue = source->name ? std::string_view(source->name->name) : admit.source_name;
+        expected.origin->queue.remove_prefix(expected.origin->queue.rfind(':') + 1);
+        expected.origin->receive_count += original.epoch;
+        if (label.origin) expected.origin->error = label.origin->error;
+    } else {
+        expected.origin.reset();
+    }
+    if (label != expected) {
+        found("Q16", fmt::format("message {} of queue {} arrives with wrong metadata", id.seq.value, id.queue.value));
     }
 }
 

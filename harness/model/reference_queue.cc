@@ -43,6 +43,7 @@ void ReferenceQueue::remove(MessageSeq seq, uint64_t Counters::*gone) {
     --counters_.ready;
     --tenants_[{m.group, m.priority}].ready;
     batch.erase(seq);
+    leaving_ -= m.leaving != Message::Leaving::no ? 1 : 0;
     counters_.live_bytes -= m.size_bytes;
     ++(counters_.*gone);
     live_.erase(seq);
@@ -144,6 +145,7 @@ MessageSeq ReferenceQueue::accept(Message message, int64_t delay_ms, int64_t now
 
 void ReferenceQueue::set_leaving(MessageSeq seq, Message::Leaving leaving) {
     Message& m = live_.at(seq);
+    leaving_ += uint64_t{leaving != Message::Leaving::no} - uint64_t{m.leaving != Message::Leaving::no};
     m.leaving = leaving;
     leaving == Message::Leaving::no ? put(seq, m, MessageState::ready, 0)
                                     : put(seq, m, MessageState::delayed, INT64_MAX);
@@ -174,7 +176,7 @@ uint64_t ReferenceQueue::purge() {
     seen.clear();
     batch.clear();
     counters_.ready = counters_.delayed = counters_.leased = counters_.live_bytes = 0;
-    leased_bytes_ = 0;
+    leased_bytes_ = leaving_ = 0;
     counters_.purged += purged;
     return purged;
 }

@@ -64,6 +64,8 @@ public:
     const std::map<MessageSeq, Message>& live() const { return live_; }
     const std::set<MessageSeq>& ready() const { return ready_; }
     const queue::Counters& counters() const { return counters_; }
+    // Counts the dead letters and the messages in transit.
+    uint64_t leaving() const { return leaving_; }
     MessageSeq next_seq() const { return next_seq_; }
     // Returns the messages that were removed since the last call.
     std::vector<MessageSeq> take_removed() { return std::exchange(removed_, {}); }
@@ -119,6 +121,7 @@ private:
     std::map<Tenant, Service> tenants_;
     uint64_t moment_ = 0;
     uint64_t leased_bytes_ = 0;
+    uint64_t leaving_ = 0;
     MessageSeq next_seq_{1};
     std::vector<MessageSeq> removed_;
 };

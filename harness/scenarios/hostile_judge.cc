@@ -21,7 +21,8 @@ void tell(Operation& op, const wire::SendRequest& send) {
     op.kind = OpKind::send;
     for (const queue::SendEntry& entry : send.entries) {
         SentMessage sent;
-        sent.hash = hash64(entry.content);
+        const size_t label_bytes = std::min<size_t>(entry.label_bytes, entry.content.size());
+        sent.hash = hash64(entry.content.first(entry.content.size() - label_bytes));
         sent.size_bytes = static_cast<uint32_t>(entry.content.size());
         sent.delay_ms = entry.delay_ms;
         op.sent.push_back(std::move(sent));

@@ -1,0 +1,170 @@
+// The effects of receives, deletes and visibility changes.
+#include <fmt/format.h>
+
+#include "harness/history/disturbances.h"
+#include "harness/model/effect_check.h"
+#include "system/base/client_limits.h"
+
+namespace quern::harness {
+
+namespace {
+
+const queue::Delivery* delivery_of(const QueueJournal::Receive& receive, const SeenMessage& seen) {
+    const auto found = std::ranges::find(receive.deliveries, seen.seq, &queue::Delivery::seq);
+    return found != receive.deliveries.end() && found->epoch == seen.epoch ? &*found : nullptr;
+}
+
+// These return in what the log differs from what the client asked or was told; empty if in nothing.
+
+std::string request_difference(const Operation& op, const queue::Receive& logged, bool fifo) {
+    if (logged.messages_max != op.messages_max) return fmt::format("was for {} messages", logged.messages_max);
+    if (logged.visibility_ms != op.visibility_ms) return fmt::format("had visibility {} ms", logged.visibility_ms);
+    if (logged.attempt != (fifo ? queue::hash_id(op.attempt_id) : queue::IdHash{})) return "had another attempt id";
+    return {};
+}
+
+// SQS reports a dead letter's first times, and adds its receives in earlier queues. It reports only what it is asked for.
+std::string delivery_difference(const Operation& op, const SeenMessage& seen, const queue::Delivery& logged,
+                                const QueueJournal::Message* message) {
+    queue::Origin past{{}, {}, logged.sent, logged.first_received};
+    if (op.is_sqs() && message != nullptr) past = label_from(message->label).origin.value_or(past);
+    const auto differs = [&op](int64_t told, int64_t real) { return told != real && (told != 0 || !op.is_sqs()); };
+    const int64_t count = int64_t{past.receive_count} + logged.receive_count;
+    if (differs(seen.receive_count, count)) return fmt::format("had receive count {}", count);
+    if (differs(seen.sent.ms, past.sent.ms)) return fmt::format("had sent time {}, not {}", past.sent.ms, seen.sent.ms);
+    if (differs(seen.first_received.ms, past.first_received.ms)) {
+        return fmt::format("had first-received time {}, not {}", past.first_received.ms, seen.first_received.ms);
+    }
+    if (differs(seen.leased_until.ms, logged.leased_until.ms)) {
+        return fmt::format("leased until {}", logged.leased_until.ms);
+    }
+    return {};
+}
+
+std::string response_difference(const QueueJournal& journal, const Operation& op, const QueueJournal::Receive& logged,
+                                bool may_leave_out) {
+    const queue::Delivery* previous = nullptr;
+    for (const SeenMessage& seen : op.seen) {
+        const queue::Delivery* delivery = delivery_of(logged, seen);
+        if (delivery == nullptr) return fmt::format("did not lease message {}", seen.seq.value);
+        if (previous != nullptr && delivery <= previous) return "had its messages in another order";
+        previous = delivery;
+        std::string difference = delivery_difference(op, seen, *delivery, journal.message(seen.seq));
+        if (!difference.empty()) return difference;
+    }
+    if (logged.deliveries.size() == op.seen.size() || may_leave_out) return {};
+    return fmt::format("leased {} messages", logged.deliveries.size());
+}
+
+bool is_use_of(const QueueJournal::Use& logged, const Operation& op, const ReceiptUse& use) {
+    return logged.receipt.queue == use.receipt.queue && logged.receipt.epoch == use.receipt.epoch &&
+           logged.visibility_ms.has_value() == (op.kind == OpKind::change_visibility);
+}
+
+}  // namespace
+
+bool EffectCheck::may_leave_out(const Operation& op) const {
+    const Disturbances* disturbances = options_.history.disturbances;
+    return disturbances != nullptr ? disturbances->excuse(op, Excuse::damage) : options_.history.damage;
+}
+
+// The call must have taken its leases itself. Its response is that of the command, or of a repetition, which leaves out
+// the leases that have ended since.
+void EffectCheck::check_receive(const Operation& op) {
+    Partition* own = partition(op.at.queue);
+    if (own == nullptr) return report("Q2", "messages came from a queue that never had this name", op);
+    std::string difference;
+    bool taken = false;
+    for (const QueueJournal::Receive* logged : own->receives.find(op.seen[0].seq.value, during(op))) {
+        if (delivery_of(*logged, op.seen[0]) == nullptr || (logged->repeated && !taken)) continue;
+        difference = request_difference(op, logged->request, story_.fifo);
+        if (!difference.empty()) continue;
+        taken = true;
+        const bool fewer = logged->deliveries.size() > op.seen.size();
+        difference = response_difference(*own->journal, op, *logged, fewer && may_leave_out(op));
+        if (difference.empty()) return note_served(*own, logged->attributes, op);
+    }
+    if (difference.empty()) return report("Q4", "no log gave this lease during the call", op);
+    report("Q32", "in the log this receive " + difference, op);
+}
+
+void EffectCheck::check_wait(const Operation& op) const {
+    constexpr int64_t ms_ns = 1'000'000;
+    // A client waits in a partitioned queue for as long as the queue said when it learned of the partitions.
+    const Interval when{story_.partitioned ? 0 : op.invoked_ns, op.returned_ns};
+    const int64_t wait_ms = op.default_wait ? timeline_.least(Attribute::receive_wait_ms, when) : op.wait_ms;
+    // Clocks drift, and each hop rounds to milliseconds.
+    const int64_t least_ms = std::min(wait_ms, limits::poll_wait_ms_max) * 99 / 100 - 3;
+    if (op.returned_ns - op.invoked_ns >= least_ms * ms_ns || !options_.polls_last) return;
+    const bool leased = std::ranges::any_of(partitions_, [&op](const auto& own) {
+        return !applied_during(own.second.journal->receives, during(op)).empty();
+    });
+    if (leased && may_leave_out(op)) return;
+    report("Q32", fmt::format("a receive came back empty before its wait of {} ms was over", wait_ms), op);
+}
+
+void EffectCheck::check_content(const QueueJournal& journal, const Operation& op, const SeenMessage& seen) const {
+    const QueueJournal::Message* message = journal.message(seen.seq);
+    if (message == nullptr || !message->hash.matches(seen.hash)) {
+        return report("Q12", fmt::format("message {} has other bytes in the log", seen.seq.value), op);
+    }
+    const queue::Label label = label_from(message->label);
+    const queue::Origin origin = label.origin.value_or(queue::Origin{});
+    const auto differs = [&op](std::string_view told, std::string_view real) {
+        return told != real && (!told.empty() || !op.is_sqs());
+    };
+    const bool has_own_id = !op.is_sqs() || !label.origin;
+    const char* wrong = nullptr;
+    if (differs(seen.group_id, label.group)) wrong = "group";
+    if (has_own_id && differs(seen.dedup_id, label.deduplication)) wrong = "deduplication id";
+    if (!op.is_sqs() && seen.priority != label.priority) wrong = "priority";
+    if (differs(seen.from_queue, origin.queue)) wrong = "source queue";
+    if (queue::MessageId{seen.from_id, seen.from_seq} != origin.id && (seen.from_id || !op.is_sqs())) {
+        wrong = "original id";
+    }
+    if (wrong != nullptr) report("Q32", fmt::format("message {} has another {} in the log", seen.seq.value, wrong), op);
+}
+
+void EffectCheck::check_receipt(const Operation& op, const ReceiptUse& use) {
+    const Partition* own = partition(use.receipt.queue);
+    if (!use.genuine || own == nullptr) return;  // check_receipts() sees to it that these are refused
+    const auto which = [&use] { return fmt::format("receipt {}/{}", use.receipt.seq.value, use.receipt.epoch.value); };
+    std::optional<int64_t> other_visibility_ms;
+    for (const QueueJournal::Use* logged : own->uses.find(use.receipt.seq.value, during(op))) {
+        if (!is_use_of(*logged, op, use) || logged->result != use.result) continue;
+        if (logged->visibility_ms.value_or(use.visibility_ms) == use.visibility_ms) return;
+        other_visibility_ms = logged->visibility_ms;
+    }
+    if (other_visibility_ms) {
+        return report("Q32", fmt::format("in the log {} got visibility {} ms", which(), *other_visibility_ms), op);
+    }
+    // The receipts of a deleted queue or a removed partition are invalid.
+    const auto states = states_during(*own->journal, during(op));
+    const bool closed = !std::ranges::all_of(states, &QueueJournal::State::open);
+    if (use.result == ErrorCode::receipt_invalid && closed) return;
+    report("Q32", fmt::format("no log gave {} the result {} during the call", which(), error_name(use.result)), op);
+}
+
+// A delete or change that took effect needs a call that was not told otherwise.
+void EffectCheck::check_was_used(const QueueJournal::Use& use) const {
+    if (use.result != ErrorCode::ok) return;
+    const auto story = index_.messages().find({use.receipt.queue, use.receipt.seq});
+    const Operation* refused = nullptr;
+    if (story != index_.messages().end()) {
+        for (const OpPart& part : use.visibility_ms ? story->second.changes : story->second.deletes) {
+            const Operation& op = *part.op;
+            const bool same_value = use.visibility_ms.value_or(part.use().visibility_ms) == part.use().visibility_ms;
+            if (!is_use_of(use, op, part.use()) || !same_value || op.invoked_ns > use.at_ns) continue;
+            const bool accepted = op.ok() && part.use().result == ErrorCode::ok && op.returned_ns >= use.at_ns;
+            if (accepted || was_retried(op) || (op.possible() && !op.ok())) return;
+            if (!op.ok() || part.use().result != ErrorCode::ok) refused = &op;
+        }
+    }
+    const std::string what = fmt::format("receipt {}/{} of queue {} {}", use.receipt.seq.value, use.receipt.epoch.value,
+                                         use.receipt.queue.value,
+                                         use.visibility_ms ? "changed its lease" : "was used for a delete");
+    if (refused == nullptr) return report_at("Q32", what + ", though no call asked for that", use.at_ns);
+    verdict_.add("Q13", fmt::format("{}, though that was refused: {}", what, to_string(*refused)), use.at_ns);
+}
+
+}  // namespace quern::harness
