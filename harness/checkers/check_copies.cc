@@ -21,8 +21,8 @@ public:
         const Operation& b = *second.op;
         if (a.at.queue != b.at.queue) return;
         const Interval both{first_use_ns, std::max(a.returned_ns, b.returned_ns)};
-        const char* wrong = first.sent().seq == second.sent().seq ? why_not_one(first, second, both)
-                                                                  : why_not_two(first, second, both);
+        const char* wrong =
+            first.sent().seq == second.sent().seq ? why_not_one(first, second, both) : why_not_two(first, second, both);
         if (wrong == nullptr) return;
         verdict_.add("Q9", fmt::format("{}: {} and {}", wrong, to_string(a), to_string(b)), both.until_ns);
     }
@@ -118,11 +118,11 @@ void check_chain(const HistoryIndex& index, const std::vector<Relative>& family,
             if (may_follow(index, a, b) || may_follow(index, b, a)) continue;
             const int64_t at_ns = std::max(witness_of(a).returned_ns, witness_of(b).returned_ns);
             if (target_may_be_deleted(index, sent_to, {sent_ns, at_ns})) continue;
-            return verdict.add("Q16",
-                               fmt::format("{} and {} are two live copies of one message: {} and {}",
-                                           name_of(family[i].key), name_of(family[j].key), to_string(witness_of(a)),
-                                           to_string(witness_of(b))),
-                               at_ns);
+            return verdict.add(
+                "Q16",
+                fmt::format("{} and {} are two live copies of one message: {} and {}", name_of(family[i].key),
+                            name_of(family[j].key), to_string(witness_of(a)), to_string(witness_of(b))),
+                at_ns);
         }
     }
 }

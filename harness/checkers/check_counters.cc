@@ -118,7 +118,8 @@ private:
         if (first == nullptr) return;
         QueueTally& tally = queues_[first->queue];
         tally.gone.add(first->returned_ns, 1);
-        if (const OpPart* send = index_.sender(story)) tally.gone_bytes.add(first->returned_ns, send->sent().size_bytes);
+        if (const OpPart* send = index_.sender(story))
+            tally.gone_bytes.add(first->returned_ns, send->sent().size_bytes);
     }
 
     // A queue may refuse a message as too much only if it can have been full at some moment of the call. In a FIFO queue
@@ -157,9 +158,7 @@ private:
     void judge(const Operation& op, const QueueStory& story) {
         const queue::Counters& c = op.counters;
         const QueueTally& all = queues_[op.queue];
-        expect(op,
-               story.takes_transfers() ||
-                   c.live() <= all.offered.before(op.returned_ns),
+        expect(op, story.takes_transfers() || c.live() <= all.offered.before(op.returned_ns),
                "more messages than were sent");
         if (op.is_sqs()) return;
         const uint64_t gone = c.deleted + c.expired + c.purged + c.dropped;

@@ -22,11 +22,11 @@ void check_removals(const MessageStory& story, const std::vector<const Operation
         const Operation& removal = **at;
         if (!removal.ok() || last->invoked_ns <= removal.returned_ns) continue;
         const bool purge = removal.kind == OpKind::purge;
-        return verdict.add(purge ? "Q17" : "Q18",
-                           fmt::format("a {} came back: {}; removed by {}",
-                                       purge ? "purged message" : "message of a deleted queue", to_string(*last),
-                                       to_string(removal)),
-                           last->returned_ns);
+        return verdict.add(
+            purge ? "Q17" : "Q18",
+            fmt::format("a {} came back: {}; removed by {}", purge ? "purged message" : "message of a deleted queue",
+                        to_string(*last), to_string(removal)),
+            last->returned_ns);
     }
 }
 
@@ -50,7 +50,8 @@ bool names_incarnation(const HistoryIndex& index, const Operation& op) {
     if (op.kind == OpKind::create_queue || op.kind == OpKind::delete_queue || op.kind == OpKind::set_attributes) {
         return true;
     }
-    if (index.queue(op.queue).partitioned) return op.at.index && (op.kind == OpKind::status || op.kind == OpKind::purge);
+    if (index.queue(op.queue).partitioned)
+        return op.at.index && (op.kind == OpKind::status || op.kind == OpKind::purge);
     return op.at.index || (op.is_sqs() && (op.kind == OpKind::send || op.kind == OpKind::receive));
 }
 
@@ -192,7 +193,11 @@ void check_positions(const HistoryIndex& index, Verdict& verdict) {
 }
 
 void check_history(const History& history, const CheckOptions& options, Verdict& verdict) {
-    const HistoryIndex index(history);
+    check_history(HistoryIndex(history), options, verdict);
+}
+
+void check_history(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict) {
+    const History& history = index.history();
     check_no_loss(index, verdict);
     check_origin(index, verdict);
     check_deleted(index, verdict);
@@ -201,7 +206,7 @@ void check_history(const History& history, const CheckOptions& options, Verdict&
     check_counters(index, verdict);
     check_time(index, options, verdict);
     check_fences(index, verdict);
-    const AttributeTimeline timeline(history);
+    const AttributeTimeline& timeline = index.timeline();
     check_existence(history, timeline, options, verdict);
     if (options.changes_recorded) {
         check_application_errors(history, timeline, options, verdict);

@@ -116,8 +116,7 @@ void check_leases(const HistoryIndex& index, const CheckOptions& options, Verdic
                 verdict.add("Q4",
                             fmt::format("{} was handed out at T={} while leased until {}: {}; "
                                         "leased by {}",
-                                        name_of(key), taken.ms, until.ms, to_string(*lease.op),
-                                        to_string(*before.op)),
+                                        name_of(key), taken.ms, until.ms, to_string(*lease.op), to_string(*before.op)),
                             lease.op->returned_ns);
             }
         }

@@ -84,8 +84,8 @@ private:
         if (purges != purges_.end() && index_.may_happen(purges->second, later)) return true;
         if (index_.may_happen(queue.deletions, later)) return true;
         const queue::Counters* totals = final_totals(queue, id, life.alive_ns);
-        const bool limited =
-            timeline.most(Attribute::queue_messages_max, later) != 0 || timeline.most(Attribute::queue_bytes_max, later) != 0;
+        const bool limited = timeline.most(Attribute::queue_messages_max, later) != 0 ||
+                             timeline.most(Attribute::queue_bytes_max, later) != 0;
         const bool drops = limited && timeline.may_be(Attribute::overflow, 1, later);
         if (drops && (totals == nullptr || totals->dropped > 0)) return true;
         if (totals != nullptr && totals->expired == 0) return false;

@@ -70,5 +70,6 @@ void check_readback(const History& history, const AttributeTimeline& timeline, V
 
 // Runs all of these checkers.
 void check_history(const History& history, const CheckOptions& options, Verdict& verdict);
+void check_history(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict);
 
 }  // namespace quern::harness

@@ -148,8 +148,8 @@ void EffectCheck::check_attributes(const QueueAttributes& attributes, const Oper
         if (attribute == Attribute::partitions || timeline_.may_be(attribute, value, during(op))) continue;
         const bool is_shared = attribute == Attribute::leased_messages_max && story_.partitioned &&
                                value <= timeline_.most(attribute, during(op));
-        const bool is_off =
-            attribute == Attribute::receives_max && value == 0 && timeline_.dead_letter_queue().may_be(name_, during(op));
+        const bool is_off = attribute == Attribute::receives_max && value == 0 &&
+                            timeline_.dead_letter_queue().may_be(name_, during(op));
         if (is_shared || is_off) continue;
         report("Q32",
                fmt::format("a call was served with {} {}, which the queue did not have then", attribute_name(attribute),
@@ -207,7 +207,8 @@ void EffectCheck::check_purges_were_asked(const QueueJournal& journal) const {
         const std::vector<QueueJournal::Purge>& fences = whole->second.journal->purges;
         const auto fence = std::ranges::find(fences, purge.sdk_call, &QueueJournal::Purge::sdk_call);
         if (fence != fences.end() && journal.id.value > fence->record_version.value) {
-            report_at("Q17", fmt::format("a retried purge emptied partition {}, which was added since", journal.id.value),
+            report_at("Q17",
+                      fmt::format("a retried purge emptied partition {}, which was added since", journal.id.value),
                       purge.at_ns);
         }
     }

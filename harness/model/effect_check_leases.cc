@@ -160,9 +160,9 @@ void EffectCheck::check_was_used(const QueueJournal::Use& use) const {
             if (!op.ok() || part.use().result != ErrorCode::ok) refused = &op;
         }
     }
-    const std::string what = fmt::format("receipt {}/{} of queue {} {}", use.receipt.seq.value, use.receipt.epoch.value,
-                                         use.receipt.queue.value,
-                                         use.visibility_ms ? "changed its lease" : "was used for a delete");
+    const std::string what =
+        fmt::format("receipt {}/{} of queue {} {}", use.receipt.seq.value, use.receipt.epoch.value,
+                    use.receipt.queue.value, use.visibility_ms ? "changed its lease" : "was used for a delete");
     if (refused == nullptr) return report_at("Q32", what + ", though no call asked for that", use.at_ns);
     verdict_.add("Q13", fmt::format("{}, though that was refused: {}", what, to_string(*refused)), use.at_ns);
 }

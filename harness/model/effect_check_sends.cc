@@ -76,11 +76,10 @@ void EffectCheck::check_accepted(const Operation& op, const SentMessage& sent, c
     if (own == nullptr) return report("Q1", "a send was acknowledged by a queue that never had this name", op);
     std::string difference;
     for (const QueueJournal::Send* logged : own->sends.find(sent.hash, during(op))) {
-        const auto position = static_cast<size_t>(logged - own->journal->sends.data());
-        if (logged->error != ErrorCode::ok || logged->seq != sent.seq || own->claimed[position]) continue;
+        if (logged->error != ErrorCode::ok || logged->seq != sent.seq) continue;
         difference = send_difference(op, sent, *logged, story_.fifo);
         if (!difference.empty()) continue;
-        own->claimed[position] = true;
+        own->claimed[static_cast<size_t>(logged - own->journal->sends.data())] = true;
         note_served(*own, logged->attributes, op);
         // Concurrent sends of a short body to a FIFO queue cannot be told apart.
         if (!logged->stored || index_.contents().at({name_, sent.hash}).size() > 1) return;

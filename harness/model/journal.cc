@@ -8,7 +8,9 @@ namespace quern::harness {
 
 namespace {
 
-size_t label_bytes_of(const queue::SendEntry& entry) { return std::min<size_t>(entry.label_bytes, entry.content.size()); }
+size_t label_bytes_of(const queue::SendEntry& entry) {
+    return std::min<size_t>(entry.label_bytes, entry.content.size());
+}
 
 std::string label_text_of(const queue::SendEntry& entry) {
     return std::string(as_text(entry.content.last(label_bytes_of(entry))));

@@ -81,7 +81,7 @@ struct QueueJournal {
     };
 
     QueueId id;
-    std::optional<JournalName> name;            // nothing if no node could tell
+    std::optional<JournalName> name;          // nothing if no node could tell
     std::vector<QueueAttributes> attributes;  // each version; the other lists refer to them by position
     std::vector<State> states;
     std::vector<Message> messages;  // by number, from 1; also dead letters and redriven ones

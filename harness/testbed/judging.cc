@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "harness/checkers/check_reasons.h"
-#include "harness/model/group_judge.h"
 #include "harness/plan/node_limits.h"
 #include "harness/testbed/disturbance_log.h"
+#include "harness/testbed/log_checks.h"
 
 namespace quern::harness {
 
@@ -156,16 +156,10 @@ void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults) {
     CheckOptions options = check_options(bed.plan(), faults);
     options.disturbances = &disturbances;
     options.prompt_ms = wake_up_ms;
-    check_history(history, options, bed.verdict());
+    const HistoryIndex index(history);
+    check_history(index, options, bed.verdict());
     bed.tallies().merge(check_reasons(history, disturbances, latency_bounds(bed.plan()), bed.verdict()));
-    const GroupId last_group = bed.cluster().last_group();
-    for (const Operation& op : history.operations) {
-        for (uint32_t g = 1; g <= last_group.value; ++g) {
-            if (const GroupJudge* judge = bed.auditor().judge(GroupId(g))) judge->check_refused(op);
-        }
-        if (!op.ok() || !op.at.index) continue;
-        if (const GroupJudge* judge = bed.auditor().judge(op.at.group)) judge->check_answer(op);
-    }
+    check_against_logs(bed, index, options, faults);
 }
 
 }  // namespace quern::harness

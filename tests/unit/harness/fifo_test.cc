@@ -54,7 +54,7 @@ TEST(FifoOrder, a_later_message_is_handed_out_first) {
     EXPECT_TRUE(h.passes()) << h.words;
 }
 
-TEST(FifoOrder, a_delayed_message_lets_others_pass) {
+TEST(FifoOrder, a_delayed_message_holds_back_those_behind_it) {
     FifoHistory h;
     h.send_to("g", 10, "a", 1).sent[0].delay_ms = 30;
     h.send_to("g", 20, "b", 2);
@@ -62,7 +62,7 @@ TEST(FifoOrder, a_delayed_message_lets_others_pass) {
     h.remove(30, 2, 1);
     h.receive_from(70, "a", 1);
     h.remove(80, 1, 1);
-    EXPECT_TRUE(h.passes()) << h.words;
+    EXPECT_TRUE(h.fails("Q7"));
 }
 
 TEST(FifoOrder, a_batch_is_in_order) {
@@ -136,6 +136,59 @@ TEST(Deduplication, two_messages_outside_the_window) {
     EXPECT_TRUE(h.passes()) << h.words;
 }
 
+TEST(Deduplication, a_duplicate_names_the_first_message_until_a_purge) {
+    FifoHistory h;
+    h.send_to("g", 10, "a", 1).sent[0].dedup_id = "x";
+    h.receive_from(30, "a", 1);
+    h.remove(40, 1, 1);
+    Operation& purge = h.add(OpKind::purge, 50, 51);
+    Operation& again = h.send_to("g", 60, "b", 1);
+    again.sent[0].dedup_id = "x";
+    EXPECT_TRUE(h.fails("Q9"));
+    WrittenHistory::fail(purge);
+    EXPECT_TRUE(h.passes()) << h.words;
+    again.sent[0].dedup_id = "y";
+    EXPECT_TRUE(h.fails("Q11"));
+}
+
+TEST(Deduplication, a_duplicate_may_name_a_message_whose_send_got_no_response) {
+    FifoHistory h;
+    Operation& first = h.send_to("g", 10, "a", 1);
+    WrittenHistory::lose(first);
+    first.sent[0].dedup_id = "x";
+    h.send_to("g", 20, "b", 1).sent[0].dedup_id = "x";
+    h.receive_from(30, "a", 1);
+    h.remove(40, 1, 1);
+    EXPECT_TRUE(h.passes()) << h.words;
+    first.sent[0].dedup_id = "y";
+    EXPECT_TRUE(h.fails("Q12"));
+}
+
+TEST(Deduplication, follows_the_body_and_the_scope) {
+    FifoHistory h;
+    h.history.drained = false;
+    h.send_to("g", 10, "a", 1);
+    Operation& again = h.send_to("other", 20, "a", 2);
+    EXPECT_TRUE(h.fails("Q9"));
+    h.history.operations[0].attributes.group_deduplication = 1;
+    EXPECT_TRUE(h.passes()) << h.words;
+    again.sent[0].seq = MessageSeq(1);
+    EXPECT_TRUE(h.fails("Q9"));
+}
+
+TEST(ReceiveAttempts, only_the_same_id_returns_a_lease_again) {
+    FifoHistory h;
+    h.send_to("g", 10, "a", 1);
+    Operation& first = h.receive_from(20, "a", 1);
+    Operation& again = h.receive_from(30, "a", 1);
+    again.seen[0].first_received = first.seen[0].first_received;
+    first.attempt_id = again.attempt_id = "x";
+    h.remove(40, 1, 1);
+    EXPECT_TRUE(h.passes()) << h.words;
+    again.attempt_id = "y";
+    EXPECT_TRUE(h.fails("Q11"));
+}
+
 class DeadLetterHistory : public WrittenHistory {
 public:
     DeadLetterHistory() {
@@ -154,6 +207,7 @@ public:
         op.queue = "dead";
         op.at.queue = QueueId(8);
         op.seen[0].from_queue = "orders";
+        op.seen[0].from_id = QueueId(7);
         op.seen[0].from_seq = MessageSeq(1);
         return op;
     }
@@ -161,12 +215,7 @@ public:
 
 TEST(DeadLetters, one_copy_with_a_new_count) {
     DeadLetterHistory h;
-    h.add(OpKind::send, 2'200, 2'201).queue = "dead";
-    h.history.operations.back().at.queue = QueueId(8);
-    SentMessage sent;
-    sent.hash = hash64(as_bytes("a"));
-    h.history.operations.back().sent.push_back(sent);
-    WrittenHistory::lose(h.history.operations.back());
+    h.history.drained = false;
     Operation& copy = h.receive_dead(2'300, 5);
     EXPECT_TRUE(h.passes()) << h.words;
     copy.seen[0].receive_count = 3;
