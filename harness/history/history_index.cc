@@ -163,25 +163,17 @@ void HistoryIndex::add_to_queue(const Operation& op) {
     story.fifo = story.fifo || op.policy.fifo || op.queue.ends_with(".fifo");
     if (op.policy.dedup_window_ms != 0) story.dedup_window_ms = op.policy.dedup_window_ms;
     if (story.fifo && story.dedup_window_ms == 0) story.dedup_window_ms = usual_dedup_window_ms;
-    auto saw_attributes = [&story](const QueueAttributes& a) {
-        story.visibility_ms_min = std::min(story.visibility_ms_min, a.visibility_ms);
-        story.delay_ms_max = std::max(story.delay_ms_max, a.delay_ms);
-        story.leased_messages_min = std::min(story.leased_messages_min, a.leased_messages_max);
-    };
+    if (op.kind == OpKind::create_queue || op.kind == OpKind::set_attributes) {
+        story.delay_ms_max = std::max(story.delay_ms_max, op.attributes.delay_ms);
+    }
     switch (op.kind) {
         case OpKind::receive: story.receives.push_back(&op); break;
         case OpKind::purge: story.purges.push_back(&op); break;
         case OpKind::delete_queue: story.deletions.push_back(&op); break;
         case OpKind::redrive: story.redrives.push_back(&op); break;
         case OpKind::status: story.statuses.push_back(&op); break;
-        case OpKind::create_queue:
-            story.creations.push_back(&op);
-            saw_attributes(op.attributes);
-            break;
-        case OpKind::set_attributes:
-            story.settings.push_back(&op);
-            saw_attributes(op.attributes);
-            break;
+        case OpKind::create_queue: story.creations.push_back(&op); break;
+        case OpKind::set_attributes: story.settings.push_back(&op); break;
         default: break;
     }
 }

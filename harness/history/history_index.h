@@ -67,10 +67,7 @@ struct QueueStory {
     bool takes_dead_letters = false;
     bool takes_redrives = false;
     int64_t dedup_window_ms = 0;  // 0: there is none
-    // Of all attributes that were ever asked for. HistoryIndex::timeline() is more exact.
-    int64_t delay_ms_max = 0;
-    int64_t visibility_ms_min = INT64_MAX / 2'000'000;
-    uint64_t leased_messages_min = UINT64_MAX;
+    int64_t delay_ms_max = 0;     // of all attributes that were ever asked for
 
     bool takes_transfers() const { return takes_dead_letters || takes_redrives; }
 };
