@@ -132,8 +132,9 @@ struct SqsDetails {
     // Attempts before the last one that may have taken effect, or may yet. Such a receive may hold leases that nobody
     // saw, and such a call may also reach a later queue of its name (docs/concepts/guarantees.md).
     uint32_t doubtful = 0;
-    ErrorCode retried_after = ErrorCode::ok;  // the first 500, 503 or throttling error that a retry concealed
+    ErrorCode retried_after = ErrorCode::ok;  // the first trouble at a gateway that the call's success conceals
     bool forgery_accepted = false;            // `violation` is about a wrongly signed request that was served
+    queue::MessageId withheld{};  // was in a receive's lost response but not in its retry's, though its lease still ran
 };
 
 // Where in the log an operation was answered. It took effect at this index or before. SQS reports no position: only
