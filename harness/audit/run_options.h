@@ -85,8 +85,6 @@ struct RunOptions {
     Callback<void(const AppliedCommand&)> applied{};
     // Called at the end with what every node holds.
     Callback<void(const std::string&)> state{};
-    // Called at the end with all faults, also those of aims, and with roles replaced by the machines they hit.
-    Callback<void(const std::vector<sim::Fault>&)> faults{};
     uint64_t until_event = UINT64_MAX;  // the run stops after so many events
     std::string until_word;             // the run stops after a line of the story that contains this
     // Ascending. As soon as one is reached, between two events, at_instant is called with its index. If that returns

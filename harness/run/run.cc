@@ -44,7 +44,6 @@ RunResult Run::execute() {
     if (whole && plan_.stop_ms == 0) scrub_and_restore();
     sim::Cluster* restored = backups_ ? backups_->new_cluster() : nullptr;
     if (options_.state) options_.state(describe_state(bed_.world(), restored != nullptr ? *restored : bed_.cluster()));
-    if (options_.faults) options_.faults(faults_.faults());
     CheckOptions outside = check_options(plan_, faults_.faults());
     outside.drain_ms = plan_.settle_ms;  // the run has judged this itself
     if (options_.history) options_.history(bed_.history(), outside);
