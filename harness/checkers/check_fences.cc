@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "harness/checkers/application_errors.h"
+#include "harness/checkers/check_sqs.h"
 #include "harness/checkers/checkers.h"
 
 namespace quern::harness {
@@ -223,6 +224,7 @@ void check_history(const HistoryIndex& index, const CheckOptions& options, Verdi
     check_drained(index, options, verdict);
     check_emptiness(index, options, verdict);
     check_phases(index, verdict);
+    check_sqs(history, options, verdict);
 }
 
 }  // namespace quern::harness

@@ -176,6 +176,12 @@ const std::vector<Room>& test_bed_rooms() {
           "system/storage/bodies/body_format.h"},
          {}},
         {"harness/plan", {"system/base", "harness/history", "harness/hostile", "sim/world", "sim/faults"}, {}, {}},
+        // The simulated SDK shares no code with the gateway.
+        {"harness/workload/sqs",
+         {"system/base", "system/io", "harness/history"},
+         {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/http/date.h", "system/wire/client_messages.h",
+          "system/wire/characters.h", "system/wire/message_attributes.h"},
+         {"expat.h", "llhttp.h", "openssl/", "rapidjson/"}},
         {"harness/workload",
          {"system/base", "system/io", "system/client", "harness/history", "harness/hostile", "harness/plan"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "harness/invariants/belief_rules.h",
