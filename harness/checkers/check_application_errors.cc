@@ -58,12 +58,13 @@ void object_to_send(const QueueTimeline& queue, const Operation& op, Objections&
     objections.add(ErrorCode::invalid_argument, certainly(lacks_id) & needs_id, "an entry has no deduplication id");
 }
 
-// SQS reports the error of a single message as that of the call.
-void object_to_only_entry(const QueueTimeline& queue, const Operation& op, Objections& objections) {
+// SQS reports the error of a single entry as that of the call. A batch that stored nothing has the error of its first
+// entry if an earlier attempt leaves the outcome in doubt.
+void object_to_first_entry(const QueueTimeline& queue, const Operation& op, Objections& objections) {
     if (!op.is_sqs() || op.ok()) return;
     objections.add(ErrorCode::receipt_invalid, possibly(op.receipts.size() == 1));
     objections.add(ErrorCode::receipt_stale, possibly(op.receipts.size() == 1));
-    if (op.sent.size() != 1) return;
+    if (op.sent.empty() || (op.sent.size() > 1 && op.outcome == OpOutcome::fail)) return;
     object_to_entry(queue, op, op.sent[0], objections);
     objections.add(ErrorCode::queue_full, Truth::maybe);  // check_counters() checks it
     objections.add(ErrorCode::message_too_large,
@@ -111,7 +112,7 @@ public:
 
     void check(const Operation& op) {
         const QueueTimeline& queue = timeline_.queue(op.queue);
-        Objections objections(op, op.error);
+        Objections objections(op.error);
         object_to_call(queue, op, objections);
         report(op, op.error, objections);
         if (!op.ok()) return;
@@ -121,7 +122,7 @@ public:
             if (result != ErrorCode::ok && result != ErrorCode::invalid_argument && result != ErrorCode::queue_paused) {
                 continue;
             }
-            Objections to_entry(op, result);
+            Objections to_entry(result);
             object_to_entry(queue, op, entry, to_entry);
             report(op, result, to_entry);
         }
@@ -138,7 +139,7 @@ private:
         // check_access() and check_existence() check these two.
         objections.add(ErrorCode::access_denied, possibly(!op.user.empty()));
         objections.add(ErrorCode::queue_does_not_exist, possibly(!op.queue.empty()));
-        object_to_only_entry(queue, op, objections);
+        object_to_first_entry(queue, op, objections);
         object_to_change(timeline_, op, objections);
         switch (op.kind) {
             case OpKind::send: return object_to_send(queue, op, objections);

@@ -215,12 +215,9 @@ private:
         const bool rejected = cancel.error == ErrorCode::not_found || cancel.error == ErrorCode::invalid_argument;
         const auto reports = reports_.find(id);
         if (!rejected || reports == reports_.end() || least_started(cancel) < id) return;
-        // An SQS handle also names the incarnation, and may be of an earlier one.
-        const bool may_be_outdated =
-            cancel.is_sqs() && timeline_.queue(cancel.queue).may_be_deleted_by(cancel.returned_ns);
         for (const Report& report : reports->second) {
             const bool ran = report.info.state == RedriveState::running || report.op->kind == OpKind::cancel_redrive;
-            if (!ran || report.op->invoked_ns <= cancel.returned_ns || may_be_outdated) continue;
+            if (!ran || report.op->invoked_ns <= cancel.returned_ns) continue;
             return found("a running redrive could not be cancelled", cancel, report.op);
         }
     }

@@ -39,14 +39,11 @@ inline bool may_have_partitions(const QueueTimeline& queue, const Operation& op)
 // Compares the reasons against a call, or against one of its entries, with its result.
 class Objections {
 public:
-    Objections(const Operation& op, ErrorCode result) : result_(result), over_sqs_(op.is_sqs()) {}
+    explicit Objections(ErrorCode result) : result_(result) {}
 
     // `reason` completes the phrase "accepted although", and must be a literal.
     void add(ErrorCode code, Truth holds, std::string_view reason = {}) {
-        // SQS has InvalidParameterValue for all three.
-        const bool alike = over_sqs_ && result_ == ErrorCode::invalid_argument &&
-                           (code == ErrorCode::not_found || code == ErrorCode::already_exists);
-        if (holds != Truth::no && (code == result_ || alike)) explained_ = true;
+        if (holds != Truth::no && code == result_) explained_ = true;
         if (holds != Truth::yes || due_ != ErrorCode::ok) return;
         due_ = code;
         reason_ = reason;
@@ -60,7 +57,6 @@ public:
 
 private:
     ErrorCode result_;
-    bool over_sqs_;
     bool explained_ = false;
     ErrorCode due_ = ErrorCode::ok;
     std::string_view reason_;

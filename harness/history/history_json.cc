@@ -118,6 +118,7 @@ Json to_json(const SqsDetails& sqs) {
     put_error(out, "retried_after", sqs.retried_after);
     put_text(out, "violation", sqs.violation);
     put(out, "forgery_accepted", sqs.forgery_accepted, false);
+    if (sqs.withheld.seq) out["withheld"] = {{"queue", sqs.withheld.queue.value}, {"seq", sqs.withheld.seq.value}};
     return out;
 }
 

@@ -266,6 +266,10 @@ void read_sqs_details(Fields& in, SqsDetails& sqs) {
     in.error("retried_after", sqs.retried_after);
     in.text("violation", sqs.violation);
     in.flag("forgery_accepted", sqs.forgery_accepted);
+    in.object("withheld", [&sqs](Fields& id) {
+        id.number("queue", sqs.withheld.queue.value);
+        id.number("seq", sqs.withheld.seq.value);
+    });
 }
 
 bool about_a_queue(OpKind kind) {
