@@ -69,7 +69,13 @@ std::vector<CoverageCell> empty_cells(const Coverage& coverage) {
 }
 
 std::string coverage_table(const Coverage& coverage) {
-    std::string text = fmt::format("{:<18}", "");
+    std::string text = "Faults by the state that they hit. Columns:";
+    for (size_t s = 0; s < protocol_state_count; ++s) {
+        const auto state = static_cast<ProtocolState>(s);
+        text += fmt::format("{}{} = {:<20}", s % 4 == 0 ? "\n  " : " ", protocol_state_heading(state),
+                            protocol_state_name(state));
+    }
+    text += fmt::format("\n{:<18}", "");
     for (size_t s = 0; s < protocol_state_count; ++s) {
         text += fmt::format(" {}", protocol_state_heading(static_cast<ProtocolState>(s)));
     }

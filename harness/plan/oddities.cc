@@ -5,38 +5,53 @@
 #include <fmt/format.h>
 
 #include "harness/plan/parse_number.h"
-#include "harness/plan/roles.h"
+#include "sim/faults/plan_generate.h"
 
 namespace quern::harness {
 
 namespace {
 
-bool exists(const RunPlan& plan, const std::string& name) {
+bool is_missing_client(const RunPlan& plan, const std::string& name) {
     int64_t number = 0;
-    if (name.empty() || !parse_number(std::string_view(name).substr(1), number) || number < 1) return false;
-    return name[0] == 'c' || number <= (name[0] == 's' ? plan.storage_nodes : name[0] == 'b' ? plan.balancers : 0);
+    return name.starts_with('c') && parse_number(std::string_view(name).substr(1), number) && number > plan.clients;
 }
 
 bool needs_group(const std::string& name) { return name == "@leader" || name == "@followers" || name == "@majority"; }
 
-bool has_two_sides(sim::FaultKind kind) {
+bool has_two_sides(sim::FaultKind kind) { return sim::strikes_links(kind) || kind == sim::FaultKind::disks_swapped; }
+
+bool strikes_at_once(sim::FaultKind kind) {
     using enum sim::FaultKind;
-    return kind <= corrupt_bytes || kind == reset || kind == half_open;
+    return kind == kill || kind == power_loss || kind == reset || kind == half_open || sim::destroys_durable_data(kind);
 }
 
 // Returns what is odd about the fault; empty if nothing.
 std::string oddity(const RunPlan& plan, const sim::Fault& fault) {
     for (const auto* side : {&fault.a, &fault.b}) {
         for (const std::string& name : *side) {
-            if (!is_role(name) && !exists(plan, name)) return "names no machine of this cluster: " + name;
+            if (is_missing_client(plan, name)) return "names a client that the workload lacks: " + name;
             if (needs_group(name) && !fault.parameters.contains("group"))
                 return "has no group=, so it means the catalogue";
         }
     }
     if (fault.parameter("group", 0) > plan.data_groups) return "names a group that this cluster lacks";
-    if (has_two_sides(fault.kind) && fault.b.empty()) return "is one of links, and needs the other side: b=";
-    if (fault.at.ns > plan.chaos_ms * 1'000'000) return "would begin after chaos_ms, when faults are over";
+    if (has_two_sides(fault.kind) && fault.b.empty()) return "has no effect without the other side, b=";
+    if (!has_two_sides(fault.kind) && !fault.b.empty()) return "affects only the machines of a=, and ignores b=";
+    if (fault.at.ns > (plan.stop_ms > 0 ? plan.stop_ms : plan.chaos_ms) * 1'000'000) {
+        return "would begin after chaos_ms, when faults are over";
+    }
+    if (fault.lasts.ns == 0 && !strikes_at_once(fault.kind)) return "has no effect without a duration, for=";
     return {};
+}
+
+// True if the plan has a scenario that sends messages of its own.
+bool has_scenario(const RunPlan& plan) {
+    return plan.drill != 0 || !plan.attacks.empty() || plan.tours != 0 || plan.library_clients != 0 ||
+           plan.hot_queue != 0 || plan.fills_disk != 0;
+}
+
+bool has_weights(const RunPlan& plan) {
+    return std::ranges::any_of(plan.weights, [](int64_t weight) { return weight != 0; });
 }
 
 }  // namespace
@@ -47,13 +62,41 @@ std::vector<std::string> oddities(const RunPlan& plan) {
         if (const std::string odd = oddity(plan, fault); !odd.empty())
             found.push_back(fmt::format("fault {} {}", fault.id, odd));
     }
-    const std::vector<std::string_view> names = limit_names();
-    const LimitValues least = least_limits();
-    for (size_t i = 0; i < names.size(); ++i) {
-        if (plan.limits[i] == 0 || plan.limits[i] >= least[i]) continue;
-        found.push_back(fmt::format("limit_{} is below {}, the least with which a run can pass", names[i], least[i]));
+    const auto stray = std::ranges::find_if(plan.operations, [&](const auto& op) { return op.client > plan.clients; });
+    if (stray != plan.operations.end()) {
+        found.push_back(
+            fmt::format("the op lines of c{} never run: there are {} clients", stray->client, plan.clients));
+    }
+    if (plan.member_changes > 0 && plan.founders == 0) found.emplace_back("member_changes needs founders");
+    if (plan.drill != 0 && plan.stop_ms > 0) found.emplace_back("the drill never runs, since stop_ms ends the run");
+    if (plan.scripted == 0 && !has_weights(plan) && has_scenario(plan) && !plan.faults.faults.empty()) {
+        found.emplace_back("the workload's clients send nothing during the faults; add weight_send and other weights");
     }
     return found;
+}
+
+bool lacks_workload(const RunPlan& plan) {
+    return plan.scripted == 0 && !has_weights(plan) && (!has_scenario(plan) || plan.features != 0);
+}
+
+std::string why_nothing_is_tested(const RunPlan& plan) {
+    if (plan.drill != 0 || plan.fills_disk != 0) return {};  // these follow the fault phase
+    if (plan.chaos_ms == 0 && plan.stop_ms == 0) return "chaos_ms is 0, so the clients have no time to work";
+    if (has_scenario(plan)) return {};
+    if (plan.scripted != 0) {
+        // Many bugs of Raft and storage need a fault and no message.
+        const bool empty = plan.operations.empty() && plan.faults.faults.empty() && plan.aims.empty();
+        return empty ? "it is scripted, and has no op or fault line" : "";
+    }
+    if (!has_weights(plan)) return "all weights are 0; remove the weight lines to get the default workload";
+    if (plan.weights[static_cast<size_t>(OpKind::send)] == 0) return "no client sends a message; set weight_send";
+    return {};
+}
+
+std::string why_nothing_was_tested(const RunPlan& plan, uint64_t sends) {
+    std::string why = why_nothing_is_tested(plan);
+    if (!why.empty() || sends > 0 || plan.scripted != 0 || plan.stop_ms > 0 || has_scenario(plan)) return why;
+    return "no message was acknowledged; lengthen chaos_ms, or leave the cluster some time without faults";
 }
 
 }  // namespace quern::harness

@@ -57,16 +57,6 @@ std::vector<RolePattern> role_patterns() {
 
 }  // namespace
 
-std::string unknown_role(const sim::Fault& fault) {
-    Prng random(0);
-    for (const Names* side : {&fault.a, &fault.b}) {
-        for (const std::string& name : *side) {
-            if (is_role(name) && !holders(name, {}, {}, random)) return name;
-        }
-    }
-    return {};
-}
-
 void place_roles(sim::Fault& fault, const Roles& roles, uint64_t seed) {
     Prng random(draw(seed, Concern::roles, fault.id, 1));
     for (Names* side : {&fault.a, &fault.b}) {

@@ -12,7 +12,9 @@
 //   @others     the machines of the cluster that are not on the side `a`
 #pragma once
 
+#include <array>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sim/faults/fault_plan.h"
@@ -28,8 +30,8 @@ struct Roles {
 };
 
 inline bool is_role(const std::string& name) { return name.starts_with('@'); }
-// Returns the first name in the fault that looks like a role but is none; empty if there is no such name.
-std::string unknown_role(const sim::Fault& fault);
+constexpr std::array<std::string_view, 7> fault_roles = {"@leader",    "@followers", "@majority", "@balancer",
+                                                         "@balancers", "@clients",   "@others"};
 // Replaces the roles in the fault by machines.
 void place_roles(sim::Fault& fault, const Roles& roles, uint64_t seed);
 // Draws a few faults with roles, which begin and end within `length`. None of them destroys synced data.

@@ -1,10 +1,5 @@
 // A run as data: cluster, knobs, workload and faults. A seed makes a plan; a plan can be printed, parsed, edited and
-// run again. Each line holds one thing, and `#` starts a comment:
-//   `name value`   a knob; those that are not named keep their defaults
-//   `fault …`      a fault (sim/faults/fault_plan.h), which may name roles (harness/plan/roles.h)
-//   `aim …`        a fault that waits for its moment (harness/plan/aim.h)
-//   `op …`         an operation (harness/plan/planned_operation.h)
-//   `attack …`     a hostile client's habit (harness/hostile/attack.h)
+// run again. docs/formats/plan.md describes its text.
 #pragma once
 
 #include <array>
@@ -12,6 +7,7 @@
 
 #include "harness/hostile/attack.h"
 #include "harness/plan/aim.h"
+#include "harness/plan/plan_values.h"
 #include "harness/plan/planned_operation.h"
 #include "harness/plan/small_limits.h"
 #include "harness/plan/swarm_weights.h"
@@ -114,7 +110,7 @@ struct RunPlan {
     std::string to_string() const;
     // Returns the plan without the knobs that have their defaults.
     std::string to_short_string() const;
-    // Reads a plan. The error invalid_argument names the line.
+    // Reads a plan, and gives it the default workload if it has none. The error invalid_argument names the line.
     static Result<RunPlan> parse(const std::string& text);
 };
 
@@ -122,6 +118,7 @@ struct RunPlan {
 struct Knob {
     std::string name;
     int64_t* value;
+    ValueRange range;
 };
 std::vector<Knob> knobs_of(RunPlan& plan);
 

@@ -1,6 +1,8 @@
 #include "harness/plan/small_limits.h"
 
 #include <algorithm>
+#include <type_traits>
+#include <utility>
 
 #include "harness/plan/concerns.h"
 #include "harness/plan/node_limits.h"
@@ -13,6 +15,8 @@ struct Limit {
     std::string_view name;
     int64_t least;
     void (*set)(NodeLimits&, int64_t);
+    int64_t (*get)(const NodeLimits&);
+    bool is_duration;
     bool throttles;            // see throttles()
     int64_t most = INT64_MAX;  // where three times the least would be more than the usual value
 };
@@ -20,13 +24,18 @@ struct Limit {
 void set_limit(size_t& limit, int64_t value) { limit = static_cast<size_t>(value); }
 void set_limit(int64_t& limit, int64_t value) { limit = value; }
 void set_limit(Duration& limit, int64_t value) { limit = Duration::milliseconds(value); }
+int64_t limit_value(size_t limit) { return static_cast<int64_t>(limit); }
+int64_t limit_value(int64_t limit) { return limit; }
+int64_t limit_value(Duration limit) { return limit.to_milliseconds(); }
 
 // clang-format off
-#define QUERN_SETTER(member) [](NodeLimits& limits, int64_t value) { set_limit(limits.member, value); }
-#define QUERN_LIMIT(name, least) {#name, least, QUERN_SETTER(tuning.name), false}
-#define QUERN_THROTTLE(name, least) {#name, least, QUERN_SETTER(tuning.name), true}
-#define QUERN_BOUND(name, member, least, throttles) {#name, least, QUERN_SETTER(tables.member), throttles}
-#define QUERN_RESOURCE(name, least, throttles) {#name, least, QUERN_SETTER(resources.name), throttles}
+#define QUERN_MEMBER(member) [](NodeLimits& limits, int64_t value) { set_limit(limits.member, value); }, \
+    [](const NodeLimits& limits) { return limit_value(limits.member); }, \
+    std::is_same_v<decltype(std::declval<NodeLimits&>().member), Duration>
+#define QUERN_LIMIT(name, least) {#name, least, QUERN_MEMBER(tuning.name), false}
+#define QUERN_THROTTLE(name, least) {#name, least, QUERN_MEMBER(tuning.name), true}
+#define QUERN_BOUND(name, member, least, throttles) {#name, least, QUERN_MEMBER(tables.member), throttles}
+#define QUERN_RESOURCE(name, least, throttles) {#name, least, QUERN_MEMBER(resources.name), throttles}
 // clang-format on
 
 constexpr Limit all_limits[] = {
@@ -207,7 +216,7 @@ constexpr Limit all_limits[] = {
     QUERN_THROTTLE(unread_answer_bytes_max, 1024),
     QUERN_LIMIT(node_redial_max, 20),
     QUERN_LIMIT(drain_grace, 1),
-    {"peer_redial_min", 1, QUERN_SETTER(tuning.peer_redial_min), false, 2},
+    {"peer_redial_min", 1, QUERN_MEMBER(tuning.peer_redial_min), false, 2},
     QUERN_LIMIT(peer_redial_max, 20),
     QUERN_LIMIT(peer_link_patience_min, 100),
     QUERN_LIMIT(snapshot_resend_pause, 20),
@@ -231,7 +240,7 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(placement_watch_interval, 50),
     QUERN_LIMIT(placement_check_interval, 1000),
     QUERN_LIMIT(placement_answer_timeout, 200),
-    {"groups_received_at_once", 1, QUERN_SETTER(tuning.groups_received_at_once), false, 1},
+    {"groups_received_at_once", 1, QUERN_MEMBER(tuning.groups_received_at_once), false, 1},
     QUERN_LIMIT(newcomer_patience, 1000),
     QUERN_LIMIT(level_rest, 1000),
     QUERN_LIMIT(rests_per_chunk, 1),
@@ -243,7 +252,7 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(spare_nodes_patience, 1000),
     QUERN_LIMIT(group_count_patience, 1000),
     QUERN_LIMIT(queues_searched_per_plan, 1),
-    {"move_look_min", 1, QUERN_SETTER(tuning.move_look_min), false, 1},
+    {"move_look_min", 1, QUERN_MEMBER(tuning.move_look_min), false, 1},
     QUERN_LIMIT(move_look_max, 5),
     QUERN_LIMIT(mover_patience, 1),
     QUERN_LIMIT(adoption_patience, 20),
@@ -302,10 +311,17 @@ std::vector<std::string_view> limit_names() {
     return names;
 }
 
-LimitValues least_limits() {
-    LimitValues values;
-    for (const Limit& limit : all_limits) values.push_back(limit.least);
-    return values;
+std::vector<LimitInfo> limit_infos() {
+    const NodeLimits usual;
+    std::vector<LimitInfo> infos;
+    for (const Limit& limit : all_limits) {
+        const auto has = [&limit](std::string_view part) { return limit.name.find(part) != std::string_view::npos; };
+        ValueRange range{Unit::count, limit.least, 1'000'000'000, true};
+        if (limit.is_duration || has("_ms")) range = {Unit::ms, limit.least, 24 * hour_ms, true};
+        if (has("bytes")) range = {Unit::bytes, limit.least, int64_t{1} << 40, true};
+        infos.push_back({limit.name, range, limit.get(usual)});
+    }
+    return infos;
 }
 
 void set_limits(const LimitValues& values, NodeLimits& limits) {

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/plan/plan_values.h"
+
 namespace quern::harness {
 
 struct NodeLimits;
@@ -14,8 +16,12 @@ struct NodeLimits;
 using LimitValues = std::vector<int64_t>;
 
 std::vector<std::string_view> limit_names();
-// Returns the least value of each limit that makes sense.
-LimitValues least_limits();
+struct LimitInfo {
+    std::string_view name;
+    ValueRange range;
+    int64_t usual = 0;  // INT64_MAX: it depends on the cluster
+};
+std::vector<LimitInfo> limit_infos();
 // Sets the limits that have a value, and leaves the others as they are.
 void set_limits(const LimitValues& values, NodeLimits& limits);
 // True if a limit is small that makes busy clients an overload, so that calls may be slow or refused without any fault.
