@@ -64,7 +64,7 @@ constexpr auto guarantees = std::to_array<Guarantee>({
     {"R13", "A read sees every operation that completed before it."},
     {"R14", "A snapshot is a committed state, and installs atomically."},
     {"R15", "Corrupt bytes are never applied, served or replicated."},
-    {"R16", "The replicated state depends on the log alone."},
+    {"R16", "The replicated state depends on the log alone, and a seed always gives the same run."},
     {"R17", "A healthy replica stores the body of every live message."},
     {"R18", "A node recovers a log batch from the copy of its header."},
     {"R19", "A Raft message arrives as it was sent, and within its size limits."},
@@ -119,9 +119,9 @@ constexpr auto guarantees = std::to_array<Guarantee>({
     {"C2", "A consumer holds only messages that are leased to it."},
     {"C3", "A consumer deletes only finished messages."},
     {"C4", "Producers and consumers keep their bounds and make every callback."},
-    {"determinism", "A plan always produces the same run."},
     {"hang", "A run makes progress, and ends."},
-    {"time-out", "A run makes progress, and ends."},
+    {"time-out", "A run ends within its limit of real time."},
+    {"memory", "A run stays within its limit of memory."},
 });
 
 }  // namespace

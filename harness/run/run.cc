@@ -38,6 +38,7 @@ Run::Run(const RunPlan& plan, RunOptions options)
 Run::~Run() = default;
 
 RunResult Run::execute() {
+    bed_.clock().bound_events(event_bounds_of(plan_));
     const bool whole = come_up() && prepare() && work_under_faults() && (plan_.stop_ms > 0 || (settle() && drill()));
     if (whole) judge_history(bed_, faults_.faults());
     bed_.history().ended_ns = bed_.now().ns;
@@ -47,6 +48,7 @@ RunResult Run::execute() {
     CheckOptions outside = check_options(plan_, faults_.faults());
     outside.drain_ms = plan_.settle_ms;  // the run has judged this itself
     if (options_.history) options_.history(bed_.history(), outside);
+    bed_.world().trace().keep(0);  // tearing the world down is no part of the story
     return result();
 }
 
@@ -233,6 +235,11 @@ RunResult Run::result() {
 }
 
 void Run::count_events(RunResult& result) {
+    std::array<uint64_t, protocol_count> by_protocol{};
+    for (const Operation& op : bed_.history().operations) ++by_protocol[static_cast<size_t>(op.protocol)];
+    for (size_t i = 0; i < protocol_count; ++i) {
+        result.tallies["operations." + std::string(protocol_name(static_cast<Protocol>(i)))] = by_protocol[i];
+    }
     for (const Operation& op : bed_.history().operations) {
         const OpOutcome outcome = op.returned() ? op.outcome : OpOutcome::info;
         ++result.operations[static_cast<size_t>(op.kind)][static_cast<size_t>(outcome)];

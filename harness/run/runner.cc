@@ -18,6 +18,11 @@ RunResult run(const RunPlan& plan, RunOptions options) {
     return one.execute();
 }
 
+RunProgress run_progress() {
+    const sim::Scheduler* scheduler = running_scheduler;
+    return scheduler != nullptr ? RunProgress{true, scheduler->executed(), scheduler->now().ns} : RunProgress{};
+}
+
 namespace {
 
 std::string describe(const sim::EventRecord& event) {

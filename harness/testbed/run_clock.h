@@ -1,5 +1,5 @@
 // Lets the simulated time of a run pass, and decides when the run is over. The options name the end: a time, an
-// event, a line of the story, a violation, or an instant.
+// event, a line of the story, a violation, or an instant. A run that hangs is over as well.
 #pragma once
 
 #include <algorithm>
@@ -10,10 +10,23 @@
 
 namespace quern::harness {
 
+struct EventBounds {
+    uint64_t at_one_instant = UINT64_MAX;  // within a millisecond of simulated time, to be exact
+    uint64_t in_all = UINT64_MAX;
+};
+// Returns bounds that no sound run of the plan comes near.
+EventBounds event_bounds_of(const RunPlan& plan);
+
+// The scheduler whose events this process is executing; null between them and outside runs. A signal handler reads it.
+inline const sim::Scheduler* volatile running_scheduler = nullptr;
+
 class RunClock {
 public:
     // All must outlive this object. It passes the story and the events to the callbacks of the options.
-    RunClock(sim::World& world, const Verdict& verdict, RunOptions& options);
+    RunClock(sim::World& world, Verdict& verdict, RunOptions& options);
+
+    // Ends the run with the violation "hang" once it exceeds a bound. Without this call there are none.
+    void bound_events(const EventBounds& bounds);
 
     // Returns whether the run may go on.
     bool time_left() { return world_.now().ns < options_.until_ns && !stopped(); }
@@ -27,13 +40,21 @@ public:
 private:
     void follow_story();
     bool stopped();
+    // This is on the path of every event, so it only compares two numbers.
+    bool hangs() { return world_.scheduler().executed() >= next_check_ && check_progress(); }
+    bool check_progress();
 
     sim::World& world_;
-    const Verdict& verdict_;
+    Verdict& verdict_;
     RunOptions& options_;
     bool until_word_seen_ = false;  // the text that ends the run was in the story
     size_t instants_passed_ = 0;
     bool ended_at_instant_ = false;
+    EventBounds bounds_;
+    uint64_t next_check_ = UINT64_MAX;  // in events
+    uint64_t events_at_progress_ = 0;   // when a check last found that time had advanced
+    int64_t progress_ns_ = 0;
+    bool hung_ = false;
 };
 
 template <typename Predicate>
@@ -42,8 +63,10 @@ bool RunClock::run_until(Predicate done, Duration within) {
     const Duration most{std::min(within.ns, std::max<int64_t>(0, left))};
     const bool watched = !options_.stop_at.empty() || !options_.until_word.empty() ||
                          options_.until_event != UINT64_MAX || !options_.instants_ns.empty();
-    if (!watched) return world_.run_until(std::move(done), most);
-    return world_.run_until([&] { return done() || stopped(); }, most) && !stopped();
+    running_scheduler = &world_.scheduler();
+    const bool met = world_.run_until([&] { return done() || (watched ? stopped() : hangs()); }, most);
+    running_scheduler = nullptr;
+    return met && !stopped();
 }
 
 }  // namespace quern::harness
