@@ -24,6 +24,7 @@ public:
         : options_(options),
           each_(std::move(each)),
           started_ns_(wall_ns()),
+          deadline_ns_(options.time_limit_s > 0 ? started_ns_ + options.time_limit_s * 1'000'000'000 : INT64_MAX),
           next_(options.first_seed + options.shard) {}
 
     CampaignResult run() {
@@ -33,6 +34,9 @@ public:
             if (!enough()) add(report);
         }
         result_.wall_ns = wall_ns() - started_ns_;
+        result_.plan_file = options_.plan_file;
+        std::ranges::sort(result_.cut_off);
+        if (!enough()) result_.not_started = seeds_of_shard(options_) - result_.seeds - result_.cut_off.size();
         if (options_.progress) std::fprintf(stderr, "\r\033[K");
         return std::move(result_);
     }
@@ -50,9 +54,11 @@ private:
         const uint64_t left = (epoch_.last_seed - next_) / options_.shards + 1;
         const uint64_t jobs = std::min<uint64_t>(std::max(options_.jobs, 1u), left);
         for (uint64_t job = 0; job < jobs; ++job) {
-            workers_.push_back(std::make_unique<Worker>(epoch_, next_ + job * options_.shards, jobs * options_.shards));
+            workers_.push_back(
+                std::make_unique<Worker>(epoch_, next_ + job * options_.shards, jobs * options_.shards, deadline_ns_));
         }
-        while (!workers_.empty() && !out_of_time() && !enough()) {
+        // Workers see to the time limit themselves.
+        while (!workers_.empty() && !enough()) {
             collect();
             merge();
             if (options_.progress) show();
@@ -63,9 +69,7 @@ private:
 
     bool enough() const { return options_.stop_at_first && !result_.failed_seeds.empty(); }
 
-    bool out_of_time() const {
-        return options_.time_limit_s > 0 && wall_ns() - started_ns_ > options_.time_limit_s * 1'000'000'000;
-    }
+    bool out_of_time() const { return wall_ns() > deadline_ns_; }
 
     void collect() {
         std::vector<pollfd> polled;
@@ -78,6 +82,7 @@ private:
         for (size_t i = polled.size(); i-- > 0;) {
             if (polled[i].revents == 0) continue;
             if (!workers_[i]->read(reports)) {
+                if (const uint64_t seed = workers_[i]->cut_off_seed(); seed != 0) result_.cut_off.push_back(seed);
                 workers_.erase(workers_.begin() + static_cast<std::ptrdiff_t>(i));
             }
         }
@@ -97,11 +102,13 @@ private:
     }
 
     void add(const SeedReport& report) {
-        const size_t shown = result_.failures.size();
         add_report(result_, report, options_);
         if (each_) each_(report);
-        if (!options_.progress || result_.failures.size() == shown) return;
-        std::fprintf(stderr, "\r\033[K%s", result_.failures.back().c_str());
+        if (report.result.violation_count == 0) return;
+        if (result_.failed_seeds.size() == 1) result_.first_failed_plan = plan_of_seed(epoch_, report.result.seed);
+        if (!options_.progress || result_.failed_seeds.size() > failures_shown_max) return;
+        const SeedFailure& failed = result_.failed.back();
+        fmt::print(stderr, "\r\033[Kseed {} failed ({}): {}\n", failed.seed, failed.violation.invariant, failed.replay);
     }
 
     void show() {
@@ -124,6 +131,7 @@ private:
     CampaignOptions epoch_;
     Callback<void(const SeedReport&)> each_;
     int64_t started_ns_;
+    int64_t deadline_ns_;
     int64_t shown_ns_ = 0;
     uint64_t next_;
     std::vector<std::unique_ptr<Worker>> workers_;
@@ -139,7 +147,9 @@ uint64_t seeds_of_shard(const CampaignOptions& options) {
 }
 
 RunPlan plan_of_seed(const CampaignOptions& options, uint64_t seed) {
-    RunPlan plan = swarm_plan(seed, {options.faults, options.kind, options.hostile, options.weights});
+    RunPlan plan = options.plan ? *options.plan
+                                : swarm_plan(seed, {options.faults, options.kind, options.hostile, options.weights});
+    plan.seed = seed;
     for (const CoverageCell& cell : cells_of_seed(seed, options.cells)) add_aim(plan, cell);
     return plan;
 }

@@ -3,10 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "harness/campaign/result_text.h"
+#include "harness/plan/switches.h"
 #include "harness/run/runner.h"
 #include "system/base/checksum.h"
 
@@ -18,6 +21,9 @@ struct CampaignOptions {
     uint32_t jobs = 1;
     bool faults = true;
     PlanKind kind = PlanKind::swarm;
+    // A plan that every seed runs, instead of one that it generates; and the file that it came from.
+    std::optional<RunPlan> plan{};
+    std::string plan_file{};
     // The part to run, counted from 0, of `shards` equal parts: the seeds first_seed + shard + k * shards.
     uint64_t shard = 0;
     uint64_t shards = 1;
@@ -31,31 +37,73 @@ struct CampaignOptions {
     uint32_t verify_per_cent = 5;         // so many seeds, keyed by the seed, run twice and must have equal hashes
     int64_t seed_limit_s = 300;           // by the wall clock; a seed that takes longer has failed
     bool progress = false;                // rewrites a line on stderr
-    int64_t time_limit_s = 0;             // no seed begins later than this; 0: no limit
-    std::string program = "quern-sim";    // these two are only for the commands that replay failures
+    int64_t time_limit_s = 0;             // seeds that make progress are cut off then; 0: no limit
+    std::string program = "quern-sim";    // these three are only for the commands that replay failures
+    std::string program_path{};           // how to start the program if its name alone does not
     std::string bug{};
     bool stop_at_first = false;  // ends with the first seed that fails, in the order of seeds
 };
+
+struct SeedFailure {
+    uint64_t seed = 0;
+    int64_t cpu_ns = 0;
+    Violation violation;    // the first
+    std::string arguments;  // that select this run for `replay`, `shrink` and the like
+    std::string replay;     // the whole command
+    std::string text;       // a few lines: the guarantee, the violations and the command
+};
+
+// The text of the violation of a seed whose two runs differ.
+constexpr std::string_view not_deterministic = "the same seed gave another run the second time";
+
+struct ShrunkFailure {
+    std::string plan;  // empty: none was found
+    std::string file;  // where it was saved
+    std::string text;  // for a terminal; empty: nobody tried
+};
+
+constexpr size_t failures_shown_max = 20;
+constexpr size_t sqs_action_count = 23;
 
 struct CampaignResult {
     uint64_t seeds = 0;     // how many ran
     uint64_t verified = 0;  // how many of them ran twice
     uint64_t violations = 0;
     std::vector<uint64_t> failed_seeds;
-    std::vector<std::string> failures;  // a few lines about each of the first ones
-    std::string first_invariant;        // what the first of failed_seeds violated; empty: nothing
-    std::string first_text;             // what was found then
+    std::vector<SeedFailure> failed;                   // the first thousand
+    std::vector<std::pair<uint64_t, int64_t>> passed;  // the first ten thousand, with their CPU time
+    std::vector<uint64_t> cut_off;                     // seeds that the time limit ended
+    uint64_t not_started = 0;                          // because of the time limit
+    std::string first_invariant;                       // what the first of failed_seeds violated; empty: nothing
+    std::string first_text;                            // what was found then
     int64_t simulated_ns = 0;
     int64_t cpu_ns = 0;
     int64_t wall_ns = 0;
     uint64_t events = 0;
     RollingHash trace_hash;
     RunResult total;  // the sums of all counts
+    PairCoverage pairs;
+    RunPlan first_failed_plan;  // only run_campaign() sets it
+    std::string plan_file;      // empty: the seeds generated their plans
 
-    bool good() const { return failed_seeds.empty() && seeds > 0; }
+    // The caller adds these.
+    ShrunkFailure shrunk;      // of the first failure
+    std::string canary;        // what it showed; empty: nothing
+    std::string void_because;  // why the campaign does not count; empty: it does
+
+    bool good() const { return failed_seeds.empty() && why_it_is_void().empty(); }
+    std::string why_it_is_void() const;
+    uint64_t tally(const std::string& name) const;
+    // Returns the SQS actions that never succeeded.
+    std::vector<std::string> missing_sqs_actions() const;
+
     std::string to_json() const;
-    // Returns the result as text for a terminal.
-    std::string to_text() const;
+    std::string to_junit() const;
+    // The parts of the text for a terminal: the first failures, every counter, and about ten lines with the verdict.
+    std::string failures_text(size_t most) const;
+    std::string details_text() const;
+    std::string summary_text() const;
+    std::string to_text() const { return failures_text(failures_shown_max) + details_text() + summary_text(); }
 };
 
 // Returns the seed's plan, bent by the weights and aims of the options.
@@ -69,6 +117,11 @@ CampaignResult run_campaign(const CampaignOptions& options, Callback<void(const 
 
 // Adds a run's report to the result. Reports must come in the order of seeds, since the trace hash depends on it.
 void add_report(CampaignResult& result, const SeedReport& report, const CampaignOptions& options);
+
+// Returns the arguments that select the run of a seed, such as "7 --shape small".
+std::string seed_arguments(uint64_t seed, const CampaignOptions& options);
+// Quotes the text for a shell, if it needs that.
+std::string shell_word(const std::string& text);
 
 // Returns the command that shows the story of a seed.
 std::string replay_command(uint64_t seed, bool faults = true, PlanKind kind = PlanKind::swarm,

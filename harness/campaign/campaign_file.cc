@@ -35,6 +35,8 @@ CampaignHead head_from(const json& line) {
     head.faults = line.at("faults");
     head.hostile = line.at("hostile");
     head.program = line.at("program");
+    head.plan = line.value("plan", "");
+    head.plan_file = line.value("plan_file", "");
     return head;
 }
 
@@ -59,6 +61,7 @@ bool read_end(const json& line, CampaignPart& part) {
             if (canary == canary_names[i]) part.canary = static_cast<CanaryState>(i);
         }
         part.wall_ns = line.at("wall_ns");
+        part.cut_off = line.value("cut_off", part.cut_off);
     } catch (const json::exception&) {
         return false;
     }
@@ -77,24 +80,29 @@ CampaignOptions CampaignHead::options() const {
     options.kind = kind;
     options.faults = faults;
     options.hostile = hostile;
+    options.plan_file = plan_file;
     return options;
 }
 
 CampaignHead head_of(const CampaignOptions& options, std::string program) {
-    return {options.first_seed, options.last_seed, options.shard,   options.shards,
-            options.kind,       options.faults,    options.hostile, std::move(program)};
+    const std::string plan = options.plan ? plan_of_seed(options, options.first_seed).to_short_string() : "";
+    return {options.first_seed, options.last_seed, options.shard,      options.shards, options.kind,
+            options.faults,     options.hostile,   std::move(program), plan,           options.plan_file};
 }
 
 std::string head_line(const CampaignHead& head) {
-    return ordered_json{{"format", format_name},          {"version", format_version}, {"first_seed", head.first_seed},
-                        {"last_seed", head.last_seed},    {"shard", head.shard},       {"shards", head.shards},
-                        {"shape", shape_name(head.kind)}, {"faults", head.faults},     {"hostile", head.hostile},
-                        {"program", head.program}}
-        .dump();
+    ordered_json line{{"format", format_name},          {"version", format_version}, {"first_seed", head.first_seed},
+                      {"last_seed", head.last_seed},    {"shard", head.shard},       {"shards", head.shards},
+                      {"shape", shape_name(head.kind)}, {"faults", head.faults},     {"hostile", head.hostile},
+                      {"program", head.program}};
+    if (!head.plan.empty()) line.update({{"plan", head.plan}, {"plan_file", head.plan_file}});
+    return line.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
-std::string end_line(CanaryState canary, int64_t wall_ns) {
-    return ordered_json{{"canary", canary_names[static_cast<size_t>(canary)]}, {"wall_ns", wall_ns}}.dump();
+std::string end_line(CanaryState canary, int64_t wall_ns, const std::vector<uint64_t>& cut_off) {
+    ordered_json line{{"canary", canary_names[static_cast<size_t>(canary)]}, {"wall_ns", wall_ns}};
+    if (!cut_off.empty()) line["cut_off"] = cut_off;
+    return line.dump();
 }
 
 Result<CampaignPart> read_part(const std::string& text) {

@@ -20,7 +20,9 @@ struct CampaignHead {
     PlanKind kind = PlanKind::swarm;
     bool faults = true;
     uint32_t hostile = hostile_per_cent;
-    std::string program;  // hash of the program that ran the part
+    std::string program;    // hash of the program that ran the part
+    std::string plan;       // the text of the plan that every seed ran; empty: they generated theirs
+    std::string plan_file;  // may differ between parts
     CampaignOptions options() const;
 };
 enum class CanaryState : uint8_t { none, caught, missed };
@@ -29,12 +31,13 @@ struct CampaignPart {
     std::vector<SeedReport> reports;  // in the order of seeds
     CanaryState canary = CanaryState::none;
     int64_t wall_ns = 0;
-    bool ended = false;  // the file has its last line
+    std::vector<uint64_t> cut_off;  // seeds that the time limit ended
+    bool ended = false;             // the file has its last line
 };
 
 CampaignHead head_of(const CampaignOptions& options, std::string program);
 std::string head_line(const CampaignHead& head);
-std::string end_line(CanaryState canary, int64_t wall_ns);
+std::string end_line(CanaryState canary, int64_t wall_ns, const std::vector<uint64_t>& cut_off = {});
 // Reads a whole file. The error invalid_argument names a line that does not fit the format.
 Result<CampaignPart> read_part(const std::string& text);
 
@@ -43,7 +46,8 @@ struct MergedCampaign {
     CanaryState canary = CanaryState::none;  // missed if any shard's canary was
     std::string void_because;                // why the parts are not one whole campaign; empty: they are
 };
-MergedCampaign merge_parts(std::vector<CampaignPart> parts);
+// `naming` says how replay commands name the program.
+MergedCampaign merge_parts(std::vector<CampaignPart> parts, const CampaignOptions& naming = {});
 
 // Returns the hash of the running program's file.
 std::string hash_of_this_program();

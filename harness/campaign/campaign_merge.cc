@@ -16,6 +16,7 @@ std::string difference(const CampaignHead& a, const CampaignHead& b) {
     if (a.program != b.program) return "another build of quern-sim ran it";
     if (a.first_seed != b.first_seed || a.last_seed != b.last_seed) return "it is of other seeds";
     if (a.shards != b.shards) return "it is of another number of shards";
+    if (a.plan != b.plan) return "it ran another plan";
     if (a.kind != b.kind || a.faults != b.faults || a.hostile != b.hostile) {
         return "its runs are of another kind";
     }
@@ -63,7 +64,7 @@ std::string wrong_seed(const CampaignPart& part) {
 
 }  // namespace
 
-MergedCampaign merge_parts(std::vector<CampaignPart> parts) {
+MergedCampaign merge_parts(std::vector<CampaignPart> parts, const CampaignOptions& naming) {
     MergedCampaign merged;
     merged.void_because = what_is_wrong(parts);
     std::vector<const SeedReport*> reports;
@@ -74,13 +75,21 @@ MergedCampaign merge_parts(std::vector<CampaignPart> parts) {
         all_caught = all_caught && part.canary == CanaryState::caught;
         merged.result.wall_ns = std::max(merged.result.wall_ns, part.wall_ns);
         for (const SeedReport& report : part.reports) reports.push_back(&report);
+        merged.result.cut_off.insert(merged.result.cut_off.end(), part.cut_off.begin(), part.cut_off.end());
     }
     if (all_caught) merged.canary = CanaryState::caught;
     std::stable_sort(reports.begin(), reports.end(),
                      [](const auto* a, const auto* b) { return a->result.seed < b->result.seed; });
     if (parts.empty()) return merged;
-    const CampaignOptions options = parts.front().head.options();
+    CampaignOptions options = parts.front().head.options();
+    options.program = naming.program;
+    options.program_path = naming.program_path;
+    merged.result.plan_file = options.plan_file;
+    std::ranges::sort(merged.result.cut_off);
     for (const SeedReport* report : reports) add_report(merged.result, *report, options);
+    const uint64_t begun = merged.result.seeds + merged.result.cut_off.size();
+    const uint64_t all = options.last_seed - options.first_seed + 1;
+    if (!merged.result.cut_off.empty()) merged.result.not_started = all - std::min(all, begun);
     return merged;
 }
 

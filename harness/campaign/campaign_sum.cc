@@ -1,37 +1,51 @@
 // Adds up the results of a campaign's runs.
 #include <algorithm>
+#include <cctype>
 
 #include <fmt/format.h>
 
 #include "harness/campaign/campaign.h"
+#include "harness/campaign/seconds.h"
+#include "harness/history/guarantees.h"
 
 namespace quern::harness {
 
 namespace {
 
-constexpr size_t failures_shown_max = 20;
+constexpr size_t failures_kept_max = 1'000;
+constexpr size_t passes_kept_max = 10'000;
 constexpr size_t violations_shown_max = 3;
 
-// Returns the options that replay what steering added to the seed's own plan.
-std::string steering_words(const SeedReport& report, const CampaignOptions& options) {
-    std::string text = report.weights.empty() ? "" : " --weigh " + report.weights;
-    if (options.hostile != hostile_per_cent) text += fmt::format(" --hostile {}", options.hostile);
-    for (const std::string& aim : report.aims) text += " --aim " + aim;
-    return options.bug.empty() ? text : text + " --bug " + options.bug;
+std::string violation_lines(const RunResult& run) {
+    std::string text;
+    for (size_t i = 0; i < run.violations.size() && i < violations_shown_max; ++i) {
+        const Violation& v = run.violations[i];
+        if (i == 0 || v.invariant != run.violations[i - 1].invariant) {
+            text += fmt::format("broken guarantee {}: {}\n", v.invariant, guarantee_in_words(v.invariant));
+        }
+        text += fmt::format("  seed {}: {} at {:.3f} s: {}\n", run.seed, v.invariant, seconds(v.at_ns),
+                            v.text.substr(0, v.text.find_last_not_of('\n') + 1));
+    }
+    if (run.violation_count > violations_shown_max) {
+        text += fmt::format("  … and {} more\n", run.violation_count - violations_shown_max);
+    }
+    return text;
 }
 
-std::string describe(const SeedReport& report, const CampaignOptions& options) {
-    std::string text;
-    const auto& violations = report.result.violations;
-    for (size_t i = 0; i < violations.size() && i < violations_shown_max; ++i) {
-        text += fmt::format("seed {}: {} at {:.3f} s: {}\n", report.result.seed, violations[i].invariant,
-                            static_cast<double>(violations[i].at_ns) / 1e9, violations[i].text);
-    }
-    if (report.result.violation_count > violations_shown_max) {
-        text += fmt::format("  … and {} more\n", report.result.violation_count - violations_shown_max);
-    }
-    return text + "  replay: " + replay_command(report.result.seed, options.faults, options.kind, options.program) +
-           steering_words(report, options) + "\n";
+SeedFailure failure_of(const SeedReport& report, const CampaignOptions& options) {
+    SeedFailure failed;
+    failed.seed = report.result.seed;
+    failed.cpu_ns = report.cpu_ns;
+    if (!report.result.violations.empty()) failed.violation = report.result.violations.front();
+    failed.arguments = seed_arguments(failed.seed, options);
+    if (!report.weights.empty()) failed.arguments += " --weigh " + report.weights;
+    for (const std::string& aim : report.aims) failed.arguments += " --aim " + aim;
+    if (!options.bug.empty()) failed.arguments += " --bug " + options.bug;
+    const std::string rest = (failed.violation.text == not_deterministic ? " verify " : " replay ") + failed.arguments;
+    failed.replay = (options.program_path.empty() ? options.program : options.program_path) + rest;
+    failed.text = violation_lines(report.result) + "  replay: " + options.program + rest + "\n";
+    if (!options.program_path.empty()) failed.text += "      or: " + failed.replay + "\n";
+    return failed;
 }
 
 template <typename Array>
@@ -66,21 +80,42 @@ void add_report(CampaignResult& result, const SeedReport& report, const Campaign
     total.promises_checked += r.promises_checked;
     total.commands_judged += r.commands_judged;
     for (const auto& [name, count] : r.tallies) total.tallies[name] += count;
-    if (r.violation_count == 0) return;
+    total.switches |= r.switches;
+    result.pairs.add(r.switches);
+    if (r.violation_count == 0) {
+        if (result.passed.size() < passes_kept_max) result.passed.emplace_back(r.seed, report.cpu_ns);
+        return;
+    }
     if (result.failed_seeds.empty() && !r.violations.empty()) {
         result.first_invariant = r.violations.front().invariant;
         result.first_text = r.violations.front().text;
     }
     result.failed_seeds.push_back(r.seed);
-    if (result.failures.size() < failures_shown_max) {
-        result.failures.push_back(describe(report, options));
-    }
+    if (result.failed.size() < failures_kept_max) result.failed.push_back(failure_of(report, options));
+}
+
+std::string seed_arguments(uint64_t seed, const CampaignOptions& options) {
+    std::string text = std::to_string(seed);
+    if (!options.plan_file.empty()) return text + " --plan " + shell_word(options.plan_file);
+    if (options.kind != PlanKind::swarm) text += fmt::format(" --shape {}", name_of(options.kind));
+    if (!options.faults) text += " --no-faults";
+    if (options.hostile != hostile_per_cent) text += fmt::format(" --hostile {}", options.hostile);
+    return text;
+}
+
+std::string shell_word(const std::string& text) {
+    const auto is_plain = [](unsigned char c) {
+        return std::isalnum(c) != 0 ||
+               std::string_view("_-./+,:@%").find(static_cast<char>(c)) != std::string_view::npos;
+    };
+    if (!text.empty() && std::ranges::all_of(text, is_plain)) return text;
+    std::string quoted = "'";
+    for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+    return quoted + "'";
 }
 
 std::string replay_command(uint64_t seed, bool faults, PlanKind kind, std::string_view program) {
-    return fmt::format("{} replay {}{}{}", program, seed,
-                       kind == PlanKind::swarm ? "" : fmt::format(" --shape {}", name_of(kind)),
-                       faults ? "" : " --no-faults");
+    return fmt::format("{} replay {}", program, seed_arguments(seed, {.faults = faults, .kind = kind}));
 }
 
 }  // namespace quern::harness

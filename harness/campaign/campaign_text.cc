@@ -4,6 +4,7 @@
 
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/seconds.h"
+#include "harness/history/guarantees.h"
 
 namespace quern::harness {
 
@@ -30,6 +31,41 @@ void add_drills_and_attacks(ordered_json& out, const RunResult& total) {
                                                                                      {"done", total.attacks[i][1]}};
     }
     out["attacks"] = attacks;
+}
+
+void add_coverage_of_workload(ordered_json& out, const CampaignResult& r) {
+    for (size_t i = 0; i < protocol_count; ++i) {
+        const std::string name(protocol_name(static_cast<Protocol>(i)));
+        out["operations_by_protocol"][name] = r.tally("operations." + name);
+    }
+    out["sqs_actions"] = sqs_action_count - r.missing_sqs_actions().size();
+    out["sqs_actions_missing"] = r.missing_sqs_actions();
+    out["calls"] = r.tally("calls");
+    out["calls_strict"] = r.tally("calls.strict");
+    out["pairs_legal"] = r.pairs.legal();
+    out["pairs_met"] = r.pairs.met();
+    out["pairs_missing"] = r.pairs.missing();
+    out["tallies"] = r.total.tallies;
+}
+
+void add_verdict(ordered_json& out, const CampaignResult& r) {
+    out["failures"] = ordered_json::array();
+    out["failure_details"] = ordered_json::array();
+    for (size_t i = 0; i < r.failed.size() && i < failures_shown_max; ++i) {
+        const SeedFailure& failed = r.failed[i];
+        out["failures"].push_back(failed.text);
+        out["failure_details"].push_back({{"seed", failed.seed},
+                                          {"invariant", failed.violation.invariant},
+                                          {"guarantee", guarantee_in_words(failed.violation.invariant)},
+                                          {"text", failed.violation.text},
+                                          {"replay", failed.replay}});
+    }
+    if (!r.shrunk.plan.empty()) out["shrunk"] = {{"plan", r.shrunk.plan}, {"file", r.shrunk.file}};
+    if (!r.plan_file.empty()) out["plan_file"] = r.plan_file;
+    out["cut_off_seeds"] = r.cut_off;
+    out["seeds_not_started"] = r.not_started;
+    out["verdict"] = r.good() ? "passed" : r.failed_seeds.empty() ? "void" : "failed";
+    if (!r.why_it_is_void().empty()) out["void_because"] = r.why_it_is_void();
 }
 
 }  // namespace
@@ -99,7 +135,8 @@ std::string CampaignResult::to_json() const {
     out["promises_checked"] = total.promises_checked;
     out["deep_checks"] = total.deep_checks;
     out["commands_judged"] = total.commands_judged;
-    out["failures"] = failures;
+    add_coverage_of_workload(out, *this);
+    add_verdict(out, *this);
     return out.dump(2, ' ', true, ordered_json::error_handler_t::replace);
 }
 
@@ -139,18 +176,8 @@ std::string attacks_text(const RunResult& total) {
 
 }  // namespace
 
-std::string CampaignResult::to_text() const {
-    const double cpu = std::max(seconds(cpu_ns), 1e-9);
-    std::string text;
-    for (const std::string& failure : failures) text += failure;
-    text += fmt::format(
-        "{} seeds, {} with violations, {} run twice; {:.0f} simulated seconds in {:.1f} CPU seconds "
-        "({:.1f} s on the wall)\n",
-        seeds, failed_seeds.size(), verified, seconds(simulated_ns), cpu, seconds(wall_ns));
-    text += fmt::format("per CPU second: {:.2f} seeds, {:.0f} simulated seconds, {:.0f} operations, {:.0f} events\n",
-                        static_cast<double>(seeds) / cpu, seconds(simulated_ns) / cpu,
-                        static_cast<double>(total.operation_count()) / cpu, static_cast<double>(events) / cpu);
-    text += fmt::format("{} operations:", total.operation_count());
+std::string CampaignResult::details_text() const {
+    std::string text = fmt::format("{} operations:", total.operation_count());
     for (size_t k = 0; k < op_kind_count; ++k) {
         const auto& n = total.operations[k];
         if (n[0] + n[1] + n[2] == 0) continue;
@@ -183,10 +210,17 @@ std::string CampaignResult::to_text() const {
     text += "\n\n" + coverage_table(total.coverage);
     if (total.aims_met > 0) text += fmt::format("aims met: {}\n", total.aims_met);
     text += drills_text(total) + attacks_text(total);
-    text += fmt::format(
-        "\nchecks: {} promises at the disk, {} commands against the model, {} deep; {} "
-        "leaders\ntrace hash {}\n",
-        total.promises_checked, total.commands_judged, total.deep_checks, total.elections, hash_text(*this));
+    text += fmt::format("\nchecks: {} promises at the disk, {} commands against the model, {} deep; {} leaders\n",
+                        total.promises_checked, total.commands_judged, total.deep_checks, total.elections);
+    for (const auto& [name, count] : total.tallies) text += fmt::format("{:>12} {}\n", count, name);
+    if (const std::vector<std::string> missing = missing_sqs_actions(); !missing.empty()) {
+        text += fmt::format("SQS actions that never succeeded: {}\n", fmt::join(missing, ", "));
+    }
+    if (total.switches == 0 || !plan_file.empty()) return text;
+    text += "\n" + pairs.table();
+    if (const std::vector<std::string> missing = pairs.missing(); !missing.empty()) {
+        text += fmt::format("pairs that did not occur: {}\n", fmt::join(missing, ", "));
+    }
     return text;
 }
 

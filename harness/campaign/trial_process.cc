@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "harness/campaign/trial.h"
+#include "harness/campaign/watchdog.h"
 #include "harness/campaign/worker.h"
 #include "system/base/assert.h"
 
@@ -27,6 +28,7 @@ TrialProcess::TrialProcess(Callback<RunResult()> work) : started_ns_(monotonic_n
         close(ends[0]);
         dup2(ends[1], STDERR_FILENO);
         set_assert_hook(nullptr);
+        start_watchdog();
         SeedReport report;
         report.result = work();
         report.cpu_ns = cpu_time_ns();
@@ -83,7 +85,7 @@ SeedReport TrialProcess::report() const {
     report = {};
     report.crash = words_;
     report.result.violation_count = 1;
-    report.result.violations.push_back({crash_name(words_), words_, 0});
+    report.result.violations.push_back(hang_in(words_).value_or(Violation{crash_name(words_), words_, 0}));
     return report;
 }
 

@@ -11,6 +11,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/campaign/watchdog.h"
 #include "system/base/assert.h"
 #include "system/base/prng.h"
 #include "system/os/clock.h"
@@ -41,7 +42,7 @@ SeedReport run_seed(const CampaignOptions& options, uint64_t seed) {
         const RunResult again = run(plan);
         if (again.trace_hash != report.result.trace_hash) {
             ++report.result.violation_count;
-            report.result.violations.push_back({"R16", "the same seed gave another run the second time", 0});
+            report.result.violations.push_back({"R16", std::string(not_deterministic), 0});
         }
     }
     return report;
@@ -58,8 +59,8 @@ int64_t cpu_time_ns() {
 
 int64_t wall_ns() { return os::SystemClock(Duration::zero()).now().ns; }
 
-Worker::Worker(const CampaignOptions& options, uint64_t first, uint64_t step)
-    : options_(options), next_(first), step_(step) {
+Worker::Worker(const CampaignOptions& options, uint64_t first, uint64_t step, int64_t deadline_ns)
+    : options_(options), next_(first), step_(step), deadline_ns_(deadline_ns) {
     spawn();
 }
 
@@ -89,8 +90,10 @@ void Worker::spawn() {
 }
 
 void Worker::work(int write_end) {
-    for (uint64_t seed = next_; seed <= options_.last_seed; seed += step_) {
+    for (uint64_t seed = next_; seed <= options_.last_seed && wall_ns() <= deadline_ns_; seed += step_) {
+        start_watchdog({.deadline_ns = deadline_ns_});
         const std::string line = to_line(run_seed(options_, seed)) + "\n";
+        start_watchdog();  // a finished seed is not cut off
         size_t at = 0;
         while (at < line.size()) {
             const ssize_t written = write(write_end, line.data() + at, line.size() - at);
@@ -123,7 +126,7 @@ bool Worker::read(std::vector<SeedReport>& reports) {
         return true;
     }
     reap(reports);
-    if (next_ > options_.last_seed) return false;
+    if (next_ > options_.last_seed || wall_ns() > deadline_ns_) return false;
     spawn();
     return true;
 }
@@ -141,19 +144,25 @@ void Worker::reap(std::vector<SeedReport>& reports) {
     read_end_ = words_end_ = -1;
     pending_.clear();
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return;
+    if (WIFEXITED(status) && WEXITSTATUS(status) == exit_cut_off) {
+        cut_off_seed_ = next_;
+        return;
+    }
     if (late_seed_ != 0 && late_seed_ != next_) return;  // its result came after all
     SeedReport report;
     report.aims = aims_of(options_, next_);
     report.weights = options_.weights.to_string();
     report.result.seed = next_;
     report.result.violation_count = 1;
+    report.cpu_ns = wall_ns() - waited_since_ns_;  // an upper bound
     if (late_seed_ != 0) {
         report.crash = fmt::format("not done after {} s on the wall", options_.seed_limit_s);
     } else {
         report.crash = fmt::format("the process died ({} {}): {}", WIFSIGNALED(status) ? "signal" : "status",
                                    WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status), words);
     }
-    report.result.violations.push_back({late_seed_ != 0 ? "time-out" : "crash", report.crash, 0});
+    report.result.violations.push_back(
+        hang_in(words).value_or(Violation{late_seed_ != 0 ? "time-out" : "crash", report.crash, 0}));
     reports.push_back(std::move(report));
     next_ += step_;
 }

@@ -11,8 +11,9 @@ namespace quern::harness {
 
 class Worker {
 public:
-    // Runs the seeds first, first + step, … up to options.last_seed.
-    Worker(const CampaignOptions& options, uint64_t first, uint64_t step);
+    // Runs the seeds first, first + step, … up to options.last_seed. After `deadline_ns`, by wall_ns(), it starts no
+    // seed, and gives up the current one unless that hangs.
+    Worker(const CampaignOptions& options, uint64_t first, uint64_t step, int64_t deadline_ns);
     ~Worker();
     Worker(const Worker&) = delete;
     Worker& operator=(const Worker&) = delete;
@@ -21,6 +22,8 @@ public:
     // Adds the reports that have come, and starts a new process behind a seed that killed the old one. Returns false
     // once all seeds are done.
     bool read(std::vector<SeedReport>& reports);
+    // The seed that the deadline ended; 0: none.
+    uint64_t cut_off_seed() const { return cut_off_seed_; }
     // Kills the process if its seed takes longer than allowed. read() then reports that seed as failed.
     void end_if_late();
     // Kills the process.
@@ -35,6 +38,8 @@ private:
     const CampaignOptions& options_;
     uint64_t next_;  // the seed whose result comes next
     uint64_t step_;
+    int64_t deadline_ns_;
+    uint64_t cut_off_seed_ = 0;
     int process_ = -1;
     int read_end_ = -1;
     int words_end_ = -1;  // the process's stderr

@@ -108,12 +108,33 @@ std::string counted(const Counts& counts, Name name) {
 }
 
 std::string failures(const CampaignResult& r) {
-    if (r.failures.empty()) return "<p class=\"good\">none</p>\n";
+    if (r.failed.empty()) return "<p class=\"good\">none</p>\n";
+    const size_t shown = std::min(r.failed.size(), failures_shown_max);
     std::string text;
-    for (const std::string& failure : r.failures) text += "<pre>" + escaped(failure) + "</pre>\n";
-    if (r.failed_seeds.size() > r.failures.size()) {
-        text += fmt::format("<p>and {} more seeds</p>\n", r.failed_seeds.size() - r.failures.size());
+    for (size_t i = 0; i < shown; ++i) {
+        text += "<pre>" + escaped(r.failed[i].text + (i == 0 ? r.shrunk.text : "")) + "</pre>\n";
     }
+    if (r.failed_seeds.size() > shown) text += fmt::format("<p>and {} more seeds</p>\n", r.failed_seeds.size() - shown);
+    return text;
+}
+
+std::string switch_pairs(const CampaignResult& r) {
+    if (r.total.switches == 0 || !r.plan_file.empty()) return "";
+    const std::vector<std::string> missing = r.pairs.missing();
+    return fmt::format(
+        "<h2>Pairs of switches</h2>\n<p>{}</p>\n<div class=\"scroll\"><pre style=\"white-space: pre\">{}</pre></div>\n",
+        missing.empty() ? "Every legal pair occurred."
+                        : fmt::format("These did not occur: {}.", fmt::join(missing, ", ")),
+        escaped(r.pairs.table()));
+}
+
+std::string tally_table(const CampaignResult& r) {
+    std::string text = "<table>\n";
+    for (const auto& [name, count] : r.total.tallies) text += row(escaped(name), std::to_string(count));
+    for (const std::string& action : r.missing_sqs_actions()) {
+        text += fmt::format("<tr class=\"never\"><th>sqs.action.{}</th><td>never</td></tr>\n", action);
+    }
+    text += "</table>\n";
     return text;
 }
 
@@ -123,6 +144,7 @@ std::string report_page(const CampaignResult& result) {
     const RunResult& total = result.total;
     std::string text = page_head("A campaign of Quern", report_css);
     text += "<h1>A campaign of Quern</h1>\n";
+    text += "<pre>" + escaped(result.summary_text()) + "</pre>\n";
     text += figures(result);
     text += "<h2>Failures</h2>\n";
     text += failures(result);
@@ -132,8 +154,11 @@ std::string report_page(const CampaignResult& result) {
         "cells are empty.</p>\n",
         state_lingers_ns / 1'000'000, empty_cells(total.coverage).size(), possible_cells().size());
     text += matrix(total.coverage);
+    text += switch_pairs(result);
     text += "<h2>Operations</h2>\n";
     text += operations(total);
+    text += "<h2>Counters</h2>\n";
+    text += tally_table(result);
     text += "<h2>Faults</h2>\n";
     text += counted(total.faults, [](size_t i) { return sim::fault_kind_name(static_cast<sim::FaultKind>(i)); });
     text += "<h2>Fault points</h2>\n";

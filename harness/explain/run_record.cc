@@ -174,8 +174,10 @@ std::optional<RunCrash> find_crash(const RunPlan& plan, RunFunction run_plan) {
     while (!trial.read()) {}
     const uint64_t survived = std::max<uint64_t>(*begun, 1) - 1;
     munmap(shared, sizeof(uint64_t));
-    const std::vector<Violation> violations = trial.report().result.violations;
-    if (violations.empty() || !violations[0].invariant.starts_with("crash")) return {};
+    const SeedReport report = trial.report();
+    const std::vector<Violation>& violations = report.result.violations;
+    // A process that its watchdog ended has last words too.
+    if (violations.empty() || (!violations[0].invariant.starts_with("crash") && report.crash.empty())) return {};
     return RunCrash{violations[0], survived};
 }
 

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstdio>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -21,15 +22,16 @@ constexpr std::array<const char*, 3> bugs = {"ack_before_sync", "counter_drift",
 constexpr uint64_t seeds_max = 60;
 
 // Runs the program without output. Returns its exit status, or -1.
-int run_quietly(const std::string& program, const std::string& bug, const std::string& seeds) {
+int run_quietly(const std::string& program, std::vector<const char*> arguments) {
+    arguments.insert(arguments.begin(), program.c_str());
+    arguments.push_back(nullptr);
     std::fflush(nullptr);
     const pid_t child = fork();
     if (child == 0) {
         const int nowhere = open("/dev/null", O_WRONLY);
         dup2(nowhere, STDOUT_FILENO);
         dup2(nowhere, STDERR_FILENO);
-        execl(program.c_str(), program.c_str(), "run", "--bug", bug.c_str(), "--seeds", seeds.c_str(),
-              "--stop-at-first", nullptr);
+        execv(program.c_str(), const_cast<char**>(arguments.data()));
         _exit(127);
     }
     int status = 0;
@@ -39,18 +41,24 @@ int run_quietly(const std::string& program, const std::string& bug, const std::s
 
 }  // namespace
 
+std::string why_canary_cannot_run() {
+    if (run_quietly(planted_program(), {"--version"}) == 0) return {};
+    return fmt::format("{} cannot run; build or install it, or pass --no-canary", planted_program());
+}
+
 Canary run_canary(uint64_t first_seed) {
     const std::string bug = bugs[first_seed % bugs.size()];
     const std::string seeds = fmt::format("{}..{}", first_seed, first_seed + seeds_max - 1);
-    const int status = run_quietly(planted_program(), bug, seeds);
+    const int status = run_quietly(
+        planted_program(), {"run", "--bug", bug.c_str(), "--seeds", seeds.c_str(), "--stop-at-first", "--shrink", "0"});
     Canary canary;
     canary.failed = status == 1;
     if (canary.failed) {
-        canary.words = fmt::format("canary: the planted bug {} was caught", bug);
+        canary.words = fmt::format("the planted bug {} was caught", bug);
     } else if (status == 0) {
-        canary.words = fmt::format("VOID: the planted bug {} was not caught in seeds {}", bug, seeds);
+        canary.words = fmt::format("the planted bug {} was not caught in seeds {}", bug, seeds);
     } else {
-        canary.words = fmt::format("VOID: {} cannot run; build it, or pass --no-canary", planted_program());
+        canary.words = fmt::format("{} could not run the canary; is it of the same build?", planted_program());
     }
     return canary;
 }

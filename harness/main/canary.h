@@ -10,8 +10,11 @@ namespace quern::harness {
 
 struct Canary {
     bool failed = false;  // as it has to
-    std::string words;    // one line about it
+    std::string words;    // what it showed, or why the campaign is void
 };
+
+// Returns why the program with planted bugs cannot be started; empty if it can.
+std::string why_canary_cannot_run();
 
 // Runs the canary. `first_seed` decides which bug is planted, and the canary's own seeds.
 Canary run_canary(uint64_t first_seed);

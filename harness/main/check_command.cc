@@ -39,9 +39,7 @@ int check_file(const std::string& path) {
     }
     Verdict verdict;
     check_history(history->history, history->options, verdict);
-    for (const Violation& v : verdict.violations()) {
-        fmt::print("VIOLATION {} at {:.6f}: {}\n", v.invariant, static_cast<double>(v.at_ns) / 1e9, v.text);
-    }
+    print_violations(verdict.violations());
     fmt::print("{} violations, {} operations{}\n", verdict.count(), history->history.operations.size(),
                history->history.drained ? "" : "; not drained, so nothing is known about losses");
     return verdict.good() ? 0 : exit_failed;

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/history/verdict.h"
 #include "harness/plan/run_plan.h"
 
 namespace CLI {
@@ -34,8 +35,15 @@ struct PlanSource {
 void add_plan_options(CLI::App& command, PlanSource& source);
 void add_shape_option(CLI::App& command, PlanKind& kind);
 void add_hostile_option(CLI::App& command, uint32_t& per_cent);
+// Returns the arguments that select the same run again.
+std::string source_arguments(const PlanSource& source, uint64_t seed);
+// Prints each violation, and then each broken guarantee in words.
+void print_violations(const std::vector<Violation>& violations);
 // Returns the plan. If there is none, writes the reason to stderr and returns nothing.
 std::optional<RunPlan> find_plan(const PlanSource& source);
+// Reads a plan from a file, or from stdin for "-", and writes warnings to stderr. If there is no valid plan, writes the
+// reason there and returns nothing.
+std::optional<RunPlan> read_plan_file(const std::string& path);
 // Returns the whole file; nothing if it cannot be read.
 std::optional<std::string> read_text_file(const std::string& path);
 // Writes the file. If that fails, says so on stderr and returns false.
@@ -44,6 +52,7 @@ bool write_text_file(const std::string& path, const std::string& text);
 // stderr and returns false.
 bool write_between_marks(const std::string& path, const std::string& name, const std::string& text);
 
+void add_run_command(CLI::App& app, Command& chosen);
 void add_replay_command(CLI::App& app, Command& chosen);
 void add_shrink_command(CLI::App& app, Command& chosen);
 void add_check_command(CLI::App& app, Command& chosen);

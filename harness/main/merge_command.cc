@@ -1,18 +1,18 @@
 #include <cstdio>
 #include <memory>
 
-#include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
 #include "harness/campaign/campaign_file.h"
-#include "harness/explain/report_page.h"
+#include "harness/main/campaign_output.h"
 #include "harness/main/commands.h"
+#include "harness/main/program_beside.h"
 
 namespace quern::harness {
 
 namespace {
 
-int merge_files(const std::vector<std::string>& paths, const std::string& report, bool json) {
+int merge_files(const std::vector<std::string>& paths, const CampaignOutput& output) {
     std::vector<CampaignPart> parts;
     for (const std::string& path : paths) {
         const std::optional<std::string> text = read_text_file(path);
@@ -27,21 +27,22 @@ int merge_files(const std::vector<std::string>& paths, const std::string& report
         }
         parts.push_back(std::move(*part));
     }
-    const MergedCampaign merged = merge_parts(std::move(parts));
-    if (!report.empty() && !write_text_file(report, report_page(merged.result))) return exit_usage;
-    fmt::print("{}\n", json ? merged.result.to_json() : merged.result.to_text());
-    std::FILE* words = json ? stderr : stdout;
+    const Result<RunPlan> plan = RunPlan::parse(parts.front().head.plan);
+    CampaignOptions naming;
+    name_this_program(naming);
+    MergedCampaign merged = merge_parts(std::move(parts), naming);
+    CampaignResult& result = merged.result;
     if (!merged.void_because.empty()) {
-        std::fprintf(words, "VOID: %s\n", merged.void_because.c_str());
+        result.void_because = merged.void_because;
     } else if (merged.canary == CanaryState::missed) {
-        std::fprintf(words, "VOID: the planted bug of a shard was not caught\n");
+        result.void_because = "the planted bug of a shard was not caught";
     } else if (merged.canary == CanaryState::none) {
-        std::fprintf(words, "VOID: a shard was run with --no-canary\n");
+        result.void_because = "a shard was run with --no-canary";
     } else {
-        std::fprintf(words, "canary: the planted bug of each shard was caught\n");
+        result.canary = "the planted bug of each shard was caught";
     }
-    const bool counts = merged.void_because.empty() && merged.canary == CanaryState::caught;
-    return counts && merged.result.good() ? 0 : exit_failed;
+    output.print_failures(result);
+    return output.finish(result, plan ? &*plan : nullptr);
 }
 
 }  // namespace
@@ -49,8 +50,7 @@ int merge_files(const std::vector<std::string>& paths, const std::string& report
 void add_merge_command(CLI::App& app, Command& chosen) {
     struct Options {
         std::vector<std::string> paths;
-        std::string report;
-        bool json = false;
+        CampaignOutput output;
     };
     auto options = std::make_shared<Options>();
     CLI::App* merge = app.add_subcommand("merge", "Merge the shards of a campaign");
@@ -59,11 +59,9 @@ void add_merge_command(CLI::App& app, Command& chosen) {
         "         quern-sim merge part*.jsonl\n"
         "Exit status: 0 passed, 1 violation or void, 2 unreadable. See docs/testing/campaigns.md.");
     merge->add_option("files", options->paths, "files written by --out")->required();
-    merge->add_option("--report", options->report, "write a campaign report to this file");
-    merge->add_flag("--json", options->json, "print one JSON object");
-    merge->callback([options, &chosen] {
-        chosen = [options] { return merge_files(options->paths, options->report, options->json); };
-    });
+    options->output.add_options(*merge);
+    merge->callback(
+        [options, &chosen] { chosen = [options] { return merge_files(options->paths, options->output); }; });
 }
 
 }  // namespace quern::harness

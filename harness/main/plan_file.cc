@@ -1,12 +1,17 @@
+#include <algorithm>
+#include <array>
+#include <cerrno>
 #include <cstdio>
+#include <cstring>
 #include <fstream>
-#include <map>
+#include <memory>
 #include <sstream>
 
+#include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include "harness/campaign/campaign.h"
 #include "harness/main/commands.h"
-
 #include "harness/plan/oddities.h"
 
 namespace quern::harness {
@@ -42,15 +47,16 @@ bool write_between_marks(const std::string& path, const std::string& name, const
 }
 
 void add_shape_option(CLI::App& command, PlanKind& kind) {
-    const std::map<std::string, PlanKind> kinds{{"swarm", PlanKind::swarm},     {"small", PlanKind::small},
-                                                {"members", PlanKind::members}, {"moves", PlanKind::moves},
-                                                {"parts", PlanKind::parts},     {"features", PlanKind::features}};
+    const std::vector<std::string> shapes(plan_kind_names.begin(), plan_kind_names.end());
+    const auto choose = [&kind](const std::string& name) {
+        kind = static_cast<PlanKind>(std::ranges::find(plan_kind_names, name) - plan_kind_names.begin());
+    };
     command
-        .add_option(
-            "--shape", kind,
-            "what seeds generate: everything (swarm), faults in a three-node cluster (small), membership changes "
-            "(members), queue moves (moves), a hot queue (parts), or FIFO queues and dead letters (features)")
-        ->transform(CLI::CheckedTransformer(kinds))
+        .add_option_function<std::string>(
+            "--shape", choose, fmt::format("the kind of run that every seed generates: {}", fmt::join(shapes, ", ")))
+        ->check([shapes](const std::string& name) {
+            return std::ranges::count(shapes, name) > 0 ? "" : unknown_word("shape", name, shapes);
+        })
         ->option_text("NAME=swarm");
 }
 
@@ -61,9 +67,8 @@ void add_hostile_option(CLI::App& command, uint32_t& per_cent) {
 }
 
 void add_plan_options(CLI::App& command, PlanSource& source) {
-    command.add_option("seed", source.seed, "which");
-    command.add_option("--plan", source.file,
-                       "read a plan from a file, as `plan` prints it; a seed overrides the plan's own");
+    command.add_option("seed", source.seed, "the seed; with --plan, it replaces the plan's own");
+    command.add_option("--plan", source.file, "read a plan from this file (docs/formats/plan.md); - reads stdin");
     command.add_flag("--no-faults", source.no_faults, "inject no faults");
     command.add_option("--aim", source.aims, "add a fault that triggers in a given state, KIND@STATE; may be repeated")
         ->allow_extra_args(false);
@@ -84,23 +89,52 @@ std::optional<RunPlan> plan_of(const PlanSource& source) {
         }
         return swarm_plan(source.seed, {!source.no_faults, source.kind, source.hostile, *weights});
     }
-    const auto text = read_text_file(source.file);
-    if (!text) {
-        std::fprintf(stderr, "%s cannot be read\n", source.file.c_str());
-        return std::nullopt;
+    std::optional<RunPlan> plan = read_plan_file(source.file);
+    if (plan && source.seed != 0) plan->seed = source.seed;
+    return plan;
+}
+
+// Stops early at binary input, which may be endless.
+Result<std::string> read_plan_text(const std::string& path) {
+    constexpr size_t bytes_max = 64 << 20;
+    const auto unreadable = [] {
+        return fail(ErrorCode::io_failed, fmt::format("cannot be read: {}", std::strerror(errno)));
+    };
+    std::FILE* opened = path == "-" ? stdin : std::fopen(path.c_str(), "rb");
+    if (opened == nullptr) return unreadable();
+    const std::shared_ptr<std::FILE> file(opened,
+                                          [](std::FILE* done) { return done == stdin ? 0 : std::fclose(done); });
+    std::string text;
+    std::array<char, 65'536> chunk{};
+    for (size_t size = 0; (size = std::fread(chunk.data(), 1, chunk.size(), opened)) > 0;) {
+        text.append(chunk.data(), size);
+        if (std::memchr(chunk.data(), 0, size) != nullptr) break;
+        if (text.size() > bytes_max) return fail(ErrorCode::invalid_argument, "a plan has at most 64 MiB");
     }
-    Result<RunPlan> plan = RunPlan::parse(*text);
-    if (!plan) {
-        std::fprintf(stderr, "%s: %s\n", source.file.c_str(), plan.error().to_string().c_str());
-        return std::nullopt;
-    }
-    for (const std::string& odd : oddities(*plan))
-        std::fprintf(stderr, "%s: warning: %s\n", source.file.c_str(), odd.c_str());
-    if (source.seed != 0) plan->seed = source.seed;
-    return std::move(*plan);
+    if (std::ferror(opened) != 0) return unreadable();
+    return text;
 }
 
 }  // namespace
+
+std::optional<RunPlan> read_plan_file(const std::string& path) {
+    const std::string name = path == "-" ? "stdin" : path;
+    Result<RunPlan> plan = read_plan_text(path).and_then(RunPlan::parse);
+    if (!plan) {
+        fmt::print(stderr, "{}: {}\n", name, plan.error().detail);
+        return std::nullopt;
+    }
+    for (const std::string& odd : oddities(*plan)) fmt::print(stderr, "{}: warning: {}\n", name, odd);
+    return std::move(*plan);
+}
+
+std::string source_arguments(const PlanSource& source, uint64_t seed) {
+    std::string text = seed_arguments(
+        seed, {.faults = !source.no_faults, .kind = source.kind, .plan_file = source.file, .hostile = source.hostile});
+    if (!source.weights.empty()) text += " --weigh " + source.weights;
+    for (const std::string& aim : source.aims) text += " --aim " + aim;
+    return text;
+}
 
 std::optional<RunPlan> find_plan(const PlanSource& source) {
     if (source.file.empty() && source.seed == 0) {

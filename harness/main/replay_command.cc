@@ -1,3 +1,6 @@
+#include <unistd.h>
+
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
@@ -5,10 +8,13 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
-#include "harness/campaign/campaign.h"
+#include "harness/campaign/watchdog.h"
 #include "harness/explain/follow.h"
+#include "harness/history/guarantees.h"
 #include "harness/history/history_json.h"
 #include "harness/main/commands.h"
+#include "harness/main/program_beside.h"
+#include "harness/plan/oddities.h"
 #include "harness/run/runner.h"
 #include "system/base/assert.h"
 
@@ -28,12 +34,9 @@ struct ReplayArguments {
     std::string history_file;
 };
 
-uint64_t seed_running = 0;
+std::string words_after_crash;
 
-void print_seed() {
-    std::fprintf(stderr, "seed %llu; replay: %s\n", static_cast<unsigned long long>(seed_running),
-                 replay_command(seed_running).c_str());
-}
+void print_words_after_crash() { std::fputs(words_after_crash.c_str(), stderr); }
 
 void print_line(const std::string& line) {
     std::fwrite(line.data(), 1, line.size(), stdout);
@@ -42,9 +45,7 @@ void print_line(const std::string& line) {
 }
 
 void print_result(const RunResult& result) {
-    for (const Violation& v : result.violations) {
-        fmt::print("VIOLATION {} at {:.6f}: {}\n", v.invariant, static_cast<double>(v.at_ns) / 1e9, v.text);
-    }
+    print_violations(result.violations);
     for (size_t i = 0; i < drill_count; ++i) {
         if (result.drills[i] == 0) continue;
         fmt::print("drill {}: {}\n", drill_name(static_cast<Drill>(i)),
@@ -99,9 +100,11 @@ std::unique_ptr<Follow> make_follow(const ReplayArguments& a) {
 int replay(const ReplayArguments& a) {
     const auto plan = find_plan(a.source);
     if (!plan) return exit_usage;
+    start_watchdog({.descriptor = STDOUT_FILENO});
     if (!a.diff.empty()) return diff(*plan, a);
-    seed_running = plan->seed;
-    set_assert_hook(print_seed);
+    words_after_crash = fmt::format("broken guarantee crash: {}\nseed {}; replay: {}\n", guarantee_in_words("crash"),
+                                    plan->seed, own_command("replay " + source_arguments(a.source, plan->seed)));
+    set_assert_hook(print_words_after_crash);
     RunOptions options;
     options.verbose = a.verbose;
     if (!set_until(a.until, options)) {
@@ -125,15 +128,32 @@ int replay(const ReplayArguments& a) {
             history = to_json_lines({all, check});
         };
     }
-    fmt::print("seed {}\n", plan->seed);
+    print_line(fmt::format("seed {}", plan->seed));
     const RunResult result = run(*plan, std::move(options));
     if (following && follow->count() == 0) fmt::print("the run has no such message or request\n");
     print_result(result);
     if (!a.history_file.empty() && !write_text_file(a.history_file, history)) return exit_usage;
-    return result.violation_count == 0 ? 0 : exit_failed;
+    if (result.violation_count > 0) return exit_failed;
+    if (a.source.file.empty()) return 0;
+    // This comes last, since a shrunk plan may show a violation with no workload at all.
+    const uint64_t sends = result.operations[static_cast<size_t>(OpKind::send)][static_cast<size_t>(OpOutcome::ok)];
+    const std::string untested = a.until.empty() ? why_nothing_was_tested(*plan, sends) : why_nothing_is_tested(*plan);
+    if (untested.empty()) return 0;
+    std::fflush(stdout);
+    fmt::print(stderr, "{}: the plan tests nothing: {}\n", a.source.file, untested);
+    return exit_usage;
 }
 
 }  // namespace
+
+void print_violations(const std::vector<Violation>& violations) {
+    std::vector<std::string> broken;
+    for (const Violation& v : violations) {
+        fmt::print("VIOLATION {} at {:.6f}: {}\n", v.invariant, static_cast<double>(v.at_ns) / 1e9, v.text);
+        if (std::ranges::count(broken, v.invariant) == 0) broken.push_back(v.invariant);
+    }
+    for (const std::string& name : broken) fmt::print("broken guarantee {}: {}\n", name, guarantee_in_words(name));
+}
 
 void add_replay_command(CLI::App& app, Command& chosen) {
     auto a = std::make_shared<ReplayArguments>();

@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 
 #include "harness/main/commands.h"
+#include "harness/main/program_beside.h"
 #include "harness/shrink/shrink.h"
 
 namespace quern::harness {
@@ -44,7 +45,7 @@ int shrink_command(const ShrinkArguments& arguments) {
                  result.minimal ? ", none of which can be left out" : "; time was up",
                  static_cast<unsigned long long>(result.trials), static_cast<double>(result.wall_ns) / 1e9);
     if (!arguments.out_file.empty()) {
-        std::fprintf(stderr, "replay: quern-sim replay --plan %s\n", arguments.out_file.c_str());
+        std::fprintf(stderr, "replay: %s\n", own_command("replay --plan " + shell_word(arguments.out_file)).c_str());
         std::fprintf(stderr, "as a test of every build: put the file into tests/seeds/plans\n");
     }
     return 0;

@@ -136,9 +136,9 @@ TEST(SwarmWeights, are_named_by_the_command_that_replays_a_failure) {
     report.aims = {"kill@repair"};
     CampaignResult result;
     add_report(result, report, {});
-    ASSERT_EQ(result.failures.size(), 1u);
+    ASSERT_EQ(result.failed.size(), 1u);
     const std::string command = "replay: quern-sim replay 300 --weigh clock_drift=450,purge=200 --aim kill@repair\n";
-    EXPECT_NE(result.failures[0].find(command), std::string::npos) << result.failures[0];
+    EXPECT_NE(result.failed[0].text.find(command), std::string::npos) << result.failed[0].text;
     SeedReport read;
     ASSERT_TRUE(from_line(to_line(report), read));
     EXPECT_EQ(read.weights, report.weights);
