@@ -119,17 +119,17 @@ void GroupJudge::check_label(const queue::AdmitTransfer& admit, size_t entry,
     if (source == nullptr || source->message(id.seq) == nullptr) return;
     const queue::Label label =
         queue::decode_label(admit.entries[entry].content, admit.entries[entry].label_bytes).value_or(queue::Label{});
-    queue::Label expected = label_from(source->message(id.seq)->label);
-    if (original.leaving == Leaving::dead) {
-        if (!expected.origin) expected.origin = {{}, id, {original.sent_ms}, {original.first_received_ms}};
-        expected.origin->queue = source->name ? std::string_view(source->name->name) : admit.source_name;
-        expected.origin->queue.remove_prefix(expected.origin->queue.rfind(':') + 1);
-        expected.origin->receive_count += original.epoch;
-        if (label.origin) expected.origin->error = label.origin->error;
-    } else {
-        expected.origin.reset();
-    }
-    if (label != expected) {
+    const queue::Label sent = label_from(source->message(id.seq)->label);
+    queue::Origin origin =
+        sent.origin.value_or(queue::Origin{{}, id, {original.sent_ms}, {original.first_received_ms}});
+    origin.queue = source->name ? std::string_view(source->name->name) : admit.source_name;
+    origin.queue.remove_prefix(origin.queue.rfind(':') + 1);
+    origin.receive_count += original.epoch;
+    const queue::Origin told = label.origin.value_or(queue::Origin{});
+    origin.error = told.error;
+    const bool origin_is_right = original.leaving == Leaving::dead ? told == origin : !label.origin;
+    if (!origin_is_right || label.group != sent.group || label.deduplication != sent.deduplication ||
+        label.priority != sent.priority || label.sender != sent.sender) {
         found("Q16", fmt::format("message {} of queue {} arrives with wrong metadata", id.seq.value, id.queue.value));
     }
 }

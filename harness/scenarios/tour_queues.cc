@@ -12,7 +12,7 @@ namespace quern::harness {
 
 namespace {
 
-constexpr int64_t hour_ms = 3'600'000;
+constexpr int64_t one_hour_ms = 3'600'000;
 
 // The ranges of docs/concepts/guarantees.md, in the order of metadata::attribute_table(). The attributes from `partitions` on are
 // left to hot_queue.h and feature_queues.h.
@@ -20,9 +20,9 @@ constexpr std::pair<int64_t, int64_t> ranges[] = {{1'024, 1 << 20},
                                                   {0, INT64_MAX},
                                                   {0, INT64_MAX},
                                                   {0, 1},
-                                                  {0, 12 * hour_ms},
-                                                  {0, 100 * 365 * 24 * hour_ms},
-                                                  {60'000, 14 * 24 * hour_ms},
+                                                  {0, 12 * one_hour_ms},
+                                                  {0, 100 * 365 * 24 * one_hour_ms},
+                                                  {60'000, 14 * 24 * one_hour_ms},
                                                   {0, 20'000},
                                                   {1, 1'000'000'000}};
 
@@ -112,7 +112,7 @@ void Tours::expect_shown(const std::vector<wire::ReceivedMessage>& shown, const 
 
 void Tours::messages() {
     wire::CreateQueueRequest creation;
-    creation.attributes.visibility_ms = 12 * hour_ms;
+    creation.attributes.visibility_ms = 12 * one_hour_ms;
     ask<wire::QueueResponse>(creation);
     // What follows the body in a content are the message's attributes.
     std::string bytes(random_.below(8) == 0 ? 200'000 : 2'000, '\0');
