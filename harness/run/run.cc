@@ -71,8 +71,7 @@ bool Run::prepare() {
     if (plan_.tours != 0) tours_ = std::make_unique<Tours>(bed_, faults_, supervisor_);
     if (plan_.hot_queue != 0) hot_ = std::make_unique<HotQueue>(bed_, faults_, supervisor_);
     if (plan_.subscriptions != 0) subscriber_ = std::make_unique<SubscriptionRun>(bed_, supervisor_);
-    if (plan_.listings != 0 && plan_.attacks.empty() && !tours_ && !hot_ && !subscriber_)
-        listing_ = std::make_unique<ListingRun>(bed_);
+    if (plan_.listings != 0 && plan_.attacks.empty() && !tours_ && !hot_) listing_ = std::make_unique<ListingRun>(bed_);
     good = good && (!library_ || library_->prepare(administrator)) && (!listing_ || listing_->prepare(administrator));
     if (plan_.founders > 0) members_ = std::make_unique<ClusterOperator>(bed_, faults_, supervisor_, crew_);
     if (plan_.queue_moves > 0) moves_ = std::make_unique<QueueOperator>(bed_, supervisor_, crew_);

@@ -32,7 +32,9 @@ HostileRun::HostileRun(TestBed& bed, const FaultInjector& faults, Supervisor& su
     ground_.text_bodies = bed_.plan().uses_sqs();
     for (int64_t i = 0; i < bed_.plan().queues; ++i) {
         const auto number = static_cast<uint64_t>(i);
-        ground_.shared.push_back({queue_name(number), queue_attributes(bed_.plan(), number)});
+        QueueAttributes attributes = usual_settings(bed_.plan(), number).attributes;
+        attributes.receives_max = 0;  // hostile clients name no dead-letter queue
+        ground_.shared.push_back({queue_name(number), attributes});
     }
 }
 
