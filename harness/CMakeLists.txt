@@ -66,4 +66,6 @@ endif()
 include(planted.cmake)
 include(drawn.cmake)
 # These are built by name, or for the tests that need them.
-set_target_properties(quern-chaos quernd-chaos quern-sim-planted quernd-planted PROPERTIES EXCLUDE_FROM_ALL ON)
+set_target_properties(quern-chaos quernd-chaos quernd-planted PROPERTIES EXCLUDE_FROM_ALL ON)
+# An installed quern-sim needs this one for its canary, so only a build that has to be quick leaves it out.
+set_target_properties(quern-sim-planted PROPERTIES EXCLUDE_FROM_ALL ${QUERN_FAST_BUILD})

@@ -16,4 +16,6 @@ foreach(pair "programs;quern" "development;libquern-dev")
     execute_process(COMMAND gzip -9nf ${documents}/changelog.Debian COMMAND_ERROR_IS_FATAL ANY)
     file(REMOVE ${documents}/LICENSE)
 endforeach()
+file(WRITE ${CPACK_TEMPORARY_INSTALL_DIRECTORY}/programs/usr/share/lintian/overrides/quern
+     "# The simulator opens no connection, and is linked for speed.\nquern: hardening-no-pie [usr/bin/quern-sim]\n")
 file(COPY ${CPACK_QUERN_DEPLOY}/quern.service DESTINATION ${CPACK_TEMPORARY_INSTALL_DIRECTORY}/programs/lib/systemd/system)

@@ -4,7 +4,13 @@ include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
 install(TARGETS quern quernd quern-disk RUNTIME COMPONENT programs)
-install(TARGETS quern-sim RUNTIME COMPONENT simulator)
+# A campaign runs quern-sim-planted from beside quern-sim. Only the dev preset may lack it (harness/CMakeLists.txt).
+if(QUERN_FAST_BUILD)
+    set(if_built OPTIONAL)
+endif()
+install(TARGETS quern-sim RUNTIME COMPONENT programs)
+install(TARGETS quern-sim-planted RUNTIME COMPONENT programs ${if_built})
+install(TARGETS quern-sim quern-sim-planted RUNTIME COMPONENT simulator EXCLUDE_FROM_ALL ${if_built})
 install(TARGETS quern_client_archive EXPORT quern ARCHIVE COMPONENT development)
 install(FILES system/sdk/client.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/quern COMPONENT development)
 

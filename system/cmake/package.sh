@@ -25,10 +25,11 @@ name=quern-$("$build/bin/quernd" --version | cut -d' ' -f2)-linux-$(uname -m)
 dpkg-deb --extract "$package" "$work/files"
 mv "$work/files/usr" "$work/$name"
 cp "$source/LICENSE" "$work/$name/share/doc/quern"
+rm -r "$work/$name/share/lintian"
 mkdir -p "$work/$name/lib/quern" "$work/$name/share/doc/quern/notices"
-libraries=$(ldd "$build/bin/quern" "$build/bin/quernd" | grep -o '/[^ :]*\.so[^ :]*' | sort -u)
+libraries_of() { (cd "$build/bin" && ldd "$@") | grep -o '/[^ :]*\.so[^ :]*' | sort -u; }
 of_c_library() { [[ $1 =~ /(ld-linux[^/]*|libc|libm)\.so ]]; }
-for library in $libraries; do
+for library in $(libraries_of ./quern ./quernd ./quern-sim ./quern-sim-planted); do
     of_c_library "$library" && continue
     cp -L "$library" "$work/$name/lib/quern"
     owner=$(dpkg-query --search "*/$(basename "$(realpath "$library")")" | head -n 1 | cut -d: -f1)
@@ -36,14 +37,18 @@ for library in $libraries; do
 done
 tar -C "$work" --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner -c "$name" | gzip -n >"$out/$name.tar.gz"
 
-# An image has nothing below it, so it needs the C library, too.
+# An image has nothing below it, so it needs the C library, too. It leaves the simulator out.
 image=$out/image
 rm -rf "$image"
-mkdir -p "$image"/{usr/share/doc/quern,etc/quern}
-cp -r "$work/$name"/{bin,lib} "$image/usr"
+mkdir -p "$image"/{usr/bin,usr/lib/quern,usr/share/doc/quern,etc/quern}
+cp "$work/$name"/bin/{quern,quernd,quern-disk} "$image/usr/bin"
 cp -r "$work/$name"/share/doc/quern/{LICENSE,notices} "$image/usr/share/doc/quern"
-for library in $libraries; do
-    ! of_c_library "$library" || install -D "$library" "$image$library"
+for library in $(libraries_of ./quern ./quernd); do
+    if of_c_library "$library"; then
+        install -D "$library" "$image$library"
+    else
+        cp -L "$library" "$image/usr/lib/quern"
+    fi
 done
 [ ! -e /usr/share/doc/libc6/copyright ] || cp /usr/share/doc/libc6/copyright "$image/usr/share/doc/quern/notices/libc6"
 echo 'quern:x:10001:10001::/var/lib/quern:/nonexistent' >"$image/etc/passwd"

@@ -19,9 +19,12 @@ die() {
 }
 
 cmake --install "$build" --prefix "$scratch/prefix" --strip >"$scratch/log" || die "$(tail "$scratch/log")"
-for file in bin/quern bin/quernd bin/quern-sim include/quern/client.h share/doc/quern/LICENSE; do
+for file in bin/quern bin/quernd bin/quern-sim bin/quern-sim-planted include/quern/client.h share/doc/quern/LICENSE; do
     [ -f "$scratch/prefix/$file" ] || die "$file was not installed"
 done
+ln -s prefix/bin/quern-sim "$scratch/linked-sim"
+"$scratch/linked-sim" run --seeds 1..1 >"$scratch/log" 2>&1 && grep -q '^canary: ' "$scratch/log" ||
+    die "the installed simulator does not find its canary: $(tail "$scratch/log")"
 
 cmake -S "$project" -B "$scratch/project" -DCMAKE_PREFIX_PATH="$scratch/prefix" -DCMAKE_CXX_COMPILER="$compiler" \
     >"$scratch/log" && cmake --build "$scratch/project" >>"$scratch/log" || die "$(tail -n 40 "$scratch/log")"

@@ -12,7 +12,7 @@ trap 'rm -rf "$build"' EXIT
 cmake -S "$root" -B "$build" -G Ninja -DCMAKE_CXX_COMPILER="${1:?a C++ compiler}" -DBUILD_TESTING=OFF \
     -DCMAKE_DISABLE_FIND_PACKAGE_{GTest,rapidcheck,benchmark}=ON
 ninja -C "$build" -t commands all >"$build/commands"
-for program in quern quernd quern-disk quern-sim; do
+for program in quern quernd quern-disk quern-sim quern-sim-planted; do
     grep -q -- "-o bin/$program " "$build/commands" || { echo "$program is not built" && exit 1; }
 done
 if grep -oE -- '-Werror|(lib|-l)(gtest|rapidcheck|benchmark)' "$build/commands" ||

@@ -10,7 +10,7 @@ mkdir -p tools checkout/tests/{launcher,lint,unit/raft} checkout/build/dev/bin
 cp "$root/quern" checkout
 echo 'print("flake8")' >checkout/tests/lint/lint.py
 for tool in tools/{apt-get,cmake,dpkg-query,ninja} checkout/tests/launcher/run_tests.sh \
-    checkout/build/dev/bin/{quern,test_raft}; do
+    checkout/build/dev/bin/{quern,quern-sim,quern-sim-planted,test_raft}; do
     printf '#!/bin/bash\necho "%s $*" >>"%s/calls"\n' "${tool##*/}" "$folder" >"$tool"
     chmod +x "$tool"
 done
@@ -37,6 +37,22 @@ did '^cmake .*--preset dev -DBUILD_TESTING=OFF -DQUERN_WERROR=OFF'
 did '^quern dev --nodes 1$'
 did_not '^apt-get install .*(gtest|rapidcheck|benchmark)'
 grep -qx system/raft/core.cc checkout/build/dev/edited_files || fail "the edited file is not noted"
+
+run sim replay 7
+did '^ninja .* -j [0-9]+ quern-sim$'
+did '^quern-sim replay 7$'
+run sim run --no-canary
+did_not planted
+run sim run --seeds 1..5
+did '^ninja .* -j [0-9]+ quern-sim quern-sim-planted$'
+did '^quern-sim run --seeds 1..5$'
+run sim replay 1 --bug ack_before_sync
+did '^quern-sim-planted replay 1 --bug ack_before_sync$'
+run sim run --help
+did_not planted
+run sim
+did '^quern-sim --help$'
+[[ $(run --help) == *"./quern sim ARGS"* ]] || fail "the help lacks ./quern sim"
 
 run test -R raft
 did '^cmake .*--preset dev -DBUILD_TESTING=ON'

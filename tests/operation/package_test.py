@@ -46,9 +46,10 @@ class Contents(Packed):
     def test_the_archive_runs_with_its_own_libraries(self):
         run("tar", "-C", self.folder, "-xf", self.archive)
         tree = self.folder / self.archive.name.removesuffix(".tar.gz")
-        outside = [line for line in run("ldd", tree / "bin/quern", tree / "bin/quernd").splitlines() if "=>" in line and str(tree) not in line]
+        outside = [line for line in run("ldd", *(tree / "bin").iterdir()).splitlines() if "=>" in line and str(tree) not in line]
         self.assertEqual([line for line in outside if not re.search(r"lib[cm]\.so", line)], [])
         self.assertIn("hello", run("bash", "-ec", THREE_NODES, env={"PATH": f"{tree}/bin:/usr/bin:/bin", "TMPDIR": str(self.folder)}))
+        self.assertIn("canary: the planted bug", run("quern-sim", "run", "--seeds", "1..1", env={"PATH": f"{tree}/bin"}))
 
     @unittest.skipUnless(shutil.which("systemd-analyze"), "systemd is not installed")
     def test_the_unit_is_valid_and_confined(self):
