@@ -58,7 +58,7 @@ void on_watchdog_tick(int) {
 }  // namespace
 
 void start_watchdog(const WatchdogOptions& options) {
-    watchdog_state = {options, {}, 0};
+    watchdog_state = {options, run_progress(), 0};
     if (options.event_ms_max == 0) watchdog_state.options.event_ms_max = usual_event_ms_max;
     struct sigaction action {};
     action.sa_handler = on_watchdog_tick;

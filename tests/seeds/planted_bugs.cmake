@@ -30,7 +30,7 @@ add_test(NAME planted_bugs.leaders_that_move_excuse_no_new_connections
 set_tests_properties(planted_bugs.leaders_that_move_excuse_no_new_connections PROPERTIES
                      PASS_REGULAR_EXPRESSION "VIOLATION L20 .* connects to ")
 add_test(NAME planted_bugs.a_failure_names_the_command_that_replays_it
-         COMMAND quern-sim-planted run --seeds 1..1 --bug ack_before_sync)
+         COMMAND quern-sim-planted run --seeds 1..1 --bug ack_before_sync --shrink 0)
 set_tests_properties(planted_bugs.a_failure_names_the_command_that_replays_it PROPERTIES
                      PASS_REGULAR_EXPRESSION "replay: quern-sim-planted replay 1 --bug ack_before_sync")
 add_test(NAME planted_bugs.a_campaign_has_its_canary

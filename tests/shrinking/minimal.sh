@@ -20,8 +20,8 @@ still_fails() {
     local said status
     said=$("$program" replay --quiet --plan "$1" --bug "$bug" 2>&1)
     status=$?
-    # 2: it is no plan. What cannot be run has not been tried.
-    [ $status -ne 2 ] || {
+    # 2: it is no plan. What cannot be run has not been tried, unless the element cannot be left out at all.
+    [[ $status -ne 2 || $said =~ tests\ nothing|no\ protocol\ is\ on|must\ not\ exceed ]] || {
         echo "$bug: no plan: $said"
         failures=$((failures + 1))
     }
@@ -63,6 +63,10 @@ one_less() {
         sed -i '/^replication /d' "$folder/smaller.plan"
         echo "replication $((value - 1))" >> "$folder/smaller.plan"
     fi
+    if [[ $1 =~ ^(storage_nodes|balancers)$ ]]; then # faults cannot name the machine that is gone
+        local gone=${1:0:1}$value
+        sed -Ei "/^fault /{s/([=,])$gone,/\\1/g; s/,$gone\\b//g; s/ b=$gone\\b//; / a=$gone\\b/d}" "$folder/smaller.plan"
+    fi
     try "one of $value $1"
 }
 
@@ -76,7 +80,7 @@ without_attributes() {
 for bug in "$@"; do
     small=
     for seed in {1..60}; do
-        "$program" run --seeds "$seed..$seed" --hostile 0 --jobs 1 --no-canary --bug "$bug" > "$folder/said" 2>&1 && continue
+        "$program" run --seeds "$seed..$seed" --hostile 0 --jobs 1 --shrink 0 --no-canary --bug "$bug" > "$folder/said" 2>&1 && continue
         "$program" shrink "$seed" --hostile 0 --bug "$bug" --seconds 40 --jobs 1 -o "$plan" 2> "$folder/said"
         if grep -q "none of which can be left out" "$folder/said"; then
             small=yes

@@ -101,6 +101,37 @@ TEST(CampaignParts, a_campaign_with_a_hole_is_void) {
     EXPECT_NE(merge_parts({part_of(0, 2), less}).void_because, "");
 }
 
+TEST(CampaignParts, of_different_plans_do_not_belong_together) {
+    const auto with_plan = [](uint64_t shard, const char* text, const char* file) {
+        CampaignPart part = part_of(shard, 2);
+        CampaignOptions options = part.head.options();
+        options.plan = RunPlan::parse(text).value();
+        options.plan_file = file;
+        part.head = head_of(options, "abc");
+        return read_part(text_of(part)).value();
+    };
+    const CampaignPart first = with_plan(0, "chaos_ms 2s", "a.plan");
+    EXPECT_EQ(merge_parts({first, with_plan(1, "seed 9\nchaos_ms 2000 # the same", "b.plan")}).void_because, "");
+    const std::string other = "shard 1 does not belong to shard 0: it ran another plan";
+    EXPECT_EQ(merge_parts({first, with_plan(1, "chaos_ms 3s", "a.plan")}).void_because, other);
+    EXPECT_EQ(merge_parts({first, part_of(1, 2)}).void_because, other);
+}
+
+TEST(CampaignJunit, escapes_any_text_and_bounds_its_cases) {
+    CampaignResult result;
+    SeedReport failed = report_of(1);
+    failed.result.violation_count = 1;
+    failed.result.violations.push_back({"Q1", "<a & \"b\">\x01\xff é", 5});
+    add_report(result, failed, {});
+    for (uint64_t seed = 2; seed <= 10'003; ++seed) add_report(result, report_of(seed), {});
+    const std::string xml = result.to_junit();
+    for (const char* wanted :
+         {"&lt;a &amp; &quot;b&quot;&gt;\\x01\xEF\xBF\xBD é", R"(tests="10002" failures="1")",
+          "2 more seeds that passed", "Q1: An acknowledged message is never lost.", "replay: quern-sim replay 1\n"}) {
+        EXPECT_NE(xml.find(wanted), std::string::npos) << wanted;
+    }
+}
+
 TEST(CampaignParts, one_missed_canary_is_enough) {
     CampaignPart part = part_of(1, 2);
     part.canary = CanaryState::missed;

@@ -1,4 +1,4 @@
-// Tests what a plan that was written by hand is warned of.
+// Tests what a plan that was written by hand is warned of, and when it tests nothing.
 #include "harness/plan/oddities.h"
 
 #include <gtest/gtest.h>
@@ -6,21 +6,33 @@
 namespace quern::harness {
 namespace {
 
-size_t count_in(const std::string& text) { return oddities(*RunPlan::parse(text)).size(); }
+size_t count_in(const std::string& text) { return oddities(RunPlan::parse(text).value()).size(); }
 
-TEST(Oddities, are_faults_that_strike_nobody_and_limits_that_cannot_work) {
+TEST(Oddities, are_lines_without_effect) {
     for (const char* odd :
-         {"fault 1 kill at=1 for=1 a=leader group=1", "fault 1 kill at=1 for=1 a=s4",
-          "fault 1 kill at=1 for=1 a=@leader group=3", "fault 1 kill at=1 for=1 a=@leader gruop=1",
-          "fault 1 partition at=1 for=1 a=s1", "fault 1 kill at=25 for=1 a=s1", "limit_users_max 5"}) {
+         {"fault kill at=1 for=1 a=c9", "fault kill at=1 for=1 a=@leader group=3", "fault kill at=1 for=1 a=@leader",
+          "fault partition at=1 for=1 a=s1", "fault kill at=25 for=1 a=s1", "fault kill at=1 a=s1 b=s2",
+          "fault pause at=1 a=s1", "member_changes 3", "drill overload\nstop_ms 1s", "drill sleep\nfault kill a=s1",
+          "scripted on\nop c9#1 at=0 purge"}) {
         EXPECT_EQ(count_in(odd), 1u) << odd;
     }
     EXPECT_EQ(count_in("fault 1 partition at=20 for=1 a=@leader b=s3,b2,c1 group=2\nlimit_users_max 6"), 0u);
 }
 
-TEST(Oddities, a_drill_that_does_not_exist_is_an_error) {
-    EXPECT_TRUE(RunPlan::parse("drill 25").has_value());
-    EXPECT_FALSE(RunPlan::parse("drill 26").has_value());
+TEST(Oddities, a_plan_without_messages_tests_nothing) {
+    const auto why = [](const char* text, uint64_t sends) {
+        return why_nothing_was_tested(RunPlan::parse(text).value(), sends);
+    };
+    for (const char* idle :
+         {"weight_send 0", "weight_receive 5", "chaos_ms 0", "scripted on", "tours on\nchaos_ms 0"}) {
+        EXPECT_NE(why(idle, 1), "") << idle;
+    }
+    EXPECT_EQ(why("seed 1", 1), "");
+    EXPECT_NE(why("seed 1", 0), "");
+    for (const char* busy :
+         {"stop_ms 1", "drill overload\nchaos_ms 0", "attack half_frames", "scripted on\nfault kill a=s1"}) {
+        EXPECT_EQ(why(busy, 0), "") << busy;
+    }
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ TEST(Run, the_same_seed_gives_the_same_run) {
 
 TEST(Probes, fail_where_the_heal_leaves_no_majority) {
     const std::string plan =
-        "probes 1\nchaos_ms 1000\nsettle_ms 5000\nfault 1 kill at=0.5 for=9 a=s1,s2,s3\ncore_size ";
+        "weight_send 0\nprobes 1\nchaos_ms 1000\nsettle_ms 5000\nfault 1 kill at=0.5 for=9 a=s1,s2,s3\ncore_size ";
     EXPECT_EQ(words(run(*RunPlan::parse(plan + "2"))), "");
     EXPECT_NE(words(run(*RunPlan::parse(plan + "1"))).find("L15"), std::string::npos);
 }

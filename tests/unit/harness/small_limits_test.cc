@@ -34,7 +34,7 @@ TEST(SmallLimits, each_is_drawn_small_by_some_seed_and_large_by_none) {
 }
 
 TEST(SmallLimits, are_lines_of_a_plan) {
-    const std::string text = "seed 1\nlimit_applied_per_turn 2\nlimit_linger 30\nlimit_polls_max 5\n";
+    const std::string text = "seed 1\nweight_send 1\nlimit_applied_per_turn 2\nlimit_linger 30\nlimit_polls_max 5\n";
     const RunPlan plan = *RunPlan::parse(text);
     EXPECT_EQ(plan.to_short_string(), text);
     EXPECT_EQ(members_of(limits_of(plan.limits)),

@@ -1,0 +1,133 @@
+"""quern-sim as people and CI systems use it. QUERN_SIM names the program."""
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+import tempfile
+import unittest
+from xml.etree import ElementTree
+
+SIM = os.environ["QUERN_SIM"]
+SHORT = "chaos_ms 1s\nsqs_json on\nfault kill at=200ms for=300ms a=s2\n"
+# The heal leaves no majority, so the cluster cannot recover.
+DOOMED = "chaos_ms 300ms\nsettle_ms 1s\nclients 1\ncore_size 1\nfault kill at=100ms for=9s a=s1,s2,s3\n"
+
+
+class Simulator(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.folder)
+        self.environment = {"PATH": "/usr/bin:/bin", "TMPDIR": str(self.folder)}
+
+    def shell(self, command, status=0, stdin=""):
+        done = subprocess.run(command, shell=True, cwd=self.folder, env=self.environment, input=stdin,
+                              capture_output=True, text=True, timeout=300)
+        self.assertEqual(done.returncode, status, f"{command}\n{done.stdout[-3000:]}{done.stderr[-3000:]}")
+        return done
+
+    def sim(self, arguments, status=0, stdin=""):
+        return self.shell(f"{shlex.quote(SIM)} {arguments}", status, stdin)
+
+    def write(self, name, text):
+        (self.folder / name).write_text(text)
+
+    def cases(self, name):
+        return {case.get("name"): case for case in ElementTree.parse(self.folder / name).iter("testcase")}
+
+
+class Summary(Simulator):
+    def test_it_has_about_ten_lines_and_ends_with_the_verdict(self):
+        printed = self.sim("run --seeds 1..1 --no-canary --junit out.xml --out part").stdout
+        self.assertLessEqual(len(printed.splitlines()), 12)
+        for words in ("native, ", " of 23 SQS actions", "faults: ", "checked strictly", "occurred; missing: ",
+                      "\ntrace hash "):
+            self.assertIn(words, printed)
+        self.assertTrue(printed.endswith("\nPASSED: no violation\n"), printed)
+        self.assertEqual([(name, len(case)) for name, case in self.cases("out.xml").items()], [("seed 1", 0)])
+        verbose = self.sim("merge part --verbose", 1).stdout
+        for words in "swr = snapshot_writing", "pairs that did not occur: ", "fault points:":
+            self.assertIn(words, verbose)
+        merged = json.loads(self.sim("merge part --json", 1).stdout)
+        self.assertEqual(merged["pairs_met"] + len(merged["pairs_missing"]), merged["pairs_legal"])
+        self.assertEqual(sum(merged["operations_by_protocol"].values()), merged["operations"])
+
+    def test_help_is_text_and_a_wrong_shape_lists_the_right_ones(self):
+        for command in "", "run", "replay", "plan", "merge", "shrink":
+            self.assertNotRegex(self.sim(f"{command} --help").stdout, r"[\x00-\x09\x0b-\x1f]")
+        self.assertIn("swarm, small, members", self.sim("run --shape tiny", 2).stderr)
+
+    def test_a_missing_canary_is_reported_before_any_seed(self):
+        shutil.copy(SIM, self.folder / "alone")
+        printed = self.shell("./alone run --seeds 1..1000000 --junit out.xml", 1).stdout
+        self.assertRegex(printed, r"^VOID: .*alone-planted cannot run; .*--no-canary\n$")
+        self.assertEqual([element.tag for element in self.cases("out.xml")["campaign"]], ["error"])
+
+    def test_the_time_limit_names_the_seeds_that_it_cuts_off(self):
+        self.write("long.plan", "chaos_ms 1d\n")
+        printed = self.sim("run --plan long.plan --seeds 4..9 --jobs 2 --time-limit 1 --no-canary --junit out.xml "
+                           "--out part", 1).stdout
+        self.assertIn("--time-limit cut off seeds 4, 5; 4 more did not start\nVOID", printed)
+        self.assertEqual([element.tag for element in self.cases("out.xml")["seed 5"]], ["skipped"])
+        self.assertEqual(json.loads(self.sim("merge part --json", 1).stdout)["cut_off_seeds"], [4, 5])
+
+
+class Plans(Simulator):
+    def test_shards_of_a_plan_add_up_to_the_whole(self):
+        self.write("a.plan", SHORT)
+        self.write("b.plan", SHORT + "clients 2\n")
+        whole = json.loads(self.sim("run --plan - --seeds 1..2 --jobs 2 --no-canary --json", stdin=SHORT).stdout)
+        self.assertEqual(whole["faults"]["kill"], 2)
+        self.assertGreater(whole["operations_by_kind"]["send"]["ok"], 0)
+        for plan, shard in ("a", 0), ("a", 1), ("b", 1):
+            self.sim(f"run --plan {plan}.plan --seeds 1..2 --shard {shard}/2 --out {plan}{shard} --no-canary")
+        self.assertEqual(json.loads(self.sim("merge a0 a1 --json", 1).stdout)["trace_hash"], whole["trace_hash"])
+        self.assertIn("it ran another plan", self.sim("merge a0 b1", 1).stdout)
+
+    def test_what_is_no_plan_is_refused(self):
+        self.write("typo.plan", "chaos_ms 1s\nfault slow_link a=s1 b=s2 factr=100\n")
+        (self.folder / "wide.plan").write_text(SHORT, encoding="utf-16")
+        for path, words in (("typo.plan", "typo.plan: line 2: .*did you mean factor"), ("wide.plan", "UTF-16"),
+                            (".", "directory"), ("none.plan", "No such file"), ("/dev/zero", "binary"), ("-", "empty")):
+            self.assertRegex(self.sim(f"run --plan {path}", 2).stderr, words)
+        self.assertIn("--shape", self.sim("run --plan typo.plan --shape small", 2).stderr)
+
+    def test_a_plan_that_tests_nothing_is_an_error(self):
+        for plan in "chaos_ms 0", "chaos_ms 1s\nweight_receive 1", "chaos_ms 1ms\nthink_ms 1h":
+            for command in "run --seeds 1..1 --no-canary", "replay --quiet":
+                self.assertIn("the plan tests nothing", self.sim(f"{command} --plan -", 2, plan).stderr)
+
+    def test_a_replay_ends_without_teardown(self):
+        printed = self.sim("replay --plan -", stdin=SHORT).stdout
+        self.assertEqual(re.findall(r"(\S+) machine process killed", printed), ["s2"])
+
+
+class Failures(Simulator):
+    def test_a_failure_shows_the_guarantee_the_shrunk_plan_and_commands_that_work(self):
+        self.write("it's <doomed>.plan", DOOMED)
+        printed = self.sim('run --plan "it\'s <doomed>.plan" --seeds 3..3 --no-canary --shrink 2 --junit out.xml',
+                           1).stdout
+        guarantee = re.search(r"^broken guarantee L\d+: [A-Z].*\.$", printed, re.M)[0]
+        self.assertRegex(printed, r"shrunk plan of seed 3:\n(    .*\n)*    fault 1 kill")
+        self.assertTrue(printed.endswith("\nFAILED: seed 3\n"), printed)
+        commands = re.findall(rf"(?:replay|or): ('?{re.escape(SIM)}.*)", printed)
+        self.assertEqual(len(commands), 2, printed)
+        for command in commands:
+            self.assertIn(guarantee, self.shell(command + " --quiet", 1).stdout)
+        failure = self.cases("out.xml")["seed 3"].find("failure").text
+        for words in guarantee, *commands:
+            self.assertIn(words, failure)
+
+    def test_commands_name_the_launcher_and_a_copy_of_a_piped_plan(self):
+        self.environment["QUERN_COMMAND"] = "./quern"
+        result = json.loads(self.sim("run --plan - --seeds 3..3 --no-canary --json", 1, DOOMED).stdout)
+        self.assertEqual((result["verdict"], result["failed_seeds"], "shrunk" in result), ("failed", [3], False))
+        launcher, arguments = result["failure_details"][0]["replay"].split(" replay ")
+        self.assertEqual(launcher, "./quern sim")
+        self.assertIn("VIOLATION", self.sim(f"replay {arguments} --quiet", 1).stdout)
+
+
+if __name__ == "__main__":
+    unittest.main()
