@@ -178,15 +178,16 @@ void GroupJudge::change(QueueId id, ReferenceQueue& queue, const queue::ChangeVi
         const queue::VisibilityChange& c = change.changes[i];
         const ReferenceQueue::Message* m = queue.find(c.receipt.seq);
         const int64_t until = time_.ms + std::clamp<int64_t>(c.visibility_ms, 0, twelve_hours_ms);
+        const bool keeps_lease = c.visibility_ms == queue::lease_as_it_is && !c.error.empty();
         ErrorCode expected = ErrorCode::ok;
         if (c.receipt.queue != id || !births_.contains({id, c.receipt.seq}) || c.receipt.epoch.value == 0) {
             expected = ErrorCode::receipt_invalid;
-        } else if (c.visibility_ms < 0 || c.visibility_ms > twelve_hours_ms) {
+        } else if ((c.visibility_ms < 0 && !keeps_lease) || c.visibility_ms > twelve_hours_ms) {
             expected = ErrorCode::invalid_argument;
         } else if (m == nullptr || m->epoch != c.receipt.epoch.value || m->state != queue::MessageState::leased ||
                    m->due_ms <= time_.ms || queue.has_expired(*m, time_.ms)) {
             expected = ErrorCode::receipt_stale;
-        } else if (until > m->received_ms + twelve_hours_ms) {
+        } else if (!keeps_lease && until > m->received_ms + twelve_hours_ms) {
             expected = ErrorCode::invalid_argument;
         }
         const ErrorCode result = i < reply.results.size() ? reply.results[i] : ErrorCode::protocol_error;
@@ -194,7 +195,7 @@ void GroupJudge::change(QueueId id, ReferenceQueue& queue, const queue::ChangeVi
             found("Q5",
                   fmt::format("a change of visibility got {}, expected {}", error_name(result), error_name(expected)));
         }
-        if (expected != ErrorCode::ok) continue;
+        if (expected != ErrorCode::ok || keeps_lease) continue;
         queue.set_due(c.receipt.seq, until, time_.ms);
         queue.lease_changed(c.receipt.seq);
         leases_[{id, c.receipt.seq, c.receipt.epoch}].until.push_back(ClusterTime{until});
