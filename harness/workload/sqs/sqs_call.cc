@@ -280,7 +280,7 @@ void SqsCall::lose_response(SqsResult result) {
     lost_begun_ = begun_;
     result.details = details_;
     if (parts_.repeat_failed) details_.violation.clear();
-    ++details_.doubtful;
+    details_.doubtful += has_effect() ? 1 : 0;
     failures_ = 0;
     conduct_.is_patient = false;
     retry_by_choice(conduct_.pause);
