@@ -108,13 +108,14 @@ void object_to_target(const AttributeTimeline& timeline, const Operation& op, Tr
                    "its dead-letter queue closes a cycle");
 }
 
-// Says whether a setting that a create names differs from the queue's. One at its default is not named.
+// Says whether a setting that a create names differs from the queue's. One at its default is not named, and a pause
+// does not count.
 Truth differs_from_queue(const QueueTimeline& queue, const Operation& op) {
     Truth differs = Truth::no;
     for (size_t i = 0; i < attribute_count; ++i) {
         const auto attribute = static_cast<Attribute>(i);
         const int64_t named = value_of(op, attribute);
-        if (named == value_of(QueueAttributes{}, attribute)) continue;
+        if (attribute == Attribute::paused || named == value_of(QueueAttributes{}, attribute)) continue;
         differs =
             differs | truth_of(queue.of(attribute), during(op), [named](int64_t value) { return value != named; });
     }

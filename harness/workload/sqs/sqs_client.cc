@@ -141,6 +141,12 @@ private:
     Parts parts_of(const Operation& operation, Prng& random) {
         Parts parts;
         parts.style = aws::Style::draw(operation.protocol == Protocol::sqs_json, random);
+        // The gateway takes an attempt without a number for a retry, which may find its permission changed already.
+        const bool edits_policy =
+            operation.kind == OpKind::add_permission || operation.kind == OpKind::remove_permission;
+        if (edits_policy && parts.style.counter == aws::Style::Counter::none) {
+            parts.style.counter = aws::Style::Counter::standard;
+        }
         parts.conduct = {.kind = operation.kind, .wait = wait_for_messages(operation)};
         parts.invocation = aws::to_text({mix64(session_.options.seed + ++invocations_), random.next()});
         parts.seed = random.next();
