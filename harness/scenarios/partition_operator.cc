@@ -9,7 +9,7 @@ namespace quern::harness {
 
 namespace {
 
-constexpr uint64_t partition_pause_ms_max = 1'000;
+constexpr uint64_t partition_pause_ms_max = 700;
 
 // Returns the data groups that have no partition of the queue.
 std::vector<GroupId> groups_without_partition(sim::Cluster& cluster, const metadata::Catalogue& catalogue,
@@ -41,8 +41,8 @@ void PartitionOperator::act(uint64_t step) {
     replica::ReplicaHost* leader = bed_.cluster().leader_of(metadata_group);
     if (leader == nullptr) return;
     Prng random(draw(bed_.plan().seed, Concern::features, 2, step));
-    const std::string name =
-        queue_name(random.chance(1, 2) ? 0 : random.below(static_cast<uint64_t>(bed_.plan().queues)));
+    const uint64_t number = random.below(static_cast<uint64_t>(bed_.plan().queues));
+    const std::string name = queue_name(has_partitions(bed_.plan(), number) && random.chance(1, 2) ? number : 0);
     const metadata::QueueRecord* queue =
         leader->catalogue().find_queue(metadata::QueueName{metadata::default_account, name});
     if (queue == nullptr || queue->parts.all.empty()) return;
@@ -53,12 +53,12 @@ void PartitionOperator::act(uint64_t step) {
     const metadata::Parts& parts = queue->parts;
     const std::vector<GroupId> groups = groups_without_partition(bed_.cluster(), leader->catalogue(), *queue);
     if (parts.all.size() < queue->attributes.partitions && !groups.empty()) {
-        if (!random.chance(1, 2)) return;
+        if (random.chance(1, 3)) return;
         const GroupId group = groups[random.below(groups.size())];
         request(metadata::AddPart{queue->id, group, parts.version},
                 fmt::format("is to get a partition in group {}", group.value));
     } else if (const metadata::Parts::Part last = parts.all.back();
-               last.id != queue->id && random.chance(1, last.closing ? 12 : 5)) {
+               last.id != queue->id && random.chance(1, last.closing ? 12 : 4)) {
         request(metadata::ClosePart{last.id, !last.closing, parts.version},
                 fmt::format("is to {} partition {}", last.closing ? "reopen" : "close", last.id.value));
     }

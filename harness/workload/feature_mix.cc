@@ -16,7 +16,7 @@ uint64_t dead_letter_share(OpKind kind, bool blocked) {
         case OpKind::status:
         case OpKind::peek:
         case OpKind::create_queue: return 25;
-        case OpKind::receive: return blocked ? 0 : 12;
+        case OpKind::receive: return blocked ? 0 : 8;
         case OpKind::purge:
         case OpKind::delete_queue:
         case OpKind::set_attributes: return blocked ? 0 : 30;
@@ -150,10 +150,19 @@ void FeatureMix::add_features(PlannedOperation& planned) {
 }
 
 bool FeatureMix::observe(const Operation& op) {
-    if (!on_ || plan_.scripted != 0 || !op.ok() || op.draining) return true;
+    if (!on_ || plan_.scripted != 0 || op.draining) return true;
     PlannedOperation cause;
     cause.ordinal = ordinal_;
     cause.queue = queue_number(op.queue).value_or(0);
+    // A queue that stays away wastes its share of the run. It cannot come back before its dead-letter queue.
+    const bool lacks_target = op.kind == OpKind::create_queue && op.error == ErrorCode::not_found;
+    if (lacks_target || (op.error == ErrorCode::queue_does_not_exist && follow_ups_.empty() && random_.chance(1, 4))) {
+        PlannedOperation target = cause;
+        target.queue = usual_settings(plan_, cause.queue).dead_letter_queue.value_or(cause.queue);
+        if (lacks_target) follow_up(target, OpKind::create_queue, 0, 0);
+        follow_up(cause, OpKind::create_queue, 1, 2);
+    }
+    if (!op.ok()) return true;
     if (!op.redrives.empty() && op.redrives.back().id != 0) last_redrives_[op.queue] = op.redrives.back().id;
     // Most redrives end too soon for a cancellation at a random time.
     if (op.kind == OpKind::redrive && random_.chance(1, 3)) {

@@ -197,9 +197,14 @@ void WorkClient::on_answer(size_t index, Result<wire::Response> response, Done d
             if (op.draining) continue;
             held_.push_back({op.queue, message.receipt, {op.ordinal, part++}});
             received_.emplace(held_.back().name, held_.back());
-            if (!keeps_receipts) held_.pop_back();
+            // A quarter of the messages are poison: clients delete them only by chance, and mostly too late.
+            const bool poison =
+                plan_.dead_letters != 0 && op.seen[part - 1].hash % 4 == 0 && op.seen[part - 1].from_queue.empty();
+            if (poison && keeps_receipts) used_.push_back(held_.back());
+            if (poison || !keeps_receipts) held_.pop_back();
         }
         while (held_.size() > receipts_kept_max) held_.pop_front();
+        while (used_.size() > receipts_kept_max) used_.pop_front();
     }
     done(op);
 }
