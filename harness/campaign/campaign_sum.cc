@@ -20,7 +20,7 @@ std::string violation_lines(const RunResult& run) {
     std::string text;
     for (size_t i = 0; i < run.violations.size() && i < violations_shown_max; ++i) {
         const Violation& v = run.violations[i];
-        if (i == 0 || v.invariant != run.violations[i - 1].invariant) {
+        if (&*std::ranges::find(run.violations, v.invariant, &Violation::invariant) == &v) {
             text += fmt::format("broken guarantee {}: {}\n", v.invariant, guarantee_in_words(v.invariant));
         }
         text += fmt::format("  seed {}: {} at {:.3f} s: {}\n", run.seed, v.invariant, seconds(v.at_ns),

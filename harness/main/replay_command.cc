@@ -140,7 +140,7 @@ int replay(const ReplayArguments& a) {
     const std::string untested = a.until.empty() ? why_nothing_was_tested(*plan, sends) : why_nothing_is_tested(*plan);
     if (untested.empty()) return 0;
     std::fflush(stdout);
-    fmt::print(stderr, "{}: the plan tests nothing: {}\n", a.source.file, untested);
+    fmt::print(stderr, "{}: the plan tests nothing: {}\n", a.source.file == "-" ? "stdin" : a.source.file, untested);
     return exit_usage;
 }
 

@@ -30,6 +30,10 @@ std::string oddity(const RunPlan& plan, const sim::Fault& fault) {
     for (const auto* side : {&fault.a, &fault.b}) {
         for (const std::string& name : *side) {
             if (is_missing_client(plan, name)) return "names a client that the workload lacks: " + name;
+            const bool of_disk = fault.kind >= sim::FaultKind::bit_rot && fault.kind <= sim::FaultKind::disks_swapped;
+            const bool affected = side == &fault.a || has_two_sides(fault.kind);
+            if (of_disk && affected && (name[0] == 'b' || name[0] == 'c'))
+                return "names a machine without data: " + name;
             if (needs_group(name) && !fault.parameters.contains("group"))
                 return "has no group=, so it means the catalogue";
         }
@@ -67,6 +71,14 @@ std::vector<std::string> oddities(const RunPlan& plan) {
         found.push_back(
             fmt::format("the op lines of c{} never run: there are {} clients", stray->client, plan.clients));
     }
+    if (std::max(plan.visibility_ms_max, plan.delay_ms_max) >= plan.settle_ms && plan.scripted == 0) {
+        found.emplace_back("a lease or delay may outlast settle_ms, and the drain then fails");
+    }
+    if ((plan.latency_us + plan.sync_us) * 5 > plan.election_ms * 1'000) {
+        found.emplace_back("election_ms is too short for this latency_us and sync_us");
+    }
+    if (plan.disk_mib * 1024 < 8 * plan.segment_kib)
+        found.emplace_back("disk_mib holds fewer than 8 segments, so writes may never succeed");
     if (plan.member_changes > 0 && plan.founders == 0) found.emplace_back("member_changes needs founders");
     if (plan.drill != 0 && plan.stop_ms > 0) found.emplace_back("the drill never runs, since stop_ms ends the run");
     if (plan.scripted == 0 && !has_weights(plan) && has_scenario(plan) && !plan.faults.faults.empty()) {

@@ -138,6 +138,11 @@ std::vector<LineParameter> parameters_of(sim::FaultKind kind) {
 Result<sim::Fault> parse_fault_line(const PlanWords& words) {
     Result<sim::Fault> fault = plain_fault_line(words, {{"at", time_in_run}, {"a"}, {"b"}}).and_then(sim::Fault::parse);
     if (!fault) return fault;
+    using enum sim::FaultKind;
+    const bool crashes = fault->kind == kill || fault->kind == power_loss;
+    const auto is_client = [](const std::string& name) { return name.starts_with('c') || name == "@clients"; };
+    if (crashes && std::ranges::any_of(fault->a, is_client))
+        return bad_line("clients cannot crash; use pause or partition");
     for (const auto* side : {&fault->a, &fault->b}) {
         for (const std::string& name : *side) {
             if (!is_role(name) || std::ranges::count(fault_roles, name) > 0) continue;

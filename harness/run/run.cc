@@ -58,7 +58,9 @@ bool Run::come_up() {
     const bool up = bed_.clock().run_until([this] { return bed_.cluster().healthy() && bed_.cluster().connected(); },
                                            come_up_within);
     if (!up && bed_.clock().time_left()) bed_.found("L1", "the cluster did not come up, without any fault");
-    if (up && has_usual_limits(plan_) && bed_.now().ns > start_within.ns) {
+    // Seeds draw latencies up to 5 ms and syncs up to 8 ms. A written plan may have slower hardware.
+    const int64_t slowness = 1 + plan_.latency_us / 6'000 + plan_.sync_us / 9'000;
+    if (up && has_usual_limits(plan_) && bed_.now().ns > start_within.ns * slowness) {
         bed_.found("L1", "the cluster took more than a second to come up, without any fault");
     }
     return up;

@@ -12,7 +12,7 @@ constexpr int64_t progress_ns_min = 1'000'000;
 }  // namespace
 
 EventBounds event_bounds_of(const RunPlan& plan) {
-    constexpr int64_t events_of_any_plan = 20'000'000;
+    constexpr int64_t events_of_any_plan = 10'000'000;  // half of all runs have fewer than 150,000
     const int64_t machines = plan.storage_nodes + plan.balancers;
     const int64_t idle_per_second = machines * (plan.data_groups + machines) * 20'000 / plan.heartbeat_ms;
     const int64_t calls_per_second = plan.clients * plan.hands * 10'000 / (10 * plan.think_ms + 1);

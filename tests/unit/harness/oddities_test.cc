@@ -8,11 +8,12 @@ namespace {
 
 size_t count_in(const std::string& text) { return oddities(RunPlan::parse(text).value()).size(); }
 
-TEST(Oddities, are_lines_without_effect) {
+TEST(Oddities, are_lines_without_effect_and_hopeless_settings) {
     for (const char* odd :
          {"fault kill at=1 for=1 a=c9", "fault kill at=1 for=1 a=@leader group=3", "fault kill at=1 for=1 a=@leader",
           "fault partition at=1 for=1 a=s1", "fault kill at=25 for=1 a=s1", "fault kill at=1 a=s1 b=s2",
-          "fault pause at=1 a=s1", "member_changes 3", "drill overload\nstop_ms 1s", "drill sleep\nfault kill a=s1",
+          "fault pause at=1 a=s1", "member_changes 3", "fault disk_full for=1 a=b1", "visibility_ms_max 1h",
+          "latency_us 100ms", "disk_mib 4", "drill overload\nstop_ms 1s", "drill sleep\nfault kill a=s1",
           "scripted on\nop c9#1 at=0 purge"}) {
         EXPECT_EQ(count_in(odd), 1u) << odd;
     }

@@ -93,6 +93,7 @@ TEST(PlanText, a_mistake_is_named_with_its_line_and_the_remedy) {
         {"fault kill a=s1 at=1 at=2", "given twice"},
         {"fault kill a=s1 at=-0.5", "out of range"},
         {"fault kill a=s1, s2", "is not NAME=VALUE"},
+        {"fault kill a=s1,c2", "clients cannot crash"},
         {"fault kill a=s4", "no machine 's4'"},
         {"fault kill a=leader", "@leader"},
         {"fault kill a=@leaders", "did you mean @leader?"},
