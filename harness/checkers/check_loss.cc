@@ -36,8 +36,12 @@ public:
             }
         }
         for (const auto& [name, queue] : index.queues()) {
+            // The drain purges and deletes only empty queues.
             for (const Operation* op : queue.purges) {
-                if (!op->draining) purges_[name].push_back(op);  // the drain purges only empty queues
+                if (!op->draining) purges_[name].push_back(op);
+            }
+            for (const Operation* op : queue.deletions) {
+                if (!op->draining) deletions_[name].push_back(op);
             }
         }
     }
@@ -82,7 +86,8 @@ private:
         const Interval later{life.alive_ns, never_ns};
         const auto purges = purges_.find(name);
         if (purges != purges_.end() && index_.may_happen(purges->second, later)) return true;
-        if (index_.may_happen(queue.deletions, later)) return true;
+        const auto deletions = deletions_.find(name);
+        if (deletions != deletions_.end() && index_.may_happen(deletions->second, later)) return true;
         const queue::Counters* totals = final_totals(queue, id, life.alive_ns);
         const bool limited = timeline.most(Attribute::queue_messages_max, later) != 0 ||
                              timeline.most(Attribute::queue_bytes_max, later) != 0;
@@ -123,6 +128,7 @@ private:
     const HistoryIndex& index_;
     std::multimap<uint64_t, const MessageStory*> copies_;  // by hash: the messages that no send's response names
     std::map<std::string, std::vector<const Operation*>> purges_;
+    std::map<std::string, std::vector<const Operation*>> deletions_;
 };
 
 }  // namespace

@@ -38,6 +38,17 @@ bool links_come_and_go(TestBed& bed, const std::vector<sim::Fault>& faults, cons
     return false;
 }
 
+// The name is free only when all partitions have gone. Returns false if the queue cannot be created again.
+bool recreate_empty_queue(TestBed& bed, ClientCrew& crew, const std::string& name) {
+    PlannedOperation deletion;
+    deletion.kind = OpKind::delete_queue;
+    deletion.queue = queue_number(name).value();
+    const auto ended = std::make_shared<bool>(false);
+    crew.first().ask_for_drain(deletion, [ended](const Operation&) { *ended = true; });
+    bed.clock().run_until([&ended] { return *ended; }, partitions_end_within);
+    return crew.create_queue(deletion.queue, {}) || !bed.clock().time_left();
+}
+
 }  // namespace
 
 void Settling::await_answers() {
@@ -99,12 +110,17 @@ void Settling::await_transfers() {
 }
 
 void Settling::await_partitions() {
+    // A partition stays as long as a call to it may be retried, which for SQS is ten minutes. Few runs wait for that.
+    const bool patient = !bed_.plan().uses_sqs() && has_usual_limits(bed_.plan()) && bed_.plan().seed % 4 == 0;
     const sim::SimTime limit = bed_.now() + partitions_end_within;
     for (int round = 1; drain_->done() && bed_.clock().time_left(); ++round) {
         const std::string queue = features_.partitioned_queue();
         if (queue.empty()) return;
         if (bed_.now() >= limit)
             return bed_.found("L34", "long after the heal the empty queue " + queue + " keeps its partitions");
+        if (!patient && !recreate_empty_queue(bed_, crew_, queue)) {
+            return bed_.found("L34", "after the heal the partitioned queue " + queue + " cannot be recreated");
+        }
         supervisor_.wait(slice);
         // A call that its client gave up may have added a message, or allowed partitions again.
         if (round % 200 == 0) drain(bed_.plan().queues);
