@@ -70,7 +70,7 @@ constexpr auto guarantees = std::to_array<Guarantee>({
     {"R19", "A Raft message arrives as it was sent, and within its size limits."},
     {"R20", "A node declares a peer dead only if it died."},
     {"R21", "Replicas repair each other's damage."},
-    {"R22", "A node starts on a full disk, and tells damage from a torn write."},
+    {"R22", "A node starts on a full disk, and reports damage only where there is some."},
     {"R23", "A joining replica is passive until it has a snapshot."},
     {"R24", "A replica is erased only after its removal is committed."},
     {"R25", "A learner becomes a voter only once it holds the log."},

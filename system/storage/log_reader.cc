@@ -11,6 +11,7 @@ struct LogReader::Load {
     size_t bytes_left = 0;
     std::vector<WalEntry> entries;
     Callback<void(Result<std::vector<WalEntry>>)> done;
+    Callback<void()> after_batch;  // if set, nothing is loaded; this runs once the next batch is durable
 
     void finish(Result<std::vector<WalEntry>> result) {
         Callback<void(Result<std::vector<WalEntry>>)> once = std::move(done);
@@ -30,6 +31,7 @@ void LogReader::load(GroupId group, LogIndex from, LogIndex to, size_t bytes_max
 }
 
 void LogReader::run(std::shared_ptr<Load> load) {
+    if (load->after_batch) return load->after_batch();
     const auto it = groups_.find(load->group);
     const bool beyond = it == groups_.end() || load->next > it->second.last();
     if (beyond && writer_.queue().pending(load->group) && !writer_.failed()) {
@@ -108,10 +110,25 @@ void LogReader::payload(GroupId group, LogIndex index, Callback<void(Result<Buff
         guard_.wrap([done = std::move(done), payload = std::move(payload)]() mutable { done(std::move(payload)); }));
 }
 
+// An entry has its position as soon as its write begins. So a read that fails while the group has writes in flight is
+// repeated after the current batch, before it counts as damage.
 void LogReader::check(GroupId group, LogIndex index, Callback<void(Result<Buffer>)> done) {
     const Position* at = position(group, index);
     if (at == nullptr || writer_.queue().entry(group, index).decides) return payload(group, index, std::move(done));
-    reads_.check(writer_.segments().file_of(at->segment_number()), *at, std::move(done));
+    const bool in_flight = writer_.queue().pending(group);
+    auto on_read = [this, group, index, place = *at, in_flight, done = std::move(done)](Result<Buffer> bytes) mutable {
+        if (bytes || !in_flight) return done(std::move(bytes));
+        auto load = std::make_shared<Load>();
+        load->after_batch = [this, group, index, place, done = std::move(done)]() mutable {
+            const Position* now = position(group, index);
+            const bool moved = now == nullptr || now->segment != place.segment || now->unit != place.unit;
+            if (moved) return check(group, index, std::move(done));
+            reads_.check(writer_.segments().file_of(place.segment_number()), place, std::move(done));
+        };
+        writer_.queue().pending(group) && !writer_.failed() ? waiting_.push_back(std::move(load))
+                                                            : run(std::move(load));
+    };
+    reads_.check(writer_.segments().file_of(at->segment_number()), *at, guard_.wrap(std::move(on_read)));
 }
 
 void LogReader::entry(GroupId group, LogIndex index, Callback<void(Term, Result<Buffer>)> done) {
