@@ -77,6 +77,9 @@ std::vector<std::string> oddities(const RunPlan& plan) {
     if ((plan.latency_us + plan.sync_us) * 5 > plan.election_ms * 1'000) {
         found.emplace_back("election_ms is too short for this latency_us and sync_us");
     }
+    if (std::max(plan.latency_us, plan.sync_us) > 20'000) {
+        found.emplace_back("with latency_us or sync_us above 20ms, the checks of response times may fail");
+    }
     if (plan.disk_mib * 1024 < 8 * plan.segment_kib)
         found.emplace_back("disk_mib holds fewer than 8 segments, so writes may never succeed");
     if (plan.member_changes > 0 && plan.founders == 0) found.emplace_back("member_changes needs founders");

@@ -13,8 +13,8 @@ TEST(Oddities, are_lines_without_effect_and_hopeless_settings) {
          {"fault kill at=1 for=1 a=c9", "fault kill at=1 for=1 a=@leader group=3", "fault kill at=1 for=1 a=@leader",
           "fault partition at=1 for=1 a=s1", "fault kill at=25 for=1 a=s1", "fault kill at=1 a=s1 b=s2",
           "fault pause at=1 a=s1", "member_changes 3", "fault disk_full for=1 a=b1", "visibility_ms_max 1h",
-          "latency_us 100ms", "disk_mib 4", "drill overload\nstop_ms 1s", "drill sleep\nfault kill a=s1",
-          "scripted on\nop c9#1 at=0 purge"}) {
+          "latency_us 30ms", "latency_us 20ms\nsync_us 20ms\nelection_ms 150", "disk_mib 4",
+          "drill overload\nstop_ms 1s", "drill sleep\nfault kill a=s1", "scripted on\nop c9#1 at=0 purge"}) {
         EXPECT_EQ(count_in(odd), 1u) << odd;
     }
     EXPECT_EQ(count_in("fault 1 partition at=20 for=1 a=@leader b=s3,b2,c1 group=2\nlimit_users_max 6"), 0u);
