@@ -184,10 +184,9 @@ void Visit::refuse_signature(const std::string& key_id, Instant asked) {
 void Visit::refuse_on_beat(Instant asked) {
     const Duration beat = context_.env.tuning.refusal_beat;
     const int64_t beats = (context_.env.clock.now() - asked).ns / beat.ns + 1;
-    refusal_timer_.start(asked + beat * beats, [this] {
+    refusal_timer_.start(asked + beat * beats, [this, asked] {
         const std::optional<Instant>& at = context_.throttled_at;
-        if (!at || context_.env.clock.now() - *at > context_.env.tuning.secret_patience)
-            return refuse(sqs::signature_mismatch());
+        if (!at || asked - *at > context_.env.tuning.secret_patience) return refuse(sqs::signature_mismatch());
         refuse({sqs::FaultKind::request_throttled, "Too many requests with unknown keys or signatures."});
     });
 }

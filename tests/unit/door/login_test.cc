@@ -40,6 +40,20 @@ TEST(DoorLogin, a_flood_of_unknown_keys_does_not_show_which_ones_exist) {
     EXPECT_TRUE(SqsClient(site, 1, {"admin", "any"}).create().says("InvalidSignature"));
 }
 
+TEST(DoorLogin, a_throttled_request_is_not_called_badly_signed_after_a_stall) {
+    ClusterShape shape{.balancers = 0};
+    shape.tuning.key_lookups_per_second_max = 2;
+    DoorSite site(shape);
+    std::deque<SqsClient> clients;
+    for (int n = 0; n < 10; ++n)
+        clients.emplace_back(site, 1, SqsKey{fmt::format("key{}", n), "any"}).begin("ListQueues");
+    site.world.run_for(shape.tuning.refusal_beat / 2);
+    site.machine(1).pause();
+    site.world.run_for(shape.tuning.secret_patience * 2);
+    site.machine(1).resume();
+    EXPECT_TRUE(clients.back().answer().says("RequestThrottled"));
+}
+
 TEST(DoorLogin, the_development_key_is_known_only_to_this_machine_at_both_ports) {
     DoorSite site;
     const SqsKey key{std::string(development_key::id), std::string(development_key::secret)};
