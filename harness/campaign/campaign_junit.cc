@@ -24,7 +24,9 @@ std::string xml_text(const std::string& raw) {
             case '&': out += "&amp;"; break;
             case '"': out += "&quot;"; break;
             case '\n': out += c; break;
-            default: out += c >= 0 && c < ' ' ? fmt::format("\\x{:02x}", static_cast<int>(c)) : std::string(1, c);
+            default:
+                out += static_cast<unsigned char>(c) < ' ' ? fmt::format("\\x{:02x}", static_cast<int>(c))
+                                                           : std::string(1, c);
         }
         if (out.ends_with("\xEF\xBF\xBE") || out.ends_with("\xEF\xBF\xBF")) out.back() = '\xBD';
     }
