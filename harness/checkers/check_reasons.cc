@@ -16,6 +16,9 @@ bool has_reason(const Operation& op, ErrorCode error, const Disturbances& distur
         case ErrorCode::insufficient_storage: return disturbances.excuse(op, Excuse::storage);
         case ErrorCode::protocol_error: return disturbances.excuse(op, Excuse::protocol);
         case ErrorCode::unauthenticated: return op.is_sqs() && disturbances.excuse(op, Excuse::clock);
+        // A retry that may have been applied is not sent on to other partitions.
+        case ErrorCode::parts_changed:
+            return (op.outcome == OpOutcome::info || op.sqs.doubtful > 0) && disturbances.excuse(op, Excuse::service);
         default: return comes_of_faults(error) && disturbances.excuse(op, Excuse::service);
     }
 }
@@ -65,7 +68,9 @@ std::map<std::string, uint64_t> check_reasons(const History& history, const Dist
         const Disturbance* cause = disturbances.find(op, Excuse::service);
         ++calls;
         ++(cause == nullptr ? strict : excused[cause->reason]);
-        if (!has_reason(op, op.error, disturbances)) {
+        const bool gave_up =
+            comes_of_faults(op.error) && (op.returned_ns - op.invoked_ns) / 1'000'000 >= bounds.short_timeout_ms;
+        if (!gave_up && !has_reason(op, op.error, disturbances)) {
             verdict.add("Q21", "a call failed, and no fault explains it: " + to_string(op), op.returned_ns);
         } else if (!has_reason(op, op.sqs.retried_after, disturbances)) {
             verdict.add("Q21",

@@ -99,10 +99,11 @@ private:
                !may_reach_lease_limit(op);
     }
 
-    // A damaged body is fetched from a peer (L21), so it stays away only while the group is disturbed, too.
+    // A damaged body is fetched from a peer (L21), so it stays away only while the group is disturbed or incomplete.
     bool may_have_met_damage(const Operation& op) const {
         if (options_.disturbances == nullptr) return options_.damage;
-        return options_.disturbances->excuse(op, Excuse::damage) && options_.disturbances->excuse(op, Excuse::service);
+        return options_.disturbances->excuse(op, Excuse::damage) &&
+               options_.disturbances->excuse(op, Excuse::service | Excuse::absence);
     }
     // True if the receive may have been repeated because its response was lost. The second response holds only what is
     // still leased to it: nothing, if the repetition came after the end of the lease.

@@ -1,6 +1,7 @@
 #include "harness/drills/run_drill.h"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
 
@@ -8,6 +9,7 @@
 #include "harness/scenarios/cluster_operator.h"
 #include "harness/scenarios/hostile_run.h"
 #include "harness/settle/replica_difference.h"
+#include "harness/testbed/disturbance_log.h"
 #include "harness/testbed/judging.h"
 
 namespace quern::harness {
@@ -42,9 +44,18 @@ RunDrill::RunDrill(TestBed& bed, FaultInjector& faults, Supervisor& supervisor, 
       settling_(settling),
       ground_(bed, supervisor, crew) {}
 
+// The drills that begin with an undisturbed load say themselves when that ends. Slow hardware may not keep up with it.
 bool RunDrill::perform() {
+    constexpr std::array quiet_at_first = {Drill::overload, Drill::hot_queue, Drill::slow_node,
+                                           Drill::churn,    Drill::hostile,   Drill::leader_dies};
+    const RunPlan& plan = bed_.plan();
+    const auto drill = static_cast<Drill>(plan.drill);
+    if (std::ranges::count(quiet_at_first, drill) == 0 || !has_quick_hardware(plan) || !has_usual_limits(plan)) {
+        const bool fills_disks = drill == Drill::full_disks || hand_over_fills_disk(plan);
+        bed_.disturbances().excuse_rest("drill", fills_disks ? Excuse::service | Excuse::storage : Excuse::service);
+    }
     if (!prepare() || !stop_rebalancing()) return bed_.clock().time_left();
-    switch (const auto drill = static_cast<Drill>(bed_.plan().drill)) {
+    switch (drill) {
         case Drill::none: break;
         case Drill::overload: overload(); break;
         case Drill::hot_queue: hot_queue(); break;
@@ -143,6 +154,7 @@ bool RunDrill::all_is_well() const {
 void RunDrill::overload() {
     SteadyLoad& steady = ground_.usual_load();
     ground_.phase("before", phase_length);
+    bed_.disturbances().excuse_rest("drill", Excuse::service);
     SteadyLoad& burst = ground_.load(ground_.calm(), DrillGround::usual_interval / 10);
     burst.start();
     for (sim::Machine* machine : bed_.cluster().storage_machines()) machine->disk().set_stuck(true);
@@ -160,6 +172,7 @@ void RunDrill::hot_queue() {
     if (ground_.clients(Who::all).size() < 2) return;
     SteadyLoad& steady = ground_.usual_load(Who::first_half);
     ground_.phase("calm", phase_length);
+    bed_.disturbances().excuse_rest("drill", Excuse::service);
     SteadyLoad& flood = ground_.load(ground_.other(), Duration::microseconds(400), 64, false, Who::second_half);
     flood.start();
     supervisor_.wait(Duration::milliseconds(300));
@@ -196,6 +209,7 @@ void RunDrill::slow_node() {
         constexpr const char* ways[] = {"has a slow disk", "stands still", "has slow links"};
         const uint64_t way = draw(bed_.plan().seed, Concern::drill, 0, 2) % 3;
         bed_.tell("drill", fmt::format("{} {}", victim->name(), ways[way]));
+        bed_.disturbances().excuse_rest("drill", Excuse::service);
         slow(*victim, true);
         supervisor_.wait(DrillGround::warm_up);
         ground_.phase("one_slow", phase_length);

@@ -23,12 +23,13 @@ enum class Excuse : uint8_t {
     protocol = 4,  // protocol_error
     clock = 8,     // the SQS gateway may reject the date of a signature
     damage = 16,   // a replica may lack a message's body
+    absence = 32,  // a node is down, and the others have got used to it
 };
 constexpr Excuse operator|(Excuse a, Excuse b) {
     return static_cast<Excuse>(static_cast<unsigned>(a) | static_cast<unsigned>(b));
 }
-constexpr bool includes(Excuse set, Excuse one) {
-    return (static_cast<unsigned>(set) & static_cast<unsigned>(one)) != 0;
+constexpr bool includes(Excuse set, Excuse any_of) {
+    return (static_cast<unsigned>(set) & static_cast<unsigned>(any_of)) != 0;
 }
 
 inline Interval extended(Interval when, Duration more) {
@@ -52,7 +53,7 @@ public:
     // queue, may go to any group.
     void place(const std::string& queue, GroupId group, Interval when) { places_[queue].emplace_back(group, when); }
 
-    // Returns the first disturbance that gives the call this excuse; null if there is none.
+    // Returns the first disturbance that gives the call one of these excuses; null if there is none.
     const Disturbance* find(const Operation& op, Excuse excuse) const;
     bool excuse(const Operation& op, Excuse excuse) const { return find(op, excuse) != nullptr; }
 

@@ -3,7 +3,6 @@
 #include "harness/backups/backup_run.h"
 #include "harness/drills/run_drill.h"
 #include "harness/model/group_judge.h"
-#include "harness/plan/drill.h"
 #include "harness/plan/switches.h"
 #include "harness/run/run_state.h"
 #include "harness/scenarios/calm_watch.h"
@@ -191,8 +190,6 @@ bool Run::settle() {
 // drain may still be open then.
 bool Run::drill() {
     if (plan_.drill == 0 || !bed_.verdict().good()) return true;
-    const bool fills_disks = plan_.drill == static_cast<int64_t>(Drill::full_disks) || hand_over_fills_disk(plan_);
-    bed_.disturbances().excuse_rest("drill", fills_disks ? Excuse::service | Excuse::storage : Excuse::service);
     RunDrill drill(bed_, faults_, supervisor_, crew_, settling_);
     bed_.history().drained = false;
     if (!drill.perform()) return false;

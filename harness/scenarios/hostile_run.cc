@@ -105,8 +105,6 @@ void HostileRun::begin() {
     // Not in the drill, where times are judged: a batch of 4 MB occupies such a link for 32 ms.
     if (std::any_of(plan.attacks.begin(), plan.attacks.end(), hostile::needs_real_links))
         give_links_a_rate(bed_, bed_.cluster().machines(), gigabit);
-    const Duration first{std::ranges::min(plan.attacks, {}, &hostile::Attack::at_ns).at_ns};
-    disturbance_ = bed_.disturbances().open("attack", Excuse::service, first);
     begin(plan.attacks);
     for (const hostile::Attack& attack : plan.attacks) {
         if (hostile::links_break(attack)) break_links(attack);
@@ -127,6 +125,8 @@ void HostileRun::begin_at_once(Duration length) {
 }
 
 void HostileRun::begin(const std::vector<hostile::Attack>& attacks) {
+    const Duration first{std::ranges::min(attacks, {}, &hostile::Attack::at_ns).at_ns};
+    disturbance_ = bed_.disturbances().open("attack", Excuse::service, first);
     for (const hostile::Attack& attack : attacks) {
         const uint64_t seed = draw(bed_.plan().seed, Concern::hostile, attack.id, 1);
         Env& env = bed_.host().client_env(HostileJudge::first_client + attack.id);

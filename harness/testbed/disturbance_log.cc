@@ -9,6 +9,8 @@ namespace quern::harness {
 
 namespace {
 
+constexpr std::string_view node_down = "node_down";
+
 bool is_client_machine(const sim::Machine* machine) {
     const std::string& name = machine->name();
     return name.size() > 1 && name[0] == 'c' && name.find_first_not_of("0123456789", 1) == std::string::npos;
@@ -144,13 +146,15 @@ void DisturbanceLog::heal(const std::vector<sim::Machine*>& machines) {
         const sim::Machine* machine = bed_.world().find(name);
         return machine == nullptr || std::ranges::count(machines, machine) > 0;
     };
-    for (const auto& [window, fault] : std::exchange(healable_, {})) {
-        int64_t& until_ns = windows_[window].what.when.until_ns;
-        if (until_ns < now_ns()) continue;
+    std::erase_if(healable_, [&](const auto& entry) {
+        int64_t& until_ns = windows_[entry.first].what.when.until_ns;
+        const sim::Fault& fault = entry.second;
+        if (until_ns < now_ns()) return true;
         const bool ends = fault.kind == sim::FaultKind::group_cut ||
                           (std::ranges::all_of(fault.a, heals) && std::ranges::all_of(fault.b, heals));
         until_ns = ends ? now_ns() : never_ns;
-    }
+        return ends;
+    });
     look_for_repairs();
 }
 
@@ -162,8 +166,7 @@ void DisturbanceLog::node_died(const sim::Machine& machine) {
         return std::get<0>(entry.first) == machine.index();
     });
     if (!down_.contains(machine.index())) {
-        down_[machine.index()] =
-            add({"node_down", Excuse::service, times_.usual()}, {now_ns(), never_ns}, {{&machine}});
+        down_[machine.index()] = add({node_down, Excuse::service, times_.usual()}, {now_ns(), never_ns}, {{&machine}});
     }
     if (!machine.powered()) windows_[down_[machine.index()]].recovery = times_.after_loss();
 }
@@ -216,17 +219,23 @@ void DisturbanceLog::look_for_repairs() {
 // damaged, or if the planner spreads the leaders.
 void DisturbanceLog::activity(const sim::Machine& machine, GroupId group, replica::Activity activity, bool on) {
     using enum replica::Activity;
-    if (activity != electing && activity != transferring && activity != repairing) return;
+    const bool repairs = activity == repairing || activity == sending_snapshot;
+    if (!repairs && activity != electing && activity != transferring) return;
     const std::tuple key(machine.index(), group, activity);
     if (const auto begun = activities_.extract(key)) close(begun.mapped());
     if (!on || stopped_) return;
     const bool planned = activity == transferring && bed_.cluster().shape().balance == metadata::Balance::on;
-    const int64_t from_ns = now_ns() - (activity == electing ? times_.election_start().ns : 0);
+    // Unless its leader has asked for the election, the group has been without one for a while.
+    const bool timed_out = activity == electing && std::ranges::none_of(activities_, [group](const auto& entry) {
+                               return std::get<1>(entry.first) == group && std::get<2>(entry.first) == transferring;
+                           });
+    const Interval when{now_ns() - (timed_out ? times_.election_start().ns : 0), never_ns};
+    // A balancer that cannot reach the catalogue refuses logins.
+    const bool refuses_logins = group == metadata_group && (timed_out || repairs);
     activities_[key] = windows_.size();
-    windows_.push_back(
-        {.what = {activity == repairing ? "repair" : "leader_change", Excuse::service, {from_ns, never_ns}, {group}},
-         .recovery = times_.reconnection(),
-         .needs_cause = !planned && !damaged_.contains(machine.index())});
+    windows_.push_back({.what = {repairs ? "repair" : "leader_change", Excuse::service, when, {group}},
+                        .recovery = refuses_logins ? times_.reconnection() : times_.rerouting(),
+                        .needs_cause = !planned && !damaged_.contains(machine.index())});
 }
 
 // --- the result ---------------------------------------------------------------------------------------
@@ -237,7 +246,9 @@ bool DisturbanceLog::reaches_catalogue(const Window& window, const std::vector<W
     if (window.nodes.empty() || window.hits_catalogue) return true;
     std::set<uint32_t> disturbed;
     for (const Window& other : all) {
-        if (!includes(other.what.excuses, Excuse::service) || !other.what.when.overlaps(window.what.when)) continue;
+        if (!includes(other.what.excuses, Excuse::service | Excuse::absence) ||
+            !other.what.when.overlaps(window.what.when))
+            continue;
         if (std::ranges::count(other.what.groups, metadata_group) == 0) continue;
         if (other.nodes.empty()) return true;  // its leader or its members change
         for (const sim::Machine* node : other.nodes) disturbed.insert(node->index());
@@ -245,9 +256,33 @@ bool DisturbanceLog::reaches_catalogue(const Window& window, const std::vector<W
     return 2 * disturbed.size() >= placement_.catalogue_voters();
 }
 
+// While just one storage node is down, the others serve without it once they have given up on it.
+std::vector<DisturbanceLog::Window> DisturbanceLog::without_long_absences() const {
+    const auto is_of_node = [](const Window& window) {
+        return window.what.reason == node_down && !window.nodes.empty();
+    };
+    std::vector<Window> windows = windows_;
+    for (size_t i = 0; i < windows_.size(); ++i) {
+        const Window& down = windows_[i];
+        const Interval absent{down.what.when.from_ns + times_.giving_up().ns, down.what.when.until_ns};
+        if (!is_of_node(down) || absent.from_ns >= absent.until_ns) continue;
+        const auto meanwhile = [&](const Window& other) {
+            return is_of_node(other) && other.what.when.overlaps(absent);
+        };
+        if (std::ranges::count_if(windows_, meanwhile) > 1) continue;
+        windows[i].what.when.until_ns = absent.from_ns;
+        windows[i].recovery = {};
+        windows.push_back({{node_down, Excuse::absence, absent}, {}, down.nodes});
+        if (absent.until_ns == never_ns) continue;
+        windows.push_back(
+            {{node_down, Excuse::service, {absent.until_ns, absent.until_ns}}, down.recovery, down.nodes});
+    }
+    return windows;
+}
+
 Disturbances DisturbanceLog::resolve() const {
     std::vector<Window> all;
-    for (Window window : windows_) {
+    for (Window& window : without_long_absences()) {
         window.what.when = extended(window.what.when, window.recovery);
         for (const sim::Machine* node : window.nodes) {
             const std::vector<GroupId> groups = placement_.groups_on(node->name(), window.what.when);
@@ -255,7 +290,7 @@ Disturbances DisturbanceLog::resolve() const {
         }
         if (window.nodes.empty() || !window.what.groups.empty()) all.push_back(std::move(window));
     }
-    for (Disturbance& move : placement_.moves(times_.reconnection())) all.push_back({std::move(move)});
+    for (Disturbance& move : placement_.moves(times_.rerouting())) all.push_back({std::move(move)});
     std::vector<Interval> aftermaths;
     for (const Window& window : all) {
         if (window.needs_cause || !includes(window.what.excuses, Excuse::service)) continue;
@@ -269,7 +304,8 @@ Disturbances DisturbanceLog::resolve() const {
     Disturbances disturbances;
     for (const Window& window : all) {
         Disturbance disturbance = window.what;
-        if (disturbance.excuses != Excuse::damage && reaches_catalogue(window, all)) disturbance.groups.clear();
+        if (includes(disturbance.excuses, Excuse::service) && reaches_catalogue(window, all))
+            disturbance.groups.clear();
         disturbances.add(std::move(disturbance));
     }
     placement_.place_queues(disturbances);

@@ -66,6 +66,7 @@ private:
     void wrote_to_dead_stream(const sim::Machine& machine, bool silently);
     void note_damage(const sim::Machine& machine, bool visible);
     void look_for_repairs();
+    std::vector<Window> without_long_absences() const;
     bool reaches_catalogue(const Window& window, const std::vector<Window>& all) const;
 
     TestBed& bed_;

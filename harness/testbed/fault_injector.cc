@@ -198,6 +198,13 @@ void FaultInjector::heal(const std::vector<sim::Machine*>& machines) {
     healed_ = true;
 }
 
+void FaultInjector::heal_all() {
+    std::vector<sim::Machine*> machines;
+    for (uint32_t i = 0; i < bed_.world().machine_count(); ++i) machines.push_back(&bed_.world().machine(i));
+    bed_.disturbances().heal(machines);
+    run_->heal_all();
+}
+
 const std::vector<sim::Fault>& FaultInjector::faults() const {
     return run_ ? run_->plan().faults : bed_.plan().faults.faults;
 }

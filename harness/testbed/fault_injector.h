@@ -21,7 +21,7 @@ public:
     void start(const std::vector<sim::Machine*>& clients);
     // Lets no further fault begin, and ends those of these machines. All others stay as broken as they are.
     void heal(const std::vector<sim::Machine*>& machines);
-    void heal_all() { run_->heal_all(); }
+    void heal_all();
 
     // The faults of the plan, and those that aims have added since start().
     const std::vector<sim::Fault>& faults() const;

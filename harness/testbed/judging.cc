@@ -85,7 +85,10 @@ bool has_small_catalogue(const RunPlan& plan) {
 LatencyBounds latency_bounds(const RunPlan& plan) {
     // A receive asks each partition in turn.
     const int64_t waits = plan.dead_letters == 0 ? 0 : plan.partitions != 0 ? 3 : 1;
-    return {call_ms_max(plan), waits * usual_tuning.dead_letter_wait.to_milliseconds()};
+    // Each permission that a tour takes away makes other calls start again. That may outlast a hurried client.
+    const bool hurried = plan.tours != 0 && plan.request_timeout_ms < call_ms_max(plan);
+    return {call_ms_max(plan), waits * usual_tuning.dead_letter_wait.to_milliseconds(),
+            hurried ? plan.request_timeout_ms : INT64_MAX};
 }
 
 // Adds what no event marks: limits that the workload may reach at any time, and cluster time that may have gone wrong.
@@ -95,8 +98,6 @@ void add_lasting_excuses(Disturbances& disturbances, const RunPlan& plan, const 
     }
     if (plan.disk_mib < RunPlan{}.disk_mib || has_little_memory(plan))
         disturbances.add({"small_limits", Excuse::storage});
-    // Each permission that a tour takes away makes other calls start again. That may outlast a hurried client.
-    if (plan.tours != 0 && plan.request_timeout_ms < call_ms_max(plan)) disturbances.add({"short_timeouts"});
     const int64_t wrong_ns = clocks_go_wrong_at(plan, faults, Duration::milliseconds(plan.ping_ms));
     if (wrong_ns != never_ns) disturbances.add({"clock", Excuse::service | Excuse::clock, {wrong_ns, never_ns}});
 }

@@ -24,6 +24,8 @@ RecoveryTimes::RecoveryTimes(const RunPlan& plan)
       latency_(Duration::microseconds(plan.latency_us)),
       sync_(Duration::microseconds(plan.sync_us)) {}
 
+Duration RecoveryTimes::rerouting() const { return usual_tuning.mover_patience + usual_tuning.call_backoff_max; }
+
 Duration RecoveryTimes::reconnection() const { return client::Options{}.backoff_max + login_time; }
 
 Duration RecoveryTimes::usual() const {

@@ -23,12 +23,16 @@ class RecoveryTimes {
 public:
     explicit RecoveryTimes(const RunPlan& plan);
 
+    // Until balancers have found a new leader or a moved queue.
+    Duration rerouting() const;
     // Until connections that were closed are back: a client's longest pause between attempts, and a login.
     Duration reconnection() const;
     // Until nodes have also noticed a missing leader or peer.
     Duration usual() const;
     // The same if packets were lost, so that attempts to connect went unanswered.
     Duration after_loss() const;
+    // Until all others have given up on a node that is down.
+    Duration giving_up() const { return after_loss() + ping_ * 4; }
     // Until a group that lacks a leader has certainly begun an election.
     Duration election_start() const { return election_ * 2; }
     // How long after a recovery time the elections, leadership transfers and repairs may still begin that the

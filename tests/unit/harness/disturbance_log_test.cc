@@ -66,6 +66,15 @@ TEST(DisturbanceLog, a_crash_excuses_calls_until_its_node_is_back_and_has_recove
     EXPECT_FALSE(cluster.excuses(4'000, Excuse::storage));
 }
 
+TEST(DisturbanceLog, one_node_that_stays_down_soon_excuses_nothing_but_two_do) {
+    DisturbedCluster cluster("fault 1 kill at=1 for=60 a=s1\nfault 2 kill at=12 for=60 a=s2\n");
+    cluster.wait(11);
+    EXPECT_TRUE(cluster.excuses(8'000));
+    EXPECT_FALSE(cluster.excuses(10'000));
+    cluster.wait(2);
+    EXPECT_TRUE(cluster.excuses(50'000));
+}
+
 TEST(DisturbanceLog, a_node_excuses_only_the_groups_that_it_holds) {
     DisturbedCluster cluster("storage_nodes 5\n");
     ASSERT_NE(cluster.group_of("q0"), cluster.group_of("q1"));

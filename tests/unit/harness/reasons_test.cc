@@ -101,6 +101,13 @@ TEST(Reasons, a_call_has_more_time_if_its_queue_is_made_anew_twice_meanwhile) {
     EXPECT_FALSE(passes(written, {}, {250}));
 }
 
+TEST(Reasons, a_client_with_a_timeout_below_the_bound_may_use_it_up) {
+    WrittenHistory written;
+    WrittenHistory::fail(written.add(OpKind::send, 10, 410), ErrorCode::timed_out);
+    EXPECT_TRUE(passes(written, {}, {.short_timeout_ms = 400}));
+    EXPECT_FALSE(passes(written, {}, {.short_timeout_ms = 700}));
+}
+
 TEST(Reasons, tally_where_the_calls_went) {
     WrittenHistory written;
     written.send(1'000, "a", 1);
