@@ -20,7 +20,10 @@ void MemoryWatch::look_at(sim::Machine& machine) {
     node::Node* node = bed_.cluster().node_on(machine);
     if (node == nullptr || node_told_) return;
     const balancer::Stats stats = node->balancer() == nullptr ? balancer::Stats{} : node->balancer()->stats();
-    node_told_ = stats.sessions > shape.tables.connections_max;
+    // The SQS gateway's sessions do not count, and only the balancer can tell them from the others.
+    const bool over = stats.sessions > shape.tables.connections_max;
+    if (over && shape.doors) node->balancer()->check_invariants();
+    node_told_ = over && !shape.doors;
     if (node_told_) {
         return bed_.found("H4", fmt::format("{} has {} connections of clients; {} are configured", machine.name(),
                                             stats.sessions, shape.tables.connections_max));
