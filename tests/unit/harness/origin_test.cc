@@ -43,6 +43,7 @@ TEST(NoLoss, purge_deletion_and_retention_are_excuses_only_after_the_send) {
         WrittenHistory h;
         Operation& early = h.add(kind, 5, 6);
         early.at.queue = QueueId(3);
+        h.add(OpKind::create_queue, 7, 8).attributes = h.history.operations[0].attributes;
         h.send(10, "a", 1);
         EXPECT_TRUE(h.fails("Q1"));
         early.outcome = OpOutcome::info;  // the client gave up, but the request may still be on its way
