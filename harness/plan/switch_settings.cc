@@ -76,17 +76,38 @@ int64_t shape_workload(RunPlan& plan) {
     }
     if (plan.short_retention != 0) {
         chaos_ms_min = 80'000;
-        plan.heartbeat_ms = std::max(plan.heartbeat_ms, plan.election_ms / 5);
         // Messages must live long enough to expire.
         if (w.chance(22, 80)) weight_in(plan, OpKind::purge) = weight_in(plan, OpKind::delete_queue) = 0;
     }
     return chaos_ms_min;
 }
 
+// A long run is mostly idle, and an idle cluster costs what its replicas say to each other.
+void shape_for_long_run(RunPlan& plan) {
+    plan.election_ms = std::max<int64_t>(plan.election_ms, 500);
+    plan.heartbeat_ms = std::max(plan.heartbeat_ms, plan.election_ms / 3);
+    plan.ping_ms = std::max<int64_t>(plan.ping_ms, 1'000);
+    plan.balancers = std::min<int64_t>(plan.balancers, 2);
+    plan.data_groups = std::min<int64_t>(plan.data_groups, plan.hot_queue != 0 || plan.partitions != 0 ? 3 : 2);
+    if (plan.founders == 0) plan.storage_nodes = plan.replication = 3;
+    if (plan.scrub_ms != 0) plan.scrub_ms = 10'000;
+    plan.library_clients = std::min<int64_t>(plan.library_clients, 1);
+    plan.body_bytes_max = std::min<int64_t>(plan.body_bytes_max, 2'000);
+}
+
+// Attacks come late, so that the calls before them are checked strictly.
 void add_attacks(RunPlan& plan) {
+    constexpr size_t attacks_max = 3;
     constexpr uint32_t session_floods_max = 6;  // the sessions stay for minutes, and slow down every deep audit
-    plan.attacks = hostile::draw_attacks(draw(plan.seed, Concern::hostile, 0, 1), plan.chaos_ms * 1'000'000);
+    const int64_t length_ms = std::min<int64_t>(plan.chaos_ms, 15'000);
+    plan.attacks = hostile::draw_attacks(draw(plan.seed, Concern::hostile, 0, 1), length_ms * 1'000'000);
+    while (plan.attacks.size() > attacks_max) {
+        const uint64_t at =
+            bounded(draw(plan.seed, Concern::hostile, 0, 10 + plan.attacks.size()), plan.attacks.size());
+        plan.attacks.erase(plan.attacks.begin() + static_cast<ptrdiff_t>(at));
+    }
     for (hostile::Attack& attack : plan.attacks) {
+        attack.at_ns += (plan.chaos_ms - length_ms) * 1'000'000;
         if (attack.habit == hostile::Habit::many_sessions) attack.acts = std::min(attack.acts, session_floods_max);
     }
     plan.small_tables = static_cast<int64_t>(bounded(draw(plan.seed, Concern::hostile, 0, 3), 2));
@@ -99,6 +120,7 @@ void turn_on(RunPlan& plan, uint64_t switches) {
     shape_cluster(plan);
     const int64_t chaos_ms_min = shape_workload(plan);
     plan.chaos_ms = std::max(plan.chaos_ms, chaos_ms_min);
+    if (plan.chaos_ms >= 40'000) shape_for_long_run(plan);
     fit_load_to_budget(plan, chaos_ms_min);
     if (is_on(switches, Switch::attacks)) add_attacks(plan);
     if (is_on(switches, Switch::drills)) choose_drill(plan, switches);

@@ -23,7 +23,7 @@ const std::array<SwitchInfo, switch_count>& switch_table() {
         {"pauses", 40, &RunPlan::pauses},
         {"message_attributes", 42, &RunPlan::message_attributes},
         {"size_limits", 42, &RunPlan::size_limits},
-        {"short_retention", 10, &RunPlan::short_retention},
+        {"short_retention", 9, &RunPlan::short_retention},
         {"subscriptions", 33, &RunPlan::subscriptions},
         {"tags", 38, nullptr, {tag, untag, list_tags}},
         {"permissions", 52, nullptr, {add_permission, remove_permission}, sqs_switches},
