@@ -9,6 +9,16 @@
 
 namespace quern::replica {
 
+// Counts the voters that have room, but that the leader has to do without. If it needs a full one in their place, sends
+// would use up the reserve of that one, and then no delete could be committed either.
+static size_t count_absent(const GroupReplica& replica, const GroupHost& host, const std::vector<NodeId>& voters) {
+    const raft::Status status = replica.status();
+    if (!status.leader_ready) return 0;
+    return static_cast<size_t>(std::ranges::count_if(replica.peers(), [&](const raft::PeerStatus& peer) {
+        return !peer.active && peer.match < status.commit && !host.disk_full(peer.id) && metadata::has(voters, peer.id);
+    }));
+}
+
 SpaceCheck::SpaceCheck(const GroupHost& host, const queue::GroupState& state, MessageRoom& room)
     : host_(host), state_(state), room_(room) {
     room_.join(state_);
@@ -71,7 +81,8 @@ std::optional<Error> SpaceCheck::check_majority() const {
     for (const std::vector<NodeId>* voters : {&members.voters, &members.voters_old}) {
         const auto full = static_cast<size_t>(
             std::count_if(voters->begin(), voters->end(), [this](NodeId voter) { return host_.disk_full(voter); }));
-        if (!metadata::blocks_majority(full, voters->size())) continue;
+        if (full == 0 || !metadata::blocks_majority(full + count_absent(*replica_, host_, *voters), voters->size()))
+            continue;
         return Error(ErrorCode::insufficient_storage,
                      "too many replicas have full disks to form a majority; deletes and purges are still served",
                      static_cast<int64_t>((voters->size() - 1) / 2), static_cast<int64_t>(full));

@@ -52,6 +52,26 @@ TEST_F(ClusterFixture, sends_are_refused_while_no_majority_has_room) {
     send("after");
 }
 
+TEST_F(ClusterFixture, sends_are_refused_while_a_majority_needs_the_full_follower) {
+    send("before");
+    const auto status = client.call("orders", wire::QueueStatusRequest{});
+    ASSERT_TRUE(status.has_value());
+    const uint32_t leader = std::get<wire::QueueStatusResponse>(status->body).leader.value;
+    Machine& dead = *cluster.storage_machines()[leader % 3];
+    dead.kill();
+    world.run_for(Duration::seconds(3));
+    send("with one node down");
+    cluster.storage_machines()[(leader + 1) % 3]->disk().set_full(true);
+    world.run_for(Duration::seconds(8));
+    const auto refused = client.call("orders", send_request("no room"));
+    ASSERT_TRUE(refused.has_value());
+    EXPECT_EQ(refused->error.code, ErrorCode::insufficient_storage) << refused->error.to_string();
+    EXPECT_EQ(refused->error.outcome, Outcome::not_applied);
+    dead.start();
+    world.run_for(Duration::seconds(8));
+    send("after");
+}
+
 TEST_F(ClusterFixture, a_leader_whose_disk_alone_is_full_gives_up_its_office) {
     send("before");
     for (const GroupId group : {GroupId(1), GroupId(2)}) {
