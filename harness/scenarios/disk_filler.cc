@@ -77,9 +77,11 @@ void fill_and_purge_disks(TestBed& bed, Supervisor& supervisor, ClientCrew& crew
         if (bed.cluster().host_on(*machine) == nullptr) continue;
         sim::Platter& disk = machine->disk().platter();
         sizes.emplace_back(&disk, disk.quota());
-        // Snapshots and the superblock are not scaled down like segments, so they come on top.
+        // Snapshots and the superblock are not scaled down like segments, so they come on top. The reserve starts
+        // out free.
         const uint64_t other_bytes = disk.used() - footprint_of(bed.cluster(), *machine).log_bytes;
-        disk.set_quota(std::max(disk.used(), other_bytes + segments * bed.cluster().shape().segment_bytes));
+        const uint64_t segment_bytes = bed.cluster().shape().segment_bytes;
+        disk.set_quota(std::max(disk.used() + 3 * segment_bytes, other_bytes + segments * segment_bytes));
     }
     std::string left = fill_and_purge(bed, supervisor, crew, segments);
     for (const auto& [disk, bytes] : sizes) disk->set_quota(bytes);
