@@ -10,7 +10,7 @@ size_t count_in(const std::string& text) { return oddities(RunPlan::parse(text).
 
 TEST(Oddities, are_lines_without_effect_and_hopeless_settings) {
     for (const char* odd :
-         {"fault kill at=1 for=1 a=c9", "fault kill at=1 for=1 a=@leader group=3", "fault kill at=1 for=1 a=@leader",
+         {"fault pause at=1 for=1 a=c9", "fault kill at=1 for=1 a=@leader group=3", "fault kill at=1 for=1 a=@leader",
           "fault partition at=1 for=1 a=s1", "fault kill at=25 for=1 a=s1", "fault kill at=1 a=s1 b=s2",
           "fault pause at=1 a=s1", "member_changes 3", "fault disk_full for=1 a=b1", "visibility_ms_max 1h",
           "latency_us 30ms", "latency_us 20ms\nsync_us 20ms\nelection_ms 150", "disk_mib 4",

@@ -10,6 +10,7 @@
 #include "harness/plan/oddities.h"
 #include "harness/plan/plan_lines.h"
 #include "harness/plan/roles.h"
+#include "harness/run/runner.h"
 #include "tests/paths.h"
 
 namespace quern::harness {
@@ -141,6 +142,20 @@ TEST(PlanText, every_saved_plan_tests_something_and_is_printed_as_it_was_read) {
         ++plans;
     }
     EXPECT_GT(plans, 100u);
+}
+
+TEST(PlanText, holds_every_operation_that_the_workload_makes) {
+    const RunPlan plan = RunPlan::parse(
+                             "features on\nmessage_attributes on\npartitions on\nsize_limits on\nthink_ms "
+                             "10\nwait_ms_max 0\nchaos_ms 3s")
+                             .value();
+    RunPlan listed;
+    listed.scripted = 1;
+    RunOptions options;
+    options.written = [&listed](const PlannedOperation& op) { listed.operations.push_back(op); };
+    run(plan, std::move(options));
+    EXPECT_GT(listed.operations.size(), 500u);
+    EXPECT_TRUE(printed_in_full(listed.to_short_string()) == listed.to_string());
 }
 
 TEST(PlanReference, has_every_setting_with_its_default_and_range) {
