@@ -351,9 +351,11 @@ bool Call::take_parts(wire::Response& response) {
     if (const auto known = context_.known_parts().find(told->parts.all.front().id)) known->learn(*told);
     const bool is_send = std::holds_alternative<wire::SendRequest>(request_.operation);
     const bool needs_one_part = by_id_ || is_send || std::holds_alternative<wire::ReceiveRequest>(request_.operation);
-    const bool closing = is_send && !outcome_.in_doubt() && told->parts.is_closing(response.queue);
+    // A closing partition takes no new messages, but must still be asked whether an earlier attempt stored one there.
+    const bool stores = is_send && !request_.token.only_looks_up();
+    const bool closing = stores && !outcome_.in_doubt() && told->parts.is_closing(response.queue);
     // Another attempt of an SDK's send may have gone to a partition that this one has not asked yet.
-    const bool must_ask_others = is_send && request_.token.sdk_call && !request_.token.only_looks_up();
+    const bool must_ask_others = stores && request_.token.sdk_call;
     if (!needs_one_part || closing || must_ask_others) {
         response.error.outcome = outcome_.honest(Outcome::not_applied);
         response.error.detail = closing ? "the partition is closing" : "the queue's partitions have changed";

@@ -117,6 +117,20 @@ TEST_F(DoorRetries, sends_spread_over_the_partitions_and_are_found_when_those_co
     EXPECT_TRUE(until([this] { return partitions() == 0; }));
 }
 
+TEST_F(DoorRetries, a_send_is_found_in_a_partition_that_has_begun_to_close_unknown_to_the_gateway) {
+    grow();
+    native(wire::PurgeRequest{});
+    SqsClient keeps_the_gateways_client(*this, 2);
+    ASSERT_EQ(keeps_the_gateways_client.call("ListQueues").status, 200);
+    std::string call;
+    std::string first;
+    while (status().parts.at(1).counters.ready == 0) first = send(call += 'a', 1);
+    allow_partitions(1);
+    ASSERT_TRUE(until([this] { return status().parts.at(1).closing; }));
+    world.run_for(Duration::milliseconds(200));
+    EXPECT_EQ(send(call, 4), first);
+}
+
 TEST_F(DoorRetries, a_purge_spares_a_partition_that_was_added_after_its_first_attempt) {
     ASSERT_EQ(attempt("early", 1, "PurgeQueue").status, 200);
     grow();
