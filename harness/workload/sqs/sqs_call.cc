@@ -173,8 +173,9 @@ void SqsCall::on_response(ApiCall& api, const Style& style, const HttpResponse& 
     if (details_.retried_after == ErrorCode::ok) {
         if (response.status == 200 && !response.keep_alive && !style.closes)
             details_.retried_after = ErrorCode::unavailable;
-        // These two come of concurrent changes to the queue.
-        const bool is_race = error && (error->native == ErrorCode::queue_changed || error->says("at the same time"));
+        // These come of concurrent changes to the queue.
+        const bool is_race = error && (error->native == ErrorCode::queue_changed ||
+                                       error->native == ErrorCode::parts_changed || error->says("at the same time"));
         if (retries && !had_wrong_time && !is_race) details_.retried_after = result.response.error().code;
     }
     if (is_prelude) return;
