@@ -140,6 +140,14 @@ void DataRequest::permitted(Result<Granted> granted) {
         std::holds_alternative<wire::SendRequest>(arrived_.request.operation)) {
         return refuse(wire::client_too_old("message groups, which a FIFO queue needs"));
     }
+    // A poll that leaves its wait to the queue may have taken it from an outdated record.
+    const int64_t wait_ms = granted->queue.attributes.receive_wait_ms;
+    if (poll_ && wait_ms != granted_.queue.attributes.receive_wait_ms &&
+        std::get<wire::ReceiveRequest>(arrived_.request.operation).wait_ms < 0) {
+        const Duration wait = Duration::milliseconds(wait_ms);
+        poll_wait_ = std::max(poll_wait_, wait);  // it may have waited already, and needs time for its next attempt
+        call_.become_poll(arrived_.request, arrived_.came + wait, arrived_.deadline + poll_wait_);
+    }
     granted_ = std::move(*granted);
     // Only a status needs the record from here on. A parked poll would hold its tags at nobody's cost.
     if (!std::holds_alternative<wire::QueueStatusRequest>(arrived_.request.operation)) granted_.record.reset();

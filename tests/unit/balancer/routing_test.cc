@@ -413,6 +413,25 @@ TEST_F(Routing, a_receive_that_waits_by_a_newer_record_is_a_long_poll_from_then_
     EXPECT_EQ(cluster.balancer->stats().parked, 0u);
 }
 
+TEST_F(Routing, a_poll_waits_as_long_as_the_newer_record_says) {
+    ASSERT_EQ(admin->code(send(true)), ErrorCode::ok);
+    CatalogueVersion newest;
+    script_leader([this, &newest](const Forwarded& seen) -> std::optional<wire::Response> {
+        return seen.header.record_version < newest ? refusal(ErrorCode::stale_catalogue) : cluster.answer(seen);
+    });
+    for (const int64_t wait_ms : {4'000, 9'000, 2'000, 0}) {
+        QueueAttributes attributes = record.attributes;
+        attributes.receive_wait_ms = wait_ms;
+        const metadata::SetQueueAttributes change{record.name, attributes, metadata::attribute_mask_all()};
+        newest = cluster.known[record.id] = cluster.change(change).version;
+        ASSERT_EQ(admin->code(on_queue("orders", wire::ReceiveRequest{1, -1, -1})), ErrorCode::ok);
+        const int64_t asked_ms =
+            std::get<wire::ReceiveRequest>(cluster.client_forwards().back().request->operation).wait_ms;
+        EXPECT_LE(asked_ms, wait_ms);
+        EXPECT_GT(asked_ms, wait_ms - 100);
+    }
+}
+
 // A full queue refuses only the first attempt by itself.
 TEST_F(Routing, a_node_is_told_whether_an_earlier_attempt_may_be_done) {
     std::vector<bool> first;
