@@ -119,8 +119,11 @@ void BackupRun::back_up() {
     options.on_setback = [this](const Error& why) {
         ++bed_.tallies()["backups.points_lost"];
         bed_.tell("backup", last_error_ = why.to_string());
-        if (is_fault_free() && !calls_.interrupted())
-            bed_.found("Q34", "a backup fails without any fault: " + last_error_);
+        const auto is_damaged = [this](const sim::Machine* machine) { return !faults_.is_sound(*machine); };
+        const bool has_cause = why.code == ErrorCode::corrupt
+                                   ? std::ranges::any_of(bed_.cluster().storage_machines(), is_damaged)
+                                   : !is_fault_free();
+        if (!has_cause && !calls_.interrupted()) bed_.found("Q34", "a backup fails without a cause: " + last_error_);
     };
     // Dead letters set out while the backup point is ahead.
     OwnedTimer timer(client_.env().timers);
@@ -128,9 +131,15 @@ void BackupRun::back_up() {
         timer.start(calls_.now() + Duration::milliseconds(300), [this] {
             client_.receive(failing_queue, {1, 0}, [](const auto&) {});
         });
-    // A slow store gives clients the time to delete messages that the backup has yet to read.
+    // The store is slow, and meanwhile messages are deleted that the backup has yet to read.
     store_.before_access = [this, is_first = true](const std::string& name) mutable {
         if (name == backup::latest_manifest || !std::exchange(is_first, false)) return;
+        if (!sender_.key_id.empty()) {
+            const auto received = request_to<wire::ReceiveResponse>(calls_, "backup.fifo", wire::ReceiveRequest{1, 0});
+            if (received && !received->messages.empty())
+                (void)request_to<wire::DeleteResponse>(calls_, "backup.fifo",
+                                                       wire::DeleteRequest{{received->messages[0].receipt}});
+        }
         calls_.wait(Duration::milliseconds(static_cast<int64_t>(prng_.below(1500))));
         for (uint32_t group = 1; is_fault_free() && !sender_.key_id.empty() && group <= bed_.plan().data_groups;
              ++group)
@@ -233,7 +242,7 @@ void BackupRun::restore() {
     }
     if (good) good = check_spare_node(*site_, queues);
     if (!bed_.clock().time_left()) return;
-    if (!good) bed_.found("Q34", "after the restore: " + good.error().to_string());
+    if (!good) bed_.found("Q34", "after the restore: " + good.error().detail);
     ++bed_.tallies()["backups.restored"];
 }
 
