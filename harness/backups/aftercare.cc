@@ -106,7 +106,7 @@ Result<void> check_backup_send(RestoreSite& site, MemoryStore& store, const back
 Result<void> check_chosen_redrive(RestoreSite& site, const std::string& dead, const queue::Choice& choice) {
     const Result<Peeked> before = read_queue(site, dead);
     site.strike(Duration::seconds(1));
-    const Result<void> ended = site.eventually([&]() -> Result<void> {
+    Result<void> ended = site.eventually([&]() -> Result<void> {
         const auto status = request_to<wire::QueueStatusResponse>(site.calls(), dead, wire::QueueStatusRequest{});
         if (!status) return fail(status.error());
         const std::vector<queue::Redrive>& redrives = status->transfers.redrives;
@@ -138,7 +138,8 @@ Result<void> check_spare_node(RestoreSite& site, const std::vector<const metadat
     sim::Machine& spare = *machines[site.prng().below(machines.size())];
     returning.kill();
     const sim::SimTime back = site.bed().now() + Duration::milliseconds(static_cast<int64_t>(site.prng().below(2000)));
-    const Result<void> allowed = site.eventually([&]() -> Result<void> {
+    bool is_off = false;
+    Result<void> allowed = site.eventually([&]() -> Result<void> {
         if (!returning.running() && site.bed().now() > back) returning.start();
         // A damaged disk may keep one node down, and then the others are rightly needed.
         if (std::ranges::any_of(machines, [&](const sim::Machine* one) { return site.cluster().fails_to_start(*one); }))
@@ -152,9 +153,10 @@ Result<void> check_spare_node(RestoreSite& site, const std::vector<const metadat
             std::ranges::count(seen.problems, "group_stopped", &metadata::Problem::code) > 0)
             return wrong(fmt::format("long after the faults {} is still needed: {}", spare.name(), seen.sentence));
         spare.kill();
+        is_off = true;
         return {};
     });
-    if (!allowed || spare.running()) return allowed;
+    if (!is_off) return allowed;
     for (const metadata::QueueRecord* queue : queues) {
         const std::string& name = queue->name.name;
         Result<wire::ExplainResponse> why;
@@ -163,9 +165,10 @@ Result<void> check_spare_node(RestoreSite& site, const std::vector<const metadat
             }))
             return wrong(
                 fmt::format("the cluster could do without {}, but now {} does not respond", spare.name(), name));
-        // A ready message may also become a dead letter, or expire.
+        // A ready message may also be held by a pause, become a dead letter, or expire.
         if (std::ranges::count(why->findings, "ready", &queue::Finding::reason) == 0 ||
-            queue->attributes.receives_max != 0 || queue->attributes.retention_ms < 3'600'000)
+            (queue->attributes.paused & receives_paused) != 0 || queue->attributes.receives_max != 0 ||
+            queue->attributes.retention_ms < 3'600'000)
             continue;
         const auto received = request_to<wire::ReceiveResponse>(site.calls(), name, wire::ReceiveRequest{1, 1000});
         if (received && received->messages.empty()) return wrong(name + " is called ready, but delivers nothing");

@@ -130,7 +130,7 @@ Result<void> BackupPoints::check(const backup::Contents& contents, bool fault_fr
         bed_.tallies()["backups.messages_gone"] += queue.counters().sent - queue.counters().live();
     }
     bed_.tallies()["backups.messages"] += expected.size();
-    const Result<void> read = contents.visit([&expected](const std::vector<queue::SavedMessage>& page) -> Result<void> {
+    Result<void> read = contents.visit([&expected](const std::vector<queue::SavedMessage>& page) -> Result<void> {
         for (const queue::SavedMessage& message : page) {
             const auto live = expected.extract(message.id);
             if (!live) return differs(message.id, "was not there at the backup point, or is in another queue too");
