@@ -5,6 +5,7 @@
 #include "harness/model/group_judge.h"
 #include "harness/plan/switches.h"
 #include "harness/run/run_state.h"
+#include "harness/scenarios/allowed_sources.h"
 #include "harness/scenarios/calm_watch.h"
 #include "harness/scenarios/disk_filler.h"
 #include "harness/scenarios/poison_messages.h"
@@ -169,6 +170,7 @@ bool Run::settle() {
     if (hot_) hot_->settle(administrator);
     settling_.await_transfers();
     maybe_send_many_poison_messages(bed_, supervisor_, administrator);
+    maybe_try_allowed_sources(bed_, supervisor_, administrator, crew_.first().library().cluster());
     // The planner tries again and again to remove a closed partition that has messages, and each try is a move.
     if (moves_ && plan_.partitions == 0) moves_->settle();
     settling_.await_repairs();

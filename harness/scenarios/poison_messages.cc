@@ -2,8 +2,8 @@
 
 #include "harness/audit/turn_steps.h"
 #include "harness/plan/concerns.h"
-#include "harness/plan/small_limits.h"
 #include "harness/scenarios/state_trial.h"
+#include "harness/testbed/judging.h"
 
 namespace quern::harness {
 

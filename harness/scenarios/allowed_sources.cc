@@ -1,0 +1,158 @@
+#include "harness/scenarios/allowed_sources.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "harness/plan/concerns.h"
+#include "harness/testbed/judging.h"
+#include "harness/workload/sqs/sqs_client.h"
+#include "system/metadata/validate.h"
+
+namespace quern::harness {
+
+namespace {
+
+constexpr const char* allowing_queue = "allow-dead.fifo";
+constexpr const char* allowed_queue = "allow-source.fifo";
+// A balancer that has heard nothing for two seconds no longer uses its cache.
+constexpr Duration policy_known_within = Duration::seconds(3);
+
+wire::Request request_to(const char* queue, wire::Operation operation) {
+    wire::Request request;
+    request.queue_name = queue;
+    request.operation = std::move(operation);
+    return request;
+}
+
+class AllowedSources {
+public:
+    AllowedSources(TestBed& bed, Supervisor& supervisor, Administrator& administrator, ClusterId cluster)
+        : bed_(bed),
+          supervisor_(supervisor),
+          administrator_(administrator),
+          random_(draw(bed.plan().seed, Concern::features, 0, 4)) {
+        SqsOptions options{{}, sim::admin_key_id, sim::admin_secret, random_.next()};
+        for (const Endpoint& endpoint : bed.cluster().client_endpoints()) {
+            if (std::ranges::count(supervisor.core(), endpoint.host, &sim::Machine::name) == 0) continue;
+            options.endpoints.push_back({endpoint.host, sim::sqs_port});
+        }
+        options.cluster = [cluster] { return cluster; };
+        options.corrupted = bed.host().corruption_counter(1, options.endpoints);
+        if (bed.plan().uses_sqs()) sdk_.emplace(bed.host().client_env(1), std::move(options)).settle();
+    }
+
+    void run() {
+        const wire::CreateQueueRequest creation{{.content_deduplication = 1, .group_deduplication = 1}, {}};
+        using enum metadata::Sources;
+        const bool good = call(OpKind::create_queue, allowing_queue, creation) &&
+                          call(OpKind::create_queue, allowed_queue, creation) && try_policy({.sources = none}) &&
+                          try_policy({.sources = all}) &&
+                          try_policy({.sources = listed, .listed_sources = {"allow-other.fifo"}}) &&
+                          try_policy({.sources = listed, .listed_sources = {"allow-other.fifo", allowed_queue}});
+        if (good) try_dead_letter();
+    }
+
+private:
+    bool expect(bool holds, const char* invariant, const std::string& text) {
+        if (!holds && bed_.clock().time_left()) bed_.found(invariant, "after the heal " + text);
+        return holds;
+    }
+
+    // Returns the response if it is ok or invalid_argument.
+    std::optional<wire::Response> call(OpKind kind, const char* queue, wire::Operation operation, bool native = false) {
+        const wire::Request request = request_to(queue, std::move(operation));
+        std::optional<wire::Response> response =
+            sdk_ && !native ? call_over_sqs(kind, request) : administrator_.ask(request, {ErrorCode::invalid_argument});
+        expect(response.has_value(), "L15", std::string(op_kind_name(kind)) + " fails on queue " + queue);
+        return response;
+    }
+
+    std::optional<wire::Response> call_over_sqs(OpKind kind, const wire::Request& request) {
+        Operation op;
+        op.kind = kind;
+        op.queue = request.queue_name;
+        const bool json = bed_.plan().sqs_query == 0 || (bed_.plan().sqs_json != 0 && random_.chance(1, 2));
+        op.protocol = json ? Protocol::sqs_json : Protocol::sqs_query;
+        const auto result = std::make_shared<std::optional<SqsResult>>();
+        sdk_->call(op, request, random_.next(), [result](SqsResult ended) { result->emplace(std::move(ended)); });
+        while (!*result && bed_.clock().time_left()) {
+            supervisor_.run_until([&result] { return result->has_value(); }, Duration::milliseconds(100));
+        }
+        if (!*result) return std::nullopt;
+        const SqsResult& ended = **result;
+        expect(ended.details.violation.empty(), "Q31", ended.details.violation);
+        wire::Response response = ended.response ? *ended.response : wire::Response{};
+        if (!ended.response) response.error = ended.response.error();
+        const ErrorCode code = response.error.code;
+        if (code != ErrorCode::ok && code != ErrorCode::invalid_argument) return std::nullopt;
+        return response;
+    }
+
+    bool set_policy(metadata::QueuePolicies policy) {
+        policy.throughput_per_group = random_.chance(1, 2);
+        const wire::SetAttributesRequest change{{}, metadata::sources_bit | metadata::throughput_bit, policy};
+        if (!call(OpKind::set_attributes, allowing_queue, change)) return false;
+        const auto reads_back = [&](bool native) {
+            const auto response = call(OpKind::status, allowing_queue, wire::QueueStatusRequest{}, native);
+            const auto* status = response ? std::get_if<wire::QueueStatusResponse>(&response->body) : nullptr;
+            return response && expect(status != nullptr && *status->record.policies == policy, "Q33",
+                                      "a redrive allow policy or FifoThroughputLimit does not read back as it was set");
+        };
+        return reads_back(true) && reads_back(false);
+    }
+
+    bool try_policy(const metadata::QueuePolicies& policy) {
+        const uint32_t mask = metadata::attribute_bit("receives_max") | metadata::dead_letter_queue_bit;
+        if (!call(OpKind::set_attributes, allowed_queue, wire::SetAttributesRequest{{}, mask}) || !set_policy(policy))
+            return false;
+        const wire::SetAttributesRequest naming{{.receives_max = 1}, mask, metadata::QueuePolicies{allowing_queue}};
+        const std::optional<wire::Response> response = call(OpKind::set_attributes, allowed_queue, naming);
+        const bool allowed =
+            policy.sources == metadata::Sources::all || std::ranges::count(policy.listed_sources, allowed_queue) > 0;
+        return response && expect((response->error.code == ErrorCode::ok) == allowed, "Q32",
+                                  allowed ? "a redrive allow policy refuses a source that it allows"
+                                          : "a redrive allow policy accepts a source that it does not allow");
+    }
+
+    bool has_waiting_dead_letter() {
+        const auto response = call(OpKind::status, allowed_queue, wire::QueueStatusRequest{}, true);
+        const auto* status = response ? std::get_if<wire::QueueStatusResponse>(&response->body) : nullptr;
+        return status != nullptr && status->transfers.leaving > 0;
+    }
+
+    void try_dead_letter() {
+        if (!set_policy({.sources = metadata::Sources::none})) return;
+        supervisor_.wait(policy_known_within);
+        const client::OutgoingMessage message = client::OutgoingMessage::of("x", {"g"});
+        call(OpKind::send, allowed_queue, wire::SendRequest{{{message.content.span(), 1, -1, message.label_bytes}}},
+             true);
+        for (int round = 0; round < 2; ++round)
+            call(OpKind::receive, allowed_queue, wire::ReceiveRequest{1, 0, 0}, true);
+        supervisor_.wait(Duration::milliseconds(500));
+        if (!expect(has_waiting_dead_letter(), "Q32", "a dead letter does not wait for a queue that allows no source"))
+            return;
+        if (!set_policy({.sources = metadata::Sources::all})) return;
+        const sim::SimTime limit = bed_.now() + Duration::seconds(240);
+        while (bed_.now() < limit && has_waiting_dead_letter()) supervisor_.wait(Duration::milliseconds(300));
+        expect(bed_.now() < limit, "L11", "a dead letter does not move once its source is allowed");
+    }
+
+    TestBed& bed_;
+    Supervisor& supervisor_;
+    Administrator& administrator_;
+    Prng random_;
+    std::optional<SqsClient> sdk_;
+};
+
+}  // namespace
+
+void maybe_try_allowed_sources(TestBed& bed, Supervisor& supervisor, Administrator& administrator, ClusterId cluster) {
+    const RunPlan& plan = bed.plan();
+    if (plan.dead_letters == 0 || plan.seed % 4 != 1 || !has_usual_limits(plan) || plan.sessions_max != 0) return;
+    AllowedSources(bed, supervisor, administrator, cluster).run();
+    if (!administrator.delete_queues("allow-") && bed.clock().time_left()) {
+        bed.found("L15", "after the heal queues with a redrive allow policy cannot be deleted");
+    }
+}
+
+}  // namespace quern::harness
