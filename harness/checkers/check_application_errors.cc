@@ -134,6 +134,16 @@ public:
         }
     }
 
+    // SQS reports a pause and a contested policy with status 503, so a retry may conceal them.
+    void check_concealed(const Operation& op) {
+        const ErrorCode error = op.sqs.retried_after;
+        if (error != ErrorCode::queue_paused && error != ErrorCode::queue_changed) return;
+        Objections objections(error);
+        object_to_change(timeline_, op, objections);
+        if (!op.sent.empty()) object_to_entry(timeline_.queue(op.queue), op, op.sent[0], objections);
+        report(op, error, objections);
+    }
+
 private:
     void object_to_call(const QueueTimeline& queue, const Operation& op, Objections& objections) const {
         // check_access() and check_existence() check these two.
@@ -193,6 +203,7 @@ void check_application_errors(const History& history, const AttributeTimeline& t
     for (const Operation& op : history.operations) {
         if (op.hostile || op.kind == OpKind::bad_request) continue;
         if (op.ok() || (op.returned() && is_application_error(op.error))) errors.check(op);
+        errors.check_concealed(op);
     }
 }
 

@@ -30,6 +30,9 @@ std::string_view op_outcome_name(OpOutcome outcome) {
 
 namespace {
 
+// The workload's long ids differ only at their ends.
+std::string short_id(const std::string& id) { return id.size() <= 12 ? id : "..." + id.substr(id.size() - 6); }
+
 // Shows what a set changes, or what a create names. Native calls that use no queue feature show nothing.
 std::string settings_text(const Operation& op) {
     const bool creates = op.kind == OpKind::create_queue;
@@ -114,8 +117,8 @@ std::string arguments(const Operation& op) {
     for (const SentMessage& m : op.sent) {
         text += fmt::format(" {:08x}:{}B", static_cast<uint32_t>(m.hash), m.size_bytes);
         if (m.delay_ms >= 0) text += fmt::format("+{}ms", m.delay_ms);
-        if (!m.group_id.empty()) text += ",group=" + m.group_id;
-        if (!m.dedup_id.empty()) text += ",dedup=" + m.dedup_id;
+        if (!m.group_id.empty()) text += ",group=" + short_id(m.group_id);
+        if (!m.dedup_id.empty()) text += ",dedup=" + short_id(m.dedup_id);
         if (m.priority != 0) text += fmt::format(",priority={}", m.priority);
     }
     for (const ReceiptUse& r : op.receipts) {
@@ -125,7 +128,7 @@ std::string arguments(const Operation& op) {
     if (op.kind == OpKind::receive) {
         text += fmt::format(" max={} wait={}ms", op.messages_max, op.wait_ms);
         if (op.visibility_ms >= 0) text += fmt::format(" visibility={}ms", op.visibility_ms);
-        if (!op.attempt_id.empty()) text += " attempt=" + op.attempt_id;
+        if (!op.attempt_id.empty()) text += " attempt=" + short_id(op.attempt_id);
     }
     if (!op.subject.empty()) text += " of " + op.subject;
     return text;
@@ -143,7 +146,7 @@ std::string answer(const Operation& op) {
         text += fmt::format(" {}/{} n={} {:08x}", m.seq.value, m.epoch.value, m.receive_count,
                             static_cast<uint32_t>(m.hash));
         if (!op.is_sqs()) text += fmt::format(" until={}", m.leased_until.ms);
-        if (!m.group_id.empty()) text += " group=" + m.group_id;
+        if (!m.group_id.empty()) text += " group=" + short_id(m.group_id);
         if (!m.from_queue.empty()) text += fmt::format(" from={}:{}", m.from_queue, m.from_seq.value);
     }
     for (const ReceiptUse& r : op.receipts) text += fmt::format(" {}", error_name(r.result));

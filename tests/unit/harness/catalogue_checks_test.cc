@@ -226,6 +226,7 @@ TEST_F(CatalogueChecks, a_label_is_added_once_and_removed_once) {
 TEST_F(CatalogueChecks, a_create_compares_only_the_attributes_that_it_names) {
     set(Attribute::partitions, 8);
     Operation& again = add(OpKind::create_queue);
+    again.attributes.paused = sends_paused;
     EXPECT_TRUE(is_legal());
     reject(again, ErrorCode::queue_already_exists);
     EXPECT_TRUE(reports("Q21: the error queue_already_exists"));
@@ -298,6 +299,9 @@ TEST_F(CatalogueChecks, a_pause_stops_what_it_names_and_nothing_else) {
     pause.attributes.paused = receives_paused;
     EXPECT_TRUE(reports("Q29: a message was delivered"));
     pause.attributes.paused = 0;
+    EXPECT_TRUE(reports("Q21: the error queue_paused"));
+    sent.sent[0].error = ErrorCode::ok;
+    sent.sqs.retried_after = ErrorCode::queue_paused;
     EXPECT_TRUE(reports("Q21: the error queue_paused"));
 }
 
