@@ -76,8 +76,8 @@ public:
         if (reaches_cluster && (error.native == ErrorCode::access_denied || error.status == 500)) {
             into.response = fail(ErrorCode::invalid_argument, error.message);
         } else {
-            if (is_batch_ && !reaches_cluster) note(into.details, "one invalid entry fails its whole batch");
             check(error, into);
+            if (is_batch_ && !reaches_cluster) note(into.details, "one invalid entry fails its whole batch");
         }
         return true;
     }
