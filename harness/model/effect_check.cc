@@ -73,6 +73,7 @@ EffectCheck::EffectCheck(const HistoryIndex& index, const std::string& name, std
         Partition& own = partitions_[journal->id];
         own.journal = journal;
         own.claimed.resize(journal->sends.size());
+        own.delivered.resize(journal->receives.size());
         for (const QueueJournal::Send& send : journal->sends) {
             const ContentHash hash = send.message.hash;
             own.sends.add(hash.whole, send);
@@ -103,6 +104,7 @@ EffectCheck::Partition* EffectCheck::partition(QueueId id) {
 
 void EffectCheck::check(const Operation& op) {
     if (op.kind == OpKind::send) return check_send(op);
+    if (op.kind == OpKind::receive && op.error == ErrorCode::over_limit) check_lease_limit(op);
     if (!op.ok()) return;
     if (op.kind == OpKind::receive) op.seen.empty() ? check_wait(op) : check_receive(op);
     if (op.kind == OpKind::status) check_status(op);
@@ -116,6 +118,7 @@ void EffectCheck::check(const Operation& op) {
 }
 
 void EffectCheck::finish() {
+    check_were_delivered();
     Homes homes;
     std::vector<std::pair<const QueueJournal::Send*, const QueueJournal*>> unclaimed;
     for (const auto& [id, own] : partitions_) {

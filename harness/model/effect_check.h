@@ -62,7 +62,8 @@ private:
         Finder<QueueJournal::Send> sends{};
         Finder<QueueJournal::Receive> receives{};
         Finder<QueueJournal::Use> uses{};
-        std::vector<bool> claimed{};  // for each of the journal's sends: a response accounts for it
+        std::vector<bool> claimed{};    // for each of the journal's sends: a response accounts for it
+        std::vector<bool> delivered{};  // for each of its receives: a response shows its leases
         // For each version of the attributes, of the calls that it served: the first to return and the last to begin.
         std::map<size_t, std::pair<const Operation*, const Operation*>> served{};
     };
@@ -86,6 +87,8 @@ private:
     bool may_leave_out(const Operation& op) const;
     void check_receive(const Operation& op);
     void check_wait(const Operation& op) const;
+    void check_lease_limit(const Operation& op) const;
+    void check_were_delivered() const;
     void check_content(const QueueJournal& journal, const Operation& op, const SeenMessage& seen) const;
     void check_receipt(const Operation& op, const ReceiptUse& use);
     void check_was_used(const QueueJournal::Use& use) const;

@@ -75,15 +75,20 @@ void EffectCheck::check_receive(const Operation& op) {
     if (own == nullptr) return report("Q2", "messages came from a queue that never had this name", op);
     std::string difference;
     bool taken = false;
+    bool agrees = false;
     for (const QueueJournal::Receive* logged : own->receives.find(op.seen[0].seq.value, during(op))) {
         if (delivery_of(*logged, op.seen[0]) == nullptr || (logged->repeated && !taken)) continue;
         difference = request_difference(op, logged->request, story_.fifo);
         if (!difference.empty()) continue;
         taken = true;
+        own->delivered[static_cast<size_t>(logged - own->journal->receives.data())] = true;
+        if (agrees) continue;  // another call with the same attempt id, or a repetition
         const bool fewer = logged->deliveries.size() > op.seen.size();
         difference = response_difference(*own->journal, op, *logged, fewer && may_leave_out(op));
-        if (difference.empty()) return note_served(*own, logged->attributes, op);
+        agrees = difference.empty();
+        if (agrees) note_served(*own, logged->attributes, op);
     }
+    if (agrees) return;
     if (difference.empty()) return report("Q4", "no log gave this lease during the call", op);
     report("Q32", "in the log this receive " + difference, op);
 }
@@ -101,6 +106,52 @@ void EffectCheck::check_wait(const Operation& op) const {
     });
     if (leased && may_leave_out(op)) return;
     report("Q32", fmt::format("a receive came back empty before its wait of {} ms was over", wait_ms), op);
+}
+
+// The leases of one log entry may be gone again at its end, so those of the call count on top.
+void EffectCheck::check_lease_limit(const Operation& op) const {
+    for (const auto& [id, own] : partitions_) {
+        uint64_t taken = 0;
+        for (const QueueJournal::Receive& receive : applied_during(own.journal->receives, during(op))) {
+            taken += receive.deliveries.size();
+        }
+        for (const QueueJournal::State& state : states_during(*own.journal, during(op))) {
+            if (state.counters.leased + taken >= own.journal->attributes[state.attributes].leased_messages_max) return;
+        }
+    }
+    report("S2", "a receive was refused below the limit of leased messages", op);
+}
+
+// Leases that no response shows need a receive whose response may have been lost. Its request may come at any later time.
+void EffectCheck::check_were_delivered() const {
+    const auto may_be_lost = [this](const Operation* op) {
+        const Disturbances* disturbances = options_.history.disturbances;
+        if (!op->ok() || op->sqs.attempts > 1) return op->possible();
+        return may_leave_out(*op) || (disturbances != nullptr && disturbances->excuse(*op, Excuse::service));
+    };
+    std::vector<const Operation*> lossy;
+    auto next = story_.receives.begin();
+    for (const auto& [id, own] : partitions_) {
+        for (size_t i = 0; i < own.delivered.size(); ++i) {
+            const QueueJournal::Receive& logged = own.journal->receives[i];
+            if (own.delivered[i] || logged.repeated) continue;
+            const auto explains = [&](const Operation* op) {
+                return op->invoked_ns <= logged.at_ns &&
+                       (op->hostile || request_difference(*op, logged.request, story_.fifo).empty());
+            };
+            bool explained = std::ranges::any_of(lossy, explains);
+            for (; !explained && next != story_.receives.end() && (*next)->invoked_ns <= logged.at_ns; ++next) {
+                if (!may_be_lost(*next)) continue;
+                lossy.push_back(*next);
+                explained = explains(*next);
+            }
+            if (explained) continue;
+            return report_at("Q32",
+                             fmt::format("message {} of queue {} was leased, but no receive returned it",
+                                         logged.deliveries[0].seq.value, id.value),
+                             logged.at_ns);
+        }
+    }
 }
 
 void EffectCheck::check_content(const QueueJournal& journal, const Operation& op, const SeenMessage& seen) const {

@@ -54,7 +54,7 @@ void EffectCheck::check_send(const Operation& op) {
         const bool is_of_entry = op.error == ErrorCode::message_too_large || op.error == ErrorCode::queue_paused ||
                                  op.error == ErrorCode::queue_full;
         const auto causes = [&](const SentMessage& sent) { return has_cause(op, sent, op.error); };
-        if (is_of_entry && op.is_sqs() && std::ranges::none_of(op.sent, causes)) {
+        if (is_of_entry && std::ranges::none_of(op.sent, causes)) {
             report("Q32", "a send was refused without a cause", op);
         }
         return;

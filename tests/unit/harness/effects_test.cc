@@ -181,7 +181,7 @@ TEST(ReceiveEffects, parameters_and_results_are_those_of_the_log) {
     }
     op = right;
     op.seen[0].epoch = LeaseEpoch(2);
-    EXPECT_EQ(h.violated(), "Q4");
+    EXPECT_EQ(h.violated(), "Q4 Q32");
 }
 
 TEST(ReceiveEffects, only_damage_excuses_a_missing_message) {
@@ -195,6 +195,33 @@ TEST(ReceiveEffects, only_damage_excuses_a_missing_message) {
     EffectOptions damaged;
     damaged.history.damage = true;
     EXPECT_EQ(h.violated(damaged), "");
+}
+
+TEST(ReceiveEffects, a_lease_reaches_its_client_unless_the_response_was_lost) {
+    LoggedHistory h;
+    h.logged_send(10, "a", 1);
+    Operation& op = h.receive(20, "a", 1, 1);
+    h.log_receive(op);
+    op.seen.clear();
+    EXPECT_EQ(h.violated(), "Q32");
+    WrittenHistory::fail(op);
+    EXPECT_EQ(h.violated(), "Q32");
+    WrittenHistory::lose(op);
+    EXPECT_EQ(h.violated(), "");
+}
+
+TEST(ReceiveEffects, over_limit_needs_that_many_leases) {
+    LoggedHistory h;
+    h.history.operations[0].attributes.leased_messages_max = 1;
+    h.version = h.version.next();
+    h.open(2, 7);
+    h.logged_send(10, "a", 1);
+    h.log_receive(h.receive(20, "a", 1, 1));
+    WrittenHistory::fail(h.receive_nothing(30), ErrorCode::over_limit);
+    EXPECT_EQ(h.violated(), "");
+    h.open(2'000, 7);  // an entry after the lease has ended
+    WrittenHistory::fail(h.receive_nothing(3'000), ErrorCode::over_limit);
+    EXPECT_EQ(h.violated(), "S2");
 }
 
 TEST(ReceiveEffects, an_empty_receive_has_waited) {
