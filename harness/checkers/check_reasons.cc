@@ -19,6 +19,9 @@ bool has_reason(const Operation& op, ErrorCode error, const Disturbances& distur
         // A retry that may have been applied is not sent on to other partitions.
         case ErrorCode::parts_changed:
             return (op.outcome == OpOutcome::info || op.sqs.doubtful > 0) && disturbances.excuse(op, Excuse::service);
+        // A balancer that is cut off from the catalogue cannot learn the partitions that the client knows of.
+        case ErrorCode::stale_catalogue:
+            return op.detail.find("partition list") != std::string::npos && disturbances.excuse(op, Excuse::service);
         default: return comes_of_faults(error) && disturbances.excuse(op, Excuse::service);
     }
 }

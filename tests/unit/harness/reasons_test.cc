@@ -38,6 +38,8 @@ TEST(Reasons, an_error_needs_its_own) {
         EXPECT_FALSE(may_fail(error, outage));
     }
     EXPECT_FALSE(may_fail(ErrorCode::needs_attributes, all));
+    EXPECT_FALSE(may_fail(ErrorCode::stale_catalogue, all));
+    EXPECT_FALSE(may_fail(ErrorCode::parts_changed, all));
     EXPECT_FALSE(may_fail(ErrorCode::unauthenticated, all));  // a native login has no date
 }
 
