@@ -119,6 +119,12 @@ void GroupJudge::drop_copy(QueueId id, CatalogueVersion home) {
     if (copy != closed_.end() && copy->second.move < home) closed_.erase(copy);
     const auto queue = queues_.find(id);
     if (queue == queues_.end()) return;
+    // A partition ends by a move to its own group. If its queue is deleted meanwhile, it is its own copy. It may not come
+    // back then, and the history must account for its messages.
+    const QueueJournal* journal = effects_.journal.find(id);
+    if (queue->second.home < home && journal != nullptr && journal->name && journal->name->first != id) {
+        return drop({id, home, {}, {}, queue::DropQueue{}});
+    }
     if (queue->second.home < home)
         found("Q26", fmt::format("queue {} is dropped as a copy while it is open", id.value));
     touched_.insert(id);  // it must still be there

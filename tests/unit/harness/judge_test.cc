@@ -239,6 +239,35 @@ TEST_F(JudgeTest, a_dropped_queue_that_comes_back) {
     EXPECT_TRUE(verdict_.names("Q18"));
 }
 
+TEST_F(JudgeTest, only_a_further_partition_may_be_dropped_as_a_copy_while_it_is_open) {
+    effects_.journal.name_of = [](QueueId) { return std::optional(JournalName{"orders", orders}); };
+    queue::Command command = on(queue::EnsureQueue{});
+    command.queue = QueueId(9);
+    judge_.command(command, {queue::Done{}});
+    at(2'000);
+    command.operation = queue::DropCopy{};
+    judge_.command(command, {queue::Done{}});
+    EXPECT_TRUE(verdict_.good()) << words();
+    judge_.command(on(queue::DropCopy{}), {queue::Done{}});
+    EXPECT_TRUE(verdict_.names("Q26"));
+}
+
+TEST_F(JudgeTest, a_refused_entry_that_is_in_the_log) {
+    constexpr std::string_view body = "long enough to be unique";
+    Operation op;
+    op.outcome = OpOutcome::ok;
+    op.returned_ns = 1;
+    op.sent.emplace_back();
+    op.sent[0].hash = hash64(as_bytes(body));
+    op.sent[0].size_bytes = static_cast<uint32_t>(body.size());
+    op.sent[0].error = ErrorCode::queue_full;
+    judge_.check_refused(op);
+    EXPECT_TRUE(verdict_.good()) << words();
+    send(body, 1);
+    judge_.check_refused(op);
+    EXPECT_TRUE(verdict_.names("Q13"));
+}
+
 TEST_F(JudgeTest, a_purge_that_miscounts) {
     send("a", 1);
     judge_.command(on(queue::Purge{}), {queue::PurgeReply{2}});
