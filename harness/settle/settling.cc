@@ -1,6 +1,7 @@
 #include "harness/settle/settling.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -71,13 +72,18 @@ void Settling::await_answers() {
 void Settling::probe() {
     uint32_t count = 0;
     const bool crowded = is_memory_crowded(bed_.cluster());
-    const auto send = [&](WorkClient& client, std::optional<size_t> endpoint) {
+    const auto repeats = std::make_shared<std::vector<std::pair<WorkClient*, std::optional<size_t>>>>();
+    const auto send = [&](WorkClient& client, std::optional<size_t> endpoint, bool may_repeat = true) {
         PlannedOperation planned;
         planned.kind = OpKind::send;
         planned.ordinal = first_probe_ordinal + count;
         planned.queue = count++ % static_cast<uint64_t>(bed_.plan().queues);
         planned.bodies.emplace_back().size_bytes = 32;
-        auto judge = [this, crowded](const Operation& op) {
+        auto judge = [this, crowded, repeats, may_repeat, &client, endpoint](const Operation& op) {
+            // An attempt on a broken connection stays in doubt if its partition has gone, which the client now knows.
+            if (may_repeat && bed_.plan().partitions != 0 && op.error == ErrorCode::outcome_unknown) {
+                return void(repeats->emplace_back(&client, endpoint));
+            }
             // Other judges know whether these are true.
             const bool decided = op.error == ErrorCode::queue_does_not_exist || op.error == ErrorCode::access_denied ||
                                  (op.error == ErrorCode::session_expired && op.outcome == OpOutcome::info);
@@ -98,6 +104,8 @@ void Settling::probe() {
         }
     }
     for (const size_t endpoint : healed) send(crew_.first(), endpoint);
+    await_answers();
+    for (const auto& [client, endpoint] : std::exchange(*repeats, {})) send(*client, endpoint, false);
     await_answers();
     if (bed_.plan().uses_sqs()) features_.probe_sqs(healed);
 }
