@@ -51,6 +51,7 @@ BackupPoints::BackupPoints(TestBed& bed)
 
 std::vector<ClusterTime> BackupPoints::announced() const {
     std::vector<ClusterTime> cuts;
+    cuts.reserve(points_.size());
     for (const auto& [cut, point] : points_) cuts.push_back(cut);
     return cuts;
 }

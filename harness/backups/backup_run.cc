@@ -15,7 +15,7 @@ namespace {
 
 constexpr const char* failing_queue = "backup-jobs";
 constexpr const char* failed_queue = "backup-dead";
-// Large backups cost much CPU time. So one starts early if the queues grow beyond two pages, and a huge one is not restored.
+// To save CPU time, a backup starts early if the queues grow beyond one page, and a huge one is not restored.
 constexpr uint64_t backup_starts_at_bytes = 3u << 20;
 constexpr uint64_t restored_bytes_max = 12u << 20;
 

@@ -60,7 +60,7 @@ Result<void> restore_in_two_attempts(RestoreSite& site, const backup::Contents& 
 
 Result<void> compare_queue(RestoreSite& site, const backup::Contents& contents, const QueueRecord& was,
                            Transit& transit) {
-    const std::string name = was.name.name;
+    const std::string& name = was.name.name;
     const auto found = site.peek_all(name);
     const auto status = request_to<wire::QueueStatusResponse>(site.calls(), name, wire::QueueStatusRequest{});
     if (!found || !status) return wrong("it cannot be read: " + (found ? status.error() : found.error()).to_string());

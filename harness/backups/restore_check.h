@@ -11,7 +11,7 @@ namespace quern::harness {
 struct BackedUpMessage : queue::SavedMessage {
     Buffer bytes;
 };
-// Returns the messages of a queue and all its partitions, in the order in which they are restored. The backup is intact.
+// Returns the messages of a queue and its partitions in an intact backup, in the order in which they are restored.
 std::vector<BackedUpMessage> messages_in(const backup::Contents& contents, const metadata::QueueRecord& queue);
 
 // Returns the queues of the default account, without their further partitions.

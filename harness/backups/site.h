@@ -1,5 +1,5 @@
-// The new cluster into which a backup is restored. It lives in the run's world, on machines rs1, rs2, … and rb1, and has
-// short bursts of faults of its own if the run's plan has any.
+// The new cluster into which a backup is restored. It lives in the run's world, on machines rs1, rs2, … and rb1. If
+// the run's plan has any fault, it gets short bursts of its own.
 #pragma once
 
 #include "harness/testbed/test_bed.h"

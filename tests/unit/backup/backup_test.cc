@@ -1,4 +1,4 @@
-// Backups of simulated clusters. `quern-sim backups` does the same under drawn faults.
+// Backups of simulated clusters. Runs with `backups 1` do the same under random faults.
 #include "system/balancer/telemetry/audit_line.h"
 #include "tests/unit/backup/place.h"
 
