@@ -69,6 +69,7 @@ void fit_load_to_budget(RunPlan& plan, int64_t chaos_ms_min) {
         if (plan.hot_queue != 0) return;
         pace_for(plan, calls_min);
         while (plan.hands < 4 && expected_calls(plan) < calls_min / 2) plan.hands *= 2;
+        if (expected_calls(plan) < calls_min / 2) plan.wait_ms_max = std::min<int64_t>(plan.wait_ms_max, 1'000);
     } else if (expected_calls(plan) > calls_max) {
         plan.chaos_ms = std::max(chaos_ms_min, plan.chaos_ms * calls_max / expected_calls(plan) / 1'000 * 1'000);
         if (expected_calls(plan) > calls_max) pace_for(plan, calls_max);

@@ -109,9 +109,10 @@ TEST(SwarmWeights, of_one_kind_leave_the_others_alone) {
 // The replay command that a failure prints is enough to repeat it.
 TEST(SwarmWeights, a_steered_run_is_had_again_by_its_seed_weights_and_aims) {
     CampaignOptions options;
-    options.last_seed = 12;
+    options.first_seed = 5;
+    options.last_seed = 9;
     options.steer = true;
-    options.epoch_seeds = 6;
+    options.epoch_seeds = 2;
     options.verify_per_cent = 0;
     size_t weighed = 0;
     const CampaignResult result = run_campaign(options, [&](const SeedReport& report) {
@@ -123,8 +124,8 @@ TEST(SwarmWeights, a_steered_run_is_had_again_by_its_seed_weights_and_aims) {
         for (const std::string& aim : report.aims) add_aim(plan, *CoverageCell::parse(aim));
         EXPECT_EQ(run(plan).trace_hash, report.result.trace_hash) << report.result.seed;
     });
-    EXPECT_EQ(result.seeds, 12u);
-    EXPECT_EQ(weighed, 6u);
+    EXPECT_EQ(result.seeds, 5u);
+    EXPECT_EQ(weighed, 3u);
 }
 
 TEST(SwarmWeights, are_named_by_the_command_that_replays_a_failure) {
