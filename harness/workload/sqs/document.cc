@@ -129,7 +129,7 @@ void flatten(std::string_view action, const Node& node, const std::string& path,
         }
         const std::string items = std::string(child.name == "Entries" ? action : prefix).append(collection->item);
         for (size_t i = 0; i < child.children.size(); ++i) {
-            std::string item = items + '.' + std::to_string(i + 1);
+            std::string item = (items + '.').append(std::to_string(i + 1));
             if (!collection->key.empty()) {
                 fields.emplace_back((item + '.').append(collection->key), percent_encoded(child.children[i].name));
                 item += ".Value";
