@@ -44,7 +44,8 @@ bool fill_disks(TestBed& bed, Supervisor& supervisor, ClientCrew& crew, uint64_t
         const std::optional<wire::Response>& response = call.answer();
         supervisor.run_until([&response] { return response.has_value(); }, filler_timeout * 2);
         if (!response || response->error.code != ErrorCode::ok) return true;
-        supervisor.wait(Duration::milliseconds(100));  // nodes measure their free space periodically
+        // Leaders learn of full followers by pings. Like a real reserve, this one must outlast a ping's worth of sends.
+        supervisor.wait(bed.cluster().shape().ping_interval / 3);
     }
     return false;
 }
