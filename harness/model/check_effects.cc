@@ -15,7 +15,7 @@ void check_effects(const HistoryIndex& index, const Journal& journal, const Effe
     }
     std::map<std::string, EffectCheck> checks;
     for (const auto& [name, timeline] : index.timeline().queues()) {
-        checks.try_emplace(name, index, name, std::move(journals[name]), options, verdict);
+        checks.try_emplace(name, index, name, journals[name], options, verdict);
     }
     for (const Operation& op : index.history().operations) {
         const auto found = checks.find(op.queue);

@@ -60,8 +60,9 @@ std::span<const QueueJournal::State> states_during(const QueueJournal& journal, 
             std::ranges::upper_bound(states, when.until_ns, {}, &QueueJournal::State::at_ns)};
 }
 
-EffectCheck::EffectCheck(const HistoryIndex& index, const std::string& name, std::vector<const QueueJournal*> journals,
-                         const EffectOptions& options, Verdict& verdict)
+EffectCheck::EffectCheck(const HistoryIndex& index, const std::string& name,
+                         const std::vector<const QueueJournal*>& journals, const EffectOptions& options,
+                         Verdict& verdict)
     : index_(index),
       name_(name),
       story_(index.queue(name)),

@@ -28,7 +28,7 @@ std::span<const QueueJournal::State> states_during(const QueueJournal& journal, 
 class EffectCheck {
 public:
     // All must outlive this object.
-    EffectCheck(const HistoryIndex& index, const std::string& name, std::vector<const QueueJournal*> journals,
+    EffectCheck(const HistoryIndex& index, const std::string& name, const std::vector<const QueueJournal*>& journals,
                 const EffectOptions& options, Verdict& verdict);
 
     // Takes each operation on the name, and then finish() once.
