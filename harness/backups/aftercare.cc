@@ -105,6 +105,7 @@ Result<void> check_backup_send(RestoreSite& site, MemoryStore& store, const back
 
 Result<void> check_chosen_redrive(RestoreSite& site, const std::string& dead, const queue::Choice& choice) {
     const Result<Peeked> before = read_queue(site, dead);
+    const Result<Peeked> source_before = read_queue(site, choice.source);
     site.strike(Duration::seconds(1));
     Result<void> ended = site.eventually([&]() -> Result<void> {
         const auto status = request_to<wire::QueueStatusResponse>(site.calls(), dead, wire::QueueStatusRequest{});
@@ -124,6 +125,7 @@ Result<void> check_chosen_redrive(RestoreSite& site, const std::string& dead, co
         }
     };
     count(before, std::nullopt, 1);
+    count(source_before, true, 1);
     count(read_queue(site, dead), false, -1);
     count(read_queue(site, choice.source), true, -1);
     const bool is_even = std::ranges::all_of(balance, [](const auto& one) { return one.second == 0; });
