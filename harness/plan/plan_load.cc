@@ -14,7 +14,7 @@ constexpr int64_t sparse_from_ms = 40'000;
 constexpr int64_t think_ms_min = 20;
 // The CPU time of a plan's calls. A few plans get more, since large snapshots and long logs need many calls.
 constexpr int64_t usual_budget_us = 200'000;
-constexpr int64_t large_budget_us = 1'000'000;
+constexpr int64_t large_budget_us = 600'000;
 constexpr int64_t large_budget_per_cent = 5;
 
 // The time from one call of a client to its next, apart from the pause: a round trip, and a share of the long polls.
