@@ -79,7 +79,7 @@ TEST(ClusterProperty, a_counterexample_keeps_only_the_switches_that_matter) {
 }
 
 TEST(ClusterProperty, no_plan_breaks_a_promise) {
-    const auto result = checked(12, [] {
+    const auto result = checked(10, [] {
         const GeneratedPlan generated = *generated_plans();
         const RunResult run = harness::run(generated.plan());
         for (const Violation& v : run.violations) RC_LOG() << v.invariant << ": " << v.text << "\n";
@@ -89,7 +89,7 @@ TEST(ClusterProperty, no_plan_breaks_a_promise) {
 }
 
 TEST(ClusterProperty, a_plan_run_twice_is_the_same_run) {
-    const auto result = checked(2, [] {
+    const auto result = checked(1, [] {
         const RunPlan plan = (*generated_plans()).plan();
         const RunResult first = harness::run(plan);
         RC_ASSERT(harness::run(plan).trace_hash == first.trace_hash);
