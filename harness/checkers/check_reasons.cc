@@ -26,12 +26,11 @@ bool has_reason(const Operation& op, ErrorCode error, const Disturbances& distur
     }
 }
 
-// Each time its queue is made anew, a call starts again after a longer pause.
-bool chased_its_queue(const History& history, const Operation& call) {
-    return 2 <= std::ranges::count_if(history.operations, [&call](const Operation& op) {
-               return op.kind == OpKind::create_queue && op.ok() && op.queue == call.queue &&
-                      op.invoked_ns <= call.returned_ns && op.returned_ns >= call.invoked_ns;
-           });
+int64_t creations_during(const History& history, const Operation& call) {
+    return std::ranges::count_if(history.operations, [&call](const Operation& op) {
+        return op.kind == OpKind::create_queue && op.ok() && op.queue == call.queue &&
+               during(op).overlaps(during(call));
+    });
 }
 
 bool is_prompt(const History& history, const Operation& op, LatencyBounds bounds) {
@@ -39,9 +38,11 @@ bool is_prompt(const History& history, const Operation& op, LatencyBounds bounds
     const int64_t beyond_ms =
         (op.returned_ns - op.invoked_ns) / 1'000'000 - op.wait_ms - op.sqs.own_delay_ms - dead_letters_ms;
     if (beyond_ms <= bounds.call_ms_max) return true;
-    // The queue's own wait begins again if the queue is deleted and created again.
-    return beyond_ms <= LatencyBounds{}.call_ms_max &&
-           ((op.default_wait && op.wait_ms > 0) || chased_its_queue(history, op));
+    // Each time its queue is created again, a call starts again after a longer pause, and so does the queue's own wait.
+    const int64_t creations = creations_during(history, op);
+    const int64_t waits_ms = op.default_wait ? creations * op.wait_ms : 0;
+    const bool started_again = creations >= 2 || (op.default_wait && op.wait_ms > 0);
+    return started_again && beyond_ms - waits_ms <= LatencyBounds{}.call_ms_max;
 }
 
 }  // namespace

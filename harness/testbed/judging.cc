@@ -43,12 +43,15 @@ int64_t clocks_go_wrong_at(const RunPlan& plan, const std::vector<sim::Fault>& f
     return first_ns;
 }
 
+constexpr int64_t quick_call_ms_max = 250;
 constexpr int64_t wake_up_ms = 1'000;
 
 // Returns how long a call may take without faults. On quick hardware that is shorter than any attempt of a client, so a
 // lost request or answer shows although the client asks again. On slow hardware the catalogue often changes while a
 // call is under way, and each time the call starts again after a pause.
-int64_t call_ms_max(const RunPlan& plan) { return has_quick_hardware(plan) ? 250 : LatencyBounds{}.call_ms_max; }
+int64_t call_ms_max(const RunPlan& plan) {
+    return has_quick_hardware(plan) ? quick_call_ms_max : LatencyBounds{}.call_ms_max;
+}
 
 // Returns how long the sweep of one message takes, if each entry waits for a sync and an answer. With the usual limit
 // that is less than a millisecond, and counts as nothing.
@@ -86,7 +89,7 @@ LatencyBounds latency_bounds(const RunPlan& plan) {
     // A receive asks each partition in turn.
     const int64_t waits = plan.dead_letters == 0 ? 0 : plan.partitions != 0 ? 3 : 1;
     // Each permission that a tour takes away makes other calls start again. That may outlast a hurried client.
-    const bool hurried = plan.tours != 0 && plan.request_timeout_ms < call_ms_max(plan);
+    const bool hurried = plan.request_timeout_ms < (plan.tours != 0 ? call_ms_max(plan) : quick_call_ms_max);
     return {call_ms_max(plan), waits * usual_tuning.dead_letter_wait.to_milliseconds(),
             hurried ? plan.request_timeout_ms : INT64_MAX};
 }

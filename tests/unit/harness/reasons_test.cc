@@ -110,6 +110,18 @@ TEST(Reasons, a_client_with_a_timeout_below_the_bound_may_use_it_up) {
     EXPECT_FALSE(passes(written, {}, {.short_timeout_ms = 700}));
 }
 
+TEST(Reasons, only_the_wait_of_a_queue_begins_again_when_that_is_created_again) {
+    WrittenHistory written;
+    Operation& poll = written.add(OpKind::receive, 10, 7'010);
+    poll.wait_ms = 4'000;
+    poll.default_wait = true;
+    EXPECT_FALSE(passes(written, {}));
+    written.add(OpKind::create_queue, 3'000, 3'001);
+    EXPECT_TRUE(passes(written, {}));
+    poll.default_wait = false;
+    EXPECT_FALSE(passes(written, {}));
+}
+
 TEST(Reasons, tally_where_the_calls_went) {
     WrittenHistory written;
     written.send(1'000, "a", 1);
