@@ -21,6 +21,9 @@ function(quern_link_for_speed program)
     if(link_time_objects)
         target_link_options(${program} PRIVATE -no-pie -fno-pie -static-libstdc++ -static-libgcc
                             -fno-plt -fdevirtualize-at-ltrans -fcf-protection=none)
+        # Now only libfmt needs the shared libstdc++. To find the archive's copy it takes an RPATH, since a RUNPATH
+        # applies only to a program's direct dependencies.
+        target_link_options(${program} PRIVATE LINKER:--disable-new-dtags)
     endif()
 endfunction()
 
