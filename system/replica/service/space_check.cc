@@ -81,11 +81,15 @@ std::optional<Error> SpaceCheck::check_majority() const {
     for (const std::vector<NodeId>* voters : {&members.voters, &members.voters_old}) {
         const auto full = static_cast<size_t>(
             std::count_if(voters->begin(), voters->end(), [this](NodeId voter) { return host_.disk_full(voter); }));
-        if (full == 0 || !metadata::blocks_majority(full + count_absent(*replica_, host_, *voters), voters->size()))
-            continue;
+        if (full == 0) continue;
+        const bool full_suffice = metadata::blocks_majority(full, voters->size());
+        const size_t unusable = full + (full_suffice ? 0 : count_absent(*replica_, host_, *voters));
+        if (!metadata::blocks_majority(unusable, voters->size())) continue;
         return Error(ErrorCode::insufficient_storage,
-                     "too many replicas have full disks to form a majority; deletes and purges are still served",
-                     static_cast<int64_t>((voters->size() - 1) / 2), static_cast<int64_t>(full));
+                     fmt::format("too many replicas {}have full disks to form a majority; deletes and purges are still "
+                                 "served",
+                                 full_suffice ? "" : "are unreachable or "),
+                     static_cast<int64_t>((voters->size() - 1) / 2), static_cast<int64_t>(unusable));
     }
     return std::nullopt;
 }

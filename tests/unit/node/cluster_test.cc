@@ -67,6 +67,8 @@ TEST_F(ClusterFixture, sends_are_refused_while_a_majority_needs_the_full_followe
     ASSERT_TRUE(refused.has_value());
     EXPECT_EQ(refused->error.code, ErrorCode::insufficient_storage) << refused->error.to_string();
     EXPECT_EQ(refused->error.outcome, Outcome::not_applied);
+    EXPECT_NE(refused->error.detail.find("unreachable"), std::string::npos) << refused->error.detail;
+    EXPECT_GT(refused->error.actual, refused->error.limit);
     dead.start();
     world.run_for(Duration::seconds(8));
     send("after");
