@@ -14,8 +14,8 @@ namespace {
 
 constexpr int64_t one_hour_ms = 3'600'000;
 
-// The ranges of docs/concepts/guarantees.md, in the order of metadata::attribute_table(). The attributes from `partitions` on are
-// left to hot_queue.h and feature_queues.h.
+// The ranges of docs/concepts/guarantees.md, in the order of metadata::attribute_table(). The attributes from
+// `partitions` on are left to hot_queue.h and harness/workload/feature_mix.h.
 constexpr std::pair<int64_t, int64_t> ranges[] = {{1'024, 1 << 20},
                                                   {0, INT64_MAX},
                                                   {0, INT64_MAX},
