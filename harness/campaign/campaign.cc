@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/campaign/interruption.h"
 #include "harness/campaign/worker.h"
 
 namespace quern::harness {
@@ -28,7 +29,7 @@ public:
           next_(options.first_seed + options.shard) {}
 
     CampaignResult run() {
-        while (next_ <= options_.last_seed && !out_of_time() && !enough()) run_epoch();
+        while (next_ <= options_.last_seed && !out_of_time() && !must_stop()) run_epoch();
         // If the campaign was cut short, the reports that wait behind a gap count as well.
         for (const auto& [seed, report] : waiting_) {
             if (!enough()) add(report);
@@ -36,7 +37,7 @@ public:
         result_.wall_ns = wall_ns() - started_ns_;
         result_.plan_file = options_.plan_file;
         std::ranges::sort(result_.cut_off);
-        if (!enough()) result_.not_started = seeds_of_shard(options_) - result_.seeds - result_.cut_off.size();
+        if (!must_stop()) result_.not_started = seeds_of_shard(options_) - result_.seeds - result_.cut_off.size();
         if (options_.progress) std::fprintf(stderr, "\r\033[K");
         return std::move(result_);
     }
@@ -58,7 +59,7 @@ private:
                 std::make_unique<Worker>(epoch_, next_ + job * options_.shards, jobs * options_.shards, deadline_ns_));
         }
         // Workers see to the time limit themselves.
-        while (!workers_.empty() && !enough()) {
+        while (!workers_.empty() && !must_stop()) {
             collect();
             merge();
             if (options_.progress) show();
@@ -68,6 +69,8 @@ private:
     }
 
     bool enough() const { return options_.stop_at_first && !result_.failed_seeds.empty(); }
+
+    bool must_stop() const { return enough() || interrupting_signal != 0; }
 
     bool out_of_time() const { return wall_ns() > deadline_ns_; }
 

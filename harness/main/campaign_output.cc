@@ -11,6 +11,21 @@
 
 namespace quern::harness {
 
+namespace {
+
+void warn_of_unreached_lines(const CampaignResult& result, const RunPlan& plan) {
+    if (plan.drill != 0 && result.total.drills_judged[static_cast<size_t>(plan.drill)] == 0) {
+        fmt::print(
+            stderr,
+            "{}: warning: the drill reached a verdict in no run; see docs/testing/scenarios.md for what it needs\n",
+            result.plan_file);
+    }
+    if (!plan.aims.empty() && result.total.aims_met == 0)
+        fmt::print(stderr, "{}: warning: no aim struck, since no run reached its state\n", result.plan_file);
+}
+
+}  // namespace
+
 void CampaignOutput::add_options(CLI::App& command) {
     command.add_flag("--verbose", verbose, "also print every counter, and the coverage of faults and switches");
     command.add_flag("--json", json, "print one JSON object");
@@ -35,6 +50,7 @@ int CampaignOutput::finish(CampaignResult& result, const RunPlan* plan) const {
         result.total.operations[static_cast<size_t>(OpKind::send)][static_cast<size_t>(OpOutcome::ok)];
     std::string untested;
     if (judged) untested = result.seeds == 0 ? why_nothing_is_tested(*plan) : why_nothing_was_tested(*plan, sends);
+    if (judged && result.seeds > 0) warn_of_unreached_lines(result, *plan);
     if (!untested.empty()) {
         result.void_because = "the plan tests nothing";
         fmt::print(stderr, "{}: the plan tests nothing: {}\n", result.plan_file, untested);

@@ -13,6 +13,7 @@ namespace quern::harness {
 namespace {
 
 int merge_files(const std::vector<std::string>& paths, const CampaignOutput& output) {
+    if (!output.prepare_files()) return exit_usage;
     std::vector<CampaignPart> parts;
     for (const std::string& path : paths) {
         const std::optional<std::string> text = read_text_file(path);

@@ -67,7 +67,10 @@ void add_hostile_option(CLI::App& command, uint32_t& per_cent) {
 }
 
 void add_plan_options(CLI::App& command, PlanSource& source) {
-    command.add_option("seed", source.seed, "the seed; with --plan, it replaces the plan's own");
+    command.add_option("seed", source.seed, "the seed; with --plan, it replaces the plan's own")
+        ->check([](const std::string& word) {
+            return word.ends_with(".plan") ? "give a number, or --plan " + shell_word(word) : "";
+        });
     command.add_option("--plan", source.file, "read a plan from this file (docs/formats/plan.md); - reads stdin");
     command.add_flag("--no-faults", source.no_faults, "inject no faults");
     command.add_option("--aim", source.aims, "add a fault that triggers in a given state, KIND@STATE; may be repeated")
@@ -89,6 +92,8 @@ std::optional<RunPlan> plan_of(const PlanSource& source) {
         }
         return swarm_plan(source.seed, {!source.no_faults, source.kind, source.hostile, *weights});
     }
+    if (source.no_faults || source.kind != PlanKind::swarm || source.hostile != hostile_per_cent)
+        fmt::print(stderr, "warning: --no-faults, --shape and --hostile have no effect on a plan from a file\n");
     std::optional<RunPlan> plan = read_plan_file(source.file);
     if (plan && source.seed != 0) plan->seed = source.seed;
     return plan;

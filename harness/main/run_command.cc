@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
@@ -11,6 +12,7 @@
 #include <CLI/CLI.hpp>
 
 #include "harness/campaign/campaign_file.h"
+#include "harness/campaign/interruption.h"
 #include "harness/campaign/planted_switch.h"
 #include "harness/main/campaign_output.h"
 #include "harness/main/canary.h"
@@ -98,6 +100,15 @@ ShrunkFailure shrink_failure(const CampaignResult& result, const CampaignOptions
     return shrunk;
 }
 
+void note_interruption(int signal) { interrupting_signal = signal; }
+
+// A signal that is ignored, as in a background job, stays so.
+void handle_interruptions(void (*handler)(int)) {
+    for (const int signal : {SIGINT, SIGTERM}) {
+        if (std::signal(signal, handler) == SIG_IGN) std::signal(signal, SIG_IGN);
+    }
+}
+
 struct RunCommand {
     CampaignOptions campaign;
     CampaignOutput output;
@@ -180,10 +191,17 @@ int RunCommand::run_seeds() {
         fmt::print("seeds {}..{}{}\n", campaign.first_seed, campaign.last_seed,
                    campaign.plan ? " of " + campaign.plan_file : "");
     }
+    // The workers inherit the handler, so Ctrl-C does not look like a crash of their seeds.
+    handle_interruptions(note_interruption);
     CampaignResult result = run_campaign(campaign, [&file](const SeedReport& report) {
         if (file.is_open()) file << to_line(report) << '\n';
     });
+    if (interrupting_signal == 0) handle_interruptions(SIG_DFL);
     output.print_failures(result);
+    if (interrupting_signal != 0) {
+        result.void_because = fmt::format("interrupted after {} of {} seeds", result.seeds, seeds_of_shard(campaign));
+        return output.finish(result, campaign.plan ? &*campaign.plan : nullptr);
+    }
     CanaryState state = CanaryState::none;
     if (!no_canary) {
         const Canary canary = run_canary(campaign.first_seed + campaign.shard);
@@ -197,17 +215,20 @@ int RunCommand::run_seeds() {
 }
 
 int RunCommand::run() {
-    if (!check_options() || (!campaign.plan_file.empty() && !load_plan())) return exit_usage;
+    // The files are emptied first, so that a bad plan does not leave the results of an earlier campaign.
+    if (!check_options() || !output.prepare_files() || (!campaign.plan_file.empty() && !load_plan())) return exit_usage;
     CampaignResult nothing;
     nothing.plan_file = campaign.plan_file;
     nothing.void_because = obstacle();
-    int status = exit_usage;
-    if (output.prepare_files()) {
-        status = nothing.void_because.empty() ? run_seeds()
-                                              : output.finish(nothing, campaign.plan ? &*campaign.plan : nullptr);
-    }
+    const int status =
+        nothing.void_because.empty() ? run_seeds() : output.finish(nothing, campaign.plan ? &*campaign.plan : nullptr);
     if (plan_is_copy && (status != exit_failed || !nothing.void_because.empty())) unlink(campaign.plan_file.c_str());
-    return status;
+    if (interrupting_signal == 0) return status;
+    // A shell leaves a loop only if the command died of the signal.
+    std::fflush(nullptr);
+    handle_interruptions(SIG_DFL);
+    std::raise(interrupting_signal);
+    return 128 + interrupting_signal;  // the first process of a container survives that
 }
 
 }  // namespace

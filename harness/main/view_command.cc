@@ -1,4 +1,5 @@
 #include <cstdio>
+#include <filesystem>
 #include <memory>
 
 #include <CLI/CLI.hpp>
@@ -16,6 +17,10 @@ struct ViewArguments {
 };
 
 int view(const ViewArguments& a) {
+    if (std::error_code error; std::filesystem::equivalent(a.out_file, a.source.file, error)) {
+        std::fprintf(stderr, "%s is the plan; give another file for the page\n", a.out_file.c_str());
+        return exit_usage;
+    }
     const auto plan = find_plan(a.source);
     if (!plan) return exit_usage;
     const RunRecord record = record_run(*plan);

@@ -48,6 +48,26 @@ std::string oddity(const RunPlan& plan, const sim::Fault& fault) {
     return {};
 }
 
+bool has_queue(const RunPlan& plan, uint64_t queue) {
+    if (is_fifo_queue(queue) && plan.fifo == 0) return false;
+    if (is_dead_letter_queue(queue) && plan.dead_letters == 0) return false;
+    return is_feature_queue(queue) || queue < static_cast<uint64_t>(plan.queues);
+}
+
+// Returns what is odd about the operation; empty if nothing.
+std::string oddity(const RunPlan& plan, const PlannedOperation& op) {
+    if (op.client > plan.clients) return fmt::format("never runs: there are {} clients", plan.clients);
+    if (op.at_ns > std::max(plan.stop_ms, plan.chaos_ms) * 1'000'000)
+        return "would begin after chaos_ms; a bare number in at= means seconds";
+    if (op.protocol != Protocol::native && !plan.uses_sqs()) return "is native, since sqs_json and sqs_query are off";
+    if (op.kind != OpKind::send || has_queue(plan, op.queue)) return {};
+    const auto creates = [&op](const PlannedOperation& other) {
+        return other.kind == OpKind::create_queue && other.queue == op.queue;
+    };
+    if (std::ranges::any_of(plan.operations, creates)) return {};
+    return fmt::format("sends to {}, which the plan lacks", queue_name(op.queue));
+}
+
 // True if the plan has a scenario that sends messages of its own.
 bool has_scenario(const RunPlan& plan) {
     return plan.drill != 0 || !plan.attacks.empty() || plan.tours != 0 || plan.library_clients != 0 ||
@@ -66,10 +86,11 @@ std::vector<std::string> oddities(const RunPlan& plan) {
         if (const std::string odd = oddity(plan, fault); !odd.empty())
             found.push_back(fmt::format("fault {} {}", fault.id, odd));
     }
-    const auto stray = std::ranges::find_if(plan.operations, [&](const auto& op) { return op.client > plan.clients; });
-    if (stray != plan.operations.end()) {
-        found.push_back(
-            fmt::format("the op lines of c{} never run: there are {} clients", stray->client, plan.clients));
+    for (const PlannedOperation& op : plan.operations) {
+        const std::string odd = oddity(plan, op);
+        if (odd.empty()) continue;
+        found.push_back(fmt::format("op c{}#{} {}", op.client, op.ordinal, odd));
+        break;  // a plan may have thousands
     }
     if (std::max(plan.visibility_ms_max, plan.delay_ms_max) >= plan.settle_ms && plan.scripted == 0) {
         found.emplace_back("a lease or delay may outlast settle_ms, and the drain then fails");
@@ -83,6 +104,7 @@ std::vector<std::string> oddities(const RunPlan& plan) {
     if (plan.disk_mib * 1024 < 8 * plan.segment_kib)
         found.emplace_back("disk_mib holds fewer than 8 segments, so writes may never succeed");
     if (plan.member_changes > 0 && plan.founders == 0) found.emplace_back("member_changes needs founders");
+    if (plan.queue_moves > 0 && plan.data_groups == 1) found.emplace_back("queue_moves needs two data_groups");
     if (plan.drill != 0 && plan.stop_ms > 0) found.emplace_back("the drill never runs, since stop_ms ends the run");
     if (plan.scripted == 0 && !has_weights(plan) && has_scenario(plan) && !plan.faults.faults.empty()) {
         found.emplace_back("the workload's clients send nothing during the faults; add weight_send and other weights");

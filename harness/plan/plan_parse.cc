@@ -96,6 +96,16 @@ bool is_machine_of(const RunPlan& plan, const std::string& name) {
     return name[0] == 'c' || number <= (name[0] == 's' ? plan.storage_nodes : name[0] == 'b' ? plan.balancers : 0);
 }
 
+// A campaign's summary names these switches, but no setting has their names. Returns empty for other words.
+std::string_view how_to_switch_on(std::string_view name) {
+    if (name == "redrives") return "the default workload has them with 'dead_letters on'";
+    if (name == "tags") return "the default workload has them";
+    if (name == "permissions" || name == "bad_requests") return "the default workload has them with 'sqs_json on'";
+    if (name == "scrubbing") return "set scrub_ms";
+    if (name == "small_limits") return "set limits with limit_NAME lines";
+    return {};
+}
+
 class PlanReader {
 public:
     // The line must outlive this object.
@@ -155,6 +165,8 @@ private:
         if (name.find('=') != std::string::npos || text.starts_with('='))
             return plan_error("write a setting as NAME VALUE, without '='");
         if (knob == knobs_.end() && name != "seed") {
+            if (const std::string_view how = how_to_switch_on(name); !how.empty())
+                return plan_error(fmt::format("{} is not a setting; {}", name, how));
             std::vector<std::string> valid = {"seed", "fault", "aim", "attack", "op"};
             for (const Knob& each : knobs_) valid.push_back(each.name);
             return plan_error(unknown_word("setting", name, valid));

@@ -5,8 +5,10 @@ import pathlib
 import re
 import shlex
 import shutil
+import signal
 import subprocess
 import tempfile
+import time
 import unittest
 from xml.etree import ElementTree
 
@@ -73,6 +75,22 @@ class Summary(Simulator):
         self.assertEqual([element.tag for element in self.cases("out.xml")["seed 5"]], ["skipped"])
         self.assertEqual(json.loads(self.sim("merge part --json", 1).stdout)["cut_off_seeds"], [4, 5])
 
+    def test_an_interrupted_campaign_reports_the_seeds_that_finished(self):
+        self.write("doomed.plan", DOOMED)
+        part = self.folder / "part"
+        arguments = "run --plan doomed.plan --seeds 1..1000000 --jobs 2 --no-canary --junit out.xml --out part"
+        with subprocess.Popen([SIM, *arguments.split()], cwd=self.folder, env=self.environment, text=True,
+                              stdout=subprocess.PIPE, start_new_session=True) as campaign:
+            while campaign.poll() is None and not (part.exists() and part.read_bytes().count(b"\n") > 1):
+                time.sleep(0.05)
+            os.killpg(campaign.pid, signal.SIGTERM)
+            printed = campaign.communicate(timeout=300)[0]
+        self.assertEqual(campaign.returncode, -signal.SIGTERM)
+        self.assertRegex(printed, r"\nVOID: interrupted after \d+ of 1000000 seeds\nFAILED: seeds? 1")
+        self.assertEqual([element.tag for element in self.cases("out.xml")["campaign"]], ["error"])
+        self.assertNotIn("the process died", (self.folder / "out.xml").read_text())
+        self.assertIn("was not run to its end", self.sim("merge part", 1).stdout)
+
 
 class Plans(Simulator):
     def test_shards_of_a_plan_add_up_to_the_whole(self):
@@ -98,6 +116,22 @@ class Plans(Simulator):
         for plan in "chaos_ms 0", "chaos_ms 1s\nweight_receive 1", "chaos_ms 1ms\nthink_ms 1h":
             for command in "run --seeds 1..1 --no-canary", "replay --quiet":
                 self.assertIn("the plan tests nothing", self.sim(f"{command} --plan -", 2, plan).stderr)
+
+    def test_a_drill_or_an_aim_that_no_run_reaches_gets_a_warning(self):
+        for line, words in (("drill hand_over\nstorage_nodes 1\nreplication 1", "reached a verdict in no run"),
+                            ("aim kill state=repair for=1s", "no aim struck")):
+            self.assertIn(words, self.sim("run --seeds 1 --no-canary --plan -", 0, "chaos_ms 1s\n" + line).stderr)
+
+    def test_a_mistake_leaves_no_old_results_and_destroys_no_plan(self):
+        self.write("a.plan", "tags on\n")
+        for command, words in ("run --plan a.plan", "the default workload has them"), ("merge none", "cannot be read"):
+            self.write("out.xml", "<testsuites/>")
+            self.assertIn(words, self.sim(f"{command} --junit out.xml", 2).stderr)
+            self.assertEqual((self.folder / "out.xml").read_text(), "")
+        self.write("a.plan", SHORT)
+        self.assertIn("is the plan", self.sim("view --plan a.plan -o ./a.plan", 2).stderr)
+        self.assertIn("--plan a.plan", self.sim("replay a.plan", 2).stderr)
+        self.assertIn("no effect on a plan", self.sim("plan --plan a.plan --no-faults").stderr)
 
     def test_a_replay_ends_without_teardown(self):
         printed = self.sim("replay --plan -", stdin=SHORT).stdout

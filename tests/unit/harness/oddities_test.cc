@@ -9,12 +9,27 @@ namespace {
 size_t count_in(const std::string& text) { return oddities(RunPlan::parse(text).value()).size(); }
 
 TEST(Oddities, are_lines_without_effect_and_hopeless_settings) {
-    for (const char* odd :
-         {"fault pause at=1 for=1 a=c9", "fault kill at=1 for=1 a=@leader group=3", "fault kill at=1 for=1 a=@leader",
-          "fault partition at=1 for=1 a=s1", "fault kill at=25 for=1 a=s1", "fault kill at=1 a=s1 b=s2",
-          "fault pause at=1 a=s1", "member_changes 3", "fault disk_full for=1 a=b1", "visibility_ms_max 1h",
-          "latency_us 30ms", "latency_us 20ms\nsync_us 20ms\nelection_ms 150", "disk_mib 4",
-          "drill overload\nstop_ms 1s", "drill sleep\nfault kill a=s1", "scripted on\nop c9#1 at=0 purge"}) {
+    for (const char* odd : {"fault pause at=1 for=1 a=c9",
+                            "fault kill at=1 for=1 a=@leader group=3",
+                            "fault kill at=1 for=1 a=@leader",
+                            "fault partition at=1 for=1 a=s1",
+                            "fault kill at=25 for=1 a=s1",
+                            "fault kill at=1 a=s1 b=s2",
+                            "fault pause at=1 a=s1",
+                            "member_changes 3",
+                            "fault disk_full for=1 a=b1",
+                            "visibility_ms_max 1h",
+                            "latency_us 30ms",
+                            "latency_us 20ms\nsync_us 20ms\nelection_ms 150",
+                            "disk_mib 4",
+                            "drill overload\nstop_ms 1s",
+                            "drill sleep\nfault kill a=s1",
+                            "scripted on\nop c9#1 at=0 purge",
+                            "scripted on\nop c1#1 at=100 purge",
+                            "scripted on\nop c1#1 at=0 purge protocol=sqs_json",
+                            "scripted on\nop c1#1 at=0 send queue=q7 body=40",
+                            "scripted on\nop c1#1 at=0 send queue=q-a.fifo body=40",
+                            "queue_moves 1\ndata_groups 1"}) {
         EXPECT_EQ(count_in(odd), 1u) << odd;
     }
     EXPECT_EQ(count_in("fault 1 partition at=20 for=1 a=@leader b=s3,b2,c1 group=2\nlimit_users_max 6"), 0u);
