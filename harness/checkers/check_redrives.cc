@@ -113,6 +113,11 @@ private:
         if (is_over(before.state) && (after.state != before.state || after.moved != before.moved)) {
             return "a redrive has changed after its end";
         }
+        // The number to move is fixed at the start. It grows only if more messages than that are moved.
+        const bool are_lists = earlier.op->kind == OpKind::list_redrives && later.op->kind == OpKind::list_redrives;
+        if (are_lists && after.to_move > std::max(before.to_move, after.moved)) {
+            return "a redrive's number of messages to move went up";
+        }
         const bool stays_cancelled =
             later.op->kind == OpKind::list_redrives &&
             (after.state == RedriveState::cancelling || after.state == RedriveState::cancelled);

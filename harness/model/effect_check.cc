@@ -1,6 +1,7 @@
 // The effects of operations on a whole queue: attributes, counts and purges.
 #include "harness/model/effect_check.h"
 
+#include <algorithm>
 #include <array>
 #include <queue>
 
@@ -19,18 +20,28 @@ LiveCounts counts_as_reported(const QueueJournal::State& state, const Operation&
 }
 
 // True if a status can have reported these counts. Partitions are asked one after the other, and one that was being
-// added or removed may count as empty.
+// added or removed may count as empty. Bytes have too many possible sums, so only their range is checked.
 bool may_have_counts(const std::vector<const QueueJournal*>& partitions, const Operation& op) {
     const LiveCounts reported{op.counters.ready, op.counters.delayed, op.counters.leased};
     std::set<LiveCounts> sums{LiveCounts{}};
+    uint64_t least_bytes = 0;
+    uint64_t most_bytes = 0;
     for (const QueueJournal* journal : partitions) {
         const bool is_first = journal == partitions.front();
         const auto states = states_during(*journal, during(op));
         std::set<LiveCounts> own;
         if (!is_first && (states.empty() || states.front().at_ns >= op.invoked_ns)) own.emplace();
+        uint64_t least = own.empty() ? UINT64_MAX : 0;
+        uint64_t most = 0;
         for (const QueueJournal::State& state : states) {
-            if (state.open || !is_first) own.insert(counts_as_reported(state, op));
+            if (!state.open && is_first) continue;
+            own.insert(counts_as_reported(state, op));
+            least = std::min(least, state.counters.live_bytes);
+            most = std::max(most, state.counters.live_bytes);
         }
+        if (own.empty()) return false;
+        least_bytes += least;
+        most_bytes += most;
         std::set<LiveCounts> more;
         for (const LiveCounts& a : sums) {
             for (const LiveCounts& b : own) {
@@ -40,7 +51,8 @@ bool may_have_counts(const std::vector<const QueueJournal*>& partitions, const O
         }
         sums = std::move(more);
     }
-    return sums.contains(reported);
+    const uint64_t bytes = op.counters.live_bytes;
+    return sums.contains(reported) && (op.is_sqs() || (bytes >= least_bytes && bytes <= most_bytes));
 }
 
 // True if the partition was purged during the call, or had nothing to purge.

@@ -195,7 +195,9 @@ void GroupJudge::change(QueueId id, ReferenceQueue& queue, const queue::ChangeVi
             found("Q5",
                   fmt::format("a change of visibility got {}, expected {}", error_name(result), error_name(expected)));
         }
-        if (expected != ErrorCode::ok || keeps_lease) continue;
+        if (expected != ErrorCode::ok) continue;
+        if (!c.error.empty()) queue.set_error_hash(c.receipt.seq, queue::hash_error(c.error));
+        if (keeps_lease) continue;
         queue.set_due(c.receipt.seq, until, time_.ms);
         queue.lease_changed(c.receipt.seq);
         leases_[{id, c.receipt.seq, c.receipt.epoch}].until.push_back(ClusterTime{until});

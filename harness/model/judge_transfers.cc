@@ -111,7 +111,7 @@ void GroupJudge::admit_transfer(QueueId id, ReferenceQueue& queue, const queue::
     }
 }
 
-// A dead letter records its first id and times, and all its receives. A redriven message records nothing.
+// A dead letter records its first id and times, all its receives and its last error. A redriven message records nothing.
 void GroupJudge::check_label(const queue::AdmitTransfer& admit, size_t entry,
                              const ReferenceQueue::Message& original) const {
     const QueueJournal* source = effects_.journal.find(admit.source);
@@ -126,8 +126,10 @@ void GroupJudge::check_label(const queue::AdmitTransfer& admit, size_t entry,
     origin.queue.remove_prefix(origin.queue.rfind(':') + 1);
     origin.receive_count += original.epoch;
     const queue::Origin told = label.origin.value_or(queue::Origin{});
-    origin.error = told.error;
-    const bool origin_is_right = original.leaving == Leaving::dead ? told == origin : !label.origin;
+    const bool has_new_error = original.error_hash != 0;
+    if (has_new_error) origin.error = told.error;
+    const bool error_is_right = !has_new_error || queue::hash_error(told.error) == original.error_hash;
+    const bool origin_is_right = original.leaving == Leaving::dead ? told == origin && error_is_right : !label.origin;
     if (!origin_is_right || label.group != sent.group || label.deduplication != sent.deduplication ||
         label.priority != sent.priority || label.sender != sent.sender) {
         found("Q16", fmt::format("message {} of queue {} arrives with wrong metadata", id.seq.value, id.queue.value));

@@ -23,8 +23,9 @@ public:
         int64_t first_received_ms = 0;
         std::string group{};
         uint8_t priority = 0;
-        uint64_t body_hash = 0;  // of all but the label
-        QueueId source{};        // of which it is a dead letter
+        uint32_t error_hash = 0;  // of the last error that a consumer has named in this queue; 0: none
+        uint64_t body_hash = 0;   // of all but the label
+        QueueId source{};         // of which it is a dead letter
         uint32_t lease_changes = 0;
         enum class Leaving : uint8_t { no, dead, redriven } leaving = Leaving::no;
     };
@@ -85,6 +86,7 @@ public:
     MessageSeq accept(Message message, int64_t delay_ms, int64_t now);
     // With `no` the message is ready again.
     void set_leaving(MessageSeq seq, Message::Leaving leaving);
+    void set_error_hash(MessageSeq seq, uint32_t hash) { live_.at(seq).error_hash = hash; }
     void lease_changed(MessageSeq seq) { ++live_.at(seq).lease_changes; }
     const std::map<Tenant, Service>& tenants() const { return tenants_; }
     void lease(MessageSeq seq, int64_t visibility_ms, int64_t now);

@@ -431,6 +431,10 @@ TEST_F(CatalogueChecks, a_redrive_only_moves_forward) {
     RedriveInfo& first = redrives(OpKind::list_redrives, {{1, RedriveState::running, "", 0, 4, 9}}).redrives[0];
     RedriveInfo& second = redrives(OpKind::list_redrives, {{1, RedriveState::running, "", 0, 5, 9}}).redrives[0];
     EXPECT_TRUE(is_legal());
+    first.to_move = 4;
+    EXPECT_TRUE(reports("Q30: a redrive's number of messages to move"));
+    second.to_move = 5;
+    EXPECT_TRUE(is_legal());
     first.state = RedriveState::completed;
     EXPECT_TRUE(reports("Q30: a redrive has changed after its end"));
     second.moved = 3;

@@ -286,5 +286,20 @@ TEST(StatusEffects, counts_are_sums_of_what_the_partitions_had_during_the_call) 
     }
 }
 
+TEST(StatusEffects, bytes_are_summed_over_the_partitions) {
+    LoggedHistory h;
+    h.open(2, 9);
+    h.logged_send(10, "a", 1);
+    h.log_send(13, "b", 1, 9);
+    h.send(12, "b", 1).at.queue = QueueId(9);
+    Operation& status = h.add(OpKind::status, 20, 30);
+    status.at.queue = QueueId(7);
+    status.counters.ready = 2;
+    for (const uint64_t bytes : {1u, 2u, 3u}) {
+        status.counters.live_bytes = bytes;
+        EXPECT_EQ(h.violated(), bytes == 2 ? "" : "Q14") << bytes;
+    }
+}
+
 }  // namespace
 }  // namespace quern::harness
