@@ -120,7 +120,8 @@ Result<void> check_chosen_redrive(RestoreSite& site, const std::string& dead, co
     std::map<std::pair<bool, std::string>, int> balance;  // by whether a message belongs in the source, and its body
     const auto count = [&](const Result<Peeked>& messages, std::optional<bool> in_source, int each) {
         for (const wire::PeekResponse::Message& one : messages.value_or(Peeked(1))) {
-            const bool chosen = one.message.label().origin.value_or(queue::Origin{}).error == choice.error;
+            const queue::Origin origin = one.message.label().origin.value_or(queue::Origin{});
+            const bool chosen = origin.error == choice.error && origin.queue == choice.source;
             balance[{in_source.value_or(chosen), std::string(one.message.body())}] += each;
         }
     };

@@ -228,7 +228,9 @@ void BackupRun::restore() {
     const bool with_users = prng_.chance(3, 4);
     const bool has_own = !sender_.key_id.empty();
     Result<void> good = check_restore(*site_, store_, *contents, with_users);
-    if (good && has_own) good = check_chosen_redrive(*site_, failed_queue, {failing_queue, last_error_of("")});
+    // No dead letter has come from backup.fifo, so that filter must choose none.
+    const char* chosen_source = bed_.plan().seed % 3 == 2 ? "backup.fifo" : failing_queue;
+    if (good && has_own) good = check_chosen_redrive(*site_, failed_queue, {chosen_source, last_error_of("")});
     const auto queues = queues_in(*contents);
     std::vector<const metadata::QueueRecord*> sources;
     std::ranges::copy_if(queues, std::back_inserter(sources),

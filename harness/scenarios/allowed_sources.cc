@@ -50,6 +50,7 @@ public:
                           try_policy({.sources = listed, .listed_sources = {"allow-other.fifo"}}) &&
                           try_policy({.sources = listed, .listed_sources = {"allow-other.fifo", allowed_queue}});
         if (good) try_dead_letter();
+        if (good && sdk_ && try_timestamps()) try_access_policy();
     }
 
 private:
@@ -112,6 +113,41 @@ private:
         return response && expect((response->error.code == ErrorCode::ok) == allowed, "Q32",
                                   allowed ? "a redrive allow policy refuses a source that it allows"
                                           : "a redrive allow policy accepts a source that it does not allow");
+    }
+
+    std::optional<metadata::QueueRecord> read_record(bool native) {
+        const auto response = call(OpKind::status, allowing_queue, wire::QueueStatusRequest{}, native);
+        const auto* status = response ? std::get_if<wire::QueueStatusResponse>(&response->body) : nullptr;
+        return status != nullptr ? std::optional(status->record) : std::nullopt;
+    }
+
+    // The queue was last changed some seconds after its creation. The SQS client does not always ask for the times.
+    bool try_timestamps() {
+        const auto real = read_record(true);
+        const auto told = read_record(false);
+        const auto agree = [](ClusterTime a, ClusterTime b) { return a.ms == 0 || a.ms / 1000 == b.ms / 1000; };
+        return real && told &&
+               expect(agree(told->created, real->created) && agree(told->modified, real->modified), "Q33",
+                      "CreatedTimestamp or LastModifiedTimestamp is not that of the queue");
+    }
+
+    // The statements that the cluster enforces must be those of the text.
+    void try_access_policy() {
+        using metadata::Action;
+        const metadata::QueuePolicies policy{
+            .statements = {{metadata::Effect::allow, action_bit(Action::send), {"111122223333"}},
+                           {metadata::Effect::deny, action_bit(Action::purge), {"444455556666/guest"}}},
+            .document = R"({"Statement":[)"
+                        R"({"Effect":"Allow","Principal":{"AWS":"111122223333"},"Action":"sqs:SendMessage"},)"
+                        R"({"Effect":"Deny","Principal":{"AWS":"arn:aws:iam::444455556666:user/guest"},)"
+                        R"("Action":"sqs:PurgeQueue"}]})"};
+        for (const metadata::QueuePolicies& wanted : {policy, metadata::QueuePolicies{}}) {
+            const wire::SetAttributesRequest change{{}, metadata::policy_bit, wanted};
+            const auto record = call(OpKind::set_attributes, allowing_queue, change) ? read_record(true) : std::nullopt;
+            if (!record || !expect(record->policies->statements == wanted.statements, "Q33",
+                                   "a queue does not have the statements of the Policy that was set"))
+                return;
+        }
     }
 
     bool has_waiting_dead_letter() {

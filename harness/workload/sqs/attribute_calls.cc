@@ -83,6 +83,7 @@ Node attributes_of(const wire::SetAttributesRequest& change, const CallSource& s
         attributes.add_text("RedrivePolicy", redrive_policy_text(change, source));
     if ((change.mask & metadata::sources_bit) != 0)
         attributes.add_text("RedriveAllowPolicy", allow_policy_text(*change.policies, source.session));
+    if ((change.mask & metadata::policy_bit) != 0) attributes.add_text("Policy", change.policies->document);
     if ((change.mask & metadata::throughput_bit) != 0) {
         attributes.add_text("FifoThroughputLimit",
                             change.policies->throughput_per_group ? "perMessageGroupId" : "perQueue");
