@@ -85,8 +85,9 @@ RefusingGroups find_refusing_groups(const Survey& survey) {
         if (without_time.contains(group.leader)) refusing.without_time.insert(group.id);
         Nodes full_voters = group.voters;
         std::erase_if(full_voters, [&full](NodeId node) { return !full.contains(node); });
-        if (full_voters.empty() ||
-            (!full.contains(group.leader) && !blocks_majority(full_voters.size(), group.voters.size())))
+        const auto has_room = [&full](NodeId node) { return !full.contains(node); };
+        const size_t unusable = full_voters.size() + static_cast<size_t>(std::ranges::count_if(group.absent, has_room));
+        if (full_voters.empty() || (!full.contains(group.leader) && !blocks_majority(unusable, group.voters.size())))
             continue;
         refusing.without_space.insert(group.id);
         refusing.full_nodes.insert(full_voters.begin(), full_voters.end());

@@ -96,6 +96,14 @@ TEST_F(Problems, sends_are_refused_if_the_leader_or_a_majority_is_full) {
     EXPECT_TRUE(said().starts_with("Sends to the queues of group 7 are refused: the disks of nodes 2, 3 are full."));
 }
 
+TEST_F(Problems, sends_are_refused_if_one_replica_is_full_and_another_absent) {
+    survey.groups[1].leader = NodeId(1);
+    survey.groups[1].absent = {NodeId(3)};
+    EXPECT_NE(service_of(survey, find_problems(survey)), Service::refusing_sends);
+    second().disk_state = 2;
+    EXPECT_EQ(service_of(survey, find_problems(survey)), Service::refusing_sends);
+}
+
 TEST_F(Problems, deleting_messages_is_advised_only_if_they_take_a_useful_share) {
     survey.groups[1].leader = NodeId(2);
     survey.reports[0].message_bytes = 1'000'000;  // its disk is not full

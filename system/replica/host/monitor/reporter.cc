@@ -112,7 +112,8 @@ std::string Reporter::refusals() const {
         const GroupReplica* replica = groups_.replica(id);
         if (replica != nullptr && links_.lacks_time(replica->status().leader))
             return fmt::format("some queues are unavailable because group {} has no cluster time", id.value);
-        if (is_half([this](NodeId node) { return host_.disk_full(node); })) shortage = metadata::Shortage::disk_full;
+        if (is_half([this](NodeId node) { return host_.disk_full(node) || is_silent(node); }))
+            shortage = metadata::Shortage::disk_full;
     }
     if (groups_.catalogue().settings().upkeep.restoring.ms != 0) return "queues are closed until a restore is complete";
     if (shortage == metadata::Shortage::none) return {};
