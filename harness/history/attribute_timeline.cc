@@ -166,10 +166,6 @@ bool QueueTimeline::may_be_paused(uint8_t what, Interval when) const {
     return !known_ || of(Attribute::paused).any(when, [what](int64_t paused) { return (paused & what) != 0; });
 }
 
-bool QueueTimeline::may_be_unpaused(uint8_t what, Interval when) const {
-    return !known_ || of(Attribute::paused).any(when, [what](int64_t paused) { return (paused & what) == 0; });
-}
-
 AttributeTimeline::AttributeTimeline(const History& history) {
     std::map<std::string, std::vector<const Operation*>> changes;
     for (const Operation& op : history.operations) {

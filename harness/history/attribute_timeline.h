@@ -76,7 +76,6 @@ public:
     }
     // `what` is sends_paused or receives_paused.
     bool may_be_paused(uint8_t what, Interval when) const;
-    bool may_be_unpaused(uint8_t what, Interval when) const;
 
     const std::vector<const Operation*>& changes() const { return changes_; }
     const Register<bool>& existence() const { return exists_; }

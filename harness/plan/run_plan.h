@@ -91,7 +91,7 @@ struct RunPlan {
     int64_t short_retention = 0;  // 1: most queues have the shortest retention, and some leases and delays outlast it
     int64_t partitions = 0;       // 1: standard queues gain and lose partitions
     int64_t subscriptions = 0;    // 1: one client consumes through a subscription
-    int64_t fills_disk = 0;       // 1: a client fills the disks and purges its queue; needs a small disk_mib
+    int64_t fills_disk = 0;       // 1: after the drain the disks shrink, and a client fills and purges them
     // Phases.
     int64_t chaos_ms = 20'000;   // operations and faults
     int64_t settle_ms = 60'000;  // the core has this long to answer everything

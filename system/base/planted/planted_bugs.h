@@ -578,7 +578,7 @@
       "drop_oldest drops new ready messages before old delayed ones") \
     X(short_disk_keeps_log, "replica", \
       "a small disk stays full after a purge, since the log is not truncated early") \
-    /* backups, restores and last errors; only `quern-sim backups` can catch these */ \
+    /* backups, restores and last errors; these need a run with `backups 1` */ \
     X(cut_one_entry_late, "replica", \
       "a group's cut includes the first entry that is later than it") \
     X(cut_leaves_leases_out, "queue", \
