@@ -195,7 +195,7 @@ const std::vector<Room>& test_bed_rooms() {
         {"harness/shrink", {"system/base", "harness/plan", "harness/campaign"}, {}, {}},
         {"harness/drawn", {"system/base", "harness/campaign"}, {}, {"nlohmann/", "posix"}},
         {"harness/explain",
-         {"system/base", "sim/world", "harness/plan", "harness/run", "harness/campaign"},
+         {"system/base", "sim/world", "harness/history", "harness/plan", "harness/run", "harness/campaign"},
          // For the messages between machines.
          {"system/wire/client_messages.h", "system/wire/peer_messages.h", "system/wire/frame.h"},
          {"nlohmann/", "posix"}},
@@ -223,12 +223,15 @@ const std::vector<Room>& test_bed_rooms() {
 // Only these modules see a whole simulated cluster. Each may include the layers before it.
 const std::vector<Room>& run_layers() {
     static const std::vector<Room> table = [] {
-        Room layer = {{},
-                      {"system/base", "sim", "harness/history", "harness/checkers", "harness/model",
-                       "harness/invariants", "harness/hostile", "harness/plan", "harness/workload"},
-                      {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, QUERN_RAFT_TYPES, "system/replica/observer.h",
-                       "system/storage/wal/wal_parse.h", "system/queue/group_state.h", "system/wire/command_codec.h"},
-                      {"malloc.h"}};
+        Room layer = {
+            {},
+            {"system/base", "sim", "harness/history", "harness/checkers", "harness/model", "harness/invariants",
+             "harness/hostile", "harness/plan", "harness/workload"},
+            {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, QUERN_RAFT_TYPES, "system/replica/observer.h",
+             "system/storage/wal/wal_parse.h", "system/queue/group_state.h", "system/wire/command_codec.h",
+             // For where queues are, and how long the product takes to recover.
+             "system/metadata/catalogue.h", "system/client/options.h", "system/replica/peers/cluster_clock.h"},
+            {"malloc.h"}};
         std::vector<Room> layers;
         for (const char* folder : {"harness/audit", "harness/testbed", "harness/settle", "harness/scenarios",
                                    "harness/drills", "harness/backups", "harness/run"}) {

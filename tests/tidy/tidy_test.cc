@@ -81,7 +81,7 @@ TEST(Tidy, no_word_stands_where_it_may_not) {
 // quern-sim-planted takes from a library would have no bugs.
 TEST(Tidy, planted_bugs_stand_in_sources_of_rooms_that_are_built_with_them) {
     const std::set<std::string> rooms = {"base",    "raft",     "queue",  "metadata", "storage", "wire", "link",
-                                         "replica", "balancer", "client", "sqs",      "door",    "node"};
+                                         "replica", "balancer", "client", "sqs",      "door",    "node", "backup"};
     size_t switches = 0;
     for (const SourceFile& file : source_tree()) {
         if (!file.is_code() || file.text.find("PLANTED(") == std::string::npos) continue;
