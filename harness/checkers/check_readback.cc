@@ -46,7 +46,7 @@ void check_register(const Operation& op, const Register<Value>& source, const Va
                     Verdict& verdict) {
     if (source.may_be(reported, during(op))) return;
     std::vector<std::string> possible;
-    for (const Value& value : source.values(during(op))) possible.push_back(show(value));
+    for (const auto& value : source.values(during(op))) possible.push_back(show(value));
     report_setting(op, name(), show(reported), possible, verdict);
 }
 

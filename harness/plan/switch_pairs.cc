@@ -28,8 +28,8 @@ bool is_costly(Switch which) { return info_of(which).per_cent <= 20; }
 // pairs go first, so that the cheap ones come along.
 std::vector<uint64_t> make_covering_sets() {
     std::vector<SwitchPair> pairs = legal_pairs();
-    std::ranges::stable_partition(pairs,
-                                  [](SwitchPair pair) { return is_costly(pair.first) && is_costly(pair.second); });
+    std::stable_partition(pairs.begin(), pairs.end(),
+                          [](SwitchPair pair) { return is_costly(pair.first) && is_costly(pair.second); });
     std::array<uint64_t, switch_count> partners{};
     const auto partners_of = [&partners](Switch which) -> uint64_t& { return partners[static_cast<size_t>(which)]; };
     std::vector<uint64_t> sets;
