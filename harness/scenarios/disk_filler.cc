@@ -34,6 +34,16 @@ wire::Request filler_send(const std::string& body, uint64_t count) {
     return on_filler_queue(wire::SendRequest{std::vector(count, entry)});
 }
 
+// Snapshots and the superblock are not scaled down like segments, so they come on top, with room to replace the
+// snapshots. The reserve starts out free.
+uint64_t small_disk_bytes(sim::Cluster& cluster, const sim::Machine& machine, uint64_t segments) {
+    const uint64_t segment_bytes = cluster.shape().segment_bytes;
+    const Footprint footprint = footprint_of(cluster, machine);
+    uint64_t bytes = machine.disk().platter().used() + footprint.snapshot_bytes;
+    for (const Buffer& chunk : cluster.host_on(machine)->catalogue().snapshot(segment_bytes)) bytes += chunk.size();
+    return std::max(bytes + 3 * segment_bytes, bytes - footprint.log_bytes + segments * segment_bytes);
+}
+
 // Sends until a request is refused or twice the disk's size has been offered. Returns true in the first case.
 bool fill_disks(TestBed& bed, Supervisor& supervisor, ClientCrew& crew, uint64_t segments) {
     const std::string body(filler_message_bytes, 'x');
@@ -78,11 +88,7 @@ void fill_and_purge_disks(TestBed& bed, Supervisor& supervisor, ClientCrew& crew
         if (bed.cluster().host_on(*machine) == nullptr) continue;
         sim::Platter& disk = machine->disk().platter();
         sizes.emplace_back(&disk, disk.quota());
-        // Snapshots and the superblock are not scaled down like segments, so they come on top. The reserve starts
-        // out free.
-        const uint64_t other_bytes = disk.used() - footprint_of(bed.cluster(), *machine).log_bytes;
-        const uint64_t segment_bytes = bed.cluster().shape().segment_bytes;
-        disk.set_quota(std::max(disk.used() + 3 * segment_bytes, other_bytes + segments * segment_bytes));
+        disk.set_quota(small_disk_bytes(bed.cluster(), *machine, segments));
     }
     std::string left = fill_and_purge(bed, supervisor, crew, segments);
     for (const auto& [disk, bytes] : sizes) disk->set_quota(bytes);
