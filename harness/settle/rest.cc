@@ -40,6 +40,20 @@ std::map<std::string, int64_t> work_done(TestBed& bed, const std::vector<sim::Ma
     return done;
 }
 
+// Sessions are left out, since they expire without a log entry of their own.
+uint64_t queue_memory_bytes(TestBed& bed, const std::vector<sim::Machine*>& machines) {
+    uint64_t bytes = 0;
+    for (const sim::Machine* machine : machines) {
+        const replica::ReplicaHost* host = bed.cluster().host_on(*machine);
+        if (host == nullptr) continue;
+        for (const auto& [group, replica] : host->groups()) {
+            const replica::QueueService* data = host->data(group);
+            if (data != nullptr) bytes += data->state().memory_bytes() - data->state().session_memory_bytes();
+        }
+    }
+    return bytes;
+}
+
 // On a slow link the next ping leaves before the last one is answered. Replicas and balancers both ping.
 uint64_t lasting_pings(TestBed& bed, const sim::Machine& from) {
     const sim::ClusterShape& shape = bed.cluster().shape();
@@ -117,7 +131,8 @@ void check_links(TestBed& bed, const sim::Machine& machine, const std::vector<si
 void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines, bool leaders_may_move) {
     // A link is given up after three pings without an answer, so a shorter rest would not show that this goes on.
     const Duration length = std::max(Duration::seconds(2), bed.cluster().shape().ping_interval * 4);
-    const sim::SimTime limit = bed.now() + rest_within;
+    sim::SimTime limit = bed.now() + rest_within;
+    uint64_t least_bytes = queue_memory_bytes(bed, machines);
     std::map<std::string, int64_t> now = work_done(bed, machines, !leaders_may_move);
     while (bed.clock().time_left()) {
         bed.clock().run_for(length);
@@ -125,6 +140,12 @@ void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines, bool l
         const auto grown =
             std::ranges::find_if(now, [&](const auto& one) { return one.second > before.at(one.first); });
         if (grown == now.end()) return;
+        // Expired deduplication ids are freed by one log entry every ten seconds, for minutes after the last send. The
+        // writes of the last such entry may fall into the next period.
+        if (const uint64_t bytes = queue_memory_bytes(bed, machines); bytes < least_bytes) {
+            least_bytes = bytes;
+            limit = std::max(limit, bed.now() + length * 2);
+        }
         if (bed.now() < limit) continue;
         return bed.found("L20", "no client asks for anything, but there is no rest: " + grown->first);
     }
