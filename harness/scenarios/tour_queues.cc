@@ -1,5 +1,7 @@
 // The tours through the record of a queue, through its messages, and through the cluster's status.
 #include <algorithm>
+#include <map>
+#include <optional>
 
 #include <fmt/format.h>
 
@@ -35,6 +37,27 @@ uint32_t count_that_fits(const std::vector<queue::SendEntry>& sent, uint32_t ask
         if (bytes > bytes_max) break;
     }
     return count;
+}
+
+struct Placement {
+    CatalogueVersion version;
+    std::map<GroupId, NodeId> leaders;
+    bool operator==(const Placement&) const = default;
+};
+
+// Returns nothing while a group is being created, moved or retired, or has no leader.
+std::optional<Placement> stable_placement(sim::Cluster& cluster) {
+    const replica::ReplicaHost* planner = cluster.leader_of(metadata_group);
+    if (planner == nullptr) return std::nullopt;
+    Placement placement{planner->catalogue().placement_version(), {}};
+    for (const metadata::GroupRecord& group : planner->catalogue().groups()) {
+        if (group.has_ended() && group.held.empty()) continue;
+        const replica::ReplicaHost* leader = cluster.leader_of(group.id);
+        if (leader == nullptr || group.has_ended() || !group.target.empty() || !group.leaving.empty())
+            return std::nullopt;
+        placement.leaders[group.id] = leader->self();
+    }
+    return placement;
 }
 
 }  // namespace
@@ -175,13 +198,18 @@ void Tours::cluster() {
                                  : std::pair{leader->catalogue().version(), leader->catalogue().queue_count()};
     };
     const auto before = counted();
+    const std::optional<Placement> placement = stable_placement(bed_.cluster());
     // Other nodes hear of the latest change with a heartbeat, and may skip one.
     wait(bed_.cluster().shape().heartbeat_interval * 4);
     const auto status = ask<wire::ClusterStatusResponse>(wire::ClusterStatusRequest{});
     if (!calm() || !has_usual_limits(plan)) return;
     expect(counted() != before || status.queues == before.second, "the cluster's status counts the queues wrong");
+    // A planner that balances adds groups and moves leaders without any fault.
+    const bool balances = bed_.cluster().shape().balance == metadata::Balance::on;
+    if (balances && (!placement || placement != stable_placement(bed_.cluster()))) return;
+    const int64_t groups = balances ? std::ssize(placement->leaders) : plan.data_groups + 1;
     const int64_t nodes = plan.founders > 0 ? plan.founders : plan.storage_nodes;
-    expect(std::ssize(status.nodes) == nodes && std::ssize(status.groups) == plan.data_groups + 1 && status.healthy &&
+    expect(std::ssize(status.nodes) == nodes && std::ssize(status.groups) == groups && status.healthy &&
                status.version && status.users > 0 && status.cluster != ClusterId{},
            "the cluster's status lacks nodes, groups or users, or is not healthy");
     for (const auto& node : status.nodes) {
