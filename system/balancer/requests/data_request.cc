@@ -261,6 +261,13 @@ void DataRequest::replied(Result<GroupReply> result) {
         if (!count_correction(error)) return;
         return send_record();
     }
+    // A repeated receive whose leases have ended goes on without its token. Its refusal has no index then, and does not
+    // stand for the earlier attempts.
+    if (code == ErrorCode::over_limit && call_.ambiguous()) {
+        const Buffer& head = result->answer.message.head;
+        const Result<wire::Response> response = wire::decode_response(head, static_cast<uint32_t>(head.size()));
+        if (response && !response->index) return refuse_in_doubt(error);
+    }
     if (outdated(result->answer)) {
         state_ = State::delivering;
         answer_ = std::make_unique<Answer>(std::move(result->answer));

@@ -207,6 +207,8 @@ void LongPolls::finish(PollPtr poll, queue::Reply reply) {
     const uint64_t request = poll->request;
     const QueueId queue = poll->command.queue;
     if (auto* error = std::get_if<Error>(&reply.result)) {
+        // Without its token, the refusal says nothing about earlier attempts, which may have leased messages.
+        if (!poll->command.token.session) return host_.respond_error(request, queue, std::move(*error));
         return host_.respond_refusal(request, queue, std::move(*error));
     }
     if (!host_.awaited(request)) return;

@@ -35,7 +35,7 @@ public:
     }
 
     queue::Reply apply(const queue::Command& command) {
-        state_.begin_entry(state_.index().next(), ClusterTime{1'000'000});
+        state_.begin_entry(state_.index().next(), time);
         return state_.apply(command, nullptr);
     }
     void send(QueueId queue, size_t count) {
@@ -70,7 +70,10 @@ public:
         ended(poll->request, ErrorCode::ok);
     }
     void respond_error(uint64_t request, QueueId, Error error) override { ended(request, error.code); }
-    void respond_refusal(uint64_t request, QueueId, Error error) override { ended(request, error.code); }
+    void respond_refusal(uint64_t request, QueueId, Error error) override {
+        refused_for_all_attempts.insert(request);
+        ended(request, error.code);
+    }
     void polls_parked(bool any) override { parked = any; }
 
     void ended(uint64_t request, ErrorCode code) {
@@ -80,6 +83,8 @@ public:
 
     std::map<uint64_t, ErrorCode> answers;
     std::set<uint64_t> left;
+    std::set<uint64_t> refused_for_all_attempts;
+    ClusterTime time{1'000'000};
     ErrorCode refusal = ErrorCode::ok;
     size_t ended_this_turn = 0;
     size_t proposed = 0;
@@ -214,6 +219,29 @@ TEST_F(Desk, answers_all_repetitions_of_a_receive_with_its_first_answer) {
 }
 
 // --- refusals
+
+TEST_F(Desk, does_not_refuse_all_attempts_of_a_receive_that_had_a_lease) {
+    queue::EnsureQueue ensure;
+    ensure.attributes.leased_messages_max = 1;
+    group.apply({orders, CatalogueVersion(2), alice, {}, ensure});
+    const auto receive = [this](uint64_t session) {
+        auto poll = std::make_unique<Poll>();
+        poll->request = ++last;
+        const Token token{SessionId(session), 1, 0, ClusterTime::never()};
+        poll->command = {orders, CatalogueVersion(2), alice, token, queue::Receive{1, 1'000}};
+        poll->authorised_at = CatalogueVersion(10);
+        desk.receive(std::move(poll));
+        world.run_for(Duration::seconds(1));
+        return group.answers.at(last);
+    };
+    group.apply({orders, CatalogueVersion(2), alice, {}, queue::Send{std::vector<queue::SendEntry>(2)}});
+    EXPECT_EQ(receive(5), ErrorCode::ok);
+    group.time = group.time.plus_ms(2'000);
+    EXPECT_EQ(receive(6), ErrorCode::ok);
+    EXPECT_EQ(receive(7), ErrorCode::over_limit);
+    EXPECT_EQ(receive(5), ErrorCode::over_limit);
+    EXPECT_EQ(group.refused_for_all_attempts, std::set<uint64_t>{3});
+}
 
 TEST_F(Desk, keeps_polls_while_the_group_takes_no_commands) {
     park(many);
