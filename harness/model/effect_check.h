@@ -85,6 +85,8 @@ private:
     void check_was_sent(const QueueJournal& journal, const QueueJournal::Send& send, Homes& homes) const;
     // effect_check_leases.cc
     bool may_leave_out(const Operation& op) const;
+    static bool may_be_gone(const Partition& own, const QueueJournal::Receive& logged, const Operation& op,
+                            std::span<const SeenMessage> returned);
     void check_receive(const Operation& op);
     void check_wait(const Operation& op) const;
     void check_lease_limit(const Operation& op) const;

@@ -68,6 +68,28 @@ bool EffectCheck::may_leave_out(const Operation& op) const {
     return disturbances != nullptr ? disturbances->excuse(op, Excuse::damage) : options_.history.damage;
 }
 
+// True if all leased messages other than `returned` may have left the queue before the call returned. A leader reads
+// the bodies after it has taken the leases, and leaves out those that are gone by then.
+bool EffectCheck::may_be_gone(const Partition& own, const QueueJournal::Receive& logged, const Operation& op,
+                              std::span<const SeenMessage> returned) {
+    const Interval when{logged.at_ns, op.returned_ns};
+    const auto states = states_during(*own.journal, when);
+    if (states.empty()) return false;
+    if (!std::ranges::all_of(states.subspan(1), &QueueJournal::State::open)) return true;
+    const queue::Counters& before = (states.front().open ? states.front() : states[states.size() > 1 ? 1 : 0]).counters;
+    const queue::Counters& after = states.back().counters;
+    const auto discarded = [](const queue::Counters& c) { return c.purged + c.expired + c.dropped; };
+    const bool transfers = std::ranges::any_of(states, [](const auto& state) { return state.leaving > 0; });
+    uint64_t missing = 0;
+    uint64_t deletable = 0;
+    for (const queue::Delivery& delivery : logged.deliveries) {
+        if (std::ranges::count(returned, delivery.seq, &SeenMessage::seq) > 0) continue;
+        ++missing;
+        deletable += transfers || !own.uses.find(delivery.seq.value, when).empty() ? 1 : 0;
+    }
+    return missing <= discarded(after) - discarded(before) + std::min(deletable, after.deleted - before.deleted);
+}
+
 // The call must have taken its leases itself. Its response is that of the command, or of a repetition, which leaves out
 // the leases that have ended since.
 void EffectCheck::check_receive(const Operation& op) {
@@ -84,7 +106,8 @@ void EffectCheck::check_receive(const Operation& op) {
         own->delivered[static_cast<size_t>(logged - own->journal->receives.data())] = true;
         if (agrees) continue;  // another call with the same attempt id, or a repetition
         const bool fewer = logged->deliveries.size() > op.seen.size();
-        difference = response_difference(*own->journal, op, *logged, fewer && may_leave_out(op));
+        const bool excused = fewer && (may_leave_out(op) || may_be_gone(*own, *logged, op, op.seen));
+        difference = response_difference(*own->journal, op, *logged, excused);
         agrees = difference.empty();
         if (agrees) note_served(*own, logged->attributes, op);
     }
@@ -145,7 +168,11 @@ void EffectCheck::check_were_delivered() const {
                 lossy.push_back(*next);
                 explained = explains(*next);
             }
-            if (explained) continue;
+            // A receive begins again if all its messages are gone before it can return them.
+            const auto began_again = [&, &partition = own](const Operation* op) {
+                return op->returned_ns >= logged.at_ns && explains(op) && may_be_gone(partition, logged, *op, {});
+            };
+            if (explained || std::ranges::any_of(story_.receives, began_again)) continue;
             return report_at("Q32",
                              fmt::format("message {} of queue {} was leased, but no receive returned it",
                                          logged.deliveries[0].seq.value, id.value),

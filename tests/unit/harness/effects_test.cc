@@ -184,7 +184,7 @@ TEST(ReceiveEffects, parameters_and_results_are_those_of_the_log) {
     EXPECT_EQ(h.violated(), "Q4 Q32");
 }
 
-TEST(ReceiveEffects, only_damage_excuses_a_missing_message) {
+TEST(ReceiveEffects, damage_excuses_a_missing_message) {
     LoggedHistory h;
     h.logged_send(10, "a", 1);
     h.logged_send(12, "b", 2);
@@ -195,6 +195,24 @@ TEST(ReceiveEffects, only_damage_excuses_a_missing_message) {
     EffectOptions damaged;
     damaged.history.damage = true;
     EXPECT_EQ(h.violated(damaged), "");
+}
+
+TEST(ReceiveEffects, a_message_may_be_missing_if_it_was_purged_during_the_call) {
+    for (const bool all_missing : {false, true}) {
+        for (const auto& [purged_at, expected] : {std::pair{25, ""}, {40, "Q32"}}) {
+            LoggedHistory h;
+            h.logged_send(10, "a", 1);
+            h.logged_send(12, "b", 2);
+            Operation& op = h.receive(20, "a", 1, 1);
+            op.messages_max = 2;
+            op.returned_ns = 30'000'000;
+            h.log_receive(op, {2});
+            if (all_missing) op.seen.clear();
+            LoggedHistory::over_sqs(h.add(OpKind::purge, purged_at - 1, purged_at + 1));
+            h.log(purged_at, 7, queue::Purge{}, {queue::PurgeReply{2}});
+            EXPECT_EQ(h.violated(), expected) << "purged at " << purged_at << ", all missing: " << all_missing;
+        }
+    }
 }
 
 TEST(ReceiveEffects, a_lease_reaches_its_client_unless_the_response_was_lost) {
