@@ -1,6 +1,7 @@
 #include "harness/workload/work_client.h"
 
 #include <algorithm>
+#include <span>
 
 #include "harness/workload/sqs/sqs_client.h"
 #include "harness/workload/texts.h"
@@ -17,6 +18,20 @@ SqsOptions sqs_timeouts(const RunPlan& plan, const client::CallOptions& options)
     sqs.request_timeout = std::max(options.timeout, Duration::milliseconds(plan.request_timeout_ms));
     sqs.attempt_timeout = std::max(options.timeout / 4, Duration::milliseconds(plan.attempt_timeout_ms));
     return sqs;
+}
+
+// Even a plan without deletions recreates its partitioned queues at the end. A retry that is still in flight then acts
+// on the new queue.
+void record_late_retry(History& history, size_t index, const LateRetry& retry) {
+    Operation& op = history.operations[index];
+    const auto deletes_queue = [&op](const Operation& later) {
+        return later.kind == OpKind::delete_queue && later.queue == op.queue;
+    };
+    if (retry.is_in_doubt || std::ranges::any_of(std::span(history.operations).subspan(index), deletes_queue)) {
+        ++op.sqs.doubtful;
+    } else if (!retry.violation.empty()) {
+        op.sqs.violation = "in a late retry, " + retry.violation;
+    }
 }
 
 }  // namespace
@@ -147,13 +162,11 @@ void WorkClient::perform_over_sqs(Operation op, const wire::Request& request, ui
         recorded.names = std::move(result.names);
         on_answer(index, std::move(result.response), std::move(done));
     };
-    Callback<void(std::string)> repeat_failed;
+    Callback<void(LateRetry)> on_late_retry;
     if (!deletes_queues_) {
-        repeat_failed = [this, index](std::string violation) {
-            recorder_.history().operations[index].sqs.violation = std::move(violation);
-        };
+        on_late_retry = [this, index](const LateRetry& retry) { record_late_retry(recorder_.history(), index, retry); };
     }
-    sdk->call(recorder_.history().operations[index], request, variant, std::move(completed), std::move(repeat_failed));
+    sdk->call(recorder_.history().operations[index], request, variant, std::move(completed), std::move(on_late_retry));
 }
 
 void WorkClient::schedule(uint32_t slot) {

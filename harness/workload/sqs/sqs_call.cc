@@ -101,7 +101,7 @@ HttpRequests SqsCall::requests() {
     const ApiRequest& request = parts_.api->request;
     signed_at_ =
         session_.time().plus_ms(std::exchange(conduct_.clock_offset_ms, 0) + clock_offset_ms_of(request.forgery));
-    const Attempt attempt{parts_.invocation, details_.attempts + 1, signed_at_, lost_ && parts_.repeat_failed};
+    const Attempt attempt{parts_.invocation, details_.attempts + 1, signed_at_, lost_ && parts_.on_late_retry};
     HttpRequests all = write_request(request, parts_.style, attempt, session_);
     if (parts_.prelude != nullptr) {
         const Style plain{.json = parts_.style.json};
@@ -220,6 +220,7 @@ void SqsCall::on_no_response(Error error) {
 
 void SqsCall::retry(Error error) {
     const bool is_in_doubt = error.outcome != Outcome::not_applied && has_effect();
+    if (is_in_doubt && lost_ && parts_.on_late_retry) parts_.on_late_retry({.is_in_doubt = true});
     const size_t gateways = session_.options.endpoints.size();
     // The other gateways are tried at once if this one is unreachable.
     const bool backs_off = ++failures_ > gateways || details_.status != 0;
@@ -280,12 +281,12 @@ void SqsCall::lose_response(SqsResult result) {
     lost_ = result;
     lost_begun_ = begun_;
     result.details = details_;
-    if (parts_.repeat_failed) details_.violation.clear();
+    if (parts_.on_late_retry) details_.violation.clear();
     details_.doubtful += has_effect() ? 1 : 0;
     failures_ = 0;
     conduct_.is_patient = false;
     retry_by_choice(conduct_.pause);
-    if (parts_.repeat_failed) std::exchange(parts_.done, nullptr)(std::move(result));
+    if (parts_.on_late_retry) std::exchange(parts_.done, nullptr)(std::move(result));
 }
 
 // The call has succeeded whatever the retry says, so that only has to agree with it.
@@ -294,14 +295,14 @@ void SqsCall::on_retry_after_success(SqsResult result) {
     if (refusal == ErrorCode::ok) {
         result.details = {};
         if (parts_.api->on_repeated(*lost_->response, result, now() - lost_begun_)) --details_.doubtful;
-        if (parts_.repeat_failed && result.response->queue != lost_->response->queue && details_.doubtful == 1)
+        if (parts_.on_late_retry && result.response->queue != lost_->response->queue && details_.doubtful == 1)
             note(details_, "a retried send was stored in another partition too");
         note(details_, result.details.violation);
         details_.withheld = result.details.withheld;
         return finish(std::move(result));
     }
     const bool is_definite = result.response || result.response.error().outcome == Outcome::not_applied;
-    if (is_definite && !may_follow_success(conduct_.kind, refusal, static_cast<bool>(parts_.repeat_failed)))
+    if (is_definite && !may_follow_success(conduct_.kind, refusal, static_cast<bool>(parts_.on_late_retry)))
         note(details_, fmt::format("the retry of a call that succeeded fails with {}", error_name(refusal)));
     details_.status = 200;
     details_.error.clear();
@@ -311,10 +312,10 @@ void SqsCall::on_retry_after_success(SqsResult result) {
 void SqsCall::finish(SqsResult result) {
     result.details = std::move(details_);
     Callback<void(SqsResult)> done = std::move(parts_.done);
-    Callback<void(std::string)> repeat_failed = std::move(parts_.repeat_failed);
+    Callback<void(LateRetry)> on_late_retry = std::move(parts_.on_late_retry);
     std::exchange(release_, nullptr)();
     if (done) return done(std::move(result));
-    if (!result.details.violation.empty()) repeat_failed("in a late retry, " + result.details.violation);
+    on_late_retry({.violation = std::move(result.details.violation)});
 }
 
 }  // namespace quern::harness::aws

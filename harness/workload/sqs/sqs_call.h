@@ -38,8 +38,8 @@ public:
         std::string invocation;
         uint64_t seed = 0;
         Callback<void(SqsResult)> done;
-        // If it is set, `done` runs before a response counts as lost, and this learns what is wrong with the retry.
-        Callback<void(std::string)> repeat_failed{};
+        // If it is set, `done` runs before a response counts as lost, and this learns how the retry ends.
+        Callback<void(LateRetry)> on_late_retry{};
     };
     // `release` destroys this object.
     SqsCall(Session& session, Parts parts, Callback<void()> release);

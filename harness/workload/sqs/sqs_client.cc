@@ -110,12 +110,12 @@ public:
     Impl(Env& env, SqsOptions options) : session_(env, std::move(options)) {}
 
     void call(const Operation& operation, const wire::Request& request, uint64_t variant,
-              Callback<void(SqsResult)> done, Callback<void(std::string)> repeat_failed) {
+              Callback<void(SqsResult)> done, Callback<void(LateRetry)> on_late_retry) {
         Prng random(variant);
         Parts parts = parts_of(operation, random);
         parts.done = std::move(done);
         if (operation.kind == OpKind::send || operation.kind == OpKind::purge)
-            parts.repeat_failed = std::move(repeat_failed);
+            parts.on_late_retry = std::move(on_late_retry);
         if (!session_.is_settled) choose_conduct(parts, random);
         if (const auto* cancel = std::get_if<wire::CancelRedriveRequest>(&request.operation))
             return cancel_task(operation, request.queue_name, cancel->id, std::move(parts), random);
@@ -163,7 +163,7 @@ private:
         if (!session_.options.calls_are_remembered || conduct.kind == OpKind::bad_request) return;
         const bool is_on_messages = conduct.kind <= OpKind::purge;
         conduct.is_impatient = is_on_messages && random.chance(1, 24);
-        if (parts.repeat_failed) {
+        if (parts.on_late_retry) {
             conduct.loses_response = random.chance(1, conduct.kind == OpKind::purge ? 2 : 5);
             conduct.pause = pause_up_to(random.chance(1, 2) ? aws::late_retry_max : Duration::seconds(2), random);
             return;
@@ -228,8 +228,8 @@ Duration SqsClient::time_limit(const SqsOptions& options, const Operation& opera
 }
 
 void SqsClient::call(const Operation& operation, const wire::Request& request, uint64_t variant,
-                     Callback<void(SqsResult)> done, Callback<void(std::string)> repeat_failed) {
-    impl_->call(operation, request, variant, std::move(done), std::move(repeat_failed));
+                     Callback<void(SqsResult)> done, Callback<void(LateRetry)> on_late_retry) {
+    impl_->call(operation, request, variant, std::move(done), std::move(on_late_retry));
 }
 
 void SqsClient::settle() { impl_->settle(); }

@@ -40,6 +40,11 @@ struct SqsResult {
     std::vector<std::string> names;  // status: the permission labels
 };
 
+struct LateRetry {
+    bool is_in_doubt = false;  // an attempt got no definite response, and may still arrive
+    std::string violation{};   // how the response differs from the first; empty if it does not
+};
+
 class SqsClient {
 public:
     SqsClient(Env& env, SqsOptions options);
@@ -53,11 +58,11 @@ public:
     // Copies what it needs. `operation.protocol` chooses the protocol, and `variant` all else that the request leaves
     // open: single or batch action, framing, impatience, which bad request. `done` runs from the loop.
     //
-    // If `repeat_failed` is set, a send or purge that has succeeded may be retried up to 40 s after `done`, as if its
-    // response had been lost. That must change nothing; the callback is told if the response differs. Pass it only if
-    // the queue is never deleted.
+    // If `on_late_retry` is set, a send or purge that has succeeded may be retried up to 40 s after `done`, as if its
+    // response had been lost. That must change nothing; the callback is told how each retry ends. Pass it only if the
+    // queue is not deleted before settle().
     void call(const Operation& operation, const wire::Request& request, uint64_t variant,
-              Callback<void(SqsResult)> done, Callback<void(std::string violation)> repeat_failed = {});
+              Callback<void(SqsResult)> done, Callback<void(LateRetry)> on_late_retry = {});
     // Sends the pending late retries now. From then on the client causes no delays or retries of its own.
     void settle();
 

@@ -41,7 +41,7 @@ protected:
         std::optional<SqsResult> result;
         client->call(
             operation, request, ++variant, [&](SqsResult got) { result = std::move(got); },
-            [](const std::string& violation) { ADD_FAILURE() << violation; });
+            [](const LateRetry& retry) { EXPECT_EQ(retry.violation, ""); });
         world.run_until([&] { return result.has_value(); }, SqsClient::time_limit(options, operation));
         EXPECT_EQ(result.value().details.violation, "") << result->details.action;
         actions.insert(result->details.action);
