@@ -261,6 +261,12 @@ void Call::on_error_response(wire::Response response) {
     }
     // The state machine has answered for this token, and so for all attempts.
     const bool definite = response.index && request_.token.session;
+    // But it does not remember an SDK's receive whose leases have ended.
+    const bool no_room = error.code == ErrorCode::over_limit || error.code == ErrorCode::cancelled;
+    if (definite && no_room && outcome_.in_doubt() && request_.token.sdk_call &&
+        std::holds_alternative<wire::ReceiveRequest>(request_.operation)) {
+        return finish(fail(ErrorCode::outcome_unknown, "the retry of a receive was refused: " + error.detail));
+    }
     outcome_.attempt_ended(error.outcome, definite);
     if (error.outcome == Outcome::unknown) {
         // A token counts once in its queue. What may have been done there must not be done again in another queue that

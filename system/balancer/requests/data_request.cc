@@ -19,6 +19,18 @@ constexpr int64_t deletion_unheard_ms_max = metadata::MetadataCache::Options{}.l
 // How long the empty answer to a displaced poll is held back.
 constexpr Duration displaced_poll_pause = Duration::milliseconds(100);
 
+// True if a receive was refused although an earlier attempt may have had leases, which have ended. The group then takes
+// an SDK's receive for a new one. Any other goes on without its token, and its refusal has no index.
+bool refuses_only_this_attempt(const wire::Request& request, const Answer& answer) {
+    if (!std::holds_alternative<wire::ReceiveRequest>(request.operation)) return false;
+    const ErrorCode code = answer.summary.error.code;
+    if (request.token.sdk_call) return code == ErrorCode::over_limit || code == ErrorCode::cancelled;
+    if (code != ErrorCode::over_limit) return false;
+    const Buffer& head = answer.message.head;
+    const Result<wire::Response> response = wire::decode_response(head, static_cast<uint32_t>(head.size()));
+    return response && !response->index;
+}
+
 }  // namespace
 
 DataRequest::DataRequest(const Context& context, AnswerSink& sink, Identity& identity, Arrived arrived)
@@ -261,13 +273,7 @@ void DataRequest::replied(Result<GroupReply> result) {
         if (!count_correction(error)) return;
         return send_record();
     }
-    // A repeated receive whose leases have ended goes on without its token. Its refusal has no index then, and does not
-    // stand for the earlier attempts.
-    if (code == ErrorCode::over_limit && call_.ambiguous()) {
-        const Buffer& head = result->answer.message.head;
-        const Result<wire::Response> response = wire::decode_response(head, static_cast<uint32_t>(head.size()));
-        if (response && !response->index) return refuse_in_doubt(error);
-    }
+    if (call_.ambiguous() && refuses_only_this_attempt(arrived_.request, result->answer)) return refuse(error);
     if (outdated(result->answer)) {
         state_ = State::delivering;
         answer_ = std::make_unique<Answer>(std::move(result->answer));
