@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "harness/plan/node_limits.h"
 #include "harness/workload/sqs/sqs_client.h"
 #include "harness/workload/texts.h"
 
@@ -18,6 +19,13 @@ SqsOptions sqs_timeouts(const RunPlan& plan, const client::CallOptions& options)
     sqs.request_timeout = std::max(options.timeout, Duration::milliseconds(plan.request_timeout_ms));
     sqs.attempt_timeout = std::max(options.timeout / 4, Duration::milliseconds(plan.attempt_timeout_ms));
     return sqs;
+}
+
+bool has_usual_sdk_call_table(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    const SdkCallBounds& table = limits.tables.group.sdk_calls;
+    return table.calls_max >= SdkCallBounds{}.calls_max && table.kept_ms >= SdkCallBounds{}.kept_ms;
 }
 
 // Even a plan without deletions recreates its partitioned queues at the end. A retry that is still in flight then acts
@@ -141,6 +149,7 @@ SqsOptions WorkClient::sqs_options(const client::CallOptions& options) {
     if (plan_.attacks.empty())
         sqs.attributes_of = [](std::string_view body) { return attributes_text(body, body.size()); };
     sqs.calls_are_remembered = !throttles(plan_.limits) && plan_.sessions_max == 0;
+    sqs.identifies_all_calls = has_usual_sdk_call_table(plan_);
     return sqs;
 }
 

@@ -72,6 +72,13 @@ Duration wait_for_messages(const Operation& operation) {
     return Duration::milliseconds(operation.wait_ms + (operation.default_wait ? 1000 : 0));
 }
 
+// A receive is not among these, since its duplicate only takes leases that nobody sees.
+bool changes_messages(OpKind kind) {
+    using enum OpKind;
+    return kind == send || kind == remove || kind == change_visibility || kind == purge || kind == redrive ||
+           kind == cancel_redrive;
+}
+
 Duration pause_up_to(Duration most, Prng& random) {
     return {static_cast<int64_t>(random.below(static_cast<uint64_t>(most.ns)))};
 }
@@ -116,6 +123,7 @@ public:
         parts.done = std::move(done);
         if (operation.kind == OpKind::send || operation.kind == OpKind::purge)
             parts.on_late_retry = std::move(on_late_retry);
+        if (!session_.options.identifies_all_calls && changes_messages(operation.kind)) parts.invocation.clear();
         if (!session_.is_settled) choose_conduct(parts, random);
         if (const auto* cancel = std::get_if<wire::CancelRedriveRequest>(&request.operation))
             return cancel_task(operation, request.queue_name, cancel->id, std::move(parts), random);

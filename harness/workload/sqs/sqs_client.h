@@ -32,6 +32,9 @@ struct SqsOptions {
     std::function<std::string(std::string_view body)> attributes_of{};
     // False if small limits may make the cluster forget a call. No attempt that may have taken effect is then retried.
     bool calls_are_remembered = true;
+    // False if a group may forget an SDK call even while a gateway retries it, and so apply it twice. Calls for which
+    // that matters then carry no invocation ID, which makes the gateway use a session of its own.
+    bool identifies_all_calls = true;
 };
 
 struct SqsResult {
