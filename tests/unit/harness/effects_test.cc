@@ -274,6 +274,18 @@ TEST(ReceiptEffects, each_result_and_visibility_is_that_of_the_log) {
     EXPECT_EQ(h.violated(), "Q32 Q13");
 }
 
+TEST(ReceiptEffects, a_receipt_of_a_further_partition_is_invalid_once_the_deletion_has_begun) {
+    for (const auto& [queue, deleted_at, expected] : {std::tuple{9, 25, ""}, {9, 40, "Q32"}, {7, 25, "Q32"}}) {
+        LoggedHistory h;
+        h.open(2, 9);
+        ReceiptUse& use = LoggedHistory::over_sqs(h.remove(30, 1, 1)).receipts[0];
+        use.receipt.queue = QueueId(queue);
+        use.result = ErrorCode::receipt_invalid;
+        h.add(OpKind::delete_queue, deleted_at, 50);
+        EXPECT_EQ(h.violated(), expected) << queue << " deleted at " << deleted_at;
+    }
+}
+
 TEST(PurgeEffects, every_partition_is_purged_once) {
     LoggedHistory h;
     h.open(2, 9);
@@ -301,6 +313,20 @@ TEST(StatusEffects, counts_are_sums_of_what_the_partitions_had_during_the_call) 
     for (const uint64_t ready : {1u, 2u, 3u, 4u}) {
         status.counters.ready = ready;
         EXPECT_EQ(h.violated(), ready == 2 || ready == 3 ? "" : "Q14") << ready;
+    }
+}
+
+TEST(StatusEffects, a_status_or_purge_may_skip_a_partition_once_the_deletion_has_begun) {
+    for (const auto& [deleted_at, expected] : {std::pair{25, ""}, {40, "Q14 Q17"}}) {
+        LoggedHistory h;
+        h.open(2, 9);
+        h.log_send(11, "a", 1, 9);
+        LoggedHistory::over_sqs(h.send(10, "a", 1)).at.queue = QueueId(9);
+        LoggedHistory::over_sqs(h.add(OpKind::status, 28, 29));
+        LoggedHistory::over_sqs(h.add(OpKind::purge, 30, 32));
+        h.log(31, 7, queue::Purge{}, {queue::PurgeReply{0}});
+        h.add(OpKind::delete_queue, deleted_at, 50);
+        EXPECT_EQ(h.violated(), expected) << "deleted at " << deleted_at;
     }
 }
 
