@@ -1,6 +1,10 @@
 #include "harness/workload/recorder.h"
 
+#include <algorithm>
+#include <string_view>
+
 #include "harness/workload/queue_requests.h"
+#include "harness/workload/sqs/encoding.h"
 #include "system/base/checksum.h"
 
 namespace quern::harness {
@@ -16,11 +20,29 @@ void take(Operation& op, const wire::SendResponse& body) {
     }
 }
 
+// The late retry of an SQS send has a trace header of its own, "Root=1-ATTEMPT-INVOCATION". It becomes the last
+// attribute if that retry is stored in a recreated queue. Returns the size of that attribute; 0 if there is none.
+size_t bytes_of_retry_trace(std::string_view attributes) {
+    constexpr std::string_view name = "AWSTraceHeader";
+    constexpr std::string_view root = "Root=1-";
+    constexpr size_t prefix_bytes = 6;
+    const size_t at = attributes.rfind(name);
+    if (at == std::string_view::npos || at < prefix_bytes) return 0;
+    const std::string_view value = attributes.substr(at + name.size());
+    if (!value.starts_with(root)) return 0;
+    const size_t dash = value.find_first_not_of("0123456789", root.size());
+    const bool is_of_retry = dash != std::string_view::npos && aws::to_uuid(value.substr(dash + 1));
+    return is_of_retry ? attributes.size() - at + prefix_bytes : 0;
+}
+
 SeenMessage seen_of(const wire::ReceivedMessage& message) {
     SeenMessage seen;
     seen.seq = message.seq;
     seen.receive_count = message.receive_count;
     seen.size_bytes = static_cast<uint32_t>(message.content.size() - message.label_bytes);
+    std::string_view attributes = message.content.text().substr(0, seen.size_bytes);
+    attributes.remove_prefix(std::min<size_t>(message.body_bytes, attributes.size()));
+    seen.size_bytes -= static_cast<uint32_t>(bytes_of_retry_trace(attributes));
     seen.hash = hash64(message.content.span().first(seen.size_bytes));
     seen.sent = message.sent;
     seen.first_received = message.first_received;
