@@ -18,6 +18,13 @@ wire::Request on_subscribed_queue(wire::Operation operation) {
     return request;
 }
 
+// The library's consumers have the subscriber's user, and keep up to three long polls each waiting on an empty queue.
+bool consumers_may_take_all_polls(TestBed& bed) {
+    constexpr size_t polls_per_consumer_max = 3;
+    const auto consumers = static_cast<size_t>(bed.plan().library_clients);
+    return consumers * polls_per_consumer_max >= bed.cluster().shape().tables.polls_max;
+}
+
 }  // namespace
 
 SubscriptionRun::SubscriptionRun(TestBed& bed, Supervisor& supervisor)
@@ -44,7 +51,8 @@ void SubscriptionRun::settle(Administrator& administrator) {
     const sim::SimTime limit = bed_.now() + subscription_ends_within;
     while (!done() && bed_.now() < limit && bed_.clock().time_left())
         supervisor_.run_until(done, Duration::milliseconds(100));
-    if (!done() && !has_expired_messages(administrator) && bed_.clock().time_left()) {
+    const bool starved = subscriber_.is_throttled() && consumers_may_take_all_polls(bed_);
+    if (!done() && !starved && !has_expired_messages(administrator) && bed_.clock().time_left()) {
         bed_.found("C4", fmt::format("long after the heal a subscription has not handed over {} acknowledged messages",
                                      subscriber_.unfinished()));
     }
