@@ -8,6 +8,7 @@
 #include "harness/plan/node_limits.h"
 #include "harness/testbed/disturbance_log.h"
 #include "harness/testbed/log_checks.h"
+#include "harness/testbed/recovery_times.h"
 
 namespace quern::harness {
 
@@ -105,6 +106,72 @@ void add_lasting_excuses(Disturbances& disturbances, const RunPlan& plan, const 
     if (wrong_ns != never_ns) disturbances.add({"clock", Excuse::service | Excuse::clock, {wrong_ns, never_ns}});
 }
 
+// Returns the times at which the calls may have used up a limit of so many requests a second. `cost` says how many
+// requests one attempt of a call makes. A quarter of the limit is left for logins and for clients outside the history.
+std::vector<Interval> times_at_rate_limit(const History& history, size_t per_second,
+                                          int64_t (*cost)(const Operation&)) {
+    constexpr int64_t held_ns = Duration::seconds(1).ns;
+    std::vector<std::pair<int64_t, int64_t>> changes;
+    for (const Operation& op : history.operations) {
+        const int64_t each = cost(op);
+        if (each == 0) continue;
+        const int64_t retries = std::max<int64_t>(op.sqs.attempts, 1) - 1;
+        changes.emplace_back(op.invoked_ns, each * (1 + retries));
+        changes.emplace_back(op.invoked_ns + held_ns, -each);
+        if (retries > 0) changes.emplace_back(std::min(op.returned_ns, history.ended_ns) + held_ns, -each * retries);
+    }
+    std::ranges::sort(changes);
+    const auto threshold = static_cast<int64_t>(per_second - per_second / 4);
+    std::vector<Interval> times;
+    int64_t held = 0;
+    for (const auto& [at_ns, change] : changes) {
+        if (held >= threshold) times.back().until_ns = at_ns;
+        const bool begins = held < threshold && held + change >= threshold;
+        if (begins && (times.empty() || times.back().until_ns + held_ns < at_ns)) times.push_back({at_ns, at_ns});
+        held += change;
+    }
+    return times;
+}
+
+// The gateway may read a record before it changes it.
+int64_t catalogue_requests_of(const Operation& op) {
+    const bool is_exempt = op.kind <= OpKind::status || op.kind == OpKind::lookup || op.kind == OpKind::list_tags ||
+                           op.kind == OpKind::bad_request;
+    if (is_exempt) return 0;
+    size_t bytes = 0;
+    for (const auto& [key, value] : op.tags) bytes += key.size() + value.size();
+    return (op.is_sqs() ? 2 : 1) + static_cast<int64_t>(bytes / 1024);
+}
+
+// Native clients retry a throttled request unseen, so only the load shows when that may have happened.
+void add_catalogue_throttling(Disturbances& disturbances, const History& history, const RunPlan& plan) {
+    const size_t per_second = usual_tuning.catalogue_requests_per_second_max;
+    for (const Interval busy : times_at_rate_limit(history, per_second, catalogue_requests_of)) {
+        disturbances.add({"rate_limit", Excuse::service, extended(busy, RecoveryTimes(plan).reconnection())});
+    }
+}
+
+// If users evict each other from a balancer's cache, each SQS request may be a lookup of an uncached key. At the limit
+// on those, the gateway also throttles wrong signatures for a while.
+void add_key_throttling(Disturbances& disturbances, const History& history, const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    const Tuning& tuning = limits.tuning;
+    if (tuning.cached_users_max >= usual_tuning.cached_users_max &&
+        tuning.cached_bytes_max >= usual_tuning.cached_bytes_max) {
+        return;
+    }
+    const std::vector<Interval> busy = times_at_rate_limit(
+        history, tuning.key_lookups_per_second_max, [](const Operation& op) -> int64_t { return op.is_sqs() ? 1 : 0; });
+    for (const Operation& op : history.operations) {
+        if (op.sqs.retried_after != ErrorCode::overloaded && !(op.is_sqs() && op.error == ErrorCode::overloaded))
+            continue;
+        const Duration after = op.kind == OpKind::bad_request ? tuning.secret_patience : Duration{};
+        if (std::ranges::any_of(busy, [&](Interval each) { return extended(each, after).overlaps(during(op)); }))
+            disturbances.add({.reason = "rate_limit", .when = during(op), .clients = {op.client}});
+    }
+}
+
 }  // namespace
 
 bool has_little_memory(const RunPlan& plan) {
@@ -157,6 +224,8 @@ void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults) {
     history.ended_ns = bed.now().ns;
     Disturbances disturbances = bed.disturbances().resolve();
     add_lasting_excuses(disturbances, bed.plan(), faults);
+    add_catalogue_throttling(disturbances, history, bed.plan());
+    add_key_throttling(disturbances, history, bed.plan());
     CheckOptions options = check_options(bed.plan(), faults);
     options.disturbances = &disturbances;
     options.prompt_ms = wake_up_ms;
