@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <queue>
 
 #include <fmt/format.h>
@@ -17,6 +18,14 @@ using LiveCounts = std::array<uint64_t, 3>;  // ready, delayed, leased
 LiveCounts counts_as_reported(const QueueJournal::State& state, const Operation& op) {
     const uint64_t leaving = op.is_sqs() ? state.leaving : 0;
     return {state.counters.ready, state.counters.delayed - leaving, state.counters.leased + leaving};
+}
+
+// True if the partition holds no messages in this state, which is one of its journal's. A closed one keeps those that it
+// had if it opens again, as after a move.
+bool holds_nothing(const QueueJournal& journal, const QueueJournal::State& state) {
+    if (state.open) return state.counters.live() == 0;
+    return &state == &journal.states.front() || &state == &journal.states.back() ||
+           std::prev(&state)->counters.live() == 0;
 }
 
 // True if a status can have reported these counts. Partitions are asked one after the other, and one that was being
@@ -34,7 +43,7 @@ bool may_have_counts(const std::vector<const QueueJournal*>& partitions, const O
         uint64_t least = own.empty() ? UINT64_MAX : 0;
         uint64_t most = 0;
         for (const QueueJournal::State& state : states) {
-            if (!state.open && is_first) continue;
+            if (!state.open && (is_first || !holds_nothing(*journal, state))) continue;
             own.insert(counts_as_reported(state, op));
             least = std::min(least, state.counters.live_bytes);
             most = std::max(most, state.counters.live_bytes);
@@ -60,7 +69,7 @@ bool was_emptied(const QueueJournal& journal, const Operation& op) {
     if (!applied_during(journal.purges, during(op)).empty()) return true;
     const auto states = states_during(journal, during(op));
     return states.empty() || states.front().at_ns >= op.invoked_ns ||
-           std::ranges::any_of(states, [](const QueueJournal::State& state) { return state.counters.live() == 0; });
+           std::ranges::any_of(states, [&](const QueueJournal::State& state) { return holds_nothing(journal, state); });
 }
 
 }  // namespace

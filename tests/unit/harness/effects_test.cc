@@ -330,6 +330,27 @@ TEST(StatusEffects, a_status_or_purge_may_skip_a_partition_once_the_deletion_has
     }
 }
 
+TEST(StatusEffects, a_status_or_purge_may_skip_a_closed_partition_only_if_it_is_empty_or_gone) {
+    for (const auto& [has_message, reopens, expected] :
+         {std::tuple{true, true, "Q14 Q17"}, {false, true, ""}, {true, false, ""}}) {
+        LoggedHistory h;
+        h.open(2, 9);
+        if (has_message) {
+            h.log_send(11, "a", 1, 9);
+            LoggedHistory::over_sqs(h.send(10, "a", 1)).at.queue = QueueId(9);
+        }
+        h.log(25, 9, queue::SealQueue{}, {queue::Done{}});
+        LoggedHistory::over_sqs(h.add(OpKind::status, 28, 29));
+        LoggedHistory::over_sqs(h.add(OpKind::purge, 30, 32));
+        h.log(31, 7, queue::Purge{}, {queue::PurgeReply{0}});
+        queue::EnsureQueue ensure;
+        ensure.attributes = h.history.operations[0].attributes;
+        ensure.home = h.version = CatalogueVersion(8);
+        if (reopens) h.log(40, 9, ensure, {queue::Done{}});
+        EXPECT_EQ(h.violated(), expected) << "message " << has_message << ", reopens " << reopens;
+    }
+}
+
 TEST(StatusEffects, bytes_are_summed_over_the_partitions) {
     LoggedHistory h;
     h.open(2, 9);
