@@ -150,6 +150,13 @@ void EffectCheck::check_were_delivered() const {
     const auto may_be_lost = [this](const Operation* op) {
         const Disturbances* disturbances = options_.history.disturbances;
         if (!op->ok() || op->sqs.attempts > 1) return op->possible();
+        // A balancer repeats a slow attempt, with small limits after this time. An empty receive is not remembered, so
+        // the slower of the two counts as a new one (docs/concepts/guarantees.md).
+        constexpr int64_t least_attempt_ms = 100;
+        const int64_t took_ms = (op->returned_ns - op->invoked_ns) / 1'000'000;
+        const int64_t wait_ms =
+            op->default_wait ? timeline_.least(Attribute::receive_wait_ms, during(*op)) : op->wait_ms;
+        if (op->seen.empty() && took_ms >= wait_ms + least_attempt_ms) return true;
         return may_leave_out(*op) || (disturbances != nullptr && disturbances->excuse(*op, Excuse::service));
     };
     std::vector<const Operation*> lossy;
