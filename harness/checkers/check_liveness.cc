@@ -43,6 +43,8 @@ Figures figures_of(const History& history, const Phase& phase, const std::string
         if (op.kind == OpKind::receive && op.wait_ms > 0) continue;
         const bool done = op.ok() && op.returned();
         times.push_back(done ? op.returned_ns - op.invoked_ns : never_ns);
+        // A delete follows only a receive that got something, so their number varies at an equal offered load.
+        if (op.kind == OpKind::remove) continue;
         figures.done += done && op.returned_ns <= phase.until_ns + in_time_ns ? 1 : 0;
     }
     if (times.empty()) return figures;
