@@ -1,11 +1,11 @@
 #include "harness/plan/planned_operation.h"
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 
 #include <fmt/format.h>
 
+#include "harness/history/attribute_timeline.h"
 #include "harness/plan/parse_number.h"
 #include "system/base/limits.h"
 
@@ -15,14 +15,12 @@ namespace {
 
 constexpr int64_t second_ns = 1'000'000'000;
 
-constexpr std::array<std::string_view, 15> setting_names = {"message_bytes_max",     "queue_messages_max",
-                                                            "queue_bytes_max",       "overflow",
-                                                            "visibility_ms",         "delay_ms",
-                                                            "retention_ms",          "receive_wait_ms",
-                                                            "leased_messages_max",   "partitions",
-                                                            "content_deduplication", "group_deduplication",
-                                                            "priority_levels",       "paused",
-                                                            "receives_max"};
+bool is_attribute_name(std::string_view name) {
+    for (size_t i = 0; i < attribute_count; ++i) {
+        if (attribute_name(static_cast<Attribute>(i)) == name) return true;
+    }
+    return false;
+}
 
 bool is_listing(OpKind kind) { return kind == OpKind::list_queues || kind == OpKind::list_sources; }
 
@@ -112,7 +110,7 @@ bool protocol_of(std::string_view text, Protocol& protocol) {
 
 bool setting_of(std::string_view name, std::string_view value, PlannedSettings& settings) {
     if (name != dead_letter_setting) {
-        return std::ranges::count(setting_names, name) > 0 && parse_number(value, settings[std::string(name)]);
+        return is_attribute_name(name) && parse_number(value, settings[std::string(name)]);
     }
     uint64_t queue = 0;
     if (value != "none" && (!queue_of(value, queue) || queue > INT64_MAX)) return false;
