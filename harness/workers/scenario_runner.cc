@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "harness/workers/run_directory.h"
+#include "harness/workers/script_problem.h"
 #include "harness/workers/test_input.h"
 #include "harness/workers/worker_pool.h"
 #include "system/base/duration_text.h"
@@ -144,7 +145,8 @@ private:
             if (!tick("running --" + name, exited)) return false;
         }
         command.exit = command.tree->exit().value_or(os::ChildExit{});
-        return true;
+        const std::optional<std::string> problem = command.exit.ok() ? std::nullopt : shell_script_problem(text);
+        return !problem || end(Status::setup_error, fmt::format("--{}: {}", name, *problem));
     }
 
     bool run_step(const std::string& name, const std::string& text) {
@@ -174,7 +176,10 @@ private:
                             typed_duration(runner_.limits_.stop.to_milliseconds())));
         }
         const std::optional<WorkerPool::Problem>& problem = pool_.problem();
-        return !problem || end(problem->status, problem->reason);
+        if (!problem) return true;
+        if (const std::optional<std::string> cause = script_problem(scenario_.worker))
+            return end(Status::setup_error, "cannot start the worker: " + *cause);
+        return end(problem->status, problem->reason);
     }
 
     void run_check() {
@@ -262,8 +267,7 @@ consumer::RunResult ScenarioRunner::confirm(const consumer::Scenario& scenario, 
     if (result.status == Status::passed) {
         notes_.insert(
             "A run failed with skipped time, but passed when its leases ran out in real time. If the worker's own "
-            "locks "
-            "expire, shorter ones make the test faster.");
+            "locks expire, shorter ones make the test faster.");
     }
     return result;
 }

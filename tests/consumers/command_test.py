@@ -241,6 +241,17 @@ class BadPrograms(Case):
         self.says_once(2, "--setup did not finish within 200ms", *ORDERS, "--setup", CHILDREN + "wait",
                        "--command-limit", "200ms", "--stop-limit", "200ms", "--", *WORKER)
 
+    def test_missing_or_windows_script_is_not_blamed_on_the_consumer(self):
+        (self.here / "dos.sh").write_bytes(b"#!/bin/sh\r\ntrue\r\n")
+        (self.here / "dos.sh").chmod(0o755)
+        for command, message in {"./dos.sh": "dos.sh has Windows line endings",
+                                 "sh dos.sh": "dos.sh has Windows line endings",
+                                 f"{sys.executable} missing.py x": "there is no file missing.py"}.items():
+            with self.subTest(command):
+                self.says_once(2, message, *ORDERS, "--check", command, "--", *WORKER)
+                self.says_once(2, message, *ORDERS, "--", *command.split())
+        self.assertFalse((self.here / "quern-scenarios").exists())
+
     def test_hanging_check(self):
         # The limit also bounds the worker's start, so it cannot be short.
         self.says_once(2, "--check did not finish within 5s", *ORDERS, "--check", CHILDREN + "wait", "--command-limit",
