@@ -11,6 +11,15 @@
 
 namespace quern::os {
 
+namespace {
+
+bool are_known_zeros(Parts parts) {
+    const uint8_t* zeros = Buffer::zeros(0).data();
+    return std::all_of(parts.begin(), parts.end(), [zeros](ByteSpan part) { return part.data() == zeros; });
+}
+
+}  // namespace
+
 void FileDescriptors::close() const {
     if (direct >= 0) ::close(direct);
     if (cached >= 0) ::close(cached);
@@ -38,6 +47,8 @@ Result<void> DirectWriter::write_in_pieces(int file, uint64_t offset_bytes, Part
         QUERN_ASSERT(buffer_ != nullptr);
         (void)::madvise(buffer_.get(), buffer_bytes, MADV_HUGEPAGE);
     }
+    const bool zeros = are_known_zeros(parts);
+    if (!zeros) zeroed_bytes_ = 0;
     size_t filled_bytes = 0;
     const auto write_piece = [&](Durability reach) {
         const ByteSpan piece(buffer_.get(), filled_bytes);
@@ -52,8 +63,9 @@ Result<void> DirectWriter::write_in_pieces(int file, uint64_t offset_bytes, Part
                 if (durability == Durability::these_bytes) durability = Durability::whole_file;
             }
             const size_t count = std::min(rest.size(), buffer_bytes - filled_bytes);
-            std::memcpy(buffer_.get() + filled_bytes, rest.data(), count);
+            if (filled_bytes + count > zeroed_bytes_) std::memcpy(buffer_.get() + filled_bytes, rest.data(), count);
             filled_bytes += count;
+            if (zeros) zeroed_bytes_ = std::max(zeroed_bytes_, filled_bytes);
             rest = rest.subspan(count);
         }
     }

@@ -28,7 +28,7 @@ public:
     // True if this write would go past the page cache: the file has a direct descriptor, the write consists of whole
     // blocks, and the file system has not refused one before.
     bool is_direct(FileDescriptors file, uint64_t offset_bytes, Parts parts) const;
-    // Works as write_all() does, with whichever descriptor fits.
+    // Works as write_all() does, with whichever descriptor fits. Consecutive writes of Buffer::zeros() copy nothing.
     Result<void> write(FileDescriptors file, uint64_t offset_bytes, Parts parts, Durability durability);
 
 private:
@@ -38,6 +38,7 @@ private:
         void operator()(uint8_t* bytes) const { std::free(bytes); }
     };
     std::unique_ptr<uint8_t, Free> buffer_;  // direct writes need aligned memory; made for the first one
+    size_t zeroed_bytes_ = 0;                // the length of a prefix of the buffer that is known to be zeros
     bool refused_ = false;
 };
 

@@ -86,6 +86,15 @@ auto after_plain(Core core, Callback<void(Result<void>)> done) {
     };
 }
 
+// May run on a lane: Buffer::zeros() is static memory without a reference count.
+std::vector<ByteSpan> zero_parts(size_t size_bytes) {
+    std::vector<ByteSpan> parts;
+    for (size_t at = 0; at < size_bytes; at += Buffer::zeros_max) {
+        parts.push_back(Buffer::zeros(std::min(Buffer::zeros_max, size_bytes - at)).span());
+    }
+    return parts;
+}
+
 // Zero-fills in steps, so that other jobs of the lane get their turn, and syncs them, so that the
 // blocks' state is final before the first real write.
 class AllocateJob final : public DiskJob {
@@ -113,14 +122,13 @@ private:
             if (auto reserved = reserve(file.cached, size_bytes_); !reserved) return reserved;
         }
         if (next_bytes_ < size_bytes_) {
-            static const uint8_t zeros[allocate_step_bytes] = {};
-            const ByteSpan piece(zeros, std::min(allocate_step_bytes, size_bytes_ - next_bytes_));
-            const Parts parts(&piece, 1);
+            const uint64_t step_bytes = std::min(allocate_step_bytes, size_bytes_ - next_bytes_);
+            const std::vector<ByteSpan> parts = zero_parts(step_bytes);
             DirectWriter& writer = core_->disk.background_writer;
             const bool direct = writer.is_direct(file, next_bytes_, parts);
             if (auto filled = writer.write(file, next_bytes_, parts, Durability::none); !filled) return filled;
-            next_bytes_ += piece.size();
-            unsynced_bytes_ += piece.size();
+            next_bytes_ += step_bytes;
+            unsynced_bytes_ += step_bytes;
             const uint64_t sync_bytes = direct ? allocate_sync_bytes_direct : allocate_sync_bytes_cached;
             if (next_bytes_ < size_bytes_ && unsynced_bytes_ < sync_bytes) return {};
         }

@@ -64,6 +64,22 @@ TEST_F(DirectWrites, take_whole_blocks_of_any_number_in_any_parts) {
     EXPECT_EQ(contents(file_.cached), "");
 }
 
+// Zeros are not copied into the buffer where it has them already.
+TEST_F(DirectWrites, of_zeros_and_of_data_do_not_leak_into_each_other) {
+    const auto write_zeros = [&](size_t size_bytes) {
+        const std::vector<ByteSpan> parts(size_bytes / block, Buffer::zeros(block).span());
+        EXPECT_TRUE(set_size(file_.direct, 0) && writer_.write(file_, 0, parts, Durability::none));
+        EXPECT_TRUE(contents(file_.direct) == std::string(size_bytes, '\0')) << size_bytes;
+    };
+    for (const size_t data_bytes : {8 * block, block, buffer}) {
+        const std::string text = pattern(data_bytes);
+        const std::vector<ByteSpan> parts{Buffer::zeros(block).span(), as_bytes(text)};
+        ASSERT_TRUE(set_size(file_.direct, 0) && writer_.write(file_, 0, parts, Durability::none));
+        EXPECT_TRUE(contents(file_.direct) == std::string(block, '\0') + text) << data_bytes;
+        for (const size_t size : {2 * block, block, 4 * block, buffer + block}) write_zeros(size);
+    }
+}
+
 TEST_F(DirectWrites, leave_parts_of_blocks_to_the_page_cache) {
     ASSERT_TRUE(write(0, "x"));
     ASSERT_TRUE(write(1, pattern(block)));
