@@ -3,7 +3,8 @@
 // copied or destroyed elsewhere. Private to this room.
 #pragma once
 
-#include <condition_variable>
+#include <semaphore.h>
+
 #include <deque>
 #include <memory>
 #include <mutex>
@@ -51,8 +52,8 @@ std::unique_ptr<DiskJob> make_job(Work work, After after) {
 // Performs jobs in the order they were submitted. The thread starts with the first job.
 class DiskLane {
 public:
-    DiskLane(EventLoop& loop, const char* name) : loop_(loop), name_(name) {}
-    ~DiskLane() { stop(); }
+    DiskLane(EventLoop& loop, const char* name);
+    ~DiskLane();
     DiskLane(const DiskLane&) = delete;
     DiskLane& operator=(const DiskLane&) = delete;
 
@@ -65,12 +66,17 @@ public:
     EventLoop& loop() { return loop_; }
 
 private:
+    void push(std::unique_ptr<DiskJob> job);
+    // Waits for the next job. Returns null once the lane is stopping.
+    std::unique_ptr<DiskJob> pop();
     void run();
 
     EventLoop& loop_;
     const char* name_;
     std::mutex mutex_;
-    std::condition_variable wake_;
+    // Posted once per job and once by stop(). Waking through a condition variable takes a third futex call, and
+    // std::counting_semaphore spins.
+    sem_t pending_;
     std::deque<std::unique_ptr<DiskJob>> jobs_;  // guarded by mutex_
     bool stopping_ = false;                      // guarded by mutex_
     std::thread thread_;

@@ -1,0 +1,74 @@
+#include "system/os/disk/disk_lane.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <future>
+#include <string>
+
+#include "system/os/clock.h"
+
+namespace quern::os {
+namespace {
+
+class ScriptedJob final : public DiskJob {
+public:
+    ScriptedJob(std::function<bool()> step, int& completions) : step_(std::move(step)), completions_(completions) {}
+    bool perform() override { return step_(); }
+    void complete() override { ++completions_; }
+
+private:
+    std::function<bool()> step_;
+    int& completions_;
+};
+
+class DiskLanes : public testing::Test {
+protected:
+    void submit(DiskLane& lane, std::function<bool()> step) {
+        lane.submit(std::make_unique<ScriptedJob>(std::move(step), completions_));
+    }
+    bool wait_for_completions(int count) {
+        const Instant deadline = SystemClock(Duration::zero()).now() + Duration::seconds(60);
+        return loop_.run_until([&] { return completions_ == count; }, deadline);
+    }
+
+    int completions_ = 0;
+    EventLoop loop_;
+};
+
+TEST_F(DiskLanes, an_unfinished_job_continues_after_the_jobs_that_wait) {
+    std::promise<void> all_submitted;
+    std::string steps;
+    DiskLane lane(loop_, "test");
+    submit(lane, [&] {
+        if (steps.empty()) all_submitted.get_future().wait();
+        steps += "a";
+        return steps.size() == 5;
+    });
+    for (const char* name : {"b", "c"}) {
+        submit(lane, [&steps, name] {
+            steps += name;
+            return true;
+        });
+    }
+    all_submitted.set_value();
+    ASSERT_TRUE(wait_for_completions(3));
+    EXPECT_EQ(steps, "abcaa");
+}
+
+TEST_F(DiskLanes, stop_leaves_unfinished_and_later_jobs_to_the_loop) {
+    const auto held = std::make_shared<int>();
+    DiskLane lane(loop_, "test");
+    submit(lane, [held] { return false; });
+    submit(lane, [] { return true; });
+    ASSERT_TRUE(wait_for_completions(1));
+    lane.stop();
+    submit(lane, [held] { return true; });
+    EXPECT_EQ(held.use_count(), 3);
+    EXPECT_TRUE(lane.drop_jobs());
+    EXPECT_EQ(held.use_count(), 1);
+    EXPECT_EQ(completions_, 1);
+}
+
+}  // namespace
+}  // namespace quern::os
