@@ -3,11 +3,14 @@
 #include <cerrno>
 
 #include "system/base/assert.h"
+#include "system/os/disk/time_slice.h"
 #include "system/os/quiet_thread.h"
 
 namespace quern::os {
 
-DiskLane::DiskLane(EventLoop& loop, const char* name) : loop_(loop), name_(name) { ::sem_init(&pending_, 0, 0); }
+DiskLane::DiskLane(EventLoop& loop, const char* name, Urgency urgency) : loop_(loop), name_(name), urgency_(urgency) {
+    ::sem_init(&pending_, 0, 0);
+}
 
 DiskLane::~DiskLane() {
     stop();
@@ -47,6 +50,7 @@ std::unique_ptr<DiskJob> DiskLane::pop() {
 }
 
 void DiskLane::run() {
+    if (urgency_ == Urgency::urgent) shorten_time_slice();
     while (std::unique_ptr<DiskJob> job = pop()) {
         if (job->perform()) {
             loop_.post_from_any_thread([done = std::move(job)] { done->complete(); });

@@ -52,7 +52,10 @@ std::unique_ptr<DiskJob> make_job(Work work, After after) {
 // Performs jobs in the order they were submitted. The thread starts with the first job.
 class DiskLane {
 public:
-    DiskLane(EventLoop& loop, const char* name);
+    // The thread of an urgent lane gets a CPU sooner when it wakes on a busy machine (time_slice.h).
+    enum class Urgency : uint8_t { normal, urgent };
+
+    DiskLane(EventLoop& loop, const char* name, Urgency urgency = Urgency::normal);
     ~DiskLane();
     DiskLane(const DiskLane&) = delete;
     DiskLane& operator=(const DiskLane&) = delete;
@@ -73,6 +76,7 @@ private:
 
     EventLoop& loop_;
     const char* name_;
+    Urgency urgency_;
     std::mutex mutex_;
     // Posted once per job and once by stop(). Waking through a condition variable takes a third futex call, and
     // std::counting_semaphore spins.

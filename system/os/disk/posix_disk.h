@@ -21,7 +21,9 @@ namespace quern::os {
 // What all files of a disk share.
 struct DiskCore {
     explicit DiskCore(EventLoop& loop)
-        : durable(loop, "disk-durable"), background(loop, "disk-background"), reads(loop, "disk-reads") {}
+        : durable(loop, "disk-durable", DiskLane::Urgency::urgent),
+          background(loop, "disk-background"),
+          reads(loop, "disk-reads") {}
 
     // After the first failed sync every later one fails too, whatever the kernel says: the pages it
     // dropped are counted as clean by then.

@@ -1,12 +1,16 @@
 #include "system/os/disk/disk_lane.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <functional>
 #include <future>
 #include <string>
+#include <vector>
 
 #include "system/os/clock.h"
+#include "system/os/disk/posix_disk.h"
+#include "system/os/disk/time_slice.h"
 
 namespace quern::os {
 namespace {
@@ -68,6 +72,26 @@ TEST_F(DiskLanes, stop_leaves_unfinished_and_later_jobs_to_the_loop) {
     EXPECT_TRUE(lane.drop_jobs());
     EXPECT_EQ(held.use_count(), 1);
     EXPECT_EQ(completions_, 1);
+}
+
+TEST_F(DiskLanes, only_the_log_thread_has_a_short_time_slice_and_it_keeps_its_nice_value) {
+    const Duration usual = time_slice();
+    if (usual <= shortest_time_slice) GTEST_SKIP() << "this needs Linux 6.12 and the default scheduling policy";
+    constexpr int nicest = 19;
+    std::vector<std::pair<int64_t, int>> seen;
+    // New threads inherit the nice value, which the test's own thread could not take back.
+    std::thread([&] {
+        ASSERT_EQ(::setpriority(PRIO_PROCESS, 0, nicest), 0);
+        DiskCore core(loop_);
+        for (DiskLane* lane : {&core.durable, &core.background, &core.reads}) {
+            submit(*lane, [&] {
+                seen.emplace_back(time_slice().ns, ::getpriority(PRIO_PROCESS, 0));
+                return true;
+            });
+            ASSERT_TRUE(wait_for_completions(completions_ + 1));
+        }
+    }).join();
+    EXPECT_EQ(seen, (decltype(seen){{shortest_time_slice.ns, nicest}, {usual.ns, nicest}, {usual.ns, nicest}}));
 }
 
 }  // namespace
