@@ -95,6 +95,9 @@ public:
     bool has_ready(QueueId queue) const;
     // Returns for how many receives of one message there is something: ready messages, or open groups of a FIFO queue.
     uint64_t ready_count(QueueId queue) const;
+    // Returns what this send would add to ready_count() if it were applied now, as far as a receive could take it. Of a
+    // FIFO queue it counts only lanes that are not in `opened`, and adds them. An estimate (ready_estimate.cc).
+    uint64_t would_make_ready(const Command& send, std::set<uint64_t>& opened) const;
     // True if a receive with this attempt id would get the messages of an earlier one.
     bool remembers(QueueId queue, const IdHash& attempt) const;
     // These three are about an open queue.

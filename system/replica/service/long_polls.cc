@@ -57,6 +57,37 @@ void LongPolls::wake(QueueId queue) {
     schedule();
 }
 
+// Receives that are in the log already cannot take these messages, so `asked_` does not count here.
+void LongPolls::hand_off(const std::vector<queue::Command>& entry) {
+    if (polls_.size() == 0) return;
+    struct Arrivals {
+        uint64_t unclaimed = 0;  // by a later receive of the entry
+        std::set<uint64_t> lanes;
+    };
+    std::map<QueueId, Arrivals> arrivals;
+    for (const queue::Command& command : entry) {
+        if (std::holds_alternative<queue::Send>(command.operation) && has_parked(command.queue)) {
+            Arrivals& own = arrivals[command.queue];
+            own.unclaimed += state().would_make_ready(command, own.lanes);
+        }
+        const auto* receive = std::get_if<queue::Receive>(&command.operation);
+        if (receive != nullptr && arrivals.contains(command.queue)) {
+            uint64_t& unclaimed = arrivals.at(command.queue).unclaimed;
+            unclaimed -= std::min<uint64_t>(unclaimed, claim_of(command.queue, *receive));
+        }
+    }
+    size_t left = env_.tuning.polls_per_turn;
+    for (const auto& [queue, own] : arrivals) {
+        for (uint64_t claimed = 0; claimed < own.unclaimed && left > 0 && may_wake() && has_parked(queue); --left) {
+            const Poll& first = polls_.at(polls_.first_of(queue));
+            // These are answered without a log entry, and no other poll may overtake them.
+            if (first.question || outdated_.why(first)) break;
+            claimed += claim_of(queue, first.receive());
+            propose(take(first.request), true);
+        }
+    }
+}
+
 void LongPolls::queue_dropped(QueueId queue) {
     if (polls_.first_of(queue) == 0) return;
     dropped_.insert(queue);
@@ -73,9 +104,8 @@ void LongPolls::permissions_changed(CatalogueVersion policy_version) {
 }
 
 const char* LongPolls::violated() const {
-    const bool may_wake = woken_ < env_.tuning.woken_polls_max && !pause_timer_.pending();
     const bool work_left = !dropped_.empty() || !unconfirmed_.empty() || !confirmed_.empty() ||
-                           (may_wake && (!repeated_.empty() || !to_wake_.empty()));
+                           (may_wake() && (!repeated_.empty() || !to_wake_.empty()));
     if (work_left && !work_posted_) return "polls wait for a turn that is not going to come";
     for (QueueId queue = polls_.next_queue({}); queue; queue = polls_.next_queue(queue)) {
         if (dropped_.contains(queue)) continue;
@@ -97,6 +127,15 @@ bool LongPolls::repeats(const Poll& poll) const {
 bool LongPolls::unasked(QueueId queue) const {
     if (!state().has_ready(queue)) return false;
     return asked_.of(queue) < state().ready_count(queue);
+}
+
+bool LongPolls::may_wake() const { return woken_ < env_.tuning.woken_polls_max && !pause_timer_.pending(); }
+
+// Returns how much of a queue's ready count a receive takes. It may well be filled by one message group, so each open
+// group is worth one.
+uint32_t LongPolls::claim_of(QueueId queue, const queue::Receive& receive) const {
+    const queue::Attributes* attributes = state().attributes(queue);
+    return attributes != nullptr && attributes->fifo ? 1 : receive.messages_max;
 }
 
 Error LongPolls::gone(const Poll& poll) const {
@@ -140,9 +179,7 @@ void LongPolls::propose(PollPtr poll, bool reserved) {
     }
     if (poll->question) return answer_question(std::move(poll));
     if (PLANTED(receive_before_commit)) host_.deliver(std::make_unique<Poll>(*poll), foreseen(state(), *poll));
-    // A receive may well be filled by one message group, so each open group is worth one.
-    const queue::Attributes* attributes = state().attributes(poll->command.queue);
-    poll->spoken_for = attributes != nullptr && attributes->fifo ? 1 : poll->receive().messages_max;
+    poll->spoken_for = claim_of(poll->command.queue, poll->receive());
     asked_.proposed(poll->command.queue, poll->spoken_for);
     poll->reserved = reserved;
     poll->proposed = now();
@@ -322,7 +359,7 @@ bool LongPolls::answer_confirmed() {
 
 bool LongPolls::wake_repetitions() {
     for (size_t n = 0; !repeated_.empty() && n < env_.tuning.polls_per_turn; ++n) {
-        if (woken_ >= env_.tuning.woken_polls_max || pause_timer_.pending()) return false;
+        if (!may_wake()) return false;
         const auto [principal, session, seq] = *repeated_.begin();
         if (const uint64_t request = polls_.first_with(principal, session, seq)) {
             propose(take(request), true);
@@ -336,7 +373,7 @@ bool LongPolls::wake_repetitions() {
 // Wakes parked polls, as many as there are messages for; more would only write empty receives. Queues take turns.
 bool LongPolls::wake_some() {
     for (size_t n = 0; !to_wake_.empty() && n < env_.tuning.polls_per_turn; ++n) {
-        if (woken_ >= env_.tuning.woken_polls_max || pause_timer_.pending()) return false;
+        if (!may_wake()) return false;
         const QueueId queue = to_wake_.next();
         const uint64_t request = polls_.first_of(queue);
         if (request != 0 && unasked(queue)) {

@@ -3,6 +3,10 @@
 // in which they came. The check for messages and the parking happen in one turn of the loop, and every change that
 // makes a message ready calls wake(), so no wake-up is lost (S82).
 //
+// A send that will make messages ready has receives of parked polls proposed right behind it (hand_off()), so one commit
+// takes a message from its sender to a waiting consumer. If such a receive finds nothing after all, its poll is parked
+// again in its old place, and its token is still unused.
+//
 // An empty answer is given only after the log, or a read barrier, has shown that nothing was ready. A receive that was
 // applied before goes to the log again, whatever is ready and whoever waits: its first answer may hold leases, and it
 // takes nothing new.
@@ -65,6 +69,8 @@ public:
     void cancel(uint64_t request);
     // Notes that messages of this queue became ready, or that leases of it ended.
     void wake(QueueId queue);
+    // Proposes receives for the messages that these commands will make ready. They are about to leave as one entry.
+    void hand_off(const std::vector<queue::Command>& entry);
     // Has the polls of a queue answered that was dropped or closed.
     void queue_dropped(QueueId queue);
     // Has all polls answered with not_leader, since this node does not lead any more.
@@ -95,6 +101,8 @@ private:
     Instant now() const { return env_.clock.now(); }
     bool repeats(const Poll& poll) const;
     bool unasked(QueueId queue) const;
+    bool may_wake() const;
+    uint32_t claim_of(QueueId queue, const queue::Receive& receive) const;
     Error gone(const Poll& poll) const;
     PollPtr take(uint64_t request);
     void park(PollPtr poll);

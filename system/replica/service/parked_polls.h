@@ -48,6 +48,8 @@ public:
     PollPtr take(uint64_t request);
 
     size_t size() const { return polls_.size(); }
+    // Returns a poll that is parked.
+    const Poll& at(uint64_t request) const { return *polls_.at(request); }
     // Returns the first poll that came after this request; null if there is none.
     const Poll* next_after(uint64_t request) const;
     // These return the number of the first poll of a kind; 0 if there is none.

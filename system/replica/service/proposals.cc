@@ -52,10 +52,10 @@ void Proposals::submit_reserved(queue::Command command, Applied applied) {
     replica_->wake_up();
 }
 
-void Proposals::flush() {
+void Proposals::flush(const LastCall& last_call) {
     while (leading_ && !pending_.empty()) {
         if (PLANTED(one_command_at_a_time) && !proposed_.empty()) break;
-        if (!propose_batch()) break;
+        if (!propose_batch(last_call)) break;
     }
 }
 
@@ -79,7 +79,7 @@ void Proposals::put(Batch& batch, PendingCommand next) {
 
 void Proposals::gather(Batch& batch, size_t commands_max) {
     const bool short_batch = env_.faults.fire(FaultPoint::batch_short) || PLANTED(one_command_at_a_time);
-    for (size_t taken = 0; !pending_.empty() && taken < commands_max; ++taken) {
+    for (size_t taken = batch.commands.size(); !pending_.empty() && taken < commands_max; ++taken) {
         const bool full = batch.load.bytes >= env_.tuning.entry_bytes_target ||
                           batch.load.messages >= env_.tuning.entry_messages_target || next_is_too_large(batch);
         if (full || (short_batch && !batch.commands.empty())) break;
@@ -89,6 +89,8 @@ void Proposals::gather(Batch& batch, size_t commands_max) {
 
 void Proposals::gather_light(Batch& batch) {
     EntryPace::Load room = pace_.light();
+    room.bytes -= std::min(room.bytes, batch.load.bytes);
+    room.messages -= std::min(room.messages, batch.load.messages);
     std::vector<PendingCommand> light = pending_.take_if([&room](const PendingCommand& next) {
         const size_t messages = messages_of(next.command);
         if (next.bytes > room.bytes || messages > room.messages) return false;
@@ -119,7 +121,7 @@ void Proposals::fill(Batch& batch) {
 }
 
 // Proposes the next entry. Returns false if nothing more can be proposed now.
-bool Proposals::propose_batch() {
+bool Proposals::propose_batch(const LastCall& last_call) {
     Batch batch;
     batch.begun = env_.clock.now();
     batch.time = clock_.time(batch.begun);
@@ -133,6 +135,10 @@ bool Proposals::propose_batch() {
     fill(batch);
     if (batch.commands.empty()) return pending_.size() < waiting;
     QUERN_ASSERT(batch.time.has_value());  // else all of them were refused
+    if (last_call && pending_.empty()) {
+        last_call(batch.commands);
+        if (!pending_.empty()) fill(batch);
+    }
     Result<GroupReplica::Position> position =
         replica_->propose(wire::encode_commands(*batch.time, batch.commands, level_));
     if (!position) {

@@ -2,6 +2,7 @@
 // get their replies when that entry is applied. Commands that cannot go are refused with an honest outcome.
 #pragma once
 
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -50,8 +51,11 @@ public:
     void announce_level(uint32_t level) { level_ = level; }
     bool any_waits() const { return !pending_.empty(); }
 
+    // Gets the commands of an entry that is about to leave while no other command waits. What it submits comes after
+    // them in the log, and joins their entry as far as that has room.
+    using LastCall = std::function<void(const std::vector<queue::Command>&)>;
     // Proposes the commands that may leave now. Called at the end of a turn of the loop.
-    void flush();
+    void flush(const LastCall& last_call = {});
     // Answers the commands of an applied entry, if they were proposed here. `replies` are theirs.
     void resolve(LogIndex index, Term term, std::vector<queue::Reply>& replies);
     // Refuses all commands, since leadership was lost. The outcome of those already proposed is unknown.
@@ -79,7 +83,7 @@ private:
     void gather(Batch& batch, size_t commands_max);
     void gather_light(Batch& batch);
     void fill(Batch& batch);
-    bool propose_batch();
+    bool propose_batch(const LastCall& last_call);
     void check_invariants() const;
 
     Env& env_;

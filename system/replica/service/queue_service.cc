@@ -106,7 +106,7 @@ void QueueService::apply(const raft::Entry& entry) {
 void QueueService::flush() {
     const uint32_t level = host_.level();
     proposals_.announce_level(level >= lossless_level && level > state_.level() ? level : 0);
-    proposals_.flush();
+    proposals_.flush([this](const std::vector<queue::Command>& entry) { polls_.hand_off(entry); });
 }
 
 void QueueService::leadership_lost() {
