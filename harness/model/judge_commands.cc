@@ -87,6 +87,11 @@ void GroupJudge::receive(QueueId id, ReferenceQueue& queue, const queue::Receive
     } else if (repeats_attempt(id, queue, receive, reply, visibility)) {
         return;
     }
+    if (reply.deliveries.empty() && reply.passed.empty()) ++effects_.journal.tallies["receives.logged_empty"];
+    // Even its first message came with this entry.
+    if (!reply.deliveries.empty() && reply.deliveries.front().content.index == index_) {
+        ++effects_.journal.tallies[queue.attributes.fifo ? "hand_offs.fifo" : "hand_offs.standard"];
+    }
     for (const MessageSeq seq : reply.passed) pass_over(queue, seq);
     if (reply.cut_short && reply.passed.size() != effects_.bounds.passed_per_receive_max) {
         found("L5", "a receive has given up too soon");

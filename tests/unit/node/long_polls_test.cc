@@ -40,13 +40,11 @@ TEST_F(LongPolls, are_sent_on_by_a_leader_that_loses_its_office) {
     replica::ReplicaHost& old = leader();
     Machine& machine = leading_machine();
     const auto sent = client.begin("orders", send_request("hello"));
-    const queue::GroupState& state = old.data(group)->state();
-    const QueueId queue = state.queues().at(0);
-    ASSERT_TRUE(world.run_until([&] { return state.counters(queue).ready > 0; }, Duration::seconds(1)));
+    ASSERT_TRUE(world.run_until([&] { return old.data(group)->polls().parked() < many; }, Duration::seconds(1)));
     cut_off(machine);
     EXPECT_TRUE(world.run_until([&] { return answered() == many; }, Duration::seconds(20)));
     EXPECT_EQ(answers[ErrorCode::not_leader] + answers[ErrorCode::outcome_unknown], many);
-    EXPECT_LE(answers[ErrorCode::outcome_unknown], 1u);
+    EXPECT_EQ(answers[ErrorCode::outcome_unknown], 1u);
     EXPECT_EQ(old.data(group)->polls().parked(), 0u);
 }
 

@@ -59,6 +59,25 @@ TEST_F(ProposalsTest, what_comes_while_four_entries_are_written_gathers_for_the_
     EXPECT_EQ(entry_sizes(), (std::vector<size_t>{1, 1, 1, 1, 6}));
 }
 
+TEST_F(ProposalsTest, commands_of_the_last_call_join_the_entry_as_far_as_it_has_room) {
+    agree_on_time();
+    submit(250);
+    group.proposals.flush([this](const std::vector<queue::Command>& entry) {
+        if (entry.size() == 250) submit(10);
+    });
+    world.run_for(Duration::milliseconds(100));
+    EXPECT_EQ(entry_sizes(), (std::vector<size_t>{256, 4}));
+    EXPECT_EQ(group.entries.at(0).back(), UserId(256));
+}
+
+TEST_F(ProposalsTest, there_is_no_last_call_while_other_commands_wait) {
+    agree_on_time();
+    submit(300);
+    std::vector<size_t> called_for;
+    group.proposals.flush([&](const std::vector<queue::Command>& entry) { called_for.push_back(entry.size()); });
+    EXPECT_EQ(called_for, std::vector<size_t>{44});
+}
+
 TEST_F(ProposalsTest, a_command_is_not_proposed_from_its_deadline_on) {
     agree_on_time();
     submit(1, env.clock.now());
