@@ -3,26 +3,36 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <cstring>
+
+#include "system/base/byte_runs.h"
 
 namespace quern::http {
 
 namespace {
 
 std::optional<std::string> percent_decoded(std::string_view text) {
-    std::string bytes;
-    bytes.reserve(text.size());
-    for (size_t at = 0; at < text.size(); ++at) {
-        if (text[at] != '%') {
-            bytes += text[at] == '+' ? ' ' : text[at];
-            continue;
+    std::string bytes(text.size(), '\0');
+    size_t size = 0;
+    for (size_t at = 0; at < text.size();) {
+        if (text[at] == '+') {
+            bytes[size++] = ' ';
+            ++at;
+        } else if (text[at] == '%') {
+            if (text.size() - at < 3) return {};
+            uint8_t byte = 0;
+            const char* digits = text.data() + at + 1;
+            if (std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) return {};
+            bytes[size++] = static_cast<char>(byte);
+            at += 3;
+        } else {
+            const size_t plain = run_length(text.substr(at), [](auto c) { return (c == '%') | (c == '+'); });
+            std::memcpy(&bytes[size], &text[at], plain);
+            size += plain;
+            at += plain;
         }
-        if (text.size() - at < 3) return {};
-        uint8_t byte = 0;
-        const char* digits = text.data() + at + 1;
-        if (std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) return {};
-        bytes += static_cast<char>(byte);
-        at += 2;
     }
+    bytes.resize(size);
     return bytes;
 }
 

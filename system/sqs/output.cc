@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "system/base/buffer.h"
+#include "system/base/byte_runs.h"
 
 namespace quern::sqs {
 
@@ -35,22 +36,26 @@ constexpr Escapes xml_escapes = escapes({{'&', "&amp;"}, {'<', "&lt;"}, {'>', "&
 
 }  // namespace
 
+// Where one byte needs an escape, more tend to follow. So the stretch behind it goes through the table, without branches.
 void Output::escaped(std::string_view value) {
+    constexpr size_t stretch_bytes = 256;
+    const auto in_json = [](auto c) { return (c < 0x20) | (c == '"') | (c == '\\'); };
+    const auto in_xml = [](auto c) { return (c == '\r') | (c == '&') | (c == '<') | (c == '>'); };
     const Escapes& table = json_ ? json_escapes : xml_escapes;
-    size_t size = 0;
-    for (const uint8_t byte : as_bytes(value)) size += table[byte].size;
     if (json_) text_ += '"';
-    if (size == value.size()) {
-        text_ += value;
-    } else {
-        const size_t begin = text_.size();
-        text_.resize(begin + size + sizeof(Escape));
-        char* next = text_.data() + begin;
-        for (const uint8_t byte : as_bytes(value)) {
+    while (!value.empty()) {
+        const size_t plain = json_ ? run_length(value, in_json) : run_length(value, in_xml);
+        text_ += value.substr(0, plain);
+        if (plain == value.size()) break;
+        const std::string_view stretch = value.substr(plain, stretch_bytes);
+        std::array<char, stretch_bytes * sizeof(Escape)> replaced;
+        char* next = replaced.data();
+        for (const uint8_t byte : as_bytes(stretch)) {
             std::memcpy(next, &table[byte], sizeof(Escape));
             next += table[byte].size;
         }
-        text_.erase(begin + size);
+        text_.append(replaced.data(), static_cast<size_t>(next - replaced.data()));
+        value.remove_prefix(plain + stretch.size());
     }
     if (json_) text_ += '"';
 }

@@ -6,6 +6,7 @@
 
 #include <cstring>
 
+#include "system/base/byte_runs.h"
 #include "system/base/telemetry/log.h"
 #include "system/sqs/json_reader.h"
 
@@ -16,20 +17,14 @@ struct InRuns : rapidjson::UTF8<> {};
 
 }  // namespace quern::sqs
 
-// The reader calls this for each byte of a string that is no quote, backslash or control character. It takes the words
-// behind that byte with it, as long as they have none of these either.
+// The reader calls this for each byte of a string that is no quote, backslash or control character. It takes all such
+// bytes behind that one with it.
 template <>
 struct rapidjson::Transcoder<quern::sqs::InRuns, rapidjson::UTF8<>> : Transcoder<UTF8<>, UTF8<>> {
     template <typename Output>
     static bool Transcode(MemoryStream& in, Output& out) {
-        constexpr uint64_t each = 0x0101010101010101;
-        const auto below = [](uint64_t word, uint8_t bound) { return (word - each * bound) & ~word & each * 0x80; };
-        const char* end = in.src_ + 1;
-        for (uint64_t word = 0; in.end_ - end >= 8; end += 8) {
-            std::memcpy(&word, end, sizeof(word));
-            if ((below(word, 0x20) | below(word ^ each * '"', 1) | below(word ^ each * '\\', 1)) != 0) break;
-        }
-        if (end == in.src_ + 1) return Transcoder<UTF8<>, UTF8<>>::Transcode(in, out);
+        const auto is_special = [](auto c) { return (c < 0x20) | (c == '"') | (c == '\\'); };
+        const char* end = in.src_ + quern::run_length({in.src_, in.end_}, is_special);
         const auto size = static_cast<SizeType>(end - in.src_);
         std::memcpy(out.Push(size), std::exchange(in.src_, end), size);
         return true;

@@ -5,18 +5,19 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <cstring>
+
+#include "system/base/byte_runs.h"
 
 namespace quern::wire {
 
 bool is_text(std::string_view bytes) {
-    // Eight bytes are passed at once while all of them are 0x20 to 0x7f.
-    for (uint64_t word = 0; bytes.size() >= sizeof(word); bytes.remove_prefix(sizeof(word))) {
-        std::memcpy(&word, bytes.data(), sizeof(word));
-        if (((word | (word - 0x2020202020202020)) & 0x8080808080808080) != 0) break;
-    }
+    const auto needs_decoding = [](auto c) { return (c >= 0x80) | ((c < 0x20) & (c != '\n')); };
     rapidjson::MemoryStream stream(bytes.data(), bytes.size());
     while (stream.Tell() < bytes.size()) {
+        if (!needs_decoding(static_cast<uint8_t>(stream.Peek()))) {
+            stream.src_ += run_length(bytes.substr(stream.Tell()), needs_decoding);
+            continue;
+        }
         unsigned c = 0;
         if (!rapidjson::UTF8<>::Decode(stream, &c)) return false;
         if (c < 0x20 ? c != '\t' && c != '\n' && c != '\r' : c == 0xfffe || c == 0xffff) return false;

@@ -1,4 +1,4 @@
-// Strings of JSON are copied a word at a time, so each special byte is tried at each place of a word.
+// Strings of JSON are scanned 16 bytes at a time, so each special byte is tried at each place.
 #include "system/sqs/parameters.h"
 
 #include <gtest/gtest.h>
