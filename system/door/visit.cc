@@ -288,7 +288,7 @@ void Visit::refuse_on_beat(Instant asked) {
 // --- what he asks
 
 void Visit::begin_exchange() {
-    // The exchange, the client and the balancer each have a copy of a message.
+    // The exchange and the balancer each have a copy of a message.
     work_->bytes += call_bytes + 2 * work_->request.body.size();
     const bool room = hold(Need::less);
     if (connection_.ended()) return;
@@ -335,7 +335,7 @@ void Visit::take(sqs::Exchange::Step step) {
     const auto done = [this](Result<wire::Response> answer) {
         if (!connection_.ended()) on_answer(std::move(answer));
     };
-    work_->call = signer_->client->call(std::move(request), guard_.wrap(done), options);
+    work_->call = signer_->client->call(std::move(request), work_->exchange->contents(), guard_.wrap(done), options);
 }
 
 // Writing out megabytes of messages takes long, so that waits for the user's turn.

@@ -62,6 +62,8 @@ public:
     // Each takes what has become of the last request, and returns the next step.
     virtual Step answered(const wire::Response&) { return Done{}; }
     virtual Step refused(const Error& error) { return fault_of(error); }
+    // Returns the bytes that the entries of the last request point into, if that is a send.
+    virtual Buffer contents() const { return {}; }
 
 protected:
     static wire::Request ask(std::string_view queue, wire::Operation operation);

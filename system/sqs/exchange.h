@@ -12,7 +12,6 @@ constexpr size_t request_body_bytes_max = 6 * 1024 * 1024 + 256 * 1024;
 
 class Exchange {
 public:
-    // The contents of a send are valid until the next call.
     using Step = std::variant<wire::Request, http::Response>;
 
     // The request's signature must have been checked for `caller`.
@@ -25,6 +24,8 @@ public:
     Step begin(const http::Request& request);
     // Takes what has become of the last step's request.
     Step resume(const Result<wire::Response>& answer);
+    // Returns the contents of the last step's request, one after another; empty unless that is a send.
+    Buffer contents() const { return action_->contents(); }
 
 private:
     Checked<Parameter> read_parameters(const http::Request& request) const;

@@ -13,6 +13,9 @@ public:
     explicit Output(Format format) : json_(format != Format::xml), pairs_(format == Format::query_json) {}
     explicit Output(Protocol protocol) : Output(protocol == Protocol::json ? Format::json : Format::xml) {}
 
+    // Makes room for a result of about this size, so that it is not copied while it grows.
+    void reserve(size_t bytes) { text_.reserve(bytes); }
+
     // Members of the result, or of an item that was begun.
     void text(std::string_view name, std::string_view value);
     void flag(std::string_view name, bool value);

@@ -10,6 +10,8 @@ namespace {
 
 // So many names may be asked for in each list. Each is compared with every attribute.
 constexpr size_t asked_names_max = 100;
+// What a response takes for a message's id, receipt, digest and system attributes.
+constexpr size_t usual_bytes_beside_body = 512;
 
 // Marks a body that a native client has sent, and that SQS cannot carry as it is.
 MessageAttribute base64_mark() { return {"Quern.Encoding", "String", "base64"}; }
@@ -52,25 +54,41 @@ public:
         const auto* received = std::get_if<wire::ReceiveResponse>(&response.body);
         if (received == nullptr) return misunderstood();
         if (received->messages.empty()) return Done{};
+        const size_t count = received->messages.size();
+        std::vector<std::string_view> bodies(count);
+        std::vector<std::string> in_base64(count);
+        size_t bytes = 0;
+        for (size_t i = 0; i < count; ++i) {
+            bodies[i] = received->messages[i].body();
+            if (!is_text(bodies[i])) bodies[i] = in_base64[i] = to_base64(bodies[i]);
+            bytes += bodies[i].size() + usual_bytes_beside_body;
+        }
+        const std::vector<std::string> md5s = md5_hex_of_each(bodies);
+        output_.reserve(bytes);
         output_.begin(messages);
-        for (const wire::ReceivedMessage& message : received->messages) write_message(response.queue, message);
+        for (size_t i = 0; i < count; ++i) {
+            write_message(response.queue, received->messages[i], {bodies[i], md5s[i], !in_base64[i].empty()});
+        }
         output_.end();
         return Done{};
     }
 
 private:
+    struct Body {
+        std::string_view text;
+        std::string_view md5;
+        bool is_base64;
+    };
+
     bool is_fifo() const { return metadata::is_fifo_name(queue_); }
 
-    void write_message(QueueId queue, const wire::ReceivedMessage& message) {
-        std::string_view body = message.body();
+    void write_message(QueueId queue, const wire::ReceivedMessage& message, const Body& body) {
         const queue::Label label = message.label();
         MessageAttributes attributes =
             wire::decode_message_attributes(message.attributes()).value_or(MessageAttributes{});
         std::erase_if(attributes.user,
                       [this](const MessageAttribute& one) { return !is_asked(user_names_, one.name); });
-        std::string encoded;
-        if (!is_text(body)) {
-            body = encoded = to_base64(body);
+        if (body.is_base64) {
             std::erase_if(attributes.user, [](const MessageAttribute& one) { return one.name == base64_mark().name; });
             attributes.user.push_back(base64_mark());
             std::ranges::sort(attributes.user, {}, &MessageAttribute::name);
@@ -79,8 +97,8 @@ private:
         output_.text("MessageId",
                      caller_.id_of(label.origin ? label.origin->id : queue::MessageId{queue, message.seq}));
         output_.text("ReceiptHandle", queue::receipt_to_text(message.receipt));
-        output_.text("MD5OfBody", md5_hex(body));
-        output_.text("Body", body);
+        output_.text("MD5OfBody", body.md5);
+        output_.text("Body", body.text);
         if (!system_names_.empty()) write_system_attributes(message, label, attributes.system);
         write(attributes.user, output_);
         output_.end();

@@ -29,12 +29,11 @@ public:
 
 private:
     struct Message {
-        std::string content;
-        uint32_t body_bytes = 0;
+        std::string_view body;    // in the input, so only until request() returns
+        std::string behind_body;  // attributes and label
         uint32_t label_bytes = 0;
         size_t counted_bytes = 0;  // for the size of a batch
         int64_t delay_ms = -1;
-        std::string body_md5;
         std::string attributes_md5;
         std::string system_attributes_md5;
         queue::MessageId id;
@@ -50,16 +49,14 @@ private:
             entry.complain(not_for_this_kind("DelaySeconds", std::to_string(*delay)));
         if (!entry.ok()) return;
         Message& message = messages_.emplace_back();
-        message.content = body;
-        wire::encode(attributes, message.content);
-        message.counted_bytes = message.content.size();
-        message.body_bytes = static_cast<uint32_t>(body.size());
+        message.body = body;
+        wire::encode(attributes, message.behind_body);
+        message.counted_bytes = body.size() + message.behind_body.size();
         if (delay && !is_fifo()) message.delay_ms = *delay * 1000;
-        message.body_md5 = md5_hex(body);
         if (!attributes.user.empty()) message.attributes_md5 = md5_of(attributes.user);
         if (!attributes.system.empty()) message.system_attributes_md5 = md5_of(attributes.system);
         if (attributes.system.empty()) add_trace(message);
-        message.label_bytes = queue::append_label(label, message.content);
+        message.label_bytes = queue::append_label(label, message.behind_body);
     }
 
     bool is_fifo() const { return metadata::is_fifo_name(queue_); }
@@ -94,7 +91,7 @@ private:
         std::string bytes;
         if (!caller_.trace.empty() && caller_.trace.size() <= trace_bytes_max && is_text(caller_.trace))
             wire::encode({{}, {{"AWSTraceHeader", "String", caller_.trace}}}, bytes);
-        if (message.content.size() + bytes.size() <= batch_bytes_max) message.content += bytes;
+        if (message.counted_bytes + bytes.size() <= batch_bytes_max) message.behind_body += bytes;
     }
 
     Step request() override {
@@ -103,21 +100,40 @@ private:
             if (is_batch()) fault.kind = FaultKind::invalid_parameter_value;
             return fault;
         }
-        wire::SendRequest send;
-        send.may_expire_unseen = true;
         size_t bytes = 0;
-        for (const Message& message : messages_) {
-            send.entries.push_back(
-                {as_bytes(message.content), message.body_bytes, message.delay_ms, message.label_bytes});
-            bytes += message.counted_bytes;
-        }
-        if (bytes <= batch_bytes_max) return ask(queue_, std::move(send));
+        for (const Message& message : messages_) bytes += message.counted_bytes;
+        if (bytes <= batch_bytes_max) return ask(queue_, gather());
         if (!is_batch())
             return refusal({ErrorCode::message_too_large, {}, batch_bytes_max, static_cast<int64_t>(bytes)});
         return Fault{FaultKind::batch_request_too_long,
                      fmt::format("Batch requests cannot be longer than {} bytes. You have sent {} bytes.",
                                  batch_bytes_max, bytes)};
     }
+
+    // Copies the messages into one buffer, which the client sends as it is, and computes the digests of their bodies.
+    wire::SendRequest gather() {
+        std::array<std::string_view, batch_entries_max> bodies;
+        size_t size = 0;
+        for (const Message& message : messages_) size += message.body.size() + message.behind_body.size();
+        MutableBuffer contents(size);
+        char* next = reinterpret_cast<char*>(contents.data());
+        wire::SendRequest send;
+        send.may_expire_unseen = true;
+        send.entries.reserve(messages_.size());
+        for (const Message& message : messages_) {
+            bodies[send.entries.size()] = message.body;
+            const char* begin = next;
+            next += message.body.copy(next, message.body.size());
+            next += message.behind_body.copy(next, message.behind_body.size());
+            send.entries.push_back({as_bytes({begin, next}), static_cast<uint32_t>(message.body.size()),
+                                    message.delay_ms, message.label_bytes});
+        }
+        contents_ = std::move(contents).freeze();
+        body_md5s_ = md5_hex_of_each(std::span(bodies).first(messages_.size()));
+        return send;
+    }
+
+    Buffer contents() const override { return contents_; }
 
     Fault refusal(const queue::SendResult& result) const {
         Fault fault = fault_of(Error(result.error, "the queue has refused the message", result.limit, result.actual));
@@ -133,6 +149,7 @@ private:
         const auto* sent = std::get_if<wire::SendResponse>(&response.body);
         if (sent == nullptr || sent->results.size() != messages_.size()) return {};
         Results all;
+        all.reserve(messages_.size());
         for (const queue::SendResult& result : sent->results) {
             messages_[all.size()].id = {response.queue, result.seq};
             all.push_back(result.error == ErrorCode::ok ? std::nullopt : std::optional(refusal(result)));
@@ -143,7 +160,7 @@ private:
     void write(size_t place) override {
         const Message& message = messages_[place];
         output_.text("MessageId", caller_.id_of(message.id));
-        output_.text("MD5OfMessageBody", message.body_md5);
+        output_.text("MD5OfMessageBody", body_md5s_[place]);
         if (is_fifo()) output_.text("SequenceNumber", sequence_number(message.id.seq));
         if (!message.attributes_md5.empty()) output_.text("MD5OfMessageAttributes", message.attributes_md5);
         if (!message.system_attributes_md5.empty()) {
@@ -152,6 +169,8 @@ private:
     }
 
     std::vector<Message> messages_;
+    Buffer contents_;
+    std::vector<std::string> body_md5s_;
     bool lacks_group_ = false;
 };
 
