@@ -1,9 +1,9 @@
 #include "system/http/date.h"
 
-#include <fmt/compile.h>
 #include <fmt/format.h>
 
 #include <array>
+#include <cstring>
 
 namespace quern::http {
 
@@ -47,8 +47,21 @@ std::string date_text(ClusterTime time) {
     constexpr std::array weekdays{"Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"};
     constexpr std::array months{"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
     const Civil at = civil_of(time.ms / 1000);
-    return fmt::format(FMT_COMPILE("{}, {:02} {} {} {:02}:{:02}:{:02} GMT"), weekdays[time.ms / 1000 / day_seconds % 7],
-                       at.day, months[at.month - 1], at.year, at.hour, at.minute, at.second);
+    // Every response has one, and a formatter took longer than all the rest of its head.
+    std::string text = "Www, DD Mmm YYYY hh:mm:ss GMT";
+    const auto two_digits = [&text](size_t offset, int64_t value) {
+        text[offset] = static_cast<char>('0' + value / 10 % 10);
+        text[offset + 1] = static_cast<char>('0' + value % 10);
+    };
+    std::memcpy(&text[0], weekdays[time.ms / 1000 / day_seconds % 7], 3);
+    two_digits(5, at.day);
+    std::memcpy(&text[8], months[at.month - 1], 3);
+    two_digits(12, at.year / 100);
+    two_digits(14, at.year);
+    two_digits(17, at.hour);
+    two_digits(20, at.minute);
+    two_digits(23, at.second);
+    return text;
 }
 
 std::string compact_date_text(ClusterTime time) {

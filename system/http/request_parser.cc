@@ -110,7 +110,7 @@ void RequestParser::feed(std::string_view& bytes) {
 Request RequestParser::take() {
     QUERN_ASSERT(state_ == State::complete);
     state_ = State::idle;
-    body_bytes_ = 0;
+    body_bytes_ = announced_bytes_ = 0;
     return std::exchange(request_, {});
 }
 
@@ -183,7 +183,8 @@ void RequestParser::check_head() {
     }
     if (parser.content_length > body_bytes_max_) return refuse_long_body();
     // The whole body is reserved now, so that a lack of room shows before it is uploaded.
-    request_.body.reserve(parser.content_length);
+    announced_bytes_ = parser.content_length;
+    request_.body.reserve(announced_bytes_);
     if (const auto expected = request_.header("expect"); expected && !old) {
         if (!is_word(*expected, "100-continue")) return refuse(417, "The only supported Expect is 100-continue.");
         request_.expects_continue = true;

@@ -44,6 +44,8 @@ public:
     void drop_body() { std::string().swap(request_.body); }
 
     size_t body_bytes() const { return body_bytes_; }
+    // Returns the Content-Length of the request that is being read; 0 if it has none, or that is not known yet.
+    size_t announced_bytes() const { return announced_bytes_; }
     size_t held_bytes() const { return head_.capacity() + request_.head.size() + request_.body.capacity(); }
 
 private:
@@ -62,6 +64,7 @@ private:
     std::string head_;       // until it is whole
     size_t line_begin_ = 0;  // in `head_`, of the line that is not whole yet
     size_t body_bytes_ = 0;
+    size_t announced_bytes_ = 0;
     uint32_t last_bytes_ = 0;  // of the body with its framing
     Request request_;
     Response refusal_;

@@ -6,7 +6,7 @@ namespace {
 
 using Parsed = RequestParser::State;
 
-// Most requests fit the small space. Long bodies get the large one while they come. During a long wait the read only
+// Most requests fit the small space. Longer bodies get one of their size, up to the large one, while they come. During a long wait the read only
 // has to show that the client goes away, or that its next request begins.
 constexpr size_t tiny_space_bytes = 16;
 constexpr size_t small_space_bytes = 2 * 1024;
@@ -25,7 +25,7 @@ ServerConnection::ServerConnection(Env& env, std::unique_ptr<Connection> connect
 
 void ServerConnection::start(bool of_proxy) {
     const Duration patience = of_proxy ? std::max(limits_.idle_time, limits_.first_byte_time) : limits_.first_byte_time;
-    timer_.start(env_.clock.now() + patience, [this] { end(); });
+    set_deadline(env_.clock.now() + patience, WhenLate::end);
     read();
 }
 
@@ -38,6 +38,18 @@ Duration ServerConnection::time_for(size_t bytes) const {
            Duration::milliseconds(static_cast<int64_t>(bytes * 1000 / limits_.bytes_per_second_min));
 }
 
+// Each request moves the deadline several times, mostly to a later time. The timer follows only when it expires.
+void ServerConnection::set_deadline(Instant deadline, WhenLate action) {
+    deadline_ = deadline;
+    when_late_ = action;
+    timer_.start_by(deadline, [this] { on_timer(); });
+}
+
+void ServerConnection::on_timer() {
+    if (env_.clock.now() < deadline_) return set_deadline(deadline_, when_late_);
+    when_late_ == WhenLate::end ? end() : refuse(plain(408, "The request arrived too slowly."));
+}
+
 size_t ServerConnection::held_bytes() const {
     return std::max(space_.size(), space_wanted()) + parser_.held_bytes() + out_bytes_;
 }
@@ -46,6 +58,9 @@ size_t ServerConnection::held_bytes() const {
 
 size_t ServerConnection::space_wanted() const {
     if (state_ == State::waiting && handler_.may_wait_long()) return tiny_space_bytes;
+    if (state_ == State::reading && parser_.announced_bytes() > small_space_bytes) {
+        return std::min(parser_.announced_bytes(), large_space_bytes);
+    }
     return parser_.body_bytes() >= small_space_bytes ? large_space_bytes : small_space_bytes;
 }
 
@@ -81,11 +96,11 @@ void ServerConnection::parse() {
     if (!room) return refuse(plain(503, "The server has no capacity for this request at the moment; retry later."));
     if (parser_.state() != Parsed::complete) return await_more(before);
     state_ = State::waiting;
-    timer_.cancel();
+    deadline_ = Instant::never();
     Request request = parser_.take();
     last_ = last_ || !request.keep_alive;
-    // The handler counts what is held, and the large space has done its work.
-    if (unparsed_.empty() && space_.size() == large_space_bytes) space_ = MutableBuffer();
+    // The handler counts what is held, and a larger space has done its work.
+    if (unparsed_.empty() && space_.size() > small_space_bytes) space_ = MutableBuffer();
     handler_.on_request(std::move(request));
     read();  // shows when the client goes away
 }
@@ -93,14 +108,15 @@ void ServerConnection::parse() {
 void ServerConnection::await_more(Parsed before) {
     if (input_closed_) return end();
     const Instant now = env_.clock.now();
-    const auto too_slow = [this] { refuse(plain(408, "The request arrived too slowly.")); };
-    if (parser_.state() == Parsed::head && before == Parsed::idle) timer_.start(now + limits_.head_time, too_slow);
+    if (parser_.state() == Parsed::head && before == Parsed::idle) {
+        set_deadline(now + limits_.head_time, WhenLate::refuse);
+    }
     if (parser_.state() == Parsed::body) {
         if (before != Parsed::body) body_begun_ = now;
         if (before != Parsed::body && parser_.request().expects_continue) {
             send(Buffer::copy_of("HTTP/1.1 100 Continue\r\n\r\n"));
         }
-        timer_.start(body_begun_ + time_for(parser_.body_bytes()), too_slow);
+        set_deadline(body_begun_ + time_for(parser_.body_bytes()), WhenLate::refuse);
     }
     read();
 }
@@ -112,7 +128,7 @@ void ServerConnection::refuse(Response response) {
     unparsed_ = {};
     parser_.drop_body();
     respond(std::move(response), {});
-    timer_.start(env_.clock.now() + limits_.linger_time, [this] { end(); });
+    set_deadline(env_.clock.now() + limits_.linger_time, WhenLate::end);
     read();
 }
 
@@ -123,7 +139,7 @@ void ServerConnection::respond(Response response, ClusterTime now) {
     QUERN_ASSERT(state_ == State::waiting);
     state_ = State::writing;
     send(render(std::move(response), !last_, now, head_only_));
-    timer_.start(env_.clock.now() + time_for(out_bytes_), [this] { end(); });
+    set_deadline(env_.clock.now() + time_for(out_bytes_), WhenLate::end);
 }
 
 void ServerConnection::send(BufferChain bytes) {
@@ -146,7 +162,7 @@ void ServerConnection::on_written(Result<void> written) {
     }
     if (last_ || (input_closed_ && unparsed_.empty())) return end();
     state_ = State::reading;
-    timer_.start(env_.clock.now() + limits_.idle_time, [this] { end(); });
+    set_deadline(env_.clock.now() + limits_.idle_time, WhenLate::end);
     handler_.on_answered();
     if (!ended()) unparsed_.empty() ? read() : parse();
 }

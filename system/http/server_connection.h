@@ -70,6 +70,7 @@ public:
 
 private:
     enum class State : uint8_t { reading, waiting, writing, lingering, ended };
+    enum class WhenLate : uint8_t { end, refuse };
 
     size_t space_wanted() const;
     void read();
@@ -80,6 +81,8 @@ private:
     void send(BufferChain bytes);
     void on_written(Result<void> written);
     Duration time_for(size_t bytes) const;
+    void set_deadline(Instant deadline, WhenLate action);
+    void on_timer();
 
     Env& env_;
     const Limits& limits_;
@@ -97,7 +100,9 @@ private:
     bool last_ = false;       // no further request is taken
     bool head_only_ = false;  // the present request's method is HEAD
     bool cut_short_ = false;  // a request was refused before it was whole
-    OwnedTimer timer_;
+    WhenLate when_late_ = WhenLate::end;
+    Instant deadline_ = Instant::never();     // of the present step
+    OwnedTimer timer_;                        // expires at the deadline or earlier
     std::unique_ptr<Connection> connection_;  // is destroyed first, since it reads into `space_`
 };
 

@@ -31,7 +31,10 @@ protected:
         held_at_request = connection->held_bytes();
     }
     bool may_wait_long() const override { return waits_long; }
-    bool on_request_grows() override { return room; }
+    bool on_request_grows() override {
+        ++pieces_read;
+        return room;
+    }
     void on_input_closed() override { input_closed = true; }
     void on_answered() override {}
     void on_ended() override { ++ends; }
@@ -49,6 +52,7 @@ protected:
     size_t held_at_request = 0;
     bool input_closed = false;
     int ends = 0;
+    int pieces_read = 0;
 };
 
 std::string get(const std::string& path) { return "GET " + path + " HTTP/1.1\r\nHost: h\r\n\r\n"; }
@@ -85,6 +89,19 @@ TEST_F(Server, the_space_for_a_long_body_is_free_when_the_request_is_handed_over
     connect().write(long_post + std::string(1'000'000, 'x'));
     pass(1000);
     ASSERT_EQ(requests.size(), 1u);
+    EXPECT_LT(held_at_request, 4096u);
+}
+
+TEST_F(Server, a_body_of_a_few_KiB_is_read_at_once_into_a_space_of_its_size) {
+    connect().write(get("/first"));
+    pass(10);
+    const std::string body(10'000, 'x');
+    peer->write("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 10000\r\n\r\n" + body);
+    pass(100);
+    pieces_read = 0;
+    answer("first");
+    EXPECT_EQ(requests, (std::vector<std::string>{"/first", "/" + body}));
+    EXPECT_EQ(pieces_read, 2);
     EXPECT_LT(held_at_request, 4096u);
 }
 
