@@ -13,6 +13,8 @@ using Need = balancer::Budget::Need;
 
 // Memory is counted in steps, so that most requests change nothing.
 constexpr size_t counted_step_bytes = 8 * 1024;
+// A usual request takes one step more than an idle connection. That step is kept for so long, for the next request.
+constexpr Duration spare_step_time = Duration::milliseconds(50);
 // What a connection costs even if it does nothing.
 constexpr size_t visit_bytes = 2 * 1024;
 // What a pooled client and its session cost. Their connections share that.
@@ -47,6 +49,7 @@ Visit::Visit(Context& context, uint64_t number, std::unique_ptr<Connection> conn
     : context_(context),
       number_(number),
       refusal_timer_(context.env.timers),
+      spare_timer_(context.env.timers),
       connection_(context.env, std::move(connection), context.settings.limits, *this) {
     tenant_.connection = this;
 }
@@ -70,6 +73,8 @@ size_t Visit::held_bytes() const {
            (signer_ ? client_bytes / signer_->client.use_count() : 0);
 }
 
+size_t Visit::counted_bytes() const { return (held_bytes() / counted_step_bytes + 1) * counted_step_bytes; }
+
 // Long requests are refused before short ones. A short one in the lobby is never refused for lack of room: the largest
 // connection of its address ends instead, since that may have announced a long body and sent none.
 bool Visit::on_request_grows() {
@@ -82,12 +87,23 @@ bool Visit::on_request_grows() {
 
 // Counts what is held now. Returns false if there is no room for it. The connection may end, either way.
 bool Visit::hold(Need need) {
-    const size_t counted = (held_bytes() / counted_step_bytes + 1) * counted_step_bytes;
+    const size_t counted = counted_bytes();
     if (connection_.ended() || counted == tenant_.bytes) return true;
+    if (!in_lobby_ && counted + counted_step_bytes == tenant_.bytes) {
+        if (!spare_timer_.pending()) {
+            spare_timer_.start(context_.env.clock.now() + spare_step_time, [this] { release_spare_step(); });
+        }
+        return true;
+    }
     balancer::Budget& budget = in_lobby_ ? context_.lobby.budget() : context_.balancer.budget();
     const bool paid = budget.hold(tenant_, counted, need).has_value();
     if (!paid && need == Need::kept) connection_.end();
     return paid;
+}
+
+void Visit::release_spare_step() {
+    if (connection_.ended() || in_lobby_ || counted_bytes() >= tenant_.bytes) return;
+    (void)context_.balancer.budget().hold(tenant_, counted_bytes(), Need::kept);
 }
 
 // Moves the connection to the budget of this user, if it is not there yet. After an error it is in the lobby, or ended.

@@ -108,7 +108,9 @@ private:
     void refuse(const sqs::Fault& fault);
     void respond(http::Response response);
     size_t held_bytes() const;
+    size_t counted_bytes() const;
     bool hold(balancer::Budget::Need need);
+    void release_spare_step();
     UserId user() const { return in_lobby_ ? UserId() : tenant_.user; }
     void enter_lobby();
     void forget_signer();
@@ -126,6 +128,7 @@ private:
     std::optional<Signer> signer_;
     std::unique_ptr<Work> work_;
     OwnedTimer refusal_timer_;
+    OwnedTimer spare_timer_;
     http::ServerConnection connection_;
     LifeGuard guard_;
 };

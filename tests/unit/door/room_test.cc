@@ -202,6 +202,20 @@ TEST(DoorRoom, a_request_counts_for_its_user_and_all_is_given_back) {
     EXPECT_EQ(site.cluster.node_on(site.machine(1))->door()->connections(), 0u);
 }
 
+TEST(DoorRoom, the_memory_of_a_usual_request_stays_counted_only_for_a_moment) {
+    DoorSite site;
+    SqsClient client(site);
+    ASSERT_EQ(client.create().status, 200);
+    site.world.run_for(Duration::seconds(11));  // until the pool no longer shares the client
+    ASSERT_EQ(client.send("first").status, 200);
+    site.world.run_for(Duration::milliseconds(100));
+    const uint64_t idle = site.stats().memory_bytes;
+    ASSERT_EQ(client.send(std::string(1000, 'x')).status, 200);
+    EXPECT_EQ(site.stats().memory_bytes, idle + 8 * 1024);
+    site.world.run_for(Duration::milliseconds(100));
+    EXPECT_EQ(site.stats().memory_bytes, idle);
+}
+
 TEST(DoorRoom, one_address_may_have_more_polls_than_a_native_connection) {
     DoorSite site;
     ASSERT_EQ(SqsClient(site).create().status, 200);
