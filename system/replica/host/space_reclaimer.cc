@@ -18,13 +18,14 @@ void SpaceReclaimer::every_ping() {
     help_full_followers();
     storage::NodeStorage& storage = host_.storage();
     const bool is_low = storage.space() != storage::SpaceState::ok;
+    if (!is_low) replace_large_snapshots(8);
     if (!std::exchange(was_low_, is_low) && !is_low) return;
     storage.drop_unused_segments();
     storage.compact_bodies(is_low && may_refuse_sends());
     block_snapshots_that_do_not_fit();
     if (!is_low) return;
     truncate_log();
-    replace_large_snapshots();
+    replace_large_snapshots(2);
 }
 
 void SpaceReclaimer::free_log_space() {
@@ -87,17 +88,20 @@ void SpaceReclaimer::truncate_log() {
     }
 }
 
-// The last snapshot of millions of small messages is large, and stays after they are gone.
-void SpaceReclaimer::replace_large_snapshots() {
+// The last snapshot of millions of small messages is large, and would stay after they are gone. A restart would load it,
+// only to replay their deletes.
+void SpaceReclaimer::replace_large_snapshots(uint64_t shrink_factor) {
     for (const auto& [id, replica] : groups_.replicas()) {
         const QueueService* data = groups_.data(id);
         const uint64_t file_bytes = host_.storage().snapshot_file_bytes(id);
         if (data == nullptr || file_bytes < segment_bytes_ / 16 || !may_snapshot(*replica)) continue;
         const uint64_t copied = copied_bytes(id);
-        // The first test is cheap, and the second one also covers what the state holds besides messages.
-        if (copied + data->state().messages() * message_overhead_bytes > file_bytes / 2) continue;
+        const uint64_t bytes_max = file_bytes / shrink_factor;
+        // The first test is cheap, and the second one also covers what the state holds besides messages and queues.
+        const uint64_t items = data->state().messages() + data->state().queue_count();
+        if (copied + items * message_overhead_bytes > bytes_max) continue;
         const uint64_t written = copied + data->state().memory_bytes();
-        if (written <= file_bytes / 2 && written <= host_.storage().free_bytes()) replica->take_snapshot();
+        if (written <= bytes_max && written <= host_.storage().free_bytes()) replica->take_snapshot();
     }
 }
 

@@ -1,6 +1,7 @@
 // Frees the disk space of deleted messages early while a disk is short of space: in the log, in snapshot files and in
 // body segments. It starts only work that fits on the disk and frees more than it writes, so it is idle on a disk that
-// is full of live messages or of other programs' files. It also keeps the log short on any disk. The host owns it.
+// is full of live messages or of other programs' files. On any disk it keeps the log short, and replaces the snapshot
+// of a backlog that has been drained. The host owns it.
 #pragma once
 
 #include <map>
@@ -31,7 +32,8 @@ private:
     bool may_refuse_sends() const;
     void block_snapshots_that_do_not_fit();
     void truncate_log();
-    void replace_large_snapshots();
+    // Takes the snapshots that write at most this fraction of the one they replace.
+    void replace_large_snapshots(uint64_t shrink_factor);
     void help_full_followers();
 
     GroupHost& host_;

@@ -215,6 +215,23 @@ TEST_F(FullDisks, with_space_keep_a_short_log) {
     EXPECT_EQ(upkeep_done(), 0u);
 }
 
+TEST_F(FullDisks, with_space_replace_the_snapshot_of_a_drained_backlog_once) {
+    for (int batch = 0; batch < 4; ++batch) ASSERT_EQ(send_batch("orders", 1000, 1), ErrorCode::ok);
+    for (Machine* node : nodes()) {
+        for (const auto& [id, group] : cluster.host_on(*node)->groups()) group->take_snapshot();
+    }
+    wait(5);
+    const uint64_t before = storage_of(*nodes()[0]).snapshot_file_bytes();
+    ASSERT_GT(before, 4000u * 32);
+    thin_out("orders", 4000);
+    wait(5);
+    for (const Machine* node : nodes()) EXPECT_LT(storage_of(*node).snapshot_file_bytes(), before / 8);
+    const uint64_t done = upkeep_done();
+    ASSERT_EQ(send_batch("orders", 1, 1), ErrorCode::ok);
+    wait(5);
+    EXPECT_EQ(upkeep_done(), done);
+}
+
 // The other two nodes go on, so the follower never gets to the purge in the log.
 struct FullFollower : FullDisks, testing::WithParamInterface<int> {
     size_t snapshots_begun_within(int64_t seconds, Machine& node) {
