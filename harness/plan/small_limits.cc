@@ -41,9 +41,11 @@ int64_t limit_value(Duration limit) { return limit.to_milliseconds(); }
 constexpr Limit all_limits[] = {
     QUERN_LIMIT(entry_read_bytes_at_once, 1),
     QUERN_LIMIT(body_reads_at_once, 1),
+    QUERN_LIMIT(body_run_bytes, 256),
     QUERN_LIMIT(carry_step_bytes, 1),
     QUERN_LIMIT(rewrite_step_bytes, 1024),
     QUERN_LIMIT(rewrite_step_records, 1),
+    QUERN_LIMIT(rewrite_patience, 1),
     QUERN_LIMIT(body_segment_records_max, 8),
     QUERN_LIMIT(bodies_dropped_per_turn, 1),
     QUERN_LIMIT(blank_step_bytes, 32768),

@@ -20,9 +20,11 @@ struct Tuning {
     // Storage.
     size_t entry_read_bytes_at_once = 1024 * 1024;      // of log entries, for one request for bodies
     size_t body_reads_at_once = 8;                      // of one request
+    size_t body_run_bytes = 128 * 1024;                 // of neighbouring stored bodies that share one read
     size_t carry_step_bytes = 1024 * 1024;              // of bodies that are copied out of the log
     size_t rewrite_step_bytes = 1024 * 1024;            // of a body segment that is mostly garbage
     size_t rewrite_step_records = 4096;                 // the same, alive or not; a megabyte holds 20,000 tiny ones
+    Duration rewrite_patience = Duration::seconds(2);   // for consumers to empty such a segment further
     size_t body_segment_records_max = 256 * 1024;       // then it is full, since its footer is encoded in one turn
     size_t blank_step_bytes = 512 * 1024;               // of zeros for a spare; a durable write waits for no more
     size_t hurried_blank_step_bytes = 8 * 1024 * 1024;  // the same while there is no other spare
@@ -83,7 +85,7 @@ struct Tuning {
 
     // Snapshots.
     size_t written_chunk_bytes = 1u << 20;
-    size_t bodies_carried_at_once = 1024;
+    size_t bodies_carried_at_once = 8192;   // and then synced
     size_t bodies_dropped_per_turn = 4096;  // after a snapshot, of those that died while it was written
     Duration snapshot_retry_pause = Duration::milliseconds(500);  // after one that failed
     size_t catalogue_chunk_bytes = 1u << 20;

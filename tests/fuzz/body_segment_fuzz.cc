@@ -31,8 +31,9 @@ std::vector<uint8_t> good_segment() {
         ref.offset_bytes = i * 3;
         ref.size_bytes = static_cast<uint32_t>(body.size());
         lines.push_back({ref, static_cast<uint32_t>(file.size() / body_align_bytes)});
-        append(file, encode_body_record_header(tag, ref, as_bytes(body)).span());
-        append(file, as_bytes(body));
+        const size_t at = file.size();
+        file.resize(at + body_record_bytes(ref.size_bytes));
+        encode_body_record(file.data() + at, tag, ref, as_bytes(body));
     }
     const Buffer footer = encode_body_footer(tag, file.size(), lines);
     file.insert(file.end(), footer.data(), footer.data() + footer.size());

@@ -72,18 +72,17 @@ bool body_header_matches(ByteSpan bytes, const BodySegmentId& id) {
     return bytes.size() >= right.size() && std::memcmp(bytes.data(), right.data(), right.size()) == 0;
 }
 
-Buffer encode_body_record_header(uint32_t tag, const BodyRef& body, ByteSpan bytes) {
-    ByteWriter out;
-    out.u32(body_record_magic);
-    out.u32(0);
-    out.u64(body.index.value);
-    out.u32(body.offset_bytes);
-    out.u32(body.size_bytes);
-    out.u32(crc32c(bytes));
-    out.u32(tag);
-    QUERN_ASSERT(out.size() == body_record_header_bytes);
-    store_le(out.data() + 4, crc32c(out.span().subspan(8)));
-    return out.take();
+void encode_body_record(uint8_t* out, uint32_t tag, const BodyRef& body, ByteSpan bytes) {
+    QUERN_ASSERT(bytes.size() == body.size_bytes);
+    store_le(out, body_record_magic);
+    store_le(out + 8, body.index.value);
+    store_le(out + 16, body.offset_bytes);
+    store_le(out + 20, body.size_bytes);
+    store_le(out + 24, crc32c(bytes));
+    store_le(out + 28, tag);
+    store_le(out + 4, crc32c(ByteSpan(out + 8, body_record_header_bytes - 8)));
+    uint8_t* const padding = std::copy(bytes.begin(), bytes.end(), out + body_record_header_bytes);
+    std::fill(padding, out + body_record_bytes(body.size_bytes), uint8_t{0});
 }
 
 uint64_t body_record_bytes(uint32_t size_bytes) {

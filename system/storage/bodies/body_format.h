@@ -36,7 +36,8 @@ uint32_t body_tag(const BodySegmentId& id);
 Buffer encode_body_header(const BodySegmentId& id);
 bool body_header_matches(ByteSpan bytes, const BodySegmentId& id);
 
-Buffer encode_body_record_header(uint32_t tag, const BodyRef& body, ByteSpan bytes);
+// Writes a whole record, with header and padding, to the body_record_bytes() bytes at `out`.
+void encode_body_record(uint8_t* out, uint32_t tag, const BodyRef& body, ByteSpan bytes);
 uint64_t body_record_bytes(uint32_t size_bytes);
 // Checks a record, which begins with its header, and returns the body in it. Nothing if it is another body, or damaged.
 std::optional<Buffer> decode_body_record(const Buffer& record, uint32_t tag, const BodyRef& body);

@@ -1,10 +1,12 @@
 // Where the stored bodies of one group lie: 24 bytes a body, sorted by (entry index, offset).
 // Sorted chunks instead of a tree of single bodies: bodies come mostly in rising order and go in
-// any.
+// any. A backlog is added, read and removed in order, which takes constant time for each body.
 #pragma once
 
 #include <cstddef>
 #include <map>
+#include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -24,12 +26,15 @@ struct BodySlot {
 class BodyIndex {
 public:
     explicit BodyIndex(size_t chunk_slots_max) : chunk_slots_max_(chunk_slots_max) {}
+    BodyIndex(const BodyIndex&) = delete;
+    BodyIndex& operator=(const BodyIndex&) = delete;
 
     // Adds a body. Returns false, and changes nothing, if it is there already.
     bool insert(const BodySlot& slot);
     // Returns where the body lies; null if it is not there. Valid until the next change.
     BodySlot* find(const BodyRef& body);
-    void erase(const BodyRef& body);
+    // Removes a body, and returns where it lay; nothing if it is not there.
+    std::optional<BodySlot> erase(const BodyRef& body);
     void clear();
     size_t size() const { return size_; }
     uint64_t body_bytes() const { return body_bytes_; }
@@ -37,7 +42,7 @@ public:
     template <typename Visit>
     void for_each(Visit visit) const {
         for (const auto& [key, chunk] : chunks_) {
-            for (const BodySlot& slot : chunk) visit(slot);
+            for (const BodySlot& slot : chunk.live()) visit(slot);
         }
     }
     // Returns the next bodies after `after`, in order.
@@ -46,10 +51,11 @@ public:
     // to erase.
     template <typename Visit>
     void filter(const BodyRef& after, const BodyRef& through, Visit visit) {
-        auto it = chunk_for(key_of(after));
-        if (it == chunks_.end()) it = chunks_.begin();
+        recent_ = chunks_.end();
+        auto it = chunks_.upper_bound(key_of(after));
+        if (it != chunks_.begin()) --it;
         while (it != chunks_.end() && it->first <= key_of(through)) {
-            Chunk& chunk = it->second;
+            std::vector<BodySlot>& chunk = it->second.trimmed();
             std::erase_if(chunk, [&](const BodySlot& slot) {
                 if (slot.body() <= after || slot.body() > through || visit(slot)) return false;
                 --size_;
@@ -62,14 +68,26 @@ public:
 
 private:
     using Key = std::pair<uint64_t, uint32_t>;
-    using Chunk = std::vector<BodySlot>;
+    struct Chunk {
+        std::vector<BodySlot> slots;
+        size_t erased = 0;  // slots at the front that no longer count, so that the others need not move
+
+        std::span<BodySlot> live() { return std::span(slots).subspan(erased); }
+        std::span<const BodySlot> live() const { return std::span(slots).subspan(erased); }
+        // Returns the slots, after removing the erased ones.
+        std::vector<BodySlot>& trimmed();
+    };
     using Chunks = std::map<Key, Chunk>;  // by a key not above the first slot's
     static Key key_of(const BodyRef& body) { return {body.index.value, body.offset_bytes}; }
     static Key key_of(const BodySlot& slot) { return {slot.index, slot.offset_bytes}; }
     Chunks::iterator chunk_for(const Key& key);
+    // Returns the position of the first slot that is not below the key.
+    size_t place_in(std::span<const BodySlot> slots, const Key& key);
 
     size_t chunk_slots_max_;
-    Chunks chunks_;
+    Chunks chunks_;                            // none is empty
+    Chunks::iterator recent_ = chunks_.end();  // where the last search ended, and the next one looks first
+    size_t recent_place_ = 0;
     size_t size_ = 0;
     uint64_t body_bytes_ = 0;
 };

@@ -11,8 +11,8 @@
 namespace quern::storage {
 
 namespace {
-// What a read costs, however short it is.
-constexpr uint64_t read_overhead_bytes = 4096;
+// What a read costs, however short it is. This also covers the gaps between bodies that share a read.
+constexpr uint64_t read_overhead_bytes = read_block_bytes;
 }  // namespace
 
 class BodyReads::Request : public std::enable_shared_from_this<Request> {
@@ -44,7 +44,10 @@ private:
     void take(Places places, const Buffer& payload);
     void hand_out();
     void step();
+    bool read_run();
+    void on_run(size_t from, std::vector<Buffer> bodies);
     void read(size_t from, size_t to, uint64_t bytes);
+    void read_stored(uint32_t place);
     void on_payload(Places places, uint64_t bytes, Result<Buffer> payload);
 
     BodyReads& reads_;
@@ -54,6 +57,7 @@ private:
     std::vector<Result<Buffer>> found_;
     Callback<void(std::vector<Result<Buffer>>)> done_;
     std::vector<uint32_t> order_;  // places of what is to be read, those of an entry together
+    std::vector<BodyRef> wanted_;  // the bodies at those places
     size_t next_ = 0;              // in order_
     size_t under_way_ = 0;
     uint64_t entries_bytes_ = 0;  // being read
@@ -82,6 +86,7 @@ uint64_t BodyReads::Request::prepare() {
         for (size_t i = from; i < to; ++i) {
             turn_bytes_ += bodies_[order_[i]].size_bytes + read_overhead_bytes;
             left.push_back(order_[i]);
+            wanted_.push_back(bodies_[order_[i]]);
         }
     }
     order_ = std::move(left);
@@ -165,6 +170,7 @@ void BodyReads::Request::hand_out() {
 void BodyReads::Request::step() {
     if (reader_.gone && reader_.gone()) next_ = order_.size();
     while (next_ < order_.size() && under_way_ < reads_.env_.tuning.body_reads_at_once) {
+        if (read_run()) continue;
         const size_t to = end_of_entry(next_);
         const uint64_t bytes = entry_bytes(next_, to);
         if (entries_bytes_ > 0 && entries_bytes_ + bytes > entries_bytes_max_) return;
@@ -172,6 +178,41 @@ void BodyReads::Request::step() {
         if (!take_from_memory(from, to)) read(from, to, bytes);
     }
     if (under_way_ == 0) finish();
+}
+
+// Reads the next bodies together. Returns false if they are not stored next to each other.
+bool BodyReads::Request::read_run() {
+    const size_t count = reads_.store_.of(group_).read_run(
+        std::span(wanted_).subspan(next_), [self = shared_from_this(), from = next_](std::vector<Buffer> bodies) {
+            self->on_run(from, std::move(bodies));
+        });
+    if (count == 0) return false;
+    next_ += count;
+    ++under_way_;
+    return true;
+}
+
+// One bad sector fails the whole read, so only a read of its own shows that a body is damaged.
+void BodyReads::Request::on_run(size_t from, std::vector<Buffer> bodies) {
+    for (size_t i = 0; i < bodies.size(); ++i) {
+        const uint32_t place = order_[from + i];
+        if (bodies[i].empty()) {
+            read_stored(place);
+        } else {
+            found_[place] = std::move(bodies[i]);
+        }
+    }
+    --under_way_;
+    step();
+}
+
+void BodyReads::Request::read_stored(uint32_t place) {
+    ++under_way_;
+    reads_.store_.of(group_).read(bodies_[place], [self = shared_from_this(), place](Result<Buffer> body) {
+        self->found_[place] = std::move(body);
+        --self->under_way_;
+        self->step();
+    });
 }
 
 // Reads bodies of one entry. Where they lie is looked up only now, as they may have been carried over while the request
@@ -185,14 +226,9 @@ void BodyReads::Request::read(size_t from, size_t to, uint64_t bytes) {
         const uint32_t place = order_[i];
         if (in_log && !stored.holds(bodies_[place])) {
             of_entry.push_back(place);
-            continue;
+        } else {
+            read_stored(place);
         }
-        ++under_way_;
-        stored.read(bodies_[place], [self = shared_from_this(), place](Result<Buffer> body) {
-            self->found_[place] = std::move(body);
-            --self->under_way_;
-            self->step();
-        });
     }
     if (of_entry.empty()) return;
     ++under_way_;

@@ -1,9 +1,11 @@
 // Reads bodies by reference, many at a time, from the log or from where they were carried over to.
 //
 // All bodies of one log entry cost one read of that entry, and a body that is handed out does not keep the rest of the
-// entry in memory. A request that has to read from disk waits for its turn (read_turns.h), so none fails because memory
-// is short. The turn lasts until the bodies are handed out, and covers them and the entries that they are taken from.
-// Handing out may also wait: for the user's turn on the loop (io/user_turns.h).
+// entry in memory. Stored bodies that lie close together share a read, too.
+//
+// A request that has to read from disk waits for its turn (read_turns.h), so none fails because memory is short. The
+// turn lasts until the bodies are handed out, and covers them and the entries that they are taken from. Handing out may
+// also wait: for the user's turn on the loop (io/user_turns.h).
 #pragma once
 
 #include "system/base/open_work.h"

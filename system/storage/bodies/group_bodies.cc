@@ -15,7 +15,8 @@ GroupBodies::GroupBodies(Env& env, const BodySegmentId& id, uint64_t segment_byt
       id_(id),
       segment_bytes_(segment_bytes),
       listener_(listener),
-      index_(env.tuning.body_index_chunk_slots) {}
+      index_(env.tuning.body_index_chunk_slots),
+      rewrite_timer_(env.timers) {}
 
 void GroupBodies::add_recovered(uint64_t number, std::shared_ptr<File> file, uint64_t bytes,
                                 const std::vector<BodyLine>& lines, Found found) {
@@ -58,7 +59,7 @@ void GroupBodies::release_all() {
         if (segment.live_bytes == 0 || number == current_) numbers.push_back(number);
     }
     for (const uint32_t number : numbers) after_release(number);
-    if (wants_rewrite()) listener_.on_rewrite_wanted(id_.group);
+    seek_rewrite();
 }
 
 bool GroupBodies::holds(const BodyRef& body) { return unwritten_.contains(body) || is_written(body); }
@@ -71,7 +72,7 @@ void GroupBodies::append(std::vector<Item> items, Callback<void(Result<void>)> w
         QUERN_ASSERT(item.bytes.size() == item.body.size_bytes);
         if (missing_.contains(item.body)) repaired.push_back(item.body);
         if (item.bytes.empty() || is_written(item.body)) continue;
-        unwritten_[item.body] = {item.bytes, job.number};
+        unwritten_.insert_or_assign(unwritten_.end(), item.body, Unwritten{item.bytes, job.number});
         job.items.push_back(std::move(item));
     }
     job.done = [this, repaired = std::move(repaired), written = std::move(written)](Result<void> done) mutable {
@@ -184,13 +185,18 @@ void GroupBodies::write_job() {
     if (current.bytes > body_header_bytes) QUERN_ASSERT(current.bytes + job.bytes <= segment_bytes_);
     BufferChain chain;
     if (current.bytes == 0) chain.append(encode_body_header(id_));
+    // One buffer costs a copy, but the kernel takes it much faster than three parts for each body.
+    MutableBuffer records(job.bytes);
     std::vector<uint32_t> units;
+    units.reserve(job.items.size());
+    uint64_t at = 0;
     for (const Item& item : job.items) {
-        units.push_back(static_cast<uint32_t>((current.bytes + chain.size()) / body_align_bytes));
-        chain.append(encode_body_record_header(current.tag, item.body, item.bytes.span()));
-        chain.append(item.bytes);
-        chain.append(Buffer::zeros(round_up(item.bytes.size(), body_align_bytes) - item.bytes.size()));
+        units.push_back(static_cast<uint32_t>((current.bytes + chain.size() + at) / body_align_bytes));
+        encode_body_record(records.data() + at, current.tag, item.body, item.bytes.span());
+        at += body_record_bytes(item.body.size_bytes);
     }
+    QUERN_ASSERT(at == job.bytes);
+    chain.append(std::move(records).freeze());
     const uint64_t size = chain.size();
     current.dirty = true;  // also if the disk is full: whole records may stay
     current.file->write_at(current.bytes, std::move(chain),
@@ -224,7 +230,11 @@ void GroupBodies::settle_item(const Job& job, const Item& item, uint32_t unit) {
         release(*old);
         *old = slot;
     } else {
-        if (unwritten_.erase(body) == 0 || !index_.insert(slot)) return;
+        const bool is_first = !unwritten_.empty() && unwritten_.begin()->first == body;
+        const auto pending = is_first ? unwritten_.begin() : unwritten_.find(body);
+        if (pending == unwritten_.end()) return;
+        unwritten_.erase(pending);
+        if (!index_.insert(slot)) return;
     }
     segments_.at(current_).live_bytes += body_record_bytes(body.size_bytes);
 }
@@ -299,6 +309,45 @@ void GroupBodies::read(const BodyRef& body, Callback<void(Result<Buffer>)> done)
         guard_.wrap([at_once = std::move(at_once), done = std::move(done)]() mutable { done(std::move(at_once)); }));
 }
 
+size_t GroupBodies::read_run(std::span<const BodyRef> bodies, Callback<void(std::vector<Buffer>)> done) {
+    std::vector<BodyLine> run;
+    uint32_t number = 0;
+    uint64_t from = 0;
+    uint64_t to = 0;
+    uint64_t record_bytes = 0;
+    for (const BodyRef& body : bodies) {
+        const BodySlot* slot = index_.find(body);
+        if (slot == nullptr) break;
+        const uint64_t begin = slot->unit * body_align_bytes;
+        const uint64_t end = begin + body_record_header_bytes + body.size_bytes;
+        if (run.empty()) {
+            number = slot->segment;
+            from = to = begin;
+        }
+        record_bytes += body_record_bytes(body.size_bytes);
+        const bool follows = slot->segment == number && begin >= to;
+        const bool is_close =
+            begin + body_record_header_bytes < to + read_block_bytes && end <= from + 2 * record_bytes;
+        if (!follows || !is_close || end > from + env_.tuning.body_run_bytes) break;
+        run.push_back({body, slot->unit});
+        to = end;
+    }
+    const size_t count = run.size();
+    if (count < 2) return 0;
+    const Segment& segment = segments_.at(number);
+    auto on_read = [held = segment.file, tag = segment.tag, from, run = std::move(run),
+                    done = std::move(done)](Result<Buffer> bytes) mutable {
+        std::vector<Buffer> found(run.size());
+        for (size_t i = 0; i < run.size() && bytes; ++i) {
+            const uint64_t at = std::min<uint64_t>(run[i].unit * body_align_bytes - from, bytes->size());
+            if (auto body = decode_body_record(bytes->slice(at), tag, run[i].body)) found[i] = std::move(*body);
+        }
+        done(std::move(found));
+    };
+    segment.file->read_at(from, to - from, guard_.wrap(std::move(on_read)));
+    return count;
+}
+
 // Forgets a damaged body, to make room for a good copy from a peer. Until that comes the body reads as corrupt.
 void GroupBodies::forget_damaged(const BodyRef& body, uint32_t tag) {
     const BodySlot* slot = index_.find(body);
@@ -315,12 +364,11 @@ void GroupBodies::drop(const BodyRef& body) {
 }
 
 void GroupBodies::unindex(const BodyRef& body) {
-    const BodySlot* slot = index_.find(body);
-    if (slot == nullptr) return;
-    const uint32_t number = slot->segment;
+    const std::optional<BodySlot> slot = index_.erase(body);
+    if (!slot) return;
     release(*slot);
-    index_.erase(body);
-    after_release(number);
+    note_drop(segments_.at(slot->segment), slot->size_bytes);
+    after_release(slot->segment);
 }
 
 void GroupBodies::release(const BodySlot& slot) {
@@ -343,8 +391,8 @@ void GroupBodies::after_release(uint32_t number) {
     if (it->second.live_bytes <= (PLANTED(body_segment_freed_alive) ? it->second.bytes / 4 : 0)) {
         env_.disk.remove(body_path(id_.group, number), [](const Result<void>&) {});
         segments_.erase(it);
-    } else if (wants_rewrite()) {
-        listener_.on_rewrite_wanted(id_.group);
+    } else if (!rewrite_timer_.pending() && is_sparse(it->second)) {
+        seek_rewrite();
     }
 }
 
@@ -368,8 +416,10 @@ void GroupBodies::drop_all() {
 
 void GroupBodies::retain(const BodyRef& after, const BodyRef& through, const std::vector<BodyRef>& live) {
     QUERN_ASSERT(std::is_sorted(live.begin(), live.end()));
+    auto next_live = live.begin();
     index_.filter(after, through, [&](const BodySlot& slot) {
-        if (std::binary_search(live.begin(), live.end(), slot.body())) return true;
+        while (next_live != live.end() && *next_live < slot.body()) ++next_live;
+        if (next_live != live.end() && *next_live == slot.body()) return true;
         release(slot);
         return false;
     });
@@ -381,7 +431,7 @@ void GroupBodies::retain(const BodyRef& after, const BodyRef& through, const std
     }
     for (const BodyRef& body : live) {
         const bool named = body.size_bytes > 0 && body > after && body <= through;
-        if (named && !holds(body)) missing_.insert(body);
+        if (named && !holds(body)) missing_.insert(missing_.end(), body);
     }
     damaged_ = false;
     release_all();

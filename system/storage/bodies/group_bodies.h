@@ -1,7 +1,8 @@
 // The stored bodies of one group: appended to segment files, found through an index in memory.
 //
 // Appends and syncs run one after another in the order of the calls. A body can be read as soon as append() was called.
-// Segments without live bodies are removed; those that are mostly garbage are rewritten when BodyStore says so.
+// Segments without live bodies are removed; those that are mostly garbage are rewritten when BodyStore says so, unless
+// consumers are still emptying them.
 #pragma once
 
 #include <deque>
@@ -9,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 
 #include "system/base/open_work.h"
 #include "system/io/env.h"
@@ -57,6 +59,10 @@ public:
     // Makes everything durable that was appended before. It is so when `done` runs.
     void sync(Callback<void(Result<void>)> done);
     void read(const BodyRef& body, Callback<void(Result<Buffer>)> done);
+    // Reads as many of the first bodies as lie close together in one segment, with one read, and returns their number.
+    // Returns 0, and never runs `done`, unless that is at least two. A body that is damaged or cannot be read comes back
+    // empty, and is left for read(). Each body keeps less than `read_block_bytes` of other bytes in memory, on average.
+    size_t read_run(std::span<const BodyRef> bodies, Callback<void(std::vector<Buffer>)> done);
     void drop(const BodyRef& body);
     void drop_all();
     // Drops all bodies, since a new incarnation of the group begins.
@@ -79,7 +85,10 @@ public:
     std::vector<BodyRef> list(const BodyRef& after, size_t count_max) const { return index_.list(after, count_max); }
 
     void check_invariants() const;
-    void list_work(OpenWork& work) const { work.add("writes of bodies", jobs_.size() + unwritten_.size() + busy_); }
+    void list_work(OpenWork& work) const {
+        work.add("writes of bodies", jobs_.size() + unwritten_.size() + busy_);
+        work.add("rewrites that wait for consumers", rewrite_timer_.pending());
+    }
 
 private:
     struct Segment {
@@ -87,7 +96,9 @@ private:
         uint32_t tag = 0;
         uint64_t bytes = 0;
         uint64_t live_bytes = 0;
-        uint64_t record_bytes = 0;  // alive or not, without header and footer
+        uint64_t record_bytes = 0;   // alive or not, without header and footer
+        uint64_t dropped_bytes = 0;  // since draining_until was set
+        Instant draining_until;      // consumers are emptying it, so a rewrite would copy bodies that are about to go
         bool sealed = false;
         bool dirty = false;           // written since the last sync
         bool unfit = false;           // has damaged bodies: cannot be rewritten
@@ -132,6 +143,9 @@ private:
     void after_release(uint32_t number);
     void retire_current();
     bool is_worth_compacting(const Segment& segment) const;
+    void note_drop(Segment& segment, uint32_t size_bytes);
+    bool is_sparse(const Segment& segment) const;
+    void seek_rewrite();
     std::optional<uint32_t> rewrite_candidate() const;
     void rewrite_read(const std::shared_ptr<Rewrite>& rewrite, Result<WholeFile> file);
     void rewrite_step(const std::shared_ptr<Rewrite>& rewrite);
@@ -159,6 +173,7 @@ private:
     bool damaged_ = false;
     uint32_t rewriting_ = 0;
     uint64_t compaction_bytes_ = 0;  // the most live bytes of a segment that compact() may have copied
+    OwnedTimer rewrite_timer_;       // for sparse segments that are being drained
     LifeGuard guard_;
 };
 

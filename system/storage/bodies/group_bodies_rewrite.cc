@@ -33,12 +33,37 @@ void GroupBodies::compact(uint64_t free_bytes) {
     if (best && segments_.at(*best).live_bytes <= compaction_bytes_) listener_.on_rewrite_wanted(id_.group);
 }
 
+// A segment counts as draining while it loses a 64th of its live bytes in each period. So the wait ends: either the
+// segment is empty soon, or it is rewritten.
+void GroupBodies::note_drop(Segment& segment, uint32_t size_bytes) {
+    segment.dropped_bytes += body_record_bytes(size_bytes);
+    if (segment.dropped_bytes * 64 < segment.live_bytes) return;
+    segment.dropped_bytes = 0;
+    segment.draining_until = env_.clock.now() + env_.tuning.rewrite_patience;
+}
+
+bool GroupBodies::is_sparse(const Segment& segment) const {
+    if (!segment.sealed || segment.unfit || must_stay(segment)) return false;
+    return segment.live_bytes * 2 < segment.bytes || is_worth_compacting(segment);
+}
+
+// Announces a segment that can be rewritten now, and looks again when the next one may have stopped draining.
+void GroupBodies::seek_rewrite() {
+    if (wants_rewrite()) listener_.on_rewrite_wanted(id_.group);
+    const Instant now = env_.clock.now();
+    for (const auto& [number, segment] : segments_) {
+        if (segment.draining_until <= now || !is_sparse(segment)) continue;
+        rewrite_timer_.start_by(segment.draining_until, [this] { seek_rewrite(); });
+    }
+}
+
 std::optional<uint32_t> GroupBodies::rewrite_candidate() const {
+    const Instant now = env_.clock.now();
     std::optional<uint32_t> best;
     uint64_t best_live = 0;
     for (const auto& [number, segment] : segments_) {
-        if (!segment.sealed || segment.unfit || must_stay(segment) || number == current_) continue;
-        if (segment.live_bytes * 2 >= segment.bytes && !is_worth_compacting(segment)) continue;
+        if (!is_sparse(segment) || number == current_) continue;
+        if (segment.draining_until > now && compaction_bytes_ == 0) continue;  // a full disk does not wait
         if (!best || segment.live_bytes < best_live) {
             best = number;
             best_live = segment.live_bytes;
@@ -128,7 +153,7 @@ void GroupBodies::rewrite_end(const std::shared_ptr<Rewrite>& rewrite, const Res
         if (synced && it != segments_.end() && it->second.live_bytes > 0) it->second.unfit = true;
         if (synced) after_release(rewrite->number);
         // What died meanwhile, and what else was worth it, was not announced.
-        if (synced && wants_rewrite()) listener_.on_rewrite_wanted(id_.group);
+        if (synced) seek_rewrite();
     }
     done();
 }

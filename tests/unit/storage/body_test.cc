@@ -171,7 +171,7 @@ TEST_F(Bodies, dropped_ones_give_their_room_back) {
     for (uint64_t i = 1; i <= 100; ++i) {
         if (i % 10 != 0) node->drop_body(GroupId(1), ref(i, 1000));
     }
-    world.run();
+    world.run_for(world.tuning.rewrite_patience);
     EXPECT_LT(file_bytes(), 2 * 10'000u + 2 * world.options.body_segment_bytes);
     EXPECT_GT(world.metrics.counter("body_segments_rewritten_total").value, 0u);
     for (uint64_t i = 10; i <= 100; i += 10) EXPECT_EQ(read(ref(i, 1000)), content(i, 1000));
@@ -192,7 +192,7 @@ TEST_F(Bodies, dropped_ones_give_their_room_back_in_every_segment) {
     for (uint64_t i = 1; i <= 200; ++i) {
         if (i % 20 != 0) node->drop_body(GroupId(1), ref(i, 1000));
     }
-    world.run();
+    world.run_for(world.tuning.rewrite_patience);
     EXPECT_LT(file_bytes(), 2 * 10'000u + 2 * world.options.body_segment_bytes);
     for (uint64_t i = 20; i <= 200; i += 20) EXPECT_EQ(read(ref(i, 1000)), content(i, 1000));
 }
@@ -428,12 +428,14 @@ TEST(BodyIndex, behaves_like_a_map) {
                     const auto unit = static_cast<uint32_t>(k + 1);
                     RC_ASSERT(index.insert({k, 0, 8, 1, unit}) == model.emplace(k, unit).second);
                 } else {
-                    index.erase({LogIndex(k), 0, 8});
-                    model.erase(k);
+                    const std::optional<BodySlot> erased = index.erase({LogIndex(k), 0, 8});
+                    RC_ASSERT(erased.has_value() == (model.erase(k) == 1));
+                    if (erased) RC_ASSERT(erased->unit == k + 1);
                 }
             }
         }
         RC_ASSERT(index.size() == model.size());
+        RC_ASSERT(index.list({}, SIZE_MAX).size() == model.size());
         for (uint64_t k = 0; k < 1400; ++k) {
             const BodySlot* slot = index.find({LogIndex(k), 0, 8});
             RC_ASSERT((slot != nullptr) == model.contains(k));

@@ -15,6 +15,7 @@ public:
     static constexpr uint64_t count = 100;
 
     HundredBodies() {
+        world.tuning.rewrite_patience = {};  // the tests aim at the steps of a rewrite
         EXPECT_TRUE(world.format());
         node_ = world.open().value();
         EXPECT_TRUE(world.commit(*node_, {create_group(1)}));

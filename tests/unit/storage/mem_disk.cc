@@ -56,6 +56,7 @@ public:
     }
     void read_at(uint64_t offset, size_t size, Callback<void(Result<Buffer>)> done) override {
         ReadCount& reads = *disk_.reads;
+        ++reads.calls;
         reads.under_way_peak = std::max(reads.under_way_peak, ++reads.under_way);
         run([this, offset, size, read = ReadBytes(disk_.reads, size), done = std::move(done)]() mutable {
             if (disk_.crashed) return;

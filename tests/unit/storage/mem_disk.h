@@ -22,6 +22,7 @@ using InodePtr = std::shared_ptr<Inode>;
 // Counts the bytes that were read, and those still in memory: from the call that reads them until their last Buffer
 // is gone.
 struct ReadCount {
+    uint64_t calls = 0;
     uint64_t total = 0;
     uint64_t held = 0;
     uint64_t held_peak = 0;

@@ -4,6 +4,7 @@
 #include <deque>
 #include <string>
 
+#include "system/base/tuning.h"
 #include "system/storage/node_storage.h"
 #include "tests/unit/storage/mem_disk.h"
 
@@ -11,7 +12,7 @@ namespace quern::test {
 
 class MemWorld : public Loop, public Timers, public Clock, public Entropy, public Network, public Log {
 public:
-    MemWorld() : disk(*this), env{*this, *this, *this, disk, *this, *this, *this, metrics, faults} {}
+    MemWorld() : disk(*this), env{*this, *this, *this, disk, *this, *this, *this, metrics, faults, tuning} {}
 
     // Loop, timers and clock. Virtual time passes when nothing is left to run.
     void post(Callback<void()> task) override { tasks_.push_back(std::move(task)); }
@@ -43,6 +44,7 @@ public:
     Prng random{1};
     Metrics metrics;
     NoFaults faults;
+    Tuning tuning;
     MemDisk disk;
     Env env;
     storage::Options options = small_options();

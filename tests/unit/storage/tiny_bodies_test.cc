@@ -38,6 +38,7 @@ TEST_F(TinyBodies, are_rewritten_some_thousand_at_a_time) {
     append(200'000);
     // The first steps find nothing alive, and must not be taken for the end.
     for (uint32_t number = 0; number < 150'000; ++number) bodies.drop(ref(number));
+    world.run_for(world.tuning.rewrite_patience);
     bool done = false;
     uint64_t before = bodies.file_bytes();
     uint64_t most = 0;
