@@ -3,6 +3,7 @@
 #include <deque>
 #include <vector>
 
+#include "system/os/disk/cache_release.h"
 #include "system/os/disk/file_calls.h"
 #include "system/os/disk/posix_disk.h"
 #include "system/os/disk/unsynced_writes.h"
@@ -42,6 +43,7 @@ struct FileCore {
     unsigned writes_running = 0;
     bool barrier_running = false;
     UnsyncedWrites unsynced;  // plain writes and truncates
+    CacheRelease cache;
 };
 
 using Core = std::shared_ptr<FileCore>;
@@ -164,6 +166,7 @@ public:
 
     void write_at(uint64_t offset_bytes, BufferChain data, Callback<void(Result<void>)> done) override {
         core_->unsynced.submitted();
+        core_->cache.written(offset_bytes, data.size());
         submit_write(*core_, core_->disk.background, false,
                      make_job<void>(
                          [core = core_.get(), offset_bytes, data = std::move(data)] {
@@ -195,7 +198,11 @@ public:
     void sync(Callback<void(Result<void>)> done) override {
         const uint64_t covered = core_->unsynced.covered_by_sync();
         core_->disk.background.submit(make_job<void>(
-            [core = core_.get()] { return latched(core->disk, [&] { return sync_data(core->descriptors.cached); }); },
+            [core = core_.get(), written = core_->cache.syncing()] {
+                Result<void> synced = latched(core->disk, [&] { return sync_data(core->descriptors.cached); });
+                release_cached(core->descriptors.cached, written);
+                return synced;
+            },
             [core = core_, covered, done = std::move(done)](Result<void> result) mutable {
                 if (result) core->unsynced.synced(covered);
                 if (core->alive) done(std::move(result));
@@ -228,6 +235,14 @@ private:
 };
 
 void PosixFile::read_at(uint64_t offset_bytes, size_t size_bytes, Callback<void(Result<Buffer>)> done) {
+    if (const FileRange passed = core_->cache.read(offset_bytes, size_bytes); !passed.empty()) {
+        core_->disk.reads.submit(make_job<void>(
+            [core = core_.get(), passed] {
+                release_cached(core->descriptors.cached, passed);
+                return Result<void>();
+            },
+            [core = core_](const Result<void>&) {}));
+    }
     MutableBuffer bytes(size_bytes);
     const std::span<uint8_t> into = bytes.span();
     if (size_bytes <= cached_read_bytes_max && read_cached(core_->descriptors.cached, offset_bytes, into)) {
