@@ -1,9 +1,15 @@
+# bench/peers/run builds its load generator by itself, with the other systems' libraries. This target is never built:
+# it gives clang-tidy and editors the compile commands.
+quern_sources(load_sources bench/peers)
+add_library(peers_load_commands OBJECT EXCLUDE_FROM_ALL ${load_sources})
+target_link_libraries(peers_load_commands PRIVATE quern::client)
+
 # Microbenchmarks. The full tier checks that they all run.
 if(NOT QUERN_FULL_TESTS)
     return()
 endif()
 find_package(benchmark REQUIRED)
-quern_sources(sources bench)
+quern_sources(sources bench peers)
 add_executable(quern-bench-micro ${sources})
 quern_precompiled(quern-bench-micro product)
 target_link_libraries(quern-bench-micro PRIVATE quern_node quern_client quern_simworld quern_os benchmark::benchmark_main)

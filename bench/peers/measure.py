@@ -1,0 +1,128 @@
+"""The three benchmarks. Each yields one record per run; a run that failed has the key `error`."""
+import json
+import os
+import subprocess
+import time
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Callable, Iterator, Sequence, TypeVar
+
+from rows import Record, Row
+from servers import Cluster, Quern, children_by_parent, cpu_seconds
+
+T = TypeVar("T")
+QUIET_CORES = 0.1  # all servers together use less than this when they have finished their background work
+
+
+@dataclass
+class LoadGenerator:
+    program: Path
+
+    def run(self, cluster: Cluster, workload: str, options: dict[str, object], sqs: bool = False) -> Record:
+        words = [str(word) for name, value in (cluster.load_options() | options).items()
+                 for word in (f"--{name}", value)]
+        done = subprocess.run([str(self.program), "sqs" if sqs else cluster.backend, workload, *words],
+                              env=cluster.env, cwd=cluster.folder, capture_output=True, text=True, errors="replace")
+        if done.returncode not in (0, 1) or not done.stdout:
+            return {"error": f"the load generator exited with {done.returncode}: {done.stderr[:200]}"}
+        return dict(json.loads(done.stdout))
+
+
+def rotated(items: Sequence[T], steps: int) -> list[T]:
+    return [items[(index + steps) % len(items)] for index in range(len(items))]
+
+
+def cpu_meter(clusters: Sequence[Cluster]) -> Callable[[], float]:
+    """Returns a function that tells how many cores the servers and their children have used since this call."""
+    pids, children = [process.pid for cluster in clusters for process in cluster.processes], children_by_parent()
+    pids += [child for pid in pids for child in children.get(pid, [])]
+    began, before = time.monotonic(), {pid: cpu_seconds(pid) for pid in pids}
+    return lambda: sum(max(0, cpu_seconds(pid) - before[pid]) for pid in pids) / (time.monotonic() - began)
+
+
+def settle(clusters: Sequence[Cluster]) -> None:
+    """Keeps a run from paying for the previous one's dirty pages, deleted files and compactions. Waits up to 5 s."""
+    for _ in range(25):
+        cores = cpu_meter(clusters)
+        time.sleep(0.2)
+        if cores() < QUIET_CORES:
+            break
+    subprocess.run(["sync", "--file-system", clusters[0].folder], check=True)
+
+
+def compare(load: LoadGenerator, clusters: list[Cluster], rows: list[Row], rounds: int,
+            seconds: float) -> Iterator[Record]:
+    """All clusters stay up. They take turns within each row, so that the runs of a ratio are seconds apart."""
+    for number in range(rounds):
+        for index, row in enumerate(rows):
+            able = [one for one in clusters if not row.sqs or isinstance(one, Quern) and one.has_sqs]
+            for cluster in rotated(able, number + index):
+                settle(clusters)
+                idle_cores = cpu_meter([other for other in clusters if other is not cluster])
+                result = load.run(cluster, row.workload, {**row.options, "measure-ms": round(seconds * 1000)}, row.sqs)
+                yield {"row": row.name, "system": cluster.name, "round": number + 1,
+                       "idle_cores": round(idle_cores(), 4)} | result
+
+
+def prefixed(prefix: str, result: Record) -> Record:
+    return {key if key == "error" else f"{prefix}_{key}": value for key, value in result.items()}
+
+
+def backlog(load: LoadGenerator, builds: list[Quern], counts: list[int], size: int, rounds: int) -> Iterator[Record]:
+    """Fills a queue of a new cluster, and drains it."""
+    for number in range(rounds):
+        for count, cluster in rotated([(count, build) for count in counts for build in builds], number):
+            options = {"queue": "backlog", "count": count, "size": size}
+            with cluster:
+                settle([cluster])
+                result = prefixed("fill", load.run(cluster, "fill", options))
+                if "error" not in result:
+                    result |= prefixed("drain", load.run(cluster, "drain", options))
+            yield {"row": "backlog", "system": cluster.name, "round": number + 1, "count": count, "size": size} | result
+
+
+def large(load: LoadGenerator, builds: list[Quern], count: int, size: int, rounds: int,
+          patience: float) -> Iterator[Record]:
+    for number in range(rounds):
+        for cluster in rotated(builds, number):
+            with cluster:
+                result = large_run(load, cluster, count, size, patience)
+            yield {"row": "large", "system": cluster.name, "round": number + 1, "count": count, "size": size} | result
+
+
+def large_run(load: LoadGenerator, cluster: Quern, count: int, size: int, patience: float) -> Record:
+    """Fills a queue, kills and restarts all nodes, drains the queue, and waits for the disk space to come back."""
+    # With many small messages in flight, the client puts up to 1,000 into a request.
+    options = {"queue": "backlog", "count": count, "size": size, "in-flight": 8000, "prefetch": 1000}
+    settle([cluster])
+    empty_memory, empty_disk = cluster.memory_bytes(), cluster.disk_bytes()
+    result = prefixed("fill", load.run(cluster, "fill", options))
+    if "error" in result:
+        return result
+    settle([cluster])
+    full_disk = cluster.disk_bytes()
+    result |= {"memory_per_message": (cluster.memory_bytes() - empty_memory) / count,
+               "empty_disk_mib": empty_disk / 2**20, "full_disk_mib": full_disk / 2**20}
+
+    cluster.kill()
+    began = time.monotonic()
+    cluster.start_nodes()
+    cluster.wait_until("the queue answered", lambda: '"ready":' in cluster.command("queue", "show", "backlog"))
+    result["restart_s"] = time.monotonic() - began
+    settle([cluster])
+    result["restarted_memory_per_message"] = (cluster.memory_bytes() - empty_memory) / count
+
+    result |= prefixed("drain", load.run(cluster, "drain", options))
+    if "error" in result:
+        return result
+    began, goal = time.monotonic(), empty_disk + (full_disk - empty_disk) / 10
+    while (disk := cluster.disk_bytes()) > goal and time.monotonic() < began + patience:
+        time.sleep(0.25)
+    return result | {"final_disk_mib": disk / 2**20, "disk_wait_s": time.monotonic() - began,
+                     "disk_came_back": disk <= goal}
+
+
+def machine() -> str:
+    models = [line.partition(":")[2].strip() for line in Path("/proc/cpuinfo").read_text().splitlines()
+              if line.startswith("model name")]
+    return f"{len(os.sched_getaffinity(0))} cores ({models[0] if models else os.uname().machine})"

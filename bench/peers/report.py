@@ -1,0 +1,145 @@
+"""Markdown tables of saved runs. Failed runs are listed first, and count in no figure."""
+from typing import Callable
+
+from rows import (PEERS, ROWS, TITLES, Record, Row, Spread, advantage, by_round, lead, number_text, ratios, row_spread,
+                  row_unit, select, spread, systems)
+
+BUSY_IDLE_CORES = 0.1
+LARGE_LINES = {
+    "fill_rate": "Fill, messages/s",
+    "memory_per_message": "Memory per message on a node, bytes",
+    "restart_s": "Restart after killing all nodes, s",
+    "restarted_memory_per_message": "Memory per message after the restart, bytes",
+    "drain_rate": "Drain, messages/s",
+    "empty_disk_mib": "Disk space of all nodes when empty, MiB",
+    "full_disk_mib": "When full, MiB",
+    "final_disk_mib": "At the end, MiB",
+}
+
+
+def table(title: str, head: list[str], lines: list[list[str]]) -> list[str]:
+    if not lines:
+        return []
+    rule = ["---"] + ["---:"] * (len(head) - 1)
+    return [f"### {title}\n\n" + "\n".join(f"| {' | '.join(cells)} |" for cells in [head, rule, *lines])]
+
+
+def cell(figures: Spread | None, unit: str = "", bold: bool = False) -> str:
+    if figures is None:
+        return ""
+    median = number_text(figures.median) + unit
+    extent = f" ({number_text(figures.low)}–{number_text(figures.high)})" if figures.low != figures.high else ""
+    return (f"**{median}**" if bold else median) + extent
+
+
+def titles(names: list[str]) -> list[str]:
+    return [TITLES.get(name, name) for name in names]
+
+
+def failures(records: list[Record], **wanted: object) -> str:
+    runs = select(records, **wanted)
+    failed = sum("error" in run for run in runs)
+    return f" **{failed} of {len(runs)} failed**" if failed else ""
+
+
+def lead_cell(records: list[Record], row: Row) -> str:
+    figures = spread(lead(records, row))
+    return cell(figures) + (", **behind**" if figures and figures.median < 1 else "")
+
+
+def results_line(records: list[Record], row: Row, names: list[str]) -> list[str]:
+    spreads = {name: row_spread(records, row, name) for name in names}
+    medians = [figures.median for name, figures in spreads.items() if figures and name in TITLES]
+    best = (max if row.figure == "rate" else min)(medians) if len(medians) > 1 else None
+    cells = [cell(figures, row_unit(row), figures is not None and figures.median == best)
+             + failures(records, row=row.name, system=name) for name, figures in spreads.items()]
+    return [row.title, *map(str.strip, cells), lead_cell(records, row)]
+
+
+def comparison(records: list[Record]) -> list[str]:
+    rows = [row for row in ROWS if select(records, row=row.name)]
+    names = systems(records)
+    builds = [name for name in names if name not in TITLES]
+
+    def cost_lines(figure: str, text: Callable[[float], str]) -> list[list[str]]:
+        spreads = [[spread(by_round(records, figure, row=row.name, system=name)) for name in names] for row in rows]
+        return [[row.title.split(", p50")[0], *(text(one.median) if one else "" for one in line)]
+                for row, line in zip(rows, spreads) if any(line)]
+
+    def against(row: Row, build: str) -> list[str]:
+        ours, theirs = (by_round(records, "server_cpu_us", row=row.name, system=name) for name in ("quern", build))
+        return [cell(spread(advantage(records, row, build))), cell(spread(ratios(ours, theirs)))]
+
+    head = ["Workload", *titles(names)]
+    return (table("Results", [*head, "Quern's lead"], [results_line(records, row, names) for row in rows])
+            + table("Server CPU per message, µs", head, cost_lines("server_cpu_us", number_text))
+            + table("Disk flushes per message", head, cost_lines("flushes", lambda value: f"{value:.3f}"))
+            + table("Load generator's CPU per message, µs", head, cost_lines("client_cpu_us", number_text))
+            + table("Quern relative to its other builds",
+                    ["Workload", *(f"{what} / {build}" for build in builds for what in ("Speed", "Server CPU"))],
+                    [[row.title, *(text for build in builds for text in against(row, build))]
+                     for row in rows if builds]))
+
+
+def backlog(records: list[Record]) -> list[str]:
+    records = select(records, row="backlog")
+    counts = sorted({record["count"] for record in records})
+    figures = ["fill_rate", "drain_rate", "fill_server_cpu_us", "drain_server_cpu_us"]
+    lines = []
+    for name in systems(records):
+        title = TITLES.get(name, name)
+        values = {count: [by_round(records, figure, system=name, count=count) for figure in figures]
+                  for count in counts}
+        for count in counts:
+            lines.append([f"{title}, {count:,} messages" + failures(records, system=name, count=count),
+                          *(cell(spread(one)) for one in values[count])])
+        for count in counts[1:]:
+            lines.append([f"{title}, {count:,} relative to {counts[0]:,}",
+                          *(cell(spread(ratios(*pair))) for pair in zip(values[count], values[counts[0]]))])
+    return table(f"Backlogs of {records[0]['size']:,}-byte messages" if records else "",
+                 ["Backlog", "Fill, messages/s", "Drain, messages/s", "Server CPU per message filled, µs",
+                  "Per message drained, µs"], lines)
+
+
+def large(records: list[Record]) -> list[str]:
+    records = select(records, row="large")
+    if not records:
+        return []
+    names = systems(records)
+
+    def disk_wait(name: str) -> str:
+        gave_up = by_round(records, "disk_wait_s", system=name, disk_came_back=False)
+        return (f"not within {min(gave_up.values()):.0f}" if gave_up
+                else cell(spread(by_round(records, "disk_wait_s", system=name))))
+
+    lines = [[title, *(cell(spread(by_round(records, figure, system=name))) for name in names)]
+             for figure, title in LARGE_LINES.items()]
+    lines.append(["From the drain's end until 90% of the space is back, s", *map(disk_wait, names)])
+    return table(f"{records[0]['count']:,} messages of {records[0]['size']:,} bytes",
+                 ["Measurement", *(TITLES.get(name, name) + failures(records, system=name) for name in names)], lines)
+
+
+def describe(run: Record) -> str:
+    return f"{run['system']}, {run['row']}, round {run['round']}"
+
+
+def notes(records: list[Record]) -> list[str]:
+    runs = [record for record in records if "row" in record]
+    paragraphs = [record["setup"] for record in records if "setup" in record]
+    if failed := [f"* {describe(run)}: {run['error']}" for run in runs if "error" in run]:
+        paragraphs.append(f"**{len(failed)} of {len(runs)} runs failed:**\n\n" + "\n".join(failed))
+    else:
+        paragraphs.append(f"All {len(runs)} runs passed their checks: no errors, and no missing or duplicate messages.")
+    if idle := [run["idle_cores"] for run in runs if "idle_cores" in run]:
+        paragraphs.append(f"The clusters that awaited their turn used {sum(idle) / len(idle):.1%} of a core together.")
+    if busy := [f"* {describe(run)}: {run['idle_cores']:.0%} of a core" for run in runs
+                if run.get("idle_cores", 0) > BUSY_IDLE_CORES]:
+        paragraphs.append("**They were busy during these runs:**\n\n" + "\n".join(busy))
+    legend = "Figures are medians over the rounds, with their range. Ratios are taken within each round."
+    if PEERS.keys() & set(systems(records)):
+        legend += " Quern's lead is over the round's best peer; below 1 it is behind."
+    return [*paragraphs, legend]
+
+
+def markdown(records: list[Record]) -> str:
+    return "\n\n".join(notes(records) + comparison(records) + backlog(records) + large(records)) + "\n"

@@ -1,0 +1,88 @@
+"""The rows of the comparison, and the statistics over saved runs."""
+import statistics
+from typing import Any, NamedTuple
+
+Record = dict[str, Any]  # one line of results.jsonl
+PEERS = {"rabbitmq": "RabbitMQ", "nats": "NATS", "redis": "Redis"}
+TITLES = PEERS | {"quern": "Quern"}
+
+
+class Row(NamedTuple):
+    name: str
+    title: str
+    figure: str  # the key of the records that the row shows
+    workload: str  # this and the options are for the load generator
+    options: dict[str, int]
+    sqs: bool = False
+
+
+ROWS = [
+    Row("send-1", "Send latency, 1 in flight, p50", "p50_us", "send", {"in-flight": 1}),
+    Row("paced", "Send to receive at 500 messages/s, p50", "p50_us", "cycle", {"in-flight": 64, "rate": 500}),
+    Row("send-64", "Sends/s, 64 in flight", "rate", "send", {"in-flight": 64}),
+    Row("send-256", "Sends/s, 256 in flight", "rate", "send", {"in-flight": 256}),
+    Row("cycle", "Send, receive and delete, messages/s", "rate", "cycle", {"in-flight": 256}),
+    Row("sqs-send", "SQS sends/s, 64 connections", "rate", "send", {"in-flight": 64}, sqs=True),
+    Row("sqs-cycle", "SQS cycle in batches of ten, messages/s", "rate", "cycle",
+        {"in-flight": 160, "batch": 10, "receivers": 16}, sqs=True),
+]
+
+
+class Spread(NamedTuple):
+    median: float
+    low: float
+    high: float
+
+
+def spread(values: dict[int, float]) -> Spread | None:
+    ordered = sorted(values.values())
+    return Spread(statistics.median(ordered), ordered[0], ordered[-1]) if ordered else None
+
+
+def select(records: list[Record], **wanted: object) -> list[Record]:
+    return [record for record in records if all(record.get(key) == value for key, value in wanted.items())]
+
+
+def by_round(records: list[Record], figure: str, **wanted: object) -> dict[int, float]:
+    """The figure of the matching runs that succeeded."""
+    return {run["round"]: run[figure] for run in select(records, **wanted) if figure in run and "error" not in run}
+
+
+def ratios(above: dict[int, float], below: dict[int, float]) -> dict[int, float]:
+    return {number: above[number] / below[number] for number in above if below.get(number)}
+
+
+def systems(records: list[Record]) -> list[str]:
+    """The peers, then Quern, then its other builds."""
+    names = {record["system"] for record in records if "system" in record}
+    return [name for name in TITLES if name in names] + sorted(names - TITLES.keys())
+
+
+def advantage(records: list[Record], row: Row, other: str) -> dict[int, float]:
+    """How many times better than the other system Quern was in each round."""
+    ours, theirs = (by_round(records, row.figure, row=row.name, system=name) for name in ("quern", other))
+    return ratios(ours, theirs) if row.figure == "rate" else ratios(theirs, ours)
+
+
+def lead(records: list[Record], row: Row) -> dict[int, float]:
+    """The advantage over each round's best peer. A round in which a peer failed has none: it may have been the best."""
+    each = [advantage(records, row, name) for name in systems(select(records, row=row.name)) if name in PEERS]
+    return {number: min(one[number] for one in each) for number in (each[0] if each else {})
+            if all(number in one for one in each)}
+
+
+def number_text(value: float) -> str:
+    """Three significant digits, but at most two decimals."""
+    rounded = float(f"{value:.3g}")
+    return f"{rounded:,.0f}" if rounded >= 100 else f"{value:.1f}" if rounded >= 10 else f"{value:.2f}"
+
+
+def row_spread(records: list[Record], row: Row, system: str) -> Spread | None:
+    """In the row's unit: messages per second, or milliseconds."""
+    scale = 1 if row.figure == "rate" else 1000
+    values = by_round(records, row.figure, row=row.name, system=system)
+    return spread({number: value / scale for number, value in values.items()})
+
+
+def row_unit(row: Row) -> str:
+    return "" if row.figure == "rate" else " ms"

@@ -1,0 +1,259 @@
+"""Three-node clusters of each system on 127.0.0.1, with all their files in one folder."""
+import json
+import os
+import re
+import secrets
+import shutil
+import socket
+import subprocess
+import time
+from pathlib import Path
+from typing import Callable
+
+NODES = range(3)
+PORTS = iter(range(24000, 32000))  # below the range of outgoing connections
+
+
+class Failure(Exception):
+    """The benchmark cannot go on."""
+
+
+def free_port() -> int:
+    for port in PORTS:
+        with socket.socket() as probe:
+            try:
+                probe.bind(("127.0.0.1", port))
+                return port
+            except OSError:
+                continue
+    raise Failure("no free port")
+
+
+def listens(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+def children_by_parent() -> dict[int, list[int]]:
+    children: dict[int, list[int]] = {}
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        try:
+            parent = Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()[1]
+        except (OSError, IndexError):
+            continue
+        children.setdefault(int(parent), []).append(int(pid))
+    return children
+
+
+def cpu_seconds(pid: int) -> float:
+    """The CPU time of all the process's threads; 0 if it has ended."""
+    try:
+        return time.clock_gettime(~pid << 3 | 2)  # what clock_getcpuclockid() returns
+    except OSError:
+        return 0
+
+
+class Cluster:
+    backend = ""  # of the load generator
+
+    def __init__(self, name: str, folder: Path) -> None:
+        self.name, self.folder = name, folder
+        self.ports = [free_port() for _ in NODES]
+        self.processes: list[subprocess.Popen[bytes]] = []
+        self.env = dict(os.environ)
+
+    def start(self) -> None:
+        """Returns when the cluster can serve."""
+        raise NotImplementedError
+
+    def version(self) -> str:
+        raise NotImplementedError
+
+    def load_options(self) -> dict[str, object]:
+        return {"ports": ",".join(map(str, self.ports)), "data": self.folder,
+                "pids": ",".join(str(process.pid) for process in self.processes)}
+
+    def spawn(self, log: str, *command: object, **env: object) -> None:
+        with (self.folder / f"{log}.log").open("ab") as output:
+            self.processes.append(subprocess.Popen(
+                list(map(str, command)), cwd=self.folder, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                env=self.env | {name: str(value) for name, value in env.items()}))
+
+    def output(self, *command: object) -> str:
+        return subprocess.run(list(map(str, command)), env=self.env, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=120).stdout.strip()
+
+    def logs(self) -> list[str]:
+        return [log.read_text(errors="replace") for log in sorted(self.folder.glob("*.log"))]
+
+    def wait_until(self, what: str, condition: Callable[[], object]) -> None:
+        deadline = time.monotonic() + 300
+        while not condition():
+            ended = any(process.poll() is not None for process in self.processes)
+            if ended or time.monotonic() > deadline:
+                reason = "a server ended" if ended else "timed out"
+                tails = "\n".join(log[-600:] for log in self.logs())
+                raise Failure(f"{self.name}: {reason} before {what}. The logs end with:\n{tails}")
+            time.sleep(0.05)
+
+    def kill(self) -> None:
+        for process in self.processes:
+            process.kill()
+        for process in self.processes:
+            process.wait()
+        self.processes.clear()
+
+    def __enter__(self) -> "Cluster":
+        self.folder.mkdir(mode=0o700)
+        try:
+            self.start()
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.kill()
+        shutil.rmtree(self.folder, ignore_errors=True)
+
+
+class Quern(Cluster):
+    """Nodes with default settings that are both storage and balancer."""
+    backend = "quern"
+
+    def __init__(self, name: str, folder: Path, programs: Path) -> None:
+        super().__init__(name, folder)
+        self.programs = programs
+        self.env = {name: value for name, value in self.env.items() if not name.startswith("QUERN_")}
+        self.env.update(PATH=f"{programs}:{self.env['PATH']}", QUERN_SECRET_FILE=str(folder / "admin.secret"))
+        # The first release has no SQS gateway, and refuses the key `sqs`.
+        self.has_sqs = b"AmazonSQS" in (programs / "quernd").read_bytes()
+        self.sqs_ports = [free_port() for _ in NODES]
+
+    def start(self) -> None:
+        for name in "cluster", "admin":
+            (self.folder / f"{name}.secret").touch(mode=0o600)
+            (self.folder / f"{name}.secret").write_text(secrets.token_hex(32) + "\n")
+        cluster, peer_ports = secrets.token_hex(16), [free_port() for _ in NODES]
+        members = "".join(f'[[nodes]]\nid = {node + 1}\nhost = "127.0.0.1"\nclient_port = {self.ports[node]}\n'
+                          f"peer_port = {peer_ports[node]}\n" for node in NODES)
+        for node in NODES:
+            settings = {"node": node + 1, "cluster": cluster, "client": f"127.0.0.1:{self.ports[node]}",
+                        "peer": f"127.0.0.1:{peer_ports[node]}", "data": f"{self.folder}/data{node}",
+                        "secret_file": f"{self.folder}/cluster.secret",
+                        "admin_secret_file": f"{self.folder}/admin.secret"}
+            if self.has_sqs:
+                settings["sqs"] = f"127.0.0.1:{self.sqs_ports[node]}"
+            lines = "".join(f"{key} = {json.dumps(value)}\n" for key, value in settings.items())
+            (self.folder / f"n{node}.toml").write_text(lines + members)
+        self.start_nodes()
+
+    def start_nodes(self) -> None:
+        for node in NODES:
+            self.spawn(f"n{node}", self.programs / "quernd", "--config", self.folder / f"n{node}.toml")
+        self.wait_until("it listened", lambda: all(map(listens, self.ports)))
+        self.wait_until("it was healthy", lambda: '"healthy":true' in self.command("cluster", "status"))
+
+    def command(self, *words: str) -> str:
+        return self.output(self.programs / "quern", "--json", "--timeout", 5,
+                           "--endpoint", f"127.0.0.1:{self.ports[0]}", *words)
+
+    def version(self) -> str:
+        return self.output(self.programs / "quern", "--version")
+
+    def load_options(self) -> dict[str, object]:
+        return super().load_options() | {"sqs-ports": ",".join(map(str, self.sqs_ports))}
+
+    def memory_bytes(self) -> int:
+        """The resident memory of the largest node."""
+        pages = (Path(f"/proc/{process.pid}/statm").read_text().split()[1] for process in self.processes)
+        return max(map(int, pages)) * os.sysconf("SC_PAGE_SIZE")
+
+    def disk_bytes(self) -> int:
+        """The disk space of all nodes."""
+        return int(self.output("du", "--summarize", "--block-size=1", self.folder).split()[0])
+
+
+class Nats(Cluster):
+    backend = "nats"
+
+    def start(self) -> None:
+        routes = [f"127.0.0.1:{free_port()}" for _ in NODES]
+        for node in NODES:
+            (self.folder / f"n{node}.conf").write_text(
+                f"server_name: n{node}\nlisten: 127.0.0.1:{self.ports[node]}\n"
+                f'jetstream {{ store_dir: "{self.folder}/data{node}", max_file_store: 20GB }}\n'
+                f"cluster {{ name: bench, listen: {routes[node]}, "
+                f"routes: {json.dumps([f'nats://{route}' for route in routes])} }}\n")
+            self.spawn(f"n{node}", "nats-server", "-c", f"n{node}.conf")
+        self.wait_until("it had a leader", lambda: all("metadata leader" in log for log in self.logs()))
+        time.sleep(2)  # the leader places streams only on servers whose statistics it has, and does not log those
+
+    def version(self) -> str:
+        return self.output("nats-server", "--version").rpartition("v")[2]
+
+
+class Redis(Cluster):
+    """A primary and two replicas."""
+    backend = "redis"
+
+    def start(self) -> None:
+        for node in NODES:
+            (self.folder / f"data{node}").mkdir()
+            primary = ["--replicaof", "127.0.0.1", self.ports[0]] if node else []
+            self.spawn(f"n{node}", "redis-server", "--bind", "127.0.0.1", "--port", self.ports[node],
+                       "--dir", f"data{node}", "--appendonly", "yes", "--appendfsync", "always", "--save", "",
+                       "--repl-diskless-sync-delay", 0, *primary)
+            self.wait_until("it listened", lambda: listens(self.ports[node]))
+        self.wait_until("the replicas had synced", lambda: all("sync: Finished" in log for log in self.logs()[1:]))
+
+    def version(self) -> str:
+        return "".join(re.findall(r" v=(\S+)", self.output("redis-server", "--version")))
+
+
+class RabbitMq(Cluster):
+    backend = "rabbitmq"
+
+    def __init__(self, name: str, folder: Path, prefix: Path) -> None:
+        super().__init__(name, folder)
+        self.scripts = self.scripts_of(prefix)
+        self.epmd_port = free_port()
+        self.env.update(
+            PATH=f"{prefix}/bin:{self.env['PATH']}", HOME=str(folder), ERL_EPMD_ADDRESS="127.0.0.1",
+            ERL_EPMD_PORT=str(self.epmd_port), RABBITMQ_CONF_ENV_FILE="/dev/null", RABBITMQ_NODENAME="n0@localhost",
+            RABBITMQ_ENABLED_PLUGINS_FILE=f"{folder}/plugins", RABBITMQ_CONFIG_FILE=f"{folder}/rabbitmq.conf",
+            RABBITMQ_NODE_IP_ADDRESS="127.0.0.1",
+            RUNNING_UNDER_SYSTEMD="true",  # the start script then execs the server, so the process id stays valid
+            RABBITMQ_CTL_ERL_ARGS="-kernel inet_dist_use_interface {127,0,0,1}",
+            # No busy waiting, as RabbitMQ advises for nodes that share cores.
+            RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="+sbwt none +sbwtdcpu none +sbwtdio none "
+                                                "-kernel inet_dist_use_interface {127,0,0,1}")
+
+    @staticmethod
+    def scripts_of(prefix: Path) -> Path:
+        """Debian's layout, or that of conda-forge."""
+        debian = prefix / "lib/rabbitmq/bin"
+        return debian if debian.is_dir() else prefix / "lib/rabbitmq/sbin"
+
+    def start(self) -> None:
+        (self.folder / "plugins").write_text("[].\n")
+        (self.folder / ".erlang.cookie").touch(mode=0o600)
+        (self.folder / ".erlang.cookie").write_text(secrets.token_hex(16))
+        (self.folder / "rabbitmq.conf").write_text(
+            "cluster_formation.peer_discovery_backend = classic_config\nlog.file.level = warning\n"
+            + "".join(f"cluster_formation.classic_config.nodes.{node + 1} = n{node}@localhost\n" for node in NODES))
+        self.spawn("epmd", "epmd", "-port", self.epmd_port, "-address", "127.0.0.1")
+        self.wait_until("epmd listened", lambda: listens(self.epmd_port))
+        for node in NODES:
+            data = self.folder / f"data{node}"
+            self.spawn(f"n{node}", self.scripts / "rabbitmq-server", RABBITMQ_NODENAME=f"n{node}@localhost",
+                       RABBITMQ_NODE_PORT=self.ports[node], RABBITMQ_DIST_PORT=free_port(), RABBITMQ_MNESIA_BASE=data,
+                       RABBITMQ_LOG_BASE=data / "log")
+        self.wait_until("it listened", lambda: all(map(listens, self.ports)))
+        self.wait_until("all nodes had joined", lambda: self.evaluate("length(rabbit_nodes:all_running()).") == "3")
+
+    def evaluate(self, expression: str) -> str:
+        return self.output(self.scripts / "rabbitmqctl", "--quiet", "eval", expression)
+
+    def version(self) -> str:
+        return self.evaluate("rabbit_misc:version().").strip('"')
