@@ -22,6 +22,9 @@ ROOT = HERE.parents[1]
 SKIPPED = 77
 # Python below tests/ is test code and needs no annotations, except for the tools in these folders.
 TOOL_FOLDERS = ("tests/launcher/", "tests/lint/", "tests/tidy/")
+# Sources that only bench/peers/run compiles, and the Debian packages with the headers that clang-tidy needs for them.
+HEADER_PACKAGES = {"bench/peers/load/nats.cc": "libnats-dev", "bench/peers/load/rabbitmq.cc": "librabbitmq-dev",
+                   "bench/peers/load/redis.cc": "libhiredis-dev"}
 SUFFIXES = {".cc": "c++", ".cpp": "c++", ".h": "c++", ".py": "python", ".sh": "shell", ".bash": "shell",
             ".js": "javascript", ".cjs": "javascript", ".mjs": "javascript"}
 SHEBANGS = {"python": rb"#!.*\bpython[\d.]*\s", "shell": rb"#!.*[/ ](ba|da|k)?sh\s"}
@@ -105,6 +108,7 @@ def select(root: Path, baseline: str, names: list[str]) -> dict[str, list[str]]:
 
 def packages(work: dict[str, list[str]]) -> list[str]:
     programs = [LINTERS[name].program for name, files in work.items() if files]
+    programs += [HEADER_PACKAGES[file] for file in work.get("clang-tidy", []) if file in HEADER_PACKAGES]
     # Debian's npm conflicts with a Node.js from elsewhere, which brings its own.
     return [program for program in programs if program != "npm" or not shutil.which("npm")]
 

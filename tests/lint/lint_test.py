@@ -251,6 +251,8 @@ class Environment(Repository):
         self.assertEqual(self.expect(0, first="--packages"), "shellcheck\n")
         self.write({"tests/a_test.py": "", "a.h": ""})
         self.assertEqual(self.expect(0, first="--packages"), "flake8\nshellcheck\nclang-tidy-14\n")
+        self.write({"bench/peers/load/nats.cc": ""})
+        self.assertEqual(self.expect(0, "clang-tidy", first="--packages"), "clang-tidy-14\nlibnats-dev\n")
 
     def test_missing_linter(self):
         (self.folder / "git").symlink_to(shutil.which("git"))
