@@ -54,6 +54,11 @@ run sim
 did '^quern-sim --help$'
 [[ $(run --help) == *"./quern sim ARGS"* ]] || fail "the help lacks ./quern sim"
 
+run build
+did '^cmake .*--preset release -DBUILD_TESTING=OFF'
+did '^ninja .*/build/release -j [0-9]+ quern quernd quern_client_archive$'
+did_not '^quern '
+
 run test -R raft
 did '^cmake .*--preset dev -DBUILD_TESTING=ON'
 did '^apt-get install .*python3-boto3'
@@ -77,7 +82,8 @@ did_not '^apt-get install .*debootstrap'
 
 run test -R clients --full
 did '^run_tests.sh .*/build/release .* -R clients$'
-for mistake in 'test --full raft' 'test -j4 raft' 'test --ful' 'test -full' 'test raft --full' 'package --imgae'; do
+for mistake in 'test --full raft' 'test -j4 raft' 'test --ful' 'test -full' 'test raft --full' 'package --imgae' \
+    'build quernd'; do
     read -ra words <<<"$mistake"
     if run "${words[@]}"; then fail "$mistake is accepted"; fi
     did_not '^ninja'
