@@ -36,9 +36,9 @@ Result<void> check_level(const metadata::Catalogue& catalogue, uint32_t level) {
     for (const metadata::QueueRecord* record : catalogue.queues_after({}, SIZE_MAX)) {
         if (record->state != metadata::QueueStateKind::active || !record->policies->has_extensions()) continue;
         return fail(Error(ErrorCode::unsupported_operation,
-                          fmt::format("queue {} has policy conditions, encryption attributes or late_deletes, which "
-                                      "this cluster cannot store; upgrade all its nodes, then run `quern cluster set "
-                                      "level={}`",
+                          fmt::format("queue {} has policy conditions, encryption attributes, late_deletes or "
+                                      "min_partitions, which this cluster cannot store; upgrade all its nodes, then "
+                                      "run `quern cluster set level={}`",
                                       record->whole_name(), lossless_level))
                         .with_advice());
     }

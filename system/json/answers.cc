@@ -31,6 +31,7 @@ Json of_queue(const metadata::QueueRecord& record, const wire::QueueStatusRespon
             attributes[std::string(info.name)] = value;
         }
     }
+    if (record.policies->min_partitions > 1) attributes["min_partitions"] = record.policies->min_partitions;
     for (const auto& [name, text] : named(*record.policies)) attributes[name] = text;
     object["tags"] = record.tags;
     if (status != nullptr) {

@@ -70,7 +70,7 @@ public:
                                                  const std::string& after, size_t count_max) const;
     std::vector<QueueId> deleting_queues() const;    // sorted
     std::vector<QueueId> moving_queues() const;      // those with a move under way, or a copy left; sorted
-    std::vector<QueueId> queues_with_parts() const;  // the active ones that have more than one; sorted
+    std::vector<QueueId> queues_with_parts() const;  // the active ones that have or must have several; sorted
     // Returns the active queues, and the deleting ones, with an id above `after`, by id.
     std::vector<const QueueRecord*> queues_after(QueueId after, size_t count_max) const;
     size_t queue_count(GroupId group) const;  // of active ones

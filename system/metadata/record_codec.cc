@@ -20,6 +20,8 @@ constexpr uint8_t parts_flag = 4;
 constexpr uint8_t rules_flag = 8;
 // Likewise for a queue whose policies have extensions.
 constexpr uint8_t extensions_flag = 16;
+// Likewise for a queue with a minimum of partitions, which is the last of its extensions.
+constexpr uint8_t minimum_flag = 32;
 constexpr size_t part_suffix_bytes_max = 21;  // "/ID"
 
 void write_uuid(ByteWriter& writer, const Uuid& uuid) {
@@ -90,9 +92,10 @@ void write_extensions(ByteWriter& writer, const QueuePolicies& policies) {
             write_texts(writer, condition.values);
         }
     }
+    if (policies.min_partitions != 1) writer.u8(policies.min_partitions);
 }
 
-void read_extensions(RecordReader& reader, QueueRecord& record) {
+void read_extensions(RecordReader& reader, QueueRecord& record, bool has_minimum) {
     QueuePolicies policies = *record.policies;
     policies.late_deletes = static_cast<LateDeletes>(reader.below(3));
     policies.encryption.managed = static_cast<Encryption::Managed>(reader.below(3));
@@ -106,6 +109,7 @@ void read_extensions(RecordReader& reader, QueueRecord& record) {
             condition.values = read_texts(reader, condition_values_max);
         }
     }
+    if (has_minimum) policies.min_partitions = reader.u8();
     if (!policies.has_extensions()) reader.reject();
     record.policies = std::move(policies);
 }
@@ -204,7 +208,8 @@ void write_record(ByteWriter& writer, const QueueRecord& record) {
     const bool extended = record.policies->has_extensions();
     writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(record.state) | (extended ? extensions_flag : 0) |
                                    (moved ? moved_flag : 0) | (record.parts.version ? parts_flag : 0) |
-                                   (rules ? rules_flag : 0)));
+                                   (rules ? rules_flag : 0) |
+                                   (record.policies->min_partitions != 1 ? minimum_flag : 0)));
     writer.u64(record.owner.value);
     if (record.parts.version) write_parts(writer, record);
     if (rules) write_rules(writer, record.attributes, *record.policies);
@@ -234,15 +239,17 @@ QueueRecord read_queue(RecordReader& reader) {
     record.version = CatalogueVersion(reader.u64());
     record.created = ClusterTime{reader.i64()};
     record.modified = ClusterTime{reader.i64()};
-    const uint8_t state = reader.below(reader.version() >= extended_catalogue_format_version ? 2 * extensions_flag
+    const uint8_t state = reader.below(reader.version() >= extended_catalogue_format_version ? 2 * minimum_flag
                                        : reader.version() >= 7                               ? 2 * rules_flag
                                        : reader.version() == 6                               ? rules_flag
                                                                                              : moved_flag);
-    record.state = static_cast<QueueStateKind>(state & ~(moved_flag | parts_flag | rules_flag | extensions_flag));
+    record.state = static_cast<QueueStateKind>(state & (moved_flag - 1));
     if (reader.version() >= 3) record.owner = UserId(reader.u64());
     if ((state & parts_flag) != 0) read_parts(reader, record);
     if ((state & rules_flag) != 0) read_rules(reader, record);
-    if ((state & extensions_flag) != 0) read_extensions(reader, record);
+    const bool has_minimum = (state & minimum_flag) != 0;
+    if ((state & extensions_flag) != 0) read_extensions(reader, record, has_minimum);
+    if (has_minimum != (record.policies->min_partitions != 1)) reader.reject();
     if (((state & rules_flag) != 0) != (record.attributes.has_rules() || record.policies)) reader.reject();
     if ((state & moved_flag) == 0) return record;
     record.home = CatalogueVersion(reader.u64());

@@ -60,6 +60,7 @@ struct Parts {
         return found == all.end() ? nullptr : &*found;
     }
     bool is_closing(QueueId id) const { return find(id) != nullptr && find(id)->closing; }
+    size_t open_count() const { return static_cast<size_t>(std::ranges::count(all, false, &Part::closing)); }
 };
 
 // What a user may do, as a bit set.
@@ -133,11 +134,12 @@ struct QueuePolicies {
     bool throughput_per_group = false;  // likewise: SQS has the attribute, and Quern has no such limit
     Encryption encryption{};
     LateDeletes late_deletes = LateDeletes::as_cluster;  // of a standard queue; needs lossless_level
+    uint8_t min_partitions = 1;  // the planner keeps so many open, whatever the load; above 1 needs lossless_level
     bool operator==(const QueuePolicies&) const = default;
 
     // True if it has something that formats below lossless_level lack.
     bool has_extensions() const {
-        return encryption != Encryption{} || late_deletes != LateDeletes::as_cluster ||
+        return encryption != Encryption{} || late_deletes != LateDeletes::as_cluster || min_partitions != 1 ||
                std::ranges::any_of(statements, [](const Statement& one) { return !one.conditions.empty(); });
     }
     bool takes_dead_letters_of(std::string_view queue) const {

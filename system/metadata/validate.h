@@ -67,8 +67,10 @@ constexpr uint32_t managed_encryption_bit = 1u << 28;
 constexpr uint32_t kms_key_bit = 1u << 29;
 constexpr uint32_t key_reuse_bit = 1u << 30;
 constexpr uint32_t late_deletes_bit = 1u << 23;
+constexpr uint32_t min_partitions_bit = 1u << 22;
 // These need lossless_level.
-constexpr uint32_t lossless_mask = managed_encryption_bit | kms_key_bit | key_reuse_bit | late_deletes_bit;
+constexpr uint32_t lossless_mask =
+    managed_encryption_bit | kms_key_bit | key_reuse_bit | late_deletes_bit | min_partitions_bit;
 constexpr uint32_t policies_mask = dead_letter_queue_bit | sources_bit | policy_bit | throughput_bit | lossless_mask;
 // Returns the bit of an attribute of the table.
 uint32_t attribute_bit(std::string_view name);

@@ -56,6 +56,7 @@ QueuePolicies merge_policies(QueuePolicies base, const QueuePolicies& changes, u
     if ((mask & kms_key_bit) != 0) base.encryption.kms_key = changes.encryption.kms_key;
     if ((mask & key_reuse_bit) != 0) base.encryption.key_reuse_seconds = changes.encryption.key_reuse_seconds;
     if ((mask & late_deletes_bit) != 0) base.late_deletes = changes.late_deletes;
+    if ((mask & min_partitions_bit) != 0) base.min_partitions = changes.min_partitions;
     return base;
 }
 
@@ -79,6 +80,10 @@ Result<void> validate_policies(const QueuePolicies& policies) {
     if (policies.encryption.kms_key.size() > kms_key_bytes_max) {
         return too_many("the KMS key's name has too many bytes", kms_key_bytes_max, policies.encryption.kms_key.size());
     }
+    if (policies.min_partitions == 0) return too_many("min_partitions is too low", 1, 0);
+    if (policies.min_partitions > limits::parts_max) {
+        return too_many("min_partitions is too high", limits::parts_max, policies.min_partitions);
+    }
     return validate_statements(policies.statements);
 }
 
@@ -99,6 +104,11 @@ Result<void> validate_kind(std::string_view name, const QueueAttributes& attribu
         wrong = "only a FIFO queue deduplicates; its name ends in .fifo";
     } else if (fifo && (attributes.partitions != 1 || attributes.priority_levels != 1)) {
         wrong = "a FIFO queue has one part, and no priorities";
+    } else if (policies.min_partitions > attributes.partitions) {
+        wrong = fifo ? "a FIFO queue cannot be partitioned"
+                : has_size_limit(attributes)
+                    ? "a queue with a size limit cannot be partitioned"
+                    : "min_partitions cannot exceed partitions, the maximum; set both together";
     } else if (fifo && policies.late_deletes != LateDeletes::as_cluster) {
         wrong = "late deletes are a setting of standard queues; a FIFO queue always refuses them";
     } else if (policies.throughput_per_group && attributes.group_deduplication == 0) {

@@ -139,6 +139,8 @@ wire::CreateQueueRequest creation_of(const QueueOptions& options) {
     }
     if (options.late_deletes == LateDeletes::accept) policies.late_deletes = metadata::LateDeletes::accept;
     if (options.late_deletes == LateDeletes::ignore) policies.late_deletes = metadata::LateDeletes::ignore;
+    attributes.partitions = options.partitions.value_or(1);
+    policies.min_partitions = options.min_partitions.value_or(1);
     return {attributes, {}, policies};
 }
 
@@ -157,6 +159,8 @@ void Client::change_queue(const std::string& queue, const QueueOptions& options,
         mask |= metadata::attribute_bit(name);
     }
     if (options.late_deletes) mask |= metadata::late_deletes_bit;
+    if (options.partitions) mask |= metadata::partitions_mask();
+    if (options.min_partitions) mask |= metadata::min_partitions_bit;
     impl_->order(queue, wire::SetAttributesRequest{all.attributes, mask, all.policies}, std::move(callback));
 }
 

@@ -117,6 +117,10 @@ struct QueueOptions {
     std::optional<std::vector<std::string>> allowed_sources{};
     // Without a value, a new queue follows the cluster's default, and an existing one keeps what it has.
     std::optional<LateDeletes> late_deletes{};
+    // The most partitions that a standard queue gets under load, and how many it has even when idle; 1 to 64. Without a
+    // value, a new queue has 1, and an existing one keeps what it has.
+    std::optional<std::uint8_t> partitions{};
+    std::optional<std::uint8_t> min_partitions{};
 };
 
 // Goes along with a message, as in SQS, whose clients see it too. It counts for the message's size.
@@ -214,7 +218,8 @@ public:
     // left at its default.
     Result<Done> create_queue(const std::string& queue, const QueueOptions& options = {});
     void create_queue(const std::string& queue, const QueueOptions& options, Callback<Done> callback);
-    // Gives a queue all of these options, also those that are left at their defaults, except `late_deletes`.
+    // Gives a queue all of these options, also those that are left at their defaults, except `late_deletes`,
+    // `partitions` and `min_partitions`.
     Result<Done> change_queue(const std::string& queue, const QueueOptions& options);
     void change_queue(const std::string& queue, const QueueOptions& options, Callback<Done> callback);
     // Deletes all messages of a queue, also those that are leased.

@@ -38,7 +38,9 @@ constexpr Setting settings[] = {
     {"VisibilityTimeout", "visibility_ms", 1000, 0, 43'200},
 };
 
-// An attribute of standard queues that SQS does not have.
+// Attributes of standard queues that SQS does not have.
+constexpr std::string_view most_partitions = "QuernPartitions";
+constexpr std::string_view least_partitions = "QuernMinPartitions";
 constexpr std::string_view late_deletes = "QuernLateDeletes";
 using metadata::late_deletes_words;
 
@@ -71,6 +73,8 @@ Values values_of(const wire::QueueStatusResponse& status, const Caller& caller) 
     values.merge(encryption_values(record.policies->encryption, status.settings.encrypted_disks, caller));
     for (const Setting& one : settings) values[one.name] = std::to_string(one.of(record.attributes) / one.unit);
     if (!metadata::is_fifo_name(record.name.name)) {
+        values[most_partitions] = std::to_string(record.attributes.partitions);
+        values[least_partitions] = std::to_string(record.policies->min_partitions);
         values[late_deletes] = late_deletes_words[static_cast<size_t>(record.policies->late_deletes)];
         return values;
     }
@@ -86,11 +90,21 @@ Fault unknown_attribute(std::string_view name) {
     return {FaultKind::invalid_attribute_name, fmt::format("Unknown Attribute {}.", printable(name))};
 }
 
-std::optional<Fault> read_late_deletes(std::string_view text, std::string_view queue, GivenAttributes& given) {
-    if (metadata::is_fifo_name(queue)) {
-        return Fault{FaultKind::invalid_attribute_name,
-                     fmt::format("You can specify {} only for a standard queue.", late_deletes)};
+std::optional<Fault> read_partitions(std::string_view name, std::string_view text, GivenAttributes& given) {
+    const std::optional<int64_t> count = parse_integer(text);
+    if (!count || *count < 1 || *count > int64_t{limits::parts_max})
+        return invalid_attribute(name, fmt::format("Must be between 1 and {}.", limits::parts_max));
+    if (name == most_partitions) {
+        given.values.partitions = static_cast<uint64_t>(*count);
+        given.mask |= metadata::partitions_mask();
+    } else {
+        given.policies.min_partitions = static_cast<uint8_t>(*count);
+        given.mask |= metadata::min_partitions_bit;
     }
+    return std::nullopt;
+}
+
+std::optional<Fault> read_late_deletes(std::string_view text, GivenAttributes& given) {
     const auto* value =
         std::ranges::find_if(late_deletes_words, [text](auto one) { return equals_ignoring_case(text, one); });
     if (value == late_deletes_words.end()) return invalid_attribute(late_deletes, "Must be accept, ignore or default.");
@@ -132,7 +146,13 @@ std::optional<Fault> read_attribute(std::string_view name, std::string_view text
         return std::nullopt;
     }
     if (is_encryption_attribute(name)) return read_encryption_attribute(name, text, caller, given);
-    if (name == late_deletes) return read_late_deletes(text, queue, given);
+    if (name == late_deletes || name == most_partitions || name == least_partitions) {
+        if (metadata::is_fifo_name(queue)) {
+            return Fault{FaultKind::invalid_attribute_name,
+                         fmt::format("You can specify {} only for a standard queue.", name)};
+        }
+        return name == late_deletes ? read_late_deletes(text, given) : read_partitions(name, text, given);
+    }
     for (const Switch* one : {&by_content, &deduplication_scope, &throughput, &fifo}) {
         if (one->name == name) return read_switch(*one, text, queue, given);
     }
@@ -219,8 +239,12 @@ void write_queue_attributes(const std::vector<std::string>& names, const wire::Q
     Values values = values_of(status, caller);
     const bool all = std::ranges::count(names, "All") > 0;
     std::erase_if(values, [&](const auto& pair) {
-        // "All" has only the attributes of SQS until Quern's own is set.
-        const bool in_all = all && !(pair.first == late_deletes && pair.second == late_deletes_words[0]);
+        // "All" has only the attributes of SQS until Quern's own are set.
+        const bool is_unset =
+            pair.first == late_deletes
+                ? pair.second == late_deletes_words[0]
+                : (pair.first == most_partitions || pair.first == least_partitions) && pair.second == "1";
+        const bool in_all = all && !is_unset;
         return pair.second.empty() || (!in_all && std::ranges::count(names, pair.first) == 0);
     });
     if (values.empty()) return;

@@ -10,11 +10,12 @@ using metadata::QueueRecord;
 using metadata::QueueStateKind;
 using metadata::UserRecord;
 
-// The second release does not see encryption or late deletes, so for it a queue with nothing else has no policies.
+// The second release does not see these fields, so for it a queue with nothing else has no policies.
 static bool has_policies_of_second_release(const QueueRecord& record) {
     if (!record.policies) return false;
     return *record.policies != metadata::QueuePolicies{.encryption = record.policies->encryption,
-                                                       .late_deletes = record.policies->late_deletes};
+                                                       .late_deletes = record.policies->late_deletes,
+                                                       .min_partitions = record.policies->min_partitions};
 }
 
 // A version that knows no parts would overlook them, and take the first for the whole queue. This makes it refuse the

@@ -91,7 +91,7 @@ Offset<fb::QueuePolicies> make_policies(FlatBufferBuilder& builder, const Seldom
     return fb::CreateQueuePolicies(builder, dead_letter_queue, static_cast<uint8_t>(policies->sources), listed,
                                    statements, document, policies->throughput_per_group,
                                    static_cast<uint8_t>(encryption.managed), kms_key, encryption.key_reuse_seconds,
-                                   static_cast<uint8_t>(policies->late_deletes));
+                                   static_cast<uint8_t>(policies->late_deletes), policies->min_partitions);
 }
 
 Seldom<metadata::QueuePolicies> read_policies(Reader& reader, const fb::QueuePolicies* table) {
@@ -105,7 +105,8 @@ Seldom<metadata::QueuePolicies> read_policies(Reader& reader, const fb::QueuePol
         table->throughput_per_group(),
         {reader.in_range(table->managed_encryption(), metadata::Encryption::Managed::on, "encryption is out of range"),
          reader.text(table->kms_key()), table->key_reuse_seconds()},
-        reader.in_range(table->late_deletes(), metadata::LateDeletes::accept, "late_deletes is out of range")};
+        reader.in_range(table->late_deletes(), metadata::LateDeletes::accept, "late_deletes is out of range"),
+        table->min_partitions()};
 }
 
 Offset<fb::Grant> make_grant(FlatBufferBuilder& builder, const metadata::Grant& grant) {

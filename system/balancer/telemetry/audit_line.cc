@@ -55,6 +55,7 @@ void add_policies(const metadata::QueuePolicies& policies, uint32_t mask, JsonFi
     if ((mask & metadata::late_deletes_bit) != 0) {
         fields.text("late_deletes", metadata::late_deletes_words[static_cast<size_t>(policies.late_deletes)]);
     }
+    if ((mask & metadata::min_partitions_bit) != 0) fields.number("min_partitions", int64_t{policies.min_partitions});
     if ((mask & metadata::policy_bit) == 0) return;
     std::vector<std::string_view> principals;
     std::vector<std::string> statements;
@@ -95,7 +96,8 @@ struct Change {
         const uint32_t left_out = r.attributes.has_rules() ? 0 : metadata::ordered_mask();
         add_attributes(r.attributes, metadata::attribute_mask_all() & ~left_out, fields);
         const uint32_t unset =
-            r.policies->late_deletes == metadata::LateDeletes::as_cluster ? metadata::late_deletes_bit : 0;
+            (r.policies->late_deletes == metadata::LateDeletes::as_cluster ? metadata::late_deletes_bit : 0) |
+            (r.policies->min_partitions == 1 ? metadata::min_partitions_bit : 0);
         if (r.policies) add_policies(*r.policies, metadata::policies_mask & ~unset, fields);
     }
     void operator()(const wire::SetAttributesRequest& r) const {

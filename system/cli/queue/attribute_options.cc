@@ -26,6 +26,10 @@ void AttributeOptions::add_to(CLI::App* command) {
         ->add_option("--partitions", partitions,
                      "maximum partitions under load, default 1; order is kept only within each")
         ->check(CLI::Range(size_t{1}, limits::parts_max));
+    command
+        ->add_option("--min-partitions", min_partitions,
+                     "partitions to create now and keep while idle, default 1; at most --partitions")
+        ->check(CLI::Range(size_t{1}, limits::parts_max));
     add_duration(command, "--visibility", visibility_ms, "lease length (visibility timeout), default 30s");
     add_duration(command, "--delay", delay_ms, "delay before a message can be received, default 0s");
     add_duration(command, "--retention", retention_ms, "how long a message is kept, default 4d");
@@ -94,6 +98,10 @@ wire::SetAttributesRequest AttributeOptions::given() const {
         if (late_deletes != metadata::late_deletes_words[i]) continue;
         policies.late_deletes = static_cast<metadata::LateDeletes>(i);
         set.mask |= metadata::late_deletes_bit;
+    }
+    if (min_partitions > 0) {
+        policies.min_partitions = static_cast<uint8_t>(min_partitions);
+        set.mask |= metadata::min_partitions_bit;
     }
     set.policies = std::move(policies);
     return set;

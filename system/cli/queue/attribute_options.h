@@ -13,6 +13,7 @@ struct AttributeOptions {
     int64_t queue_bytes = -1;
     int64_t leased_messages = -1;
     int64_t partitions = -1;
+    int64_t min_partitions = -1;
     int64_t visibility_ms = -1;
     int64_t delay_ms = -1;
     int64_t retention_ms = -1;

@@ -37,7 +37,8 @@ Result<void> check_created(const metadata::QueueRecord& queue, const wire::SetAt
     std::string difference = metadata::describe_difference(
         queue.attributes, metadata::merge_attributes(queue.attributes, given.attributes, given.mask));
     if (difference.empty() && *queue.policies != metadata::merge_policies(*queue.policies, *given.policies, given.mask))
-        difference = "its dead-letter queue, allowed sources, policy or late-deletes setting differ";
+        difference =
+            "its dead-letter queue, allowed sources, policy, minimum partitions or late-deletes setting differ";
     if (!difference.empty()) {
         return fail(ErrorCode::queue_already_exists,
                     fmt::format("queue \"{}\" exists with other attributes: {}", queue.name.name, difference));

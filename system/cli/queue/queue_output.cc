@@ -61,6 +61,8 @@ void print_queue(const wire::QueueStatusResponse& status) {
         if (is_shown(status.record.attributes, info))
             rows.push_back({plain_name(info.name), attribute_text(status.record.attributes, info)});
     }
+    if (const uint8_t minimum = status.record.policies->min_partitions; minimum > 1)
+        rows.push_back({"min_partitions", std::to_string(minimum)});
     for (const auto& [name, text] : named(*status.record.policies))
         rows.push_back({name, printable(text, limits::policy_bytes_max)});
     if (status.record.policies->late_deletes == metadata::LateDeletes::as_cluster &&

@@ -130,11 +130,12 @@ Result<void> declare_key(const toml::node& value, OptionTable& options, Declared
     queue.given = options.given();
     key.mask = queue.given.mask & ~before;
     if (Result<void> valid = metadata::validate_policies(*queue.given.policies); !valid) return valid;
-    // The other of the two keys for dead letters may still follow.
+    // The other of the two keys for dead letters may still follow, and so may the maximum of partitions.
     QueueAttributes attributes = queue.given.attributes;
     metadata::QueuePolicies policies = *queue.given.policies;
     attributes.receives_max = 0;
     policies.dead_letter_queue.clear();
+    policies.min_partitions = 1;
     return metadata::validate_kind(queue.name, attributes, policies);
 }
 

@@ -120,6 +120,10 @@ Result<std::vector<PlannedQueue>> plan_queues(const QueuesFile& file, const Exis
                 return fail(file.locate(queue, "", std::move(valid.error())));
         } else if (const std::string wrong = fault_of_new_name(queue.name, existing); !wrong.empty()) {
             return fail(file.locate(queue, "name", {ErrorCode::invalid_argument, wrong}));
+        } else if (Result<void> valid =
+                       metadata::validate_kind(queue.name, plan.given.attributes, *plan.given.policies);
+                   !valid) {
+            return fail(file.locate(queue, "min_partitions", std::move(valid.error())));
         }
         by_chain_length.emplace(chain.size(), std::move(plan));
     }

@@ -1,3 +1,5 @@
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "system/base/planted/planted_bug.h"
@@ -32,6 +34,7 @@ uint32_t named_by(const CreateQueue& asked) {
     if (!policies.statements.empty() || !policies.document.empty()) mask |= policy_bit;
     if (policies.throughput_per_group) mask |= throughput_bit;
     if (policies.late_deletes != LateDeletes::as_cluster) mask |= late_deletes_bit;
+    if (policies.min_partitions != 1) mask |= min_partitions_bit;
     if (!policies.encryption.kms_key.empty()) mask |= kms_key_bit;
     if (policies.encryption.key_reuse_seconds != 0) mask |= key_reuse_bit;
     return mask;
@@ -52,6 +55,10 @@ std::string difference_to(const QueueRecord& existing, const CreateQueue& asked,
     if (*existing.policies == policies) return text;
     if (!text.empty()) text += "; ";
     if (existing.policies->late_deletes != policies.late_deletes) return text + "its late_deletes attribute differs";
+    if (existing.policies->min_partitions != policies.min_partitions) {
+        return text +
+               fmt::format("min_partitions is {}, not {}", existing.policies->min_partitions, policies.min_partitions);
+    }
     if (existing.policies->encryption != policies.encryption) return text + "its encryption attributes differ";
     return text + "its dead-letter queue, its allowed sources or its policy differ";
 }
@@ -110,7 +117,8 @@ void CatalogueState::count_queue(const QueueRecord& record) {
     holding.bytes += bytes;
     queue_records_bytes += bytes;
     ++named_in_records[record.group];
-    if (record.parts.all.size() > 1 && !record.is_further_part() && record.state == QueueStateKind::active) {
+    const bool partitioned = record.parts.all.size() > 1 || record.policies->min_partitions > 1;
+    if (partitioned && !record.is_further_part() && record.state == QueueStateKind::active) {
         with_parts.insert(record.id);
     }
     if (!record.other) return;
@@ -192,7 +200,8 @@ CatalogueState::Result CatalogueState::run(const CreateQueue& command, UserId pr
                        .owner = principal,
                        .policies = to_store(*command.policies, settings)};
     if (auto error = check_dead_letter_queue(record, principal)) return *error;
-    if (auto error = lacks_room(principal, {1, record_bytes(record)})) return *error;
+    const size_t count = record.policies->min_partitions;
+    if (auto error = lacks_room(principal, {count, count * record_bytes(record)})) return *error;
     raise_version();
     if (record.attributes.partitions > 1) record.parts = {version, {{record.id}}};
     add_queue(record);
@@ -278,9 +287,11 @@ CatalogueState::Result CatalogueState::run(const SetQueueAttributes& command, Us
     }
     if (record.attributes == existing->attributes && record.policies == existing->policies) return *existing;
     const size_t before = record_bytes(*existing);
-    const size_t more =
-        (std::max(record_bytes(record), before) - before) * std::max<size_t>(1, record.parts.all.size());
-    if (auto error = lacks_room(record.owner, {0, more})) return *error;
+    const size_t count = std::max<size_t>(1, record.parts.all.size());
+    const size_t more = (std::max(record_bytes(record), before) - before) * count;
+    const bool raised = record.policies->min_partitions > existing->policies->min_partitions;
+    const size_t added = raised ? std::max<size_t>(record.policies->min_partitions, count) - count : 0;
+    if (auto error = lacks_room(record.owner, {added, more + added * record_bytes(record)})) return *error;
     return update_queue(std::move(record));
 }
 

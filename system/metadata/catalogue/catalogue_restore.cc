@@ -96,6 +96,7 @@ CatalogueState::Result CatalogueState::run(const RestoreQueue& command, UserId p
         opened.attributes.paused = given.attributes.paused;
         opened.attributes.retention_ms = given.attributes.retention_ms;
         opened.attributes.partitions = given.attributes.partitions;
+        opened.policies = merge_policies(*opened.policies, *given.policies, min_partitions_bit);
         if (auto valid = validate_attributes(opened.attributes); !valid) return valid.error();
         if (auto valid = validate_kind(opened.name.name, opened.attributes, *opened.policies); !valid)
             return valid.error();
@@ -111,7 +112,10 @@ CatalogueState::Result CatalogueState::run(const RestoreQueue& command, UserId p
                        .modified = time,
                        .owner = users.contains(command.owner) ? users.at(command.owner).id : principal,
                        .policies = given.policies};
-    if (!command.opens) record.attributes = closed(record.attributes);
+    if (!command.opens) {
+        record.attributes = closed(record.attributes);
+        record.policies = merge_policies(*record.policies, {}, min_partitions_bit);
+    }
     if (record.attributes.partitions > 1) record.parts = {record.version, {{record.id}}};
     if (queues.size() >= bounds.queues_max ||
         queue_records_bytes + record_bytes(record) > bounds.queue_records_bytes_max)

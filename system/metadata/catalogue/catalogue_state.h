@@ -78,7 +78,7 @@ public:
     std::set<std::pair<uint64_t, GroupId>> groups_by_load;  // the active ones
     std::map<GroupId, uint64_t> named_in_records;           // as `group` or `other`, of any queue
     std::set<QueueId> with_copy;                            // `other` is set
-    std::set<QueueId> with_parts;                           // active queues that have more than one
+    std::set<QueueId> with_parts;                           // active queues that have or must have several
     std::map<std::string, std::string> key_owners;          // key id to user name
     std::map<UserId, std::string> user_names;
     struct Holding {

@@ -142,6 +142,7 @@ struct AddAsked {
         hash.add(static_cast<uint64_t>(policies->late_deletes) << 2 | static_cast<uint64_t>(encryption.managed));
         add(encryption.kms_key);
         hash.add(uint64_t{encryption.key_reuse_seconds});
+        if (policies->min_partitions != 1) hash.add(uint64_t{policies->min_partitions});
     }
     void add(const std::string& user, const Grant& grant) const {
         add(user);

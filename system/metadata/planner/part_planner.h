@@ -1,7 +1,7 @@
 // Decides how many parts a queue has. Like planner.h it is pure, and its commands name what they were decided on.
 //
 // A queue gets another part when its open parts are full on average. One closes when the others would be less than half
-// full, so that a constant load comes to rest.
+// full, so that a constant load comes to rest. A queue's minimum is kept open whatever the load.
 #pragma once
 
 #include "system/metadata/planner/planner.h"
@@ -23,6 +23,7 @@ struct PartedQueue {
     std::vector<Part> parts;   // the first is the queue itself
     bool may_grow = false;     // the reports show its last change
     bool may_shrink = false;   // it has not changed for long
+    uint64_t min_partitions = 1;
 };
 
 // A part is full when it reaches either.

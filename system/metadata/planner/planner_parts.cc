@@ -3,8 +3,10 @@
 
 #include <set>
 
+#include "system/base/prng.h"
 #include "system/metadata/planner/layout.h"
 #include "system/metadata/planner/part_planner.h"
+#include "system/metadata/planner/queue_planner.h"
 
 namespace quern::metadata {
 
@@ -23,7 +25,10 @@ private:
     uint64_t fullness(const GroupLoad& group, uint64_t work) const;
     std::optional<uint64_t> fullness(const PartedQueue& queue) const;
     const GroupRecord* best_taker(const PartedQueue& queue) const;
+    const GroupRecord* taker_for_minimum(const PartedQueue& queue) const;
+    bool reopen(const PartedQueue& queue, const char* why);
     void grow(const PartedQueue& queue);
+    void reach_minimum(const PartedQueue& queue);
     void close(const PartedQueue& queue, const char* why);
 
     const PlannerInput& input_;
@@ -83,13 +88,63 @@ const GroupRecord* PartChanges::best_taker(const PartedQueue& queue) const {
     return best;
 }
 
-void PartChanges::grow(const PartedQueue& queue) {
-    for (const PartedQueue::Part& part : queue.parts) {
-        if (!part.closing || part.moves) continue;
-        return plan_.steps.push_back(
-            {ClosePart{part.id, false, queue.version},
-             fmt::format("partition {} of queue {} reopens: the others are full", part.id.value, queue.name)});
+// Spreads the queue over groups, then over leaders and nodes. Two of its partitions share a group only when each group
+// has one, and the cluster is to get no more groups.
+const GroupRecord* PartChanges::taker_for_minimum(const PartedQueue& queue) const {
+    std::multiset<GroupId> groups;
+    for (const PartedQueue::Part& part : queue.parts) groups.insert(part.group);
+    std::multiset<NodeId> leaders;
+    std::multiset<NodeId> replicas;
+    std::vector<std::pair<const GroupRecord*, const Loads::Group*>> usable;
+    bool may_share = groups_missing(input_) <= 0;
+    for (const GroupRecord& group : input_.groups) {
+        if (group.id == metadata_group || group.state != GroupStateKind::active) continue;
+        const bool is_used = groups.contains(group.id);
+        may_share = may_share && is_used;
+        if (is_used) replicas.insert(group.wanted().begin(), group.wanted().end());
+        const auto report = input_.loads.groups.find(group.id);
+        if (report == input_.loads.groups.end() || !report->second.leader) continue;
+        if (is_used) leaders.insert(report->second.leader);
+        const auto has_room = [this](NodeId node) { return layout_.node(node).report.has_room; };
+        if (std::ranges::all_of(group.wanted(), has_room)) usable.emplace_back(&group, &report->second);
     }
+    const auto cost = [&](const auto& candidate) {
+        const auto& [group, report] = candidate;
+        size_t on_its_nodes = 0;
+        for (const NodeId node : group->wanted()) on_its_nodes += replicas.count(node);
+        // The last term keeps idle queues from all choosing the same groups.
+        return std::tuple(groups.count(group->id), fullness(report->load, report->load.work) >= full / 2,
+                          leaders.count(report->leader), on_its_nodes,
+                          mix64(queue.parts.front().id.value ^ mix64(group->id.value)));
+    };
+    const auto best = std::ranges::min_element(usable, {}, cost);
+    return best != usable.end() && (may_share || !groups.contains(best->first->id)) ? best->first : nullptr;
+}
+
+// Returns false if no partition can be reopened.
+bool PartChanges::reopen(const PartedQueue& queue, const char* why) {
+    const auto part = std::ranges::find_if(queue.parts, [](const auto& one) { return one.closing && !one.moves; });
+    if (part == queue.parts.end()) return false;
+    plan_.steps.push_back({ClosePart{part->id, false, queue.version},
+                           fmt::format("partition {} of queue {} reopens: {}", part->id.value, queue.name, why)});
+    return true;
+}
+
+void PartChanges::reach_minimum(const PartedQueue& queue) {
+    constexpr const char* why = "it has fewer than min_partitions";
+    if (reopen(queue, why) || queue.parts.size() >= queue.partitions) return;
+    const GroupRecord* taker = taker_for_minimum(queue);
+    if (taker == nullptr) {
+        return plan_.waits.push_back(
+            fmt::format("queue {} has {} of at least {} partitions, and waits for a group with a leader and free space",
+                        queue.name, queue.parts.size(), queue.min_partitions));
+    }
+    plan_.steps.push_back({AddPart{queue.parts.front().id, taker->id, queue.version},
+                           fmt::format("queue {} gets a partition in group {}: {}", queue.name, taker->id.value, why)});
+}
+
+void PartChanges::grow(const PartedQueue& queue) {
+    if (reopen(queue, "the others are full")) return;
     if (queue.parts.size() >= queue.partitions) return;
     const GroupRecord* taker = best_taker(queue);
     if (taker == nullptr) {
@@ -116,6 +171,7 @@ void PartChanges::close(const PartedQueue& queue, const char* why) {
 void PartChanges::decide(const PartedQueue& queue) {
     const auto open = static_cast<uint64_t>(std::ranges::count(queue.parts, false, &PartedQueue::Part::closing));
     if (open > queue.partitions) return close(queue, "its partitions attribute allows fewer");
+    if (open < queue.min_partitions) return reach_minimum(queue);
     const std::optional<uint64_t> sum = input_.settings.balance == Balance::on ? fullness(queue) : std::nullopt;
     if (sum && *sum >= open * full && open < queue.partitions) {
         if (queue.may_grow) grow(queue);
@@ -132,7 +188,8 @@ void PartChanges::decide(const PartedQueue& queue) {
             fmt::format("partition {} of queue {} will be removed once it has been empty for a few minutes",
                         part.id.value, queue.name));
     }
-    if (sum && queue.may_shrink && 2 * *sum < (open - 1) * full) close(queue, "the others can carry its load");
+    if (sum && queue.may_shrink && open > queue.min_partitions && 2 * *sum < (open - 1) * full)
+        close(queue, "the others can carry its load");
 }
 
 }  // namespace

@@ -21,6 +21,13 @@ std::set<QueueId> queues_of_concern(const metadata::Catalogue& catalogue, const 
 
 }  // namespace
 
+bool lacks_partitions(const metadata::Catalogue& catalogue) {
+    return std::ranges::any_of(catalogue.queues_with_parts(), [&catalogue](QueueId id) {
+        const metadata::QueueRecord& queue = *catalogue.find_queue(id);
+        return queue.parts.open_count() < queue.policies->min_partitions;
+    });
+}
+
 void PartPlanning::plan(const metadata::Catalogue& catalogue, const metadata::PlannerInput& input, Instant now,
                         const Tuning& tuning, metadata::Plan& plan) {
     const std::set<QueueId> ids = queues_of_concern(catalogue, input.loads);
@@ -38,7 +45,8 @@ void PartPlanning::plan(const metadata::Catalogue& catalogue, const metadata::Pl
                  whole.parts.version,
                  {},
                  unchanged >= tuning.load_period,
-                 unchanged >= tuning.moved_group_rest};
+                 unchanged >= tuning.moved_group_rest,
+                 whole.policies->min_partitions};
         for (const metadata::Parts::Part& part : whole.parts.all) {
             const metadata::QueueRecord& record = *catalogue.find_queue(part.id);
             queue.parts.push_back({part.id, record.group, part.closing, static_cast<bool>(record.other),

@@ -9,6 +9,9 @@
 
 namespace quern::replica {
 
+// True if some queue has fewer open partitions than its minimum.
+bool lacks_partitions(const metadata::Catalogue& catalogue);
+
 class PartPlanning {
 public:
     // To be called with each round of reports. The caller proposes the steps.

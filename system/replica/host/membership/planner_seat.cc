@@ -69,13 +69,20 @@ void PlannerSeat::every_ping() {
     }
     // A node that has just joined should not wait for its first replicas.
     const auto is_new = [this](NodeId node) { return is_heard(node) && !loads_.loads().nodes.contains(node); };
-    loads_.every_ping(std::ranges::any_of(links_.nodes(), is_new));
+    // Nor should a queue wait for its minimum of partitions.
+    const metadata::Catalogue& catalogue = groups_.catalogue();
+    const bool hurries = hurried_at_ != catalogue.version() && lacks_partitions(catalogue);
+    if (hurries) hurried_at_ = catalogue.version();
+    loads_.every_ping(hurries || std::ranges::any_of(links_.nodes(), is_new));
 }
 
 // Each further part needs a group of its own. One more is kept ready for a busy queue that may get another part.
 static size_t groups_for_parts(const metadata::Catalogue& catalogue, const metadata::Loads& loads) {
     size_t count = 0;
-    for (const QueueId id : catalogue.queues_with_parts()) count += catalogue.find_queue(id)->parts.all.size() - 1;
+    for (const QueueId id : catalogue.queues_with_parts()) {
+        const metadata::QueueRecord& queue = *catalogue.find_queue(id);
+        count += std::max<size_t>(queue.parts.all.size(), queue.policies->min_partitions) - 1;
+    }
     for (const auto& [id, report] : loads.groups) {
         for (const metadata::QueueLoad& queue : report.load.busiest) {
             const metadata::QueueRecord* record = catalogue.find_queue(queue.id);
@@ -174,7 +181,11 @@ void PlannerSeat::on_loads() {
     // The catalogue would refuse every step.
     const metadata::Upkeep& upkeep = groups_.catalogue().settings().upkeep;
     if (upkeep.cut.ms != 0 && upkeep.has_cut(links_.clock().shown_time(now).value_or(ClusterTime{}))) return;
-    for (metadata::Plan::Step& step : queues_.plan(groups_.catalogue(), known, now, host_.env().tuning).steps) {
+    propose_all(queues_.plan(groups_.catalogue(), known, now, host_.env().tuning));
+}
+
+void PlannerSeat::propose_all(metadata::Plan plan) {
+    for (metadata::Plan::Step& step : plan.steps) {
         std::visit([&](auto& command) { propose(std::move(command), std::move(step.text)); }, step.command);
     }
 }
@@ -196,14 +207,23 @@ void PlannerSeat::hand_over(const metadata::HandOver& step) {
 void PlannerSeat::propose(decltype(metadata::Command::operation) operation, std::string text) {
     ++proposals_;
     metadata::Command command;
+    const bool of_partitions =
+        std::holds_alternative<metadata::AddPart>(operation) || std::holds_alternative<metadata::ClosePart>(operation);
     command.operation = std::move(operation);
-    groups_.metadata().submit(std::move(command),
-                              guard_.wrap([this, text = std::move(text)](Result<metadata::Reply> reply) {
-                                  --proposals_;
-                                  last_.version = {};
-                                  if (reply && !std::holds_alternative<Error>(reply->result))
-                                      host_.env().log.write(LogLevel::info, {"planner", "change"}, text);
-                              }));
+    auto done = [this, of_partitions, text = std::move(text)](Result<metadata::Reply> reply) {
+        --proposals_;
+        last_.version = {};
+        if (!reply || std::holds_alternative<Error>(reply->result)) return;
+        Env& env = host_.env();
+        env.log.write(LogLevel::info, {"planner", "change"}, text);
+        // A plan has one step for each queue, and a queue below its minimum needs no new reports for the next.
+        if (!of_partitions) return;
+        env.loop.post(guard_.wrap([this, &env] {
+            if (proposals_ > 0 || !is_seated() || !lacks_partitions(groups_.catalogue())) return;
+            propose_all(queues_.plan_partitions(groups_.catalogue(), input(), env.clock.now(), env.tuning));
+        }));
+    };
+    groups_.metadata().submit(std::move(command), guard_.wrap(std::move(done)));
 }
 
 // A node that only this one does not reach is not silent.

@@ -41,6 +41,7 @@ private:
     bool needs_loads() const;
     metadata::PlannerInput input();
     void on_loads();
+    void propose_all(metadata::Plan plan);
     void describe_groups(wire::Moves& moves) const;
     void hand_over(const metadata::HandOver& step);
     bool is_heard(NodeId node) const;
@@ -67,7 +68,8 @@ private:
         CatalogueVersion version;
         std::map<NodeId, metadata::NodeReport> reports;
     } last_;
-    size_t proposals_ = 0;  // under way
+    size_t proposals_ = 0;         // under way
+    CatalogueVersion hurried_at_;  // at which reports were last fetched early, for a queue below its minimum
     LoadReports loads_;
     GroupRests rests_;
     QueuePlanning queues_;

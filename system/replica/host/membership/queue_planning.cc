@@ -67,9 +67,17 @@ metadata::Plan QueuePlanning::plan(const metadata::Catalogue& catalogue, const m
         if (move == nullptr) continue;
         tried_[move->queue] = disturbed_[move->to] = disturbed_[known.queues.at(move->queue).group] = now;
     }
-    if (now - wished_since_ >= tuning.group_count_patience) metadata::plan_group_count(input, known, plan);
+    const bool is_urgent = missing > 0 && lacks_partitions(catalogue);
+    if (is_urgent || now - wished_since_ >= tuning.group_count_patience) metadata::plan_group_count(input, known, plan);
     parts_.plan(catalogue, input, now, tuning, plan);
     waits_ = plan.waits;
+    return plan;
+}
+
+metadata::Plan QueuePlanning::plan_partitions(const metadata::Catalogue& catalogue, const metadata::PlannerInput& input,
+                                              Instant now, const Tuning& tuning) {
+    metadata::Plan plan;
+    parts_.plan(catalogue, input, now, tuning, plan);
     return plan;
 }
 

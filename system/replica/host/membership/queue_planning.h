@@ -16,6 +16,9 @@ public:
     // To be called with each round of reports. The caller proposes the steps.
     metadata::Plan plan(const metadata::Catalogue& catalogue, const metadata::PlannerInput& input, Instant now,
                         const Tuning& tuning);
+    // Plans only partitions, between two rounds of reports.
+    metadata::Plan plan_partitions(const metadata::Catalogue& catalogue, const metadata::PlannerInput& input,
+                                   Instant now, const Tuning& tuning);
     // Returns what the last plan waits for.
     const std::vector<std::string>& waits() const { return waits_; }
 
