@@ -266,6 +266,8 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(part_closing_time, 100),
     QUERN_LIMIT(follow_up_time, 1),
     QUERN_LIMIT(question_wait, 50),
+    QUERN_LIMIT(leaderless_patience, 1),
+    QUERN_LIMIT(avoided_part_time, 20),
     QUERN_LIMIT(linked_nodes_min, 1),
     QUERN_LIMIT(idle_link_time, 2000),
     QUERN_RESOURCE(message_memory_bytes, 32768, true),

@@ -140,6 +140,8 @@ struct Tuning {
     Duration follow_up_time =
         Duration::milliseconds(20);                 // messages that a question was told of are kept for it so long
     Duration question_wait = Duration::seconds(2);  // then a client asks again, and so hears of new parts
+    Duration leaderless_patience = Duration::seconds(1);  // then requests go to other partitions; outlasts an election
+    Duration avoided_part_time = Duration::milliseconds(500);  // until a client tries such a partition again
 
     // Links.
     size_t linked_nodes_min = 16;                      // up to so many nodes, each is linked to all

@@ -164,6 +164,7 @@ void Call::attempt() {
     const bool by_name = !request_.queue && !request_.queue_name.empty();
     request_.begun = by_name && (outcome_.in_doubt() || may_be_overtaken) ? begun() : ClusterTime{};
     request_.first_attempt = !outcome_.in_doubt() && !options_.repeats;
+    if (outcome_.in_doubt()) request_.leader_patience_ms = 0;  // it must stay with its partition
     const Instant attempt_deadline = std::min(deadline_, now + attempt_time(now) + poll_wait());
     // The balancer stops a little earlier than this call does, so that its answer still arrives.
     const int64_t left_ms = (attempt_deadline - now - poll_wait()).to_milliseconds();
@@ -278,6 +279,10 @@ void Call::on_error_response(wire::Response response) {
             return retry(error);
         }
         response.error.outcome = outcome_.honest(Outcome::unknown);
+        return finish(std::move(response));
+    }
+    if (error.code == ErrorCode::not_leader && request_.leader_patience_ms > 0) {
+        context_.links().failed(endpoint_);  // the fault may be this balancer's
         return finish(std::move(response));
     }
     if (postponed_ && error.code == ErrorCode::over_limit && !outcome_.in_doubt())

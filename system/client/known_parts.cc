@@ -8,6 +8,7 @@ namespace quern::client {
 void QueueParts::learn(const wire::PartsResponse& told) {
     if (told.record_version <= known_.record_version) return;
     known_ = told;
+    std::erase_if(avoided_, [this](const auto& avoided) { return known_.parts.find(avoided.first) == nullptr; });
     desk_.parts_changed();
 }
 
@@ -17,31 +18,52 @@ void QueueParts::lose(QueueId part) {
     desk_.parts_changed();
 }
 
-QueueId QueueParts::next_for_a_send() {
+bool QueueParts::is_avoided(QueueId part, Instant now) const {
+    const auto found = avoided_.find(part);
+    return found != avoided_.end() && now < found->second;
+}
+
+QueueId QueueParts::begin_send(Instant now) {
     const std::vector<metadata::Parts::Part>& all = known_.parts.all;
-    if (!is_confirmed()) return id_;
-    for (size_t tried = 0; tried < all.size(); ++tried) {
-        const metadata::Parts::Part& part = all[++sends_ % all.size()];
-        if (!part.closing || PLANTED(closing_part_takes_sends)) return part.id;
+    QueueId best = is_confirmed() ? QueueId{} : id_;
+    size_t fewest = is_confirmed() ? SIZE_MAX : 0;
+    for (size_t step = 1, last = last_sent_to_; step <= all.size() && fewest > 0; ++step) {
+        const size_t place = (last + step) % all.size();
+        const metadata::Parts::Part& part = all[place];
+        // The first partition never closes, whatever a balancer says.
+        const bool closing = part.closing && place > 0 && !PLANTED(closing_part_takes_sends);
+        const auto sending = sends_in_flight_.find(part.id);
+        const size_t count = sending == sends_in_flight_.end() ? 0 : sending->second;
+        if (closing || count >= fewest || is_avoided(part.id, now)) continue;
+        best = part.id;
+        fewest = count;
+        last_sent_to_ = place;
     }
-    return id_;
+    if (best) ++sends_in_flight_[best];
+    return best;
+}
+
+void QueueParts::end_send(QueueId part) {
+    if (--sends_in_flight_.at(part) == 0) sends_in_flight_.erase(part);
 }
 
 // Rendezvous hashing (Thaler and Ravishankar, 1998).
-QueueId QueueParts::part_for(SessionId session) const {
-    std::pair<uint64_t, QueueId> best{0, id_};
+QueueId QueueParts::part_for(SessionId session, const std::set<QueueId>& except) const {
+    std::pair<uint64_t, QueueId> best{0, except.contains(id_) ? QueueId{} : id_};
     for (const metadata::Parts::Part& part : known_.parts.all) {
-        if (!part.closing) best = std::max(best, {mix64(session.value ^ mix64(part.id.value)), part.id});
+        if (part.closing || except.contains(part.id)) continue;
+        best = std::max(best, {mix64(session.value ^ mix64(part.id.value)), part.id});
     }
     return best.second;
 }
 
-std::vector<QueueId> QueueParts::in_turn() {
+std::vector<QueueId> QueueParts::in_turn(Instant now) {
     std::vector<QueueId> ids;
     for (const metadata::Parts::Part& part : known_.parts.all) ids.push_back(part.id);
     std::rotate(ids.begin(), ids.begin() + static_cast<ptrdiff_t>(turns_ / 2 % ids.size()), ids.end());
     if (turns_++ % 2 == 0)
         std::stable_partition(ids.begin(), ids.end(), [this](QueueId id) { return known_.parts.is_closing(id); });
+    if (!avoided_.empty()) std::ranges::stable_partition(ids, [&](QueueId id) { return !is_avoided(id, now); });
     return ids;
 }
 

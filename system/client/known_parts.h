@@ -22,25 +22,37 @@ public:
     void learn(const wire::PartsResponse& told);
     // Notes that a part other than the first does not exist any more.
     void lose(QueueId part);
-    // Notes that the group of the first part has answered a request with this version of the parts.
+    // Notes that the group of the first part has answered a request with this version of the parts, or that no balancer
+    // can still use a list that lacks one of them.
     void confirm(CatalogueVersion version) { confirmed_ = std::max(confirmed_, version); }
 
-    // Lets the open parts take turns. Only the first one is used until its group knows of the others. From then on that
-    // group refuses all who do not, so no purge, count or empty answer can miss a message that was sent to them.
-    QueueId next_for_a_send();
+    // Notes that a partition's group has no leader.
+    void avoid(QueueId part, Instant until) { avoided_[part] = until; }
+
+    // Returns the open partition with the fewest sends in flight, so that one which stops responding holds up only its
+    // share of them. Equal ones take turns. Returns 0 if all are avoided; otherwise end_send() must follow.
+    // Only the first one is used until its group knows of the others. From then on that group refuses all who do not,
+    // so no purge, count or empty answer can miss a message that was sent to them.
+    QueueId begin_send(Instant now);
+    void end_send(QueueId part);
     bool is_confirmed() const { return confirmed_ >= known_.parts.version; }
     // Returns the open part that every client chooses for this session. Few sessions change it when the parts change.
-    QueueId part_for(SessionId session) const;
+    // Returns 0 if all are in `except`.
+    QueueId part_for(SessionId session, const std::set<QueueId>& except = {}) const;
     // Returns all parts, beginning with each in turn. Every other time those that close come first. If they always did,
-    // a message that keeps coming back to one would starve the others.
-    std::vector<QueueId> in_turn();
+    // a message that keeps coming back to one would starve the others. Those that are avoided come last.
+    std::vector<QueueId> in_turn(Instant now);
 
 private:
+    bool is_avoided(QueueId part, Instant now) const;
+
     QueueId id_;
     std::string name_;
     wire::PartsResponse known_;
     CatalogueVersion confirmed_;
-    size_t sends_ = 0;
+    std::map<QueueId, Instant> avoided_;         // until then
+    std::map<QueueId, size_t> sends_in_flight_;  // none is 0
+    size_t last_sent_to_ = 0;                    // a place in the list
     size_t turns_ = 0;
     ReceiveDesk desk_;
 };

@@ -1,6 +1,7 @@
 #include "system/client/parted_call.h"
 
 #include "system/base/planted/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::client {
 
@@ -13,7 +14,24 @@ PartedCall::PartedCall(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts
 }
 
 void PartedCall::ask(QueueId part, wire::Operation operation, ClusterTime expires) {
+    start_part_call(part, std::move(operation), expires, Duration::zero());
+}
+
+// Without a leader, the first partition cannot confirm the list of partitions. But a list that a balancer has known for
+// longer than any cache may lag is known to all balancers, and that serves the same purpose.
+void PartedCall::offer(QueueId part, wire::Operation operation, ClusterTime expires) {
+    const bool confirms = part == queue_->id() && !queue_->is_confirmed();
+    confirms_if_leaderless_ = confirms ? queue_->parts().version : CatalogueVersion{};
+    const Duration patience = confirms ? usual_tuning.cache_lease * 5 / 4 : calls_.env().tuning.leaderless_patience;
+    const bool sends = std::holds_alternative<wire::SendRequest>(operation);
+    const size_t choices = sends ? queue_->parts().open_count() : queue_->parts().all.size();
+    start_part_call(part, std::move(operation), expires, choices > 1 ? patience : Duration::zero());
+}
+
+void PartedCall::start_part_call(QueueId part, wire::Operation operation, ClusterTime expires, Duration patience) {
     Asked asked{asked_.request, asked_.contents, {}, asked_.options};
+    asked.request.leader_patience_ms = static_cast<uint32_t>(patience.to_milliseconds());
+    is_offer_ = asked.request.leader_patience_ms > 0;
     asked.request.queue = part;
     asked.request.parts_known = queue_->parts().version;
     asked.request.operation = std::move(operation);
@@ -31,6 +49,8 @@ void PartedCall::ask(QueueId part, wire::Operation operation, ClusterTime expire
 void PartedCall::answered(QueueId part, Result<wire::Response> result) {
     part_call_ = 0;
     Error& error = result ? result->error : result.error();
+    if (is_offer_ && result && error.code == ErrorCode::not_leader && error.outcome == Outcome::not_applied)
+        return pass_over(part);
     const bool gone = error.code == ErrorCode::queue_does_not_exist;
     const bool did_nothing = error.outcome == Outcome::not_applied || looks_up_;
     const bool not_there = error.code == (looks_up_ ? ErrorCode::not_found : ErrorCode::already_exists);
@@ -59,6 +79,20 @@ void PartedCall::answered(QueueId part, Result<wire::Response> result) {
         return failed(part, std::move(result));
     }
     go_on();
+}
+
+void PartedCall::pass_over(QueueId part) {
+    queue_->confirm(confirms_if_leaderless_);
+    queue_->avoid(part, now() + calls_.env().tuning.avoided_part_time);
+    leaderless(part);
+    now() < deadline_ ? go_on() : give_up();
+}
+
+Instant PartedCall::next_try() const { return std::min(deadline_, now() + calls_.env().tuning.avoided_part_time); }
+
+void PartedCall::give_up() {
+    Error error(ErrorCode::unavailable, "no partition could serve the request in time: a group has no leader");
+    finish(fail(std::move(error).with_outcome(asked_.options.repeats ? Outcome::unknown : Outcome::not_applied)));
 }
 
 void PartedCall::finish(Result<wire::Response> result) {

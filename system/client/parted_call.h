@@ -2,6 +2,8 @@
 // belongs to one part, and all its attempts go there. Only an SDK call has one token for all parts, since its attempts
 // come through different clients. A retry of one first looks for the part that has applied it.
 //
+// A new send or a receive passes over a partition whose group has no leader, if no attempt can have been applied there.
+//
 //   send                          one open part
 //   delete, change visibility     the parts that the receipts name
 //   purge, status                 all parts; the answers are added up
@@ -28,6 +30,14 @@ protected:
     // → took(), lost() or failed(); after the first two, go_on().
     // With an expiry (CallOptions::expires), the part only looks the call up, and lost() means that it found nothing.
     void ask(QueueId part, wire::Operation operation, ClusterTime expires = {});
+    // Like ask(), for a request that another partition could take. → also leaderless(), and then go_on().
+    void offer(QueueId part, wire::Operation operation, ClusterTime expires = {});
+    // Notes that the partition has done nothing, and never will, since its group has no leader.
+    virtual void leaderless(QueueId) {}
+    // Returns when partitions without a leader are tried again, or else the deadline.
+    Instant next_try() const;
+    // Ends the call, which has reached its deadline without a partition that could serve it.
+    void give_up();
     // Takes the answer of a part. Returns false if this has ended the call.
     virtual bool took(QueueId part, wire::Response response) = 0;
     // Notes that the part has done nothing, since it is gone or closes, or leaves an SDK call to another part.
@@ -48,12 +58,16 @@ protected:
     bool has_changed_something_ = false;
 
 private:
+    void start_part_call(QueueId part, wire::Operation operation, ClusterTime expires, Duration patience);
+    void pass_over(QueueId part);
     void answered(QueueId part, Result<wire::Response> result);
     Duration time_left() const { return std::clamp(deadline_ - now(), Duration::milliseconds(1), timeout_); }
 
     uint64_t id_;
     uint64_t part_call_ = 0;
     bool looks_up_ = false;  // that call
+    bool is_offer_ = false;
+    CatalogueVersion confirms_if_leaderless_;
     LifeGuard guard_;
 };
 

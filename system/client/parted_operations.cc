@@ -6,34 +6,57 @@ namespace quern::client {
 
 namespace {
 
-class PartedSend final : public PartedCall {
+class OnePartSend : public PartedCall {
 public:
     using PartedCall::PartedCall;
-    void go_on() override { ask(queue_->next_for_a_send(), asked_.request.operation); }
+
+protected:
+    // Goes on later, since no open partition has a leader.
+    void await_leader() {
+        timer_.start(next_try(), [this] { now() < deadline_ ? go_on() : give_up(); });
+    }
 
 private:
     bool took(QueueId, wire::Response response) override {
         finish(std::move(response));
         return false;
     }
+
+    OwnedTimer timer_{calls_.env().timers};
+};
+
+class PartedSend final : public OnePartSend {
+public:
+    using OnePartSend::OnePartSend;
+    ~PartedSend() override { leave_part(); }
+
+    void go_on() override {
+        leave_part();
+        part_ = queue_->begin_send(now());
+        part_ ? offer(part_, asked_.request.operation) : await_leader();
+    }
+
+private:
+    void leave_part() {
+        if (part_) queue_->end_send(std::exchange(part_, {}));
+    }
+
+    QueueId part_;  // where it is in flight
 };
 
 // The first attempt of an SDK's send goes to the part that its session names. A retry asks each further part for its
 // reply, which fences the call there if there is none, and then goes to the first part. So all retries meet in one place,
 // and a first attempt that is still in flight is either found or refused.
-class PartedSdkSend final : public PartedCall {
+// That holds wherever the first attempt goes, so it may pass over a partition without a leader. It always tries the
+// partitions in the session's order, so that a proxy's copy of it takes the same way.
+class PartedSdkSend final : public OnePartSend {
 public:
-    using PartedCall::PartedCall;
+    using OnePartSend::OnePartSend;
 
     void go_on() override {
+        if (!asked_.options.repeats && !is_diverted_) return try_first_attempt();
         const QueueId chosen = queue_->part_for(asked_.options.session);
         const wire::Operation& send = asked_.request.operation;
-        if (!asked_.options.repeats && !is_diverted_) {
-            if (queue_->is_confirmed() || chosen == queue_->id()) return ask(chosen, send);
-            // Once the first part knows of the others, it refuses a retry that does not.
-            confirms_ = queue_->parts().version;
-            return ask(queue_->id(), send, Token::lookup_expiry);
-        }
         const auto needs_fence = [this](QueueId part) { return part != queue_->id() && fenced_.insert(part).second; };
         if (needs_fence(chosen)) return ask(chosen, send, Token::fence_expiry);
         for (const metadata::Parts::Part& part : queue_->parts().all) {
@@ -43,9 +66,20 @@ public:
     }
 
 private:
-    bool took(QueueId, wire::Response response) override {
-        finish(std::move(response));
-        return false;
+    void try_first_attempt() {
+        const QueueId chosen = queue_->part_for(asked_.options.session, leaderless_);
+        if (!chosen) {
+            leaderless_.clear();
+            return await_leader();
+        }
+        if (queue_->is_confirmed() || chosen == queue_->id()) return offer(chosen, asked_.request.operation);
+        // Once the first part knows of the others, it refuses a retry that does not.
+        confirms_ = queue_->parts().version;
+        offer(queue_->id(), asked_.request.operation, Token::lookup_expiry);
+    }
+    void leaderless(QueueId part) override {
+        confirms_ = {};
+        leaderless_.insert(part);
     }
     void lost(QueueId) override {
         is_diverted_ = is_diverted_ || !confirms_;
@@ -55,6 +89,7 @@ private:
     bool is_diverted_ = false;   // the chosen part has refused a first attempt, which goes on as a retry does
     CatalogueVersion confirms_;  // the version of the parts with which the first one is being asked
     std::set<QueueId> fenced_;
+    std::set<QueueId> leaderless_;
 };
 
 const wire::ReceiptBytes& receipt_of(const wire::ReceiptBytes& entry) { return entry; }

@@ -1,5 +1,5 @@
 // A receive from a queue with parts. While it may wait, it goes where the desk sends it. Then it asks each part once,
-// and its answer is empty only if all of them had nothing.
+// and its answer is empty only if all of them had nothing. While one has no leader, it goes on waiting at the others.
 #include "system/base/client_limits.h"
 #include "system/client/parted_call.h"
 
@@ -44,19 +44,26 @@ public:
 
 private:
     void sweep() {
-        if (swept_.empty()) order_ = queue_->in_turn();
+        if (swept_.empty()) {
+            if (std::exchange(missed_one_, false) && now() >= deadline_) return give_up();
+            order_ = queue_->in_turn(now());
+        }
         for (const QueueId part : order_) {
             if (queue_->parts().find(part) != nullptr && swept_.insert(part).second) return receive_from(part);
         }
         for (const metadata::Parts::Part& newer : queue_->parts().all) {
             if (swept_.insert(newer.id).second) return receive_from(newer.id);
         }
-        finish(std::move(empty_));
+        if (!missed_one_) return finish(std::move(empty_));
+        swept_.clear();
+        empty_ = {};
+        wait_ends_ = next_try();
+        go_on();
     }
     void receive_from(QueueId part) {
         timer_.cancel();
         part_ = part;
-        ask(part, receive_);
+        offer(part, receive_);
     }
     void tell_desk(ReceiveDesk::Yield yield) {
         if (part_) queue_->desk().received(std::exchange(part_, {}), yield);
@@ -75,6 +82,10 @@ private:
         return true;
     }
     void lost(QueueId) override { tell_desk(ReceiveDesk::Yield::less); }
+    void leaderless(QueueId) override {
+        tell_desk(ReceiveDesk::Yield::refused);
+        missed_one_ = missed_one_ || !swept_.empty();
+    }
     // Another part may have room for more leases.
     void failed(QueueId, Result<wire::Response> result) override {
         tell_desk(ReceiveDesk::Yield::refused);
@@ -96,7 +107,8 @@ private:
     std::vector<QueueId> order_;
     std::set<QueueId> looked_up_;
     std::set<QueueId> swept_;
-    wire::Response empty_;  // the answer if no part has messages to give
+    bool missed_one_ = false;  // a partition had no leader in the last sweep
+    wire::Response empty_;     // the answer if no part has messages to give
     OwnedTimer timer_;
 };
 

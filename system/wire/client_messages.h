@@ -214,6 +214,9 @@ struct Request {
     bool first_attempt = false;
     // The version of the queue's parts that the client knows. With another one a request on messages is not passed on.
     CatalogueVersion parts_known{};
+    // If not 0, the client has another partition to go to. The balancer then responds not_leader, not applied, once it
+    // has for so long both known the queue's newest partition and found no leader of this partition's group.
+    uint32_t leader_patience_ms = 0;
 };
 
 // --- responses --------------------------------------------------------------------------------------

@@ -83,9 +83,10 @@ Buffer encode_request_head(const Request& request) {
     const EncodedOperation operation =
         std::visit([&](const auto& o) { return make_operation(builder, o); }, request.operation);
     const fb::Token token = make_token(request.token);
-    const auto root = fb::CreateRequest(builder, request.queue.value, name, request.token.session ? &token : nullptr,
-                                        request.deadline_ms, operation.kind, operation.table, request.begun.ms,
-                                        request.first_attempt, request.parts_known.value, request.token.sdk_call);
+    const auto root =
+        fb::CreateRequest(builder, request.queue.value, name, request.token.session ? &token : nullptr,
+                          request.deadline_ms, operation.kind, operation.table, request.begun.ms, request.first_attempt,
+                          request.parts_known.value, request.token.sdk_call, request.leader_patience_ms);
     return finish(builder, root, client_request_identifier);
 }
 
@@ -208,6 +209,7 @@ Result<Request> decode_request(const Buffer& body, uint32_t head_bytes) {
     request.begun = ClusterTime{from.begun_ms()};
     request.first_attempt = from.first_attempt();
     request.parts_known = CatalogueVersion(from.parts_known());
+    request.leader_patience_ms = from.leader_patience_ms();
     reader.require(request.begun.ms >= 0, "the time of the first attempt is negative");
     // A union's type without its table passes the Verifier.
     if (from.operation_type() != fb::Operation::NONE && from.operation() == nullptr) {

@@ -236,6 +236,8 @@ void DataRequest::ask() {
     options.deadline = arrived_.deadline;
     options.mutates = wire::mutates(request.operation);
     options.repeatable = !options.mutates || static_cast<bool>(request.token.session);
+    options.leader_patience = Duration::milliseconds(request.leader_patience_ms);
+    if (granted_.queue.parts) options.newest_partition = granted_.queue.parts->all.back().id;
     options.payer = identity_.tenant.user;
     if (poll_) {
         options.poll = &request;

@@ -91,11 +91,19 @@ void GroupCall::new_round() {
 
 void GroupCall::ask_next(Instant now) {
     if (context_.leaders.has_ended(options_.group)) return answer_for_ended_group(now);
+    const bool may_go_elsewhere = options_.leader_patience > Duration::zero() && !policy_.ambiguous();
     NodeId node = std::exchange(hint_, NodeId{});
     if (!node || !context_.upstreams.connected(node)) {
         node = context_.leaders.pick(options_.group, tried_);
+        // An attempt at a silent node would leave the outcome unknown, and so tie the request to this group.
+        if (node && may_go_elsewhere && context_.upstreams.suspect(node)) node = {};
     }
-    if (!node || now >= last_moment() || context_.env.faults.cut_off_from(options_.group)) return wait_then_ask();
+    if (context_.env.faults.cut_off_from(options_.group)) node = {};
+    if (!node && may_go_elsewhere &&
+        context_.leaders.leaderless_for(options_.group, options_.newest_partition, now) >= options_.leader_patience) {
+        return end_without_leader(now);
+    }
+    if (!node || now >= last_moment()) return wait_then_ask();
     ask(node == context_.leaders.leader(options_.group) ? route_to(node, now) : Route{node}, now);
 }
 
@@ -137,6 +145,14 @@ void GroupCall::answer_for_ended_group(Instant now) {
         const bool drops = forward->header.kind == Kind::drop_queue || forward->header.kind == Kind::drop_copy;
         if (!drops) reply.answer.summary.error = Error(ErrorCode::stale_catalogue, "the group has been retired");
         end(std::move(reply));
+    });
+}
+
+void GroupCall::end_without_leader(Instant now) {
+    state_ = State::waiting;
+    timer_.start(now, [this] {
+        end(fail(
+            Error(ErrorCode::not_leader, "the partition's group has no leader").with_outcome(Outcome::not_applied)));
     });
 }
 
@@ -212,6 +228,7 @@ void GroupCall::judge(const AttemptEnd& ended, NodeId hint, const Error* error, 
     const bool no_room = error != nullptr && ended.code == ErrorCode::overloaded;
     if (no_room && next != NextStep::give_up) next = NextStep::ask_later;
     if (next == NextStep::deliver) {
+        context_.leaders.answered(options_.group);
         if (ended.code == ErrorCode::ok) context_.leaders.learned(options_.group, asked_.node);
         if (context_.env.faults.fire(FaultPoint::answer_held_back)) return hold_back(std::move(reply));
         return end(std::move(reply));

@@ -44,8 +44,11 @@ public:
         // the rest of the wait, encoded anew from `poll`, which must outlive the call.
         Instant poll_until;
         const wire::Request* poll = nullptr;
+        // If not zero, a call that is not ambiguous ends with not_leader once LeaderTable::leaderless_for() reaches it.
+        Duration leader_patience;
+        QueueId newest_partition;
     };
-    // The error is final, and its outcome is true: outcome_unknown, or unavailable if nothing was done.
+    // The error is final, and its outcome is true: outcome_unknown, or unavailable or not_leader if nothing was done.
     using Done = Callback<void(Result<GroupReply>)>;
 
     explicit GroupCall(const Context& context);
@@ -84,6 +87,7 @@ private:
     void ask_next(Instant now);
     void ask(const Route& route, Instant now);
     void answer_for_ended_group(Instant now);
+    void end_without_leader(Instant now);
     void watch_leader();
     void leader_changed();
     void wait_then_ask();

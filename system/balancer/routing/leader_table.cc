@@ -57,6 +57,7 @@ NodeId LeaderTable::began(GroupId group, NodeId leader, Term term) {
     Leader& known = leaders_[group];
     if (term < known.term || !may_lead(group, leader)) return NodeId{};
     known.term = term;
+    answered(group);
     const NodeId before = std::exchange(known.node, leader);
     return before == leader ? NodeId{} : before;
 }
@@ -64,6 +65,12 @@ NodeId LeaderTable::began(GroupId group, NodeId leader, Term term) {
 void LeaderTable::not_leader(GroupId group, NodeId node) {
     auto found = leaders_.find(group);
     if (found != leaders_.end() && found->second.node == node) found->second.node = NodeId{};
+}
+
+Duration LeaderTable::leaderless_for(GroupId group, QueueId partition, Instant now) {
+    Leaderless& known = leaderless_.try_emplace(group, Leaderless{now, partition}).first->second;
+    if (partition > known.newest_partition) known = {now, partition};
+    return now - known.since;
 }
 
 NodeId LeaderTable::pick(GroupId group, const std::vector<NodeId>& tried) {

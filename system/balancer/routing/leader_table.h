@@ -31,6 +31,10 @@ public:
     NodeId began(GroupId group, NodeId leader, Term term);
     // Notes that `node` does not lead, or cannot be reached.
     void not_leader(GroupId group, NodeId node);
+    // Notes that a search for the leader has failed. Returns for how long searches have, since the group last answered.
+    // That time starts again when `partition` is newer than those named before, so it has existed at least as long.
+    Duration leaderless_for(GroupId group, QueueId partition, Instant now);
+    void answered(GroupId group) { leaderless_.erase(group); }
 
     // Returns the best node to ask that is not in `tried`: the leader guess, then connected replicas in turn. A suspect
     // is returned only as the first node of a round and if there is no other, since a request that waits for it would
@@ -46,6 +50,11 @@ private:
         Term term;    // the highest that a leader itself reported
     };
     std::map<GroupId, Leader> leaders_;
+    struct Leaderless {
+        Instant since;
+        QueueId newest_partition;
+    };
+    std::map<GroupId, Leaderless> leaderless_;
     size_t turn_ = 0;
     std::vector<NodeId> catalogue_nodes_;
     size_t failed_rounds_ = 0;
