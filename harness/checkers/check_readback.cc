@@ -66,6 +66,11 @@ void check_reported_attributes(const QueueTimeline& queue, const Operation& op, 
     check_register(
         op, queue.dead_letter_queue(), op.policy.dead_letter_queue, [] { return "the dead-letter queue"; },
         quote_setting, verdict);
+    if (!op.is_sqs() || op.policy.min_partitions != 1) {
+        check_register(
+            op, queue.min_partitions(), op.policy.min_partitions, [] { return "min_partitions"; },
+            [](uint8_t value) { return std::to_string(value); }, verdict);
+    }
     if (op.is_sqs() && op.policy.late_deletes == late_deletes_as_cluster) return;  // it may not have asked
     check_register(
         op, queue.late_deletes(), op.policy.late_deletes, [] { return "late_deletes"; },

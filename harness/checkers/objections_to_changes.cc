@@ -37,6 +37,16 @@ public:
     int64_t least(Attribute attribute) const {
         return changes(mask_of(attribute)) ? value_of(op_, attribute) : queue_.least(attribute, during(op_));
     }
+    Truth has_minimum_above_partitions() const {
+        const auto exceeds = [this](bool any, uint8_t minimum) {
+            return minimum > (any ? least(Attribute::partitions) : most(Attribute::partitions));
+        };
+        const auto truth = [&](bool any) {
+            if (changes(min_partitions_mask)) return certainly(exceeds(any, op_.policy.min_partitions));
+            return truth_of(queue_.min_partitions(), during(op_), [&](uint8_t value) { return exceeds(any, value); });
+        };
+        return truth(false) | possibly(truth(true) != Truth::no);
+    }
     Truth has_dead_letter_queue() const {
         if (changes(dead_letter_queue_mask)) return certainly(!op_.policy.dead_letter_queue.empty());
         return truth_of(queue_.dead_letter_queue(), during(op_), [](const std::string& name) { return !name.empty(); });
@@ -67,6 +77,8 @@ void object_to_settings(const QueueTimeline& queue, const Operation& op, Objecti
          "each partition needs room for a lease");
     rule(mask_of(partitions) | mask_of(priority_levels), fifo & (partitioned | settings.above(priority_levels, 1)),
          "a FIFO queue has no partitions or priorities");
+    rule(mask_of(partitions) | min_partitions_mask, settings.has_minimum_above_partitions(),
+         "the minimum of partitions exceeds the maximum");
     rule(mask_of(content_deduplication) | mask_of(group_deduplication),
          (!fifo) & (settings.above(content_deduplication, 0) | settings.above(group_deduplication, 0)),
          "only a FIFO queue deduplicates");
@@ -126,6 +138,10 @@ Truth differs_from_queue(const QueueTimeline& queue, const Operation& op) {
     if (const uint8_t named = op.policy.late_deletes; named != late_deletes_as_cluster) {
         differs =
             differs | truth_of(queue.late_deletes(), during(op), [named](uint8_t value) { return value != named; });
+    }
+    if (const uint8_t named = op.policy.min_partitions; named != 1) {
+        differs =
+            differs | truth_of(queue.min_partitions(), during(op), [named](uint8_t value) { return value != named; });
     }
     const std::string& target = op.policy.dead_letter_queue;
     if (target.empty()) return differs;

@@ -73,6 +73,7 @@ void QueueTimeline::for_each_register(Visit visit) {
     for (Register<int64_t>& attribute : attributes_) visit(attribute);
     visit(dead_letter_queue_);
     visit(late_deletes_);
+    visit(min_partitions_);
     for (auto& [key, tag] : tags_) visit(tag);
     for (auto& [name, label] : labels_) visit(label);
 }
@@ -104,6 +105,7 @@ void QueueTimeline::add_creation(const Operation& op) {
         }
         dead_letter_queue_.may_write(op.policy.dead_letter_queue, when);
         late_deletes_.may_write(op.policy.late_deletes, when);
+        min_partitions_.may_write(op.policy.min_partitions, when);
         for (auto& [key, tag] : tags_) {
             const auto given = op.tags.find(key);
             tag.may_write(given == op.tags.end() ? TagValue() : given->second, when);
@@ -129,6 +131,8 @@ void QueueTimeline::add_change(const Operation& op) {
                 write_register(dead_letter_queue_, op.policy.dead_letter_queue, op);
             }
             if ((op.attribute_mask & late_deletes_mask) != 0) write_register(late_deletes_, op.policy.late_deletes, op);
+            if ((op.attribute_mask & min_partitions_mask) != 0)
+                write_register(min_partitions_, op.policy.min_partitions, op);
             break;
         case OpKind::tag:
         case OpKind::untag:

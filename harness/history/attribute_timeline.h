@@ -41,6 +41,7 @@ constexpr size_t attribute_count = static_cast<size_t>(Attribute::count);
 constexpr uint32_t mask_of(Attribute attribute) { return 1u << static_cast<unsigned>(attribute); }
 constexpr uint32_t dead_letter_queue_mask = 1u << 24;
 constexpr uint32_t late_deletes_mask = 1u << 23;
+constexpr uint32_t min_partitions_mask = 1u << 22;
 std::string_view attribute_name(Attribute attribute);
 int64_t value_of(const QueueAttributes& attributes, Attribute attribute);
 // Returns what a create or set asks for, or what a status reports.
@@ -84,6 +85,7 @@ public:
     // The empty name stands for none.
     const Register<std::string>& dead_letter_queue() const { return dead_letter_queue_; }
     const Register<uint8_t>& late_deletes() const { return late_deletes_; }
+    const Register<uint8_t>& min_partitions() const { return min_partitions_; }
     // These have each key and label that a change names.
     const std::map<std::string, Register<TagValue>>& tags() const { return tags_; }
     const std::map<std::string, Register<bool>>& labels() const { return labels_; }
@@ -101,6 +103,7 @@ private:
     std::array<Register<int64_t>, attribute_count> attributes_;
     Register<std::string> dead_letter_queue_;
     Register<uint8_t> late_deletes_;
+    Register<uint8_t> min_partitions_;
     std::map<std::string, Register<TagValue>> tags_;
     std::map<std::string, Register<bool>> labels_;
 };

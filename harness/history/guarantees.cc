@@ -108,6 +108,7 @@ constexpr auto guarantees = std::to_array<Guarantee>({
     {"L32", "An interrupted copy of a group resumes where it stopped."},
     {"L33", "Queue moves finish."},
     {"L34", "Partitions follow the load."},
+    {"L35", "Sends and receives avoid a partition that has no majority."},
     {"H1", "A misbehaving client harms neither a node nor another client's messages."},
     {"H2", "An administrator can always remove a misbehaving user."},
     {"H3", "No request blocks a node's event loop for long."},

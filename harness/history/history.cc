@@ -55,6 +55,9 @@ std::string settings_text(const Operation& op) {
     if (creates ? op.policy.late_deletes != late_deletes_as_cluster : (op.attribute_mask & late_deletes_mask) != 0) {
         text += fmt::format(" late_deletes={}", op.policy.late_deletes);
     }
+    if (creates ? op.policy.min_partitions != 1 : (op.attribute_mask & min_partitions_mask) != 0) {
+        text += fmt::format(" min_partitions={}", op.policy.min_partitions);
+    }
     return text;
 }
 

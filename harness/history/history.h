@@ -114,6 +114,7 @@ struct QueuePolicy {
     uint32_t receives_max = 0;    // after so many receives a message becomes a dead letter; 0: never
     std::string dead_letter_queue;
     uint8_t late_deletes = late_deletes_as_cluster;
+    uint8_t min_partitions = 1;
 };
 
 // One redrive, as a request names it or a response reports it.

@@ -91,6 +91,7 @@ Json attributes_to_json(const Operation& op) {
     put<int64_t>(out, "receives_max", value_of(op, Attribute::receives_max), 0);
     put_text(out, "dead_letter_queue", p.dead_letter_queue);
     put<uint32_t>(out, "late_deletes", p.late_deletes, late_deletes_as_cluster);
+    put<uint32_t>(out, "min_partitions", p.min_partitions, 1);
     return out;
 }
 

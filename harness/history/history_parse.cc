@@ -216,6 +216,7 @@ void read_attributes(Fields& in, QueueAttributes& a, QueuePolicy& p) {
     a.receives_max = static_cast<uint16_t>(std::min<uint32_t>(p.receives_max, UINT16_MAX));
     in.text("dead_letter_queue", p.dead_letter_queue);
     in.number("late_deletes", p.late_deletes, 0, late_deletes_accept);
+    in.number("min_partitions", p.min_partitions, 1, UINT8_MAX);
 }
 
 void read_counters(Fields& in, queue::Counters& c) {

@@ -109,6 +109,10 @@ bool protocol_of(std::string_view text, Protocol& protocol) {
 }
 
 bool setting_of(std::string_view name, std::string_view value, PlannedSettings& settings) {
+    if (name == min_partitions_setting) {
+        int64_t& number = settings[min_partitions_setting];
+        return parse_number(value, number) && number >= 1 && number <= int64_t{limits::parts_max};
+    }
     if (name == late_deletes_setting) {
         int64_t& number = settings[late_deletes_setting];
         return parse_number(value, number) && number >= 0 && number <= late_deletes_accept;

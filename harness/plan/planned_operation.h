@@ -54,6 +54,7 @@ struct PlannedReceipt {
 using PlannedSettings = std::map<std::string, int64_t>;
 constexpr const char* dead_letter_setting = "dead_letter_queue";
 constexpr const char* late_deletes_setting = "late_deletes";  // its values are those of metadata::LateDeletes
+constexpr const char* min_partitions_setting = "min_partitions";
 constexpr int64_t no_queue = -1;
 
 struct PlannedOperation {

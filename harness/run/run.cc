@@ -8,6 +8,7 @@
 #include "harness/scenarios/allowed_sources.h"
 #include "harness/scenarios/calm_watch.h"
 #include "harness/scenarios/disk_filler.h"
+#include "harness/scenarios/partitions_ahead.h"
 #include "harness/scenarios/poison_messages.h"
 #include "harness/scenarios/policy_conditions.h"
 #include "harness/settle/core.h"
@@ -181,6 +182,7 @@ bool Run::settle() {
     if (moves_ && plan_.partitions != 0) moves_->settle();
     if (!bed_.clock().time_left()) return false;
     settling_.leaders().check_stability();
+    maybe_try_partitions_ahead(bed_, supervisor_, administrator);
     if (library_) library_->settle(administrator);
     if (tours_) tours_->clear_up(administrator);
     if (members_ && members_->waited_for_room()) members_->settle();

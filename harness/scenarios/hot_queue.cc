@@ -74,6 +74,25 @@ size_t HotQueue::records() {
     return static_cast<size_t>(std::ranges::count_if(newest->queues_after({}, limits::queues_max), is_part));
 }
 
+// Returns what has gone wrong, if anything.
+std::string HotQueue::keep_minimum(Administrator& administrator) {
+    const auto set_minimum = [&](uint8_t count) {
+        const metadata::QueuePolicies policies{.min_partitions = count};
+        return administrator.ask(on_hot_queue(wire::SetAttributesRequest{{}, metadata::min_partitions_bit, policies}));
+    };
+    const auto open = [this] {
+        const metadata::Catalogue* newest = newest_catalogue(bed_.cluster());
+        const metadata::QueueName name{metadata::default_account, HotClient::queue};
+        const metadata::QueueRecord* queue = newest == nullptr ? nullptr : newest->find_queue(name);
+        return queue == nullptr ? SIZE_MAX : queue->parts.open_count();
+    };
+    if (!set_minimum(2)) return "the minimum of the hot queue cannot be set";
+    if (!await(gathers_within, [&] { return open() == 2; })) return "the idle queue does not come to its minimum";
+    const Duration merges_within = bed_.cluster().shape().tuning.moved_group_rest + Duration::seconds(12);
+    if (await(merges_within, [&] { return open() < 2; })) return "the idle queue has fallen below its minimum";
+    return set_minimum(1) ? "" : "the minimum of the hot queue cannot be lowered";
+}
+
 // Returns what has not happened; nothing if all has.
 std::string HotQueue::spread_and_gather(Administrator& administrator) {
     const RunPlan& plan = bed_.plan();
@@ -108,6 +127,9 @@ std::string HotQueue::spread_and_gather(Administrator& administrator) {
     };
     if (!await(gathers_within, empty)) return "the hot queue does not give up all its messages";
     mood_.receives = false;
+    if (plan.seed % 8 == 0 && has_usual_limits(plan) && records() > 1) {
+        if (std::string wrong = keep_minimum(administrator); !wrong.empty()) return wrong;
+    }
     if (plan.seed % 2 == 0 && !await(gathers_within, gathered)) return "the idle queue keeps its parts";
     return {};
 }

@@ -26,13 +26,14 @@ public:
     void rest() { mood_.sends = mood_.receives = mood_.purges = mood_.meddles = false; }
     // Without faults the queue must spread under load, give up all its messages, gather again, and leave nothing behind
     // when it is deleted (L34). By the seed it gathers because it is idle, or because it may have only one part; or it is
-    // deleted first.
+    // deleted first. An idle one may first have to keep a minimum of parts.
     void settle(Administrator& administrator);
 
 private:
     // Returns false if the time has passed first.
     bool await(Duration within, Callback<bool()> reached);
     size_t records();
+    std::string keep_minimum(Administrator& administrator);
     std::string spread_and_gather(Administrator& administrator);
 
     TestBed& bed_;

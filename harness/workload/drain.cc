@@ -121,6 +121,7 @@ bool Drain::remove_obstacle(const Operation& op) {
     if (op.attributes.paused != 0 || op.attributes.receives_max != 0 || op.attributes.partitions != 1) {
         change.kind = OpKind::set_attributes;
         change.settings = {{"paused", 0}, {"receives_max", 0}, {dead_letter_setting, no_queue}, {"partitions", 1}};
+        if (op.policy.min_partitions != 1) change.settings[min_partitions_setting] = 1;
     } else if (!redrives.empty() && redrives.back().state == queue::RedriveState::running) {
         change.kind = OpKind::cancel_redrive;
         change.redrive_id = redrives.back().id;

@@ -60,6 +60,7 @@ void FeatureMix::add_to_change(PlannedOperation& planned) {
     if (undo == nullptr) return;
     PlannedSettings usual = usual_settings(plan_, planned.queue).all();
     usual.emplace(late_deletes_setting, late_deletes_as_cluster);
+    usual.emplace(min_partitions_setting, 1);
     for (const auto& setting : planned.settings) {
         undo->settings[setting.first] = setting.first == "paused" ? 0 : usual.at(setting.first);
     }
@@ -77,6 +78,9 @@ PlannedSettings FeatureMix::feature_change(uint64_t queue) {
     }
     if (has_partitions(plan_, queue)) {
         offer("partitions", {1, 1, 2, 3});
+        if (random_.chance(2, 3))
+            changes.back()[min_partitions_setting] = one_of<int64_t>({1, 1, changes.back()["partitions"]});
+        if (random_.chance(1, 2)) offer(min_partitions_setting, {1, 2, 2, 3});
     } else if (plan_.size_limits != 0) {
         offer("queue_messages_max", {0, 1, 2, 4, 20});
         if (random_.chance(1, 3))

@@ -16,6 +16,7 @@ metadata::QueuePolicies record_settings(const QueueSettings& settings, Operation
     metadata::QueuePolicies policies;
     if (settings.dead_letter_queue) policies.dead_letter_queue = queue_name(*settings.dead_letter_queue);
     policies.late_deletes = static_cast<metadata::LateDeletes>(settings.late_deletes);
+    policies.min_partitions = settings.min_partitions;
     op.attributes = settings.attributes;
     op.policy = queue_policy(op.queue, op.attributes, policies);
     return policies;
@@ -67,6 +68,7 @@ QueuePolicy queue_policy(std::string_view name, const QueueAttributes& attribute
     policy.receives_max = attributes.receives_max;
     policy.dead_letter_queue = policies.dead_letter_queue;
     policy.late_deletes = static_cast<uint8_t>(policies.late_deletes);
+    policy.min_partitions = policies.min_partitions;
     return policy;
 }
 

@@ -100,6 +100,10 @@ uint32_t QueueSettings::apply(const PlannedSettings& changes) {
         late_deletes = static_cast<uint8_t>(change->second);
         mask |= metadata::late_deletes_bit;
     }
+    if (const auto change = changes.find(min_partitions_setting); change != changes.end()) {
+        min_partitions = static_cast<uint8_t>(change->second);
+        mask |= metadata::min_partitions_bit;
+    }
     const auto target = changes.find(dead_letter_setting);
     if (target == changes.end()) return mask;
     dead_letter_queue.reset();

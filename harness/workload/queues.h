@@ -33,10 +33,11 @@ struct QueueSettings {
     QueueAttributes attributes;
     std::optional<uint64_t> dead_letter_queue{};
     uint8_t late_deletes = late_deletes_as_cluster;
+    uint8_t min_partitions = 1;
 
     // Returns the mask of what the changes name (metadata/validate.h).
     uint32_t apply(const PlannedSettings& changes);
-    // Leaves `late_deletes` out at its default, since FIFO queues do not have it.
+    // Leaves `late_deletes` out at its default, since FIFO queues do not have it, and `min_partitions`.
     PlannedSettings all() const;
 };
 

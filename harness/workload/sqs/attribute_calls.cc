@@ -54,6 +54,7 @@ wire::SetAttributesRequest change_of(const wire::Request& request) {
     if (change.policies->throughput_per_group) change.mask |= metadata::throughput_bit;
     if (!change.policies->statements.empty()) change.mask |= metadata::policy_bit;
     if (change.policies->late_deletes != metadata::LateDeletes::as_cluster) change.mask |= metadata::late_deletes_bit;
+    if (change.policies->min_partitions != 1) change.mask |= metadata::min_partitions_bit;
     return change;
 }
 
@@ -95,6 +96,8 @@ Node attributes_of(const wire::SetAttributesRequest& change, const CallSource& s
     }
     if ((change.mask & metadata::late_deletes_bit) != 0)
         attributes.add_text("QuernLateDeletes", late_delete_values[static_cast<size_t>(change.policies->late_deletes)]);
+    if ((change.mask & metadata::min_partitions_bit) != 0)
+        attributes.add_text("QuernMinPartitions", std::to_string(change.policies->min_partitions));
     // Provisioning tools set these, which have no effect.
     if (source.random.chance(1, 8)) {
         attributes.add_text("SqsManagedSseEnabled", managed_encryption(source.session)).add_text("KmsMasterKeyId", "");
@@ -242,6 +245,13 @@ private:
             if (attributes.expect(found != late_delete_values.end(), "QuernLateDeletes is unknown"))
                 policies.late_deletes = static_cast<metadata::LateDeletes>(found - late_delete_values.begin());
         }
+        // "All" has these only if they are above 1.
+        const auto count = [&attributes](std::string_view name) {
+            return attributes.optional_text(name).empty() ? 1 : attributes.member(name).own_integer();
+        };
+        policies.min_partitions = static_cast<uint8_t>(count("QuernMinPartitions"));
+        attributes.expect(policies.min_partitions <= count("QuernPartitions"),
+                          "QuernMinPartitions exceeds QuernPartitions");
         if (is_fifo_) {
             policies.throughput_per_group = attributes.text("FifoThroughputLimit") == "perMessageGroupId";
             if (!policies.throughput_per_group) attributes.expect_text("FifoThroughputLimit", "perQueue");
@@ -278,8 +288,8 @@ private:
 bool can_express_attributes(const wire::Request& request) {
     const wire::SetAttributesRequest change = change_of(request);
     const bool is_fifo = metadata::is_fifo_name(request.queue_name);
-    uint32_t left =
-        change.mask & ~metadata::sources_bit & ~(is_fifo ? metadata::throughput_bit : metadata::late_deletes_bit);
+    uint32_t left = change.mask & ~metadata::sources_bit &
+                    ~(is_fifo ? metadata::throughput_bit : metadata::late_deletes_bit | metadata::min_partitions_bit);
     for (const Setting& setting : queue_settings) {
         const int64_t value = setting.info().get(change.attributes);
         const bool fits = value % setting.unit == 0 && value >= setting.least * setting.unit &&

@@ -34,9 +34,17 @@ struct QueueParts : Planner {
         change.mask = attribute_mask_all();
         return code(change);
     }
+    ErrorCode set_minimum(uint8_t count) {
+        SetQueueAttributes change;
+        change.name = queue().name;
+        change.policies = QueuePolicies{.min_partitions = count};
+        change.mask = min_partitions_bit;
+        return code(change);
+    }
     // Shares the work out among the open parts, and carries out one plan. A part is full at 1,000.
     size_t plan_for(uint64_t work, bool may_shrink = true) {
-        PartedQueue known{"hot", queue().attributes.partitions, version(), {}, true, may_shrink};
+        PartedQueue known{"hot",      queue().attributes.partitions,   version(), {}, true,
+                          may_shrink, queue().policies->min_partitions};
         const auto open = static_cast<uint64_t>(std::ranges::count(queue().parts.all, false, &Parts::Part::closing));
         for (const Parts::Part& one : queue().parts.all) {
             const GroupId at = state.find_queue(one.id)->group;
@@ -123,6 +131,50 @@ TEST_F(QueueParts, follow_the_load_and_rest_in_between) {
     EXPECT_EQ(plan_for(9000), 1u);
     EXPECT_EQ(plan_for(9000), 0u);
     EXPECT_EQ(queue().parts.all.size(), 3u);
+}
+
+struct MinimumOfParts : QueueParts {
+    void SetUp() override {
+        QueueParts::SetUp();
+        ASSERT_EQ(code(SetCluster{Setting::level, lossless_level}), ok);
+    }
+};
+
+TEST_F(MinimumOfParts, lies_between_one_and_the_maximum) {
+    for (const int wrong : {0, 4, 255})
+        EXPECT_EQ(set_minimum(static_cast<uint8_t>(wrong)), ErrorCode::invalid_attribute);
+    ASSERT_EQ(set_minimum(3), ok);
+    EXPECT_EQ(set_attributes(2), ErrorCode::invalid_attribute);
+    EXPECT_EQ(state.with_parts, std::set{id});
+}
+
+TEST_F(MinimumOfParts, must_fit_into_the_owners_share_of_queues) {
+    state.bounds.queues_max = 4;
+    EXPECT_EQ(set_minimum(3), ErrorCode::over_limit);
+    EXPECT_EQ(set_minimum(2), ok);
+    CreateQueue creation = make_queue("other");
+    creation.attributes.partitions = 2;
+    creation.policies = QueuePolicies{.min_partitions = 2};
+    EXPECT_EQ(code(creation), ErrorCode::over_limit);
+}
+
+TEST_F(MinimumOfParts, is_reached_and_kept_without_load) {
+    ASSERT_EQ(set_minimum(3), ok);
+    for (const size_t steps : {1u, 1u, 0u}) EXPECT_EQ(plan_for(0), steps);
+    EXPECT_EQ(std::set({part(0).group, part(1).group, part(2).group}).size(), 3u);
+    ASSERT_EQ(set_minimum(2), ok);
+    for (const size_t steps : {1u, 0u}) EXPECT_EQ(plan_for(0), steps);
+    EXPECT_TRUE(queue().parts.all[2].closing);
+    ASSERT_EQ(set_minimum(3), ok);
+    EXPECT_EQ(plan_for(0), 1u);
+    EXPECT_EQ(queue().parts.open_count(), 3u);
+}
+
+TEST_F(MinimumOfParts, waits_for_groups_with_free_space) {
+    ASSERT_EQ(set_minimum(2), ok);
+    reports[1].has_room = false;
+    EXPECT_EQ(plan_for(0), 0u);
+    EXPECT_TRUE(reasons.at(0).starts_with("queue hot has 1 of at least 2 partitions"));
 }
 
 TEST_F(QueueParts, are_not_put_into_busy_groups) {

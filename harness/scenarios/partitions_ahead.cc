@@ -1,0 +1,183 @@
+#include "harness/scenarios/partitions_ahead.h"
+
+#include <algorithm>
+#include <set>
+
+#include "harness/plan/concerns.h"
+#include "harness/testbed/awaited_call.h"
+#include "harness/testbed/footprint.h"
+#include "harness/testbed/judging.h"
+
+namespace quern::harness {
+
+namespace {
+
+constexpr const char* ahead_queue = "ahead";
+constexpr uint8_t ahead_partitions = 3;
+constexpr int ahead_sends = 12;
+
+wire::Request on_ahead_queue(wire::Operation operation) {
+    wire::Request request;
+    request.queue_name = ahead_queue;
+    request.operation = std::move(operation);
+    return request;
+}
+
+class PartitionsAhead {
+public:
+    PartitionsAhead(TestBed& bed, Supervisor& supervisor, Administrator& administrator)
+        : bed_(bed),
+          supervisor_(supervisor),
+          administrator_(administrator),
+          random_(draw(bed.plan().seed, Concern::features, 0, 9)) {}
+
+    void run() {
+        if (!create()) return;
+        client::Client early(bed_.host().client_env(1), options());
+        // An idle group would not notice that it is cut off, so each partition gets a send first.
+        for (int i = 0; i <= ahead_partitions; ++i) {
+            if (!send(early, false)) return;
+        }
+        const QueueId failed = ids_[random_.below(ids_.size())];
+        if (record(failed) == nullptr) return;
+        const GroupId group = record(failed)->group;
+        cut({group});
+        const bool stepped_down = await([&] { return bed_.cluster().leader_of(group) == nullptr; });
+        const bool served = stepped_down && serves_without(group, early);
+        cut({});
+        if (!served) return;
+        const bool used = await([&] { return send(early, false) == failed; });
+        if (expect(used, "L35", "a partition that has a leader again gets no sends")) check_stored_once(early);
+    }
+
+private:
+    bool expect(bool holds, const char* invariant, const std::string& text) {
+        if (!holds && bed_.clock().time_left()) bed_.found(invariant, "after the heal " + text);
+        return holds;
+    }
+
+    bool await(Callback<bool()> reached) {
+        const sim::SimTime limit = bed_.now() + Duration::seconds(60);
+        for (; !reached(); supervisor_.wait(Duration::milliseconds(200))) {
+            if (bed_.now() >= limit || !bed_.clock().time_left()) return false;
+        }
+        return true;
+    }
+
+    client::Options options() {
+        client::Options own{{}, sim::admin_key_id, sim::admin_secret};
+        for (const Endpoint& endpoint : bed_.cluster().client_endpoints()) {
+            if (std::ranges::count(supervisor_.core(), endpoint.host, &sim::Machine::name) > 0)
+                own.endpoints.push_back(endpoint);
+        }
+        return own;
+    }
+
+    const metadata::QueueRecord* record(QueueId id) {
+        const metadata::Catalogue* catalogue = newest_catalogue(bed_.cluster());
+        return catalogue == nullptr ? nullptr : catalogue->find_queue(id);
+    }
+
+    void cut(const std::set<GroupId>& groups) {
+        for (sim::Machine* machine : bed_.cluster().storage_machines()) machine->fault_points().set_cut_groups(groups);
+    }
+
+    bool create() {
+        const wire::CreateQueueRequest creation{
+            {.partitions = ahead_partitions}, {}, metadata::QueuePolicies{.min_partitions = ahead_partitions}};
+        const std::optional<wire::Response> created = administrator_.ask(on_ahead_queue(creation));
+        const auto complete = [&] {
+            const metadata::QueueRecord* queue = record(created->queue);
+            return queue != nullptr && queue->parts.open_count() == ahead_partitions;
+        };
+        if (!expect(created && await(complete), "L34", "an idle queue does not get its minimum of partitions"))
+            return false;
+        std::set<GroupId> groups;
+        for (const metadata::Parts::Part& part : record(created->queue)->parts.all) {
+            ids_.push_back(part.id);
+            groups.insert(record(part.id)->group);
+        }
+        const auto takes_queues = [](const metadata::GroupRecord& group) {
+            return group.id != metadata_group && group.state == metadata::GroupStateKind::active;
+        };
+        if (std::ranges::count_if(newest_catalogue(bed_.cluster())->groups(), takes_queues) < ahead_partitions)
+            return false;
+        supervisor_.wait(usual_tuning.cache_lease);  // until all balancers know them
+        return expect(groups.size() == ahead_partitions, "L34", "partitions share a group although another has none");
+    }
+
+    wire::Response call(client::Client& client, wire::Operation operation, const client::CallOptions& how = {}) {
+        AwaitedCall call(client, on_ahead_queue(std::move(operation)), how);
+        while (!call.answer() && bed_.clock().time_left())
+            supervisor_.run_until([&call] { return call.answer().has_value(); }, Duration::milliseconds(100));
+        wire::Response unanswered;
+        unanswered.error = Error(ErrorCode::timed_out);
+        return call.answer().value_or(unanswered);
+    }
+
+    static wire::SendRequest one_message() { return {{queue::SendEntry{as_bytes(std::string_view("x")), 1}}}; }
+
+    // Returns the partition that has stored the message; 0 if the send failed. The SQS gateway makes SDK calls so.
+    QueueId send(client::Client& client, bool as_sdk) {
+        const client::CallOptions how{.session = SessionId(as_sdk ? random_.next() | 1 : 0), .sdk_call = as_sdk};
+        const wire::Response response = call(client, one_message(), how);
+        const auto* sent = std::get_if<wire::SendResponse>(&response.body);
+        if (!expect(sent != nullptr && sent->results.at(0).error == ErrorCode::ok, "L35",
+                    "a send fails although a partition has a leader: " + response.error.to_string()))
+            return {};
+        if (as_sdk) sdk_calls_.push_back(how);
+        ++sent_;
+        return response.queue;
+    }
+
+    // A new client has to learn the partitions during the outage.
+    bool serves_without(GroupId group, client::Client& early) {
+        bed_.tell("operator", "group " + std::to_string(group.value) + " has lost its majority");
+        client::Client late(bed_.host().client_env(1), options());
+        for (int i = 0; i < ahead_sends; ++i) {
+            if (!send(random_.chance(1, 2) ? early : late, random_.chance(1, 2))) return false;
+        }
+        for (int i = 0; i < ahead_sends; ++i) {
+            const wire::Response response = call(late, wire::ReceiveRequest{1, random_.chance(1, 2) ? 0 : 500});
+            const auto* got = std::get_if<wire::ReceiveResponse>(&response.body);
+            if (!expect(got != nullptr && !got->messages.empty(), "L35",
+                        "a receive misses the messages of partitions with a leader: " + response.error.to_string()))
+                return false;
+        }
+        return true;
+    }
+
+    void check_stored_once(client::Client& client) {
+        for (client::CallOptions retry : sdk_calls_) {
+            retry.repeats = true;
+            call(client, one_message(), retry);
+        }
+        const wire::Response response = call(client, wire::QueueStatusRequest{});
+        const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
+        expect(status != nullptr && status->counters.sent == sent_, "Q27",
+               "sends that avoided a partition are not stored exactly once");
+    }
+
+    TestBed& bed_;
+    Supervisor& supervisor_;
+    Administrator& administrator_;
+    Prng random_;
+    std::vector<QueueId> ids_;
+    std::vector<client::CallOptions> sdk_calls_;
+    uint64_t sent_ = 0;
+};
+
+}  // namespace
+
+void maybe_try_partitions_ahead(TestBed& bed, Supervisor& supervisor, Administrator& administrator) {
+    const RunPlan& plan = bed.plan();
+    if (plan.partitions == 0 || plan.seed % 2 != 1 || !has_usual_limits(plan) || plan.sessions_max != 0) return;
+    // New partitions wait for groups that have a leader and free space.
+    if (plan.disk_mib < RunPlan{}.disk_mib || has_little_memory(plan) || !bed.verdict().good()) return;
+    PartitionsAhead(bed, supervisor, administrator).run();
+    if (!administrator.delete_queues(ahead_queue) && bed.clock().time_left()) {
+        bed.found("L34", "after the heal a queue with a minimum of partitions cannot be deleted");
+    }
+}
+
+}  // namespace quern::harness

@@ -1,0 +1,90 @@
+// The SQS attributes for partitions, and what an SDK's sends do while a partition has no majority.
+#include <set>
+
+#include "tests/unit/door/door_site.h"
+
+namespace quern::sim {
+namespace {
+
+struct DoorPartitions : testing::Test, DoorSite {
+    DoorPartitions() : DoorSite({.balancers = 0, .data_groups = 3}) {}
+    void SetUp() override {
+        const SqsAnswer created =
+            sqs.call("CreateQueue", R"("QueueName":"q","Attributes":{"QuernPartitions":"4","QuernMinPartitions":"3"})");
+        ASSERT_EQ(created.status, 200) << created.body;
+        ASSERT_TRUE(until([this] { return record().parts.all.size() == 3; }));
+        world.run_for(Duration::seconds(1));
+    }
+    const metadata::QueueRecord& record() {
+        return *catalogue().find_queue(metadata::QueueName{metadata::default_account, "q"});
+    }
+    void cut(const std::set<GroupId>& groups) {
+        for (Machine* one : cluster.storage_machines()) one->fault_points().set_cut_groups(groups);
+    }
+    // Each attempt has a connection of its own. Returns the messages' ids.
+    std::vector<std::string> send_many(const std::string& name, int attempt, uint32_t gateway = 1) {
+        std::vector<std::string> ids;
+        for (int i = 0; i < 12; ++i) {
+            SqsClient client(*this, gateway);
+            client.set_invocation(name + std::to_string(i), attempt);
+            const SqsAnswer answer = client.send("x");
+            EXPECT_EQ(answer.status, 200) << answer.body;
+            ids.push_back(answer.field("MessageId"));
+        }
+        return ids;
+    }
+    SqsAnswer attributes() { return sqs.call("GetQueueAttributes", R"("AttributeNames":["All"])"); }
+    void expect_sends_to_avoid(size_t partition) {
+        cut({catalogue().find_queue(record().parts.all.at(partition).id)->group});
+        const SimTime start = world.now();
+        const std::vector<std::string> ids = send_many("a", 1);
+        EXPECT_LT(world.now() - start, Duration::seconds(4));
+        EXPECT_EQ(send_many("a", 1, 2), ids) << "a proxy repeats the first attempts";
+        for (int i = 0; i < 12; ++i) EXPECT_EQ(sqs.call("ReceiveMessage").field("Body"), "x");
+        cut({});
+        EXPECT_EQ(send_many("a", 2, 3), ids);
+        const SqsAnswer counts = attributes();
+        EXPECT_EQ(std::stoi(counts.field("ApproximateNumberOfMessages")) +
+                      std::stoi(counts.field("ApproximateNumberOfMessagesNotVisible")),
+                  12);
+    }
+
+    SqsClient sqs{*this};
+};
+
+TEST_F(DoorPartitions, the_attributes_read_back_and_wrong_ones_are_refused) {
+    EXPECT_EQ(attributes().field("QuernPartitions"), "4");
+    EXPECT_EQ(attributes().field("QuernMinPartitions"), "3");
+    const auto set = [this](const std::string& value) {
+        return sqs.call("SetQueueAttributes", R"("Attributes":{"QuernMinPartitions":")" + value + "\"}");
+    };
+    for (const char* wrong : {"0", "65", "259", "many"}) EXPECT_TRUE(set(wrong).says("between 1 and 64")) << wrong;
+    EXPECT_TRUE(set("5").says("cannot exceed")) << set("5").body;
+    EXPECT_EQ(set("1").status, 200);
+    EXPECT_FALSE(attributes().says("QuernMinPartitions"));
+    const std::string fifo = R"("QueueName":"q.fifo","Attributes":{"FifoQueue":"true","QuernMinPartitions":"2"})";
+    EXPECT_TRUE(sqs.call("CreateQueue", fifo).says("only for a standard queue"));
+}
+
+TEST_F(DoorPartitions, first_attempts_avoid_a_further_partition) { expect_sends_to_avoid(2); }
+
+TEST_F(DoorPartitions, first_attempts_avoid_the_first_partition) { expect_sends_to_avoid(0); }
+
+TEST_F(DoorPartitions, a_retry_waits_for_the_partition_that_may_have_its_message) {
+    const std::vector<std::string> ids = send_many("a", 1);
+    cut({catalogue().find_queue(record().parts.all.at(1).id)->group});
+    int unknown = 0;
+    for (size_t i = 0; i < 4; ++i) {
+        SqsClient client(*this, 2);
+        client.set_invocation("a" + std::to_string(i), 2);
+        const SqsAnswer answer = client.send("x");
+        unknown += answer.status == 500 ? 1 : 0;
+        EXPECT_TRUE(answer.status == 500 || answer.field("MessageId") == ids[i]) << answer.body;
+    }
+    EXPECT_GT(unknown, 0);
+    cut({});
+    EXPECT_EQ(send_many("a", 3), ids);
+}
+
+}  // namespace
+}  // namespace quern::sim
