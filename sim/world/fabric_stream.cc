@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "sim/world/fabric.h"
+#include "sim/world/sim_cpu.h"
 #include "system/base/assert.h"
 
 namespace quern::sim {
@@ -23,6 +24,12 @@ BufferChain part_of(const BufferChain& chain, size_t offset, size_t size) {
         size -= take;
     }
     return part;
+}
+
+void charge_socket_call(Cpu* cpu, size_t bytes) {
+    if (cpu == nullptr) return;
+    cpu->charge(Work::socket_call);
+    cpu->charge(Work::byte, bytes);
 }
 
 }  // namespace
@@ -73,6 +80,7 @@ void Fabric::write(StreamId id, int side, BufferChain data, Callback<void(Result
         wake_write(id, side, Duration::zero());
         return;
     }
+    charge_socket_call(scheduler_.cpu(hosts_[end.host].owner), data.size());
     end.unread_bytes += data.size();
     const uint32_t pieces = hosts_[end.host].write_pieces;
     const uint64_t random = draw(seed_, Concern::segment_split, end.identity, end.segment_ordinal);
@@ -211,6 +219,7 @@ void Fabric::deliver(StreamId id, int side) {
         to.received_bytes += segment.data.size();
         for (Buffer& buffer : segment.data.take()) to.received.push(std::move(buffer));
     }
+    if (scheduler_.cpu(hosts_[to.host].owner) != nullptr) return wake_read(id, 1 - side);
     if (to.read_done && !scheduler_.pending(to.read_event)) finish_read(id, 1 - side);
 }
 
@@ -250,6 +259,7 @@ void Fabric::finish_read(StreamId id, int side) {
             size = size > 4096 && random % 8 != 0 ? size / 2 : 1 + bounded(random, most);
             counters_.struck(FaultKind::short_reads);
         }
+        charge_socket_call(scheduler_.cpu(hosts_[end.host].owner), size);
         result = copy_received(end, size);
         StreamEnd& sender = stream->ends[1 - side];
         sender.unread_bytes -= std::min(size, sender.unread_bytes);

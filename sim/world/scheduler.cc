@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/world/sim_cpu.h"
 #include "system/base/assert.h"
 
 namespace quern::sim {
@@ -215,15 +216,32 @@ void Scheduler::execute(const Entry& entry) {
         instant_events_ = 0;
     }
     QUERN_ASSERT_MSG(++instant_events_ < instant_events_max, "events without end at one instant");
+    const Slot& slot = slot_at(entry.slot);
+    if (Cpu* holder = cpu(slot.owner); holder != nullptr && slot.kind != EventKind::deliver) {
+        return holder->hold({entry.slot, entry.generation}, slot.kind);
+    }
+    run_slot(entry.slot);
+}
+
+void Scheduler::set_cpu(Owner owner, Cpu* cpu) {
+    if (owner >= cpus_.size()) cpus_.resize(owner + 1);
+    cpus_[owner] = cpu;
+}
+
+void Scheduler::run_held(EventId id) {
+    if (pending(id)) run_slot(id.slot);
+}
+
+void Scheduler::run_slot(uint32_t index) {
     ++executed_;
-    Slot& slot = slot_at(entry.slot);
+    Slot& slot = slot_at(index);
     hash_.add(static_cast<uint64_t>(now_.ns));
     hash_.add(slot.identity ^ (static_cast<uint64_t>(slot.owner) << 32) ^ (static_cast<uint64_t>(slot.kind) << 56));
     if (observer_) observer_({now_, slot.kind, slot.owner, slot.identity});
     slot_end(slot);
     slot.run();
     slot.run.reset();
-    slot_free(entry.slot);
+    slot_free(index);
     if (after_event_) after_event_();
 }
 

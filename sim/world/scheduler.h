@@ -47,6 +47,8 @@ struct EventRecord {
     auto operator<=>(const EventRecord&) const = default;
 };
 
+class Cpu;
+
 class Scheduler {
 public:
     Scheduler() = default;
@@ -98,6 +100,12 @@ public:
     // keep their order. For a clock whose rate changed: a timer's identity is its deadline.
     void retime(Owner owner, EventKind kind, Callback<SimTime(uint64_t identity)> when);
 
+    // The events of an owner with a Cpu (sim_cpu.h) are handed to it when they fall due, except for arrivals, which are
+    // the kernel's. They stay pending until run_held(), which ignores those that were cancelled meanwhile.
+    void set_cpu(Owner owner, Cpu* cpu);
+    Cpu* cpu(Owner owner) const { return owner < cpus_.size() ? cpus_[owner] : nullptr; }
+    void run_held(EventId id);
+
     uint64_t hash() const { return hash_.value(); }
     // Adds a word of the caller's to the hash, such as the hash of a state.
     void note(uint64_t word) { hash_.add(word); }
@@ -143,6 +151,7 @@ private:
     void ready_grow();
     bool take_next(SimTime limit, Entry& next);
     void execute(const Entry& entry);
+    void run_slot(uint32_t index);
     Slot& slot_at(uint32_t index) { return blocks_.data()[index / block_slots][index % block_slots]; }
     const Slot& slot_at(uint32_t index) const { return blocks_.data()[index / block_slots][index % block_slots]; }
     uint32_t slot_take();
@@ -176,6 +185,7 @@ private:
     uint32_t free_ = no_slot;
     std::vector<uint8_t> paused_;
     std::vector<std::vector<Entry>> deferred_;
+    std::vector<Cpu*> cpus_;  // by owner
     RollingHash hash_;
     Callback<void(const EventRecord&)> observer_;
     Callback<void()> after_event_;

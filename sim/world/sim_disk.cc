@@ -1,5 +1,6 @@
 #include "sim/world/sim_disk.h"
 
+#include "sim/world/sim_cpu.h"
 #include "sim/world/sim_file.h"
 #include "system/base/assert.h"
 
@@ -20,6 +21,10 @@ SimDisk::SimDisk(Scheduler& scheduler, Trace& trace, FaultCounters& counters, ui
 
 void SimDisk::submit(const LatencyShape& shape, uint64_t bytes, bool is_write, Callback<void()> effect) {
     if (!running_) return;
+    if (Cpu* cpu = scheduler_.cpu(owner_)) {
+        cpu->charge(Work::disk_operation);
+        cpu->charge(Work::byte, bytes);
+    }
     const uint64_t ordinal = ++operation_ordinal_;
     Duration latency = shape.at(draw(seed_, Concern::disk_latency, identity_, ordinal));
     if (options_.bytes_per_second > 0) {

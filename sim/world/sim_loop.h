@@ -5,6 +5,7 @@
 #include "sim/world/draws.h"
 #include "sim/world/scheduler.h"
 #include "sim/world/sim_clock.h"
+#include "sim/world/sim_cpu.h"
 #include "system/io/entropy.h"
 #include "system/io/loop.h"
 #include "system/io/timers.h"
@@ -20,8 +21,11 @@ public:
         ++posted_;
         scheduler_.at(scheduler_.now(), owner_, EventKind::post, 0, std::move(task));
     }
-    // Simulated work takes no time. But a node that does more has to look busier.
-    Duration busy() const override { return Duration::microseconds(20) * posted_; }
+    // Without a Cpu, simulated work takes no time. But a node that does more has to look busier.
+    Duration busy() const override {
+        const Cpu* cpu = scheduler_.cpu(owner_);
+        return cpu != nullptr ? cpu->busy() : Duration::microseconds(20) * posted_;
+    }
 
 private:
     int64_t posted_ = 0;
