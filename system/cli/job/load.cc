@@ -260,7 +260,7 @@ bool Load::drained() const {
 
 bool Load::may_send() const {
     if (!sending_) return false;
-    return options_.operation != LoadOperation::cycle || sent_ < deleted_ + options_.backlog + backlog_max;
+    return options_.operation != LoadOperation::cycle || sent_ < deleted_ + options_.backlog + options_.lead_max;
 }
 
 bool Load::may_receive() const {

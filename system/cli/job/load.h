@@ -32,6 +32,8 @@ struct LoadOptions {
     uint32_t receive_batch = 100;  // at most in a receive
     uint64_t groups = 0;           // the message groups that the sends take in turn; 0: none
     uint64_t backlog = 0;          // consumers leave so many messages waiting, as long as producers send
+    // If so many more messages wait, producers pause until consumers catch up, so that a cycle's queue stays short.
+    uint64_t lead_max = 10'000;
     client::Options client;
 };
 
@@ -70,8 +72,6 @@ private:
         Duration longest;
         void end(Instant now) { longest = std::max(longest, now - std::exchange(since, now)); }
     };
-    // If so many more messages wait, producers pause until consumers catch up, so that a cycle's queue stays short.
-    static constexpr uint64_t backlog_max = 10'000;
 
     void note(LoadOperation operation, uint64_t messages, Duration took);
     void failed(Error error);
