@@ -70,6 +70,7 @@ void add_backups_command(CLI::App& app, Command& chosen);
 void add_causality_command(CLI::App& app, Command& chosen);
 void add_view_command(CLI::App& app, Command& chosen);
 void add_scale_command(CLI::App& app, Command& chosen);
+void add_capacity_command(CLI::App& app, Command& chosen);
 void add_serve_command(CLI::App& app, Command& chosen);
 
 }  // namespace quern::harness

@@ -33,6 +33,7 @@ int main(int argc, char** argv) {
     add_causality_command(app, chosen);
     add_merge_command(app, chosen);
     add_scale_command(app, chosen);
+    add_capacity_command(app, chosen);
     add_backups_command(app, chosen);
     add_serve_command(app, chosen);
     std::string bug;
