@@ -14,9 +14,11 @@ class Awaited {
 public:
     // Hands the value over. To be called once.
     void bring(T value) {
-        const std::lock_guard lock(mutex_);
-        value_.emplace(std::move(value));
-        brought_.notify_one();
+        {
+            const std::lock_guard lock(mutex_);
+            value_.emplace(std::move(value));
+        }
+        brought_.notify_one();  // without the lock, which the woken thread needs at once
     }
     // Waits for the value and returns it. To be called by one thread, once.
     T wait() {

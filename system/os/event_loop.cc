@@ -8,18 +8,20 @@
 namespace quern::os {
 
 namespace {
-constexpr int rounds_max = 4;
+constexpr int rounds_max = 8;
 // Once the rounds have taken this long, no further one begins.
 constexpr std::chrono::microseconds rounds_time{100};
+// The loop counts as idle if so much time has passed since its last turn. A poll that does not sleep takes far less.
+constexpr std::chrono::microseconds idle_time_min{20};
 }  // namespace
 
-EventLoop::EventLoop() : work_(asio::make_work_guard(context_)) {}
+EventLoop::EventLoop() : work_(asio::make_work_guard(context_)), waker_(context_, [this] { handle([] {}); }) {}
 
 EventLoop::~EventLoop() = default;
 
 void EventLoop::post(Callback<void()> task) {
     posted_.push_back(std::move(task));
-    schedule();
+    if (!in_turn_) schedule();
 }
 
 Duration EventLoop::busy() const {
@@ -31,37 +33,62 @@ Duration EventLoop::busy() const {
 void EventLoop::schedule() {
     if (posted_scheduled_) return;
     posted_scheduled_ = true;
-    asio::post(context_, [this] { run_posted(); });
+    asio::post(context_, [this] {
+        posted_scheduled_ = false;
+        begin_turn();
+        run_tasks();
+        end_turn();
+    });
 }
 
-// Runs the posted tasks, then a few rounds of the tasks that these post: each round saves a look at the sockets. Then
-// sockets and timers get their share.
-void EventLoop::run_posted() {
+// Returns whether the loop was idle.
+bool EventLoop::begin_turn() {
+    QUERN_ASSERT(!in_turn_);
+    in_turn_ = true;
+    mail_state_.fetch_or(awake);
+    return !posted_scheduled_ && std::chrono::steady_clock::now() - turn_ended_ >= idle_time_min;
+}
+
+void EventLoop::end_turn() {
+    in_turn_ = false;
+    if (posted_scheduled_) return;
+    turn_ended_ = std::chrono::steady_clock::now();
+    if (!posted_.empty() || (mail_state_.fetch_and(~awake) & has_mail) != 0) schedule();
+}
+
+// Runs the mail and the posted tasks, then a few rounds of the tasks that these post: each round saves a look at the
+// sockets. Then sockets and timers get their share.
+void EventLoop::run_tasks() {
     QUERN_ASSERT(posted_running_.empty());
     const auto until = std::chrono::steady_clock::now() + rounds_time;
-    for (int round = 0; round < rounds_max && !posted_.empty(); ++round) {
-        if (round > 0 && std::chrono::steady_clock::now() >= until) break;
+    for (int round = 0; round < rounds_max; ++round) {
+        const bool mail = (mail_state_.load() & has_mail) != 0;
+        if (!mail && posted_.empty()) return;
+        if (round > 0 && std::chrono::steady_clock::now() >= until) return;
+        if (mail) {
+            run_mail();
+            if (stop_wanted_.load()) return;
+        }
         posted_running_.swap(posted_);
         run_batch(posted_running_);
     }
-    posted_scheduled_ = false;
-    if (!posted_.empty()) schedule();
 }
 
 void EventLoop::post_from_any_thread(Callback<void()> task) {
     bool wake = false;
     {
         const std::lock_guard lock(mail_mutex_);
-        wake = mail_.empty();
         mail_.push_back(std::move(task));
+        wake = mail_state_.fetch_or(has_mail) == 0;
     }
-    if (wake) asio::post(context_, [this] { run_mail(); });
+    if (wake) waker_.wake();
 }
 
 void EventLoop::run_mail() {
     QUERN_ASSERT(mail_running_.empty());
     {
         const std::lock_guard lock(mail_mutex_);
+        mail_state_.fetch_and(~has_mail);
         mail_running_.swap(mail_);
     }
     run_batch(mail_running_);

@@ -3,12 +3,14 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <mutex>
 #include <vector>
 
 #include "system/base/time.h"
 #include "system/io/loop.h"
 #include "system/os/asio.h"
+#include "system/os/next_input.h"
 
 namespace quern::os {
 
@@ -22,8 +24,17 @@ public:
     void post(Callback<void()> task) override;
     Duration busy() const override;
     // As post(), but may be called from any thread; tasks of one thread keep their order. Several tasks that arrive
-    // between two turns of the loop cost one wake-up.
+    // between two turns of the loop cost one wake-up, and those that arrive during a turn cost none.
     void post_from_any_thread(Callback<void()> task);
+    // Runs the body of an Asio handler. If the loop was idle, the tasks that it posts follow at once. A busy loop first
+    // handles the other sockets that are ready, and polls once more, so that one run of a task serves them all.
+    template <typename Handler>
+    void handle(const Handler& handler) {
+        const bool was_idle = begin_turn();
+        handler();
+        if (was_idle && !stop_wanted_.load()) run_tasks();
+        end_turn();
+    }
 
     // Runs callbacks until stop(); may be called again afterwards.
     void run();
@@ -40,7 +51,9 @@ public:
 
 private:
     void schedule();
-    void run_posted();
+    bool begin_turn();
+    void end_turn();
+    void run_tasks();
     void run_mail();
     static void run_batch(std::vector<Callback<void()>>& batch);
 
@@ -49,12 +62,18 @@ private:
     std::vector<Callback<void()>> posted_;
     std::vector<Callback<void()>> posted_running_;
     bool posted_scheduled_ = false;
+    bool in_turn_ = false;
+    std::chrono::steady_clock::time_point turn_ended_;
     bool running_ = false;
     std::atomic<bool> stop_wanted_ = false;
 
     std::mutex mail_mutex_;
     std::vector<Callback<void()>> mail_;  // guarded by mail_mutex_
     std::vector<Callback<void()>> mail_running_;
+    static constexpr unsigned has_mail = 1;
+    static constexpr unsigned awake = 2;  // the loop will look for mail before it sleeps
+    std::atomic<unsigned> mail_state_ = 0;
+    LoopWaker waker_;
 };
 
 }  // namespace quern::os

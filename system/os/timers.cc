@@ -5,7 +5,7 @@
 
 namespace quern::os {
 
-LoopTimers::LoopTimers(EventLoop& loop, const Clock& clock) : clock_(clock), alarm_(loop.context()) {}
+LoopTimers::LoopTimers(EventLoop& loop, const Clock& clock) : loop_(loop), clock_(clock), alarm_(loop.context()) {}
 
 TimerId LoopTimers::start(Instant deadline, Callback<void()> expired) {
     const TimerId id = heap_.start(deadline, std::move(expired));
@@ -28,8 +28,10 @@ void LoopTimers::arm() {
 void LoopTimers::on_wake(const asio::error_code& error) {
     if (error == asio::error::operation_aborted) return;  // armed anew for an earlier deadline
     armed_ = Instant::never();
-    run_due();
-    if (heap_.earliest() < armed_) arm();
+    loop_.handle([this] {
+        run_due();
+        if (heap_.earliest() < armed_) arm();
+    });
 }
 
 // Runs what was due and started before this turn; a callback that starts a timer in the past must

@@ -25,6 +25,7 @@ private:
     void on_wake(const asio::error_code& error);
     void run_due();
 
+    EventLoop& loop_;
     const Clock& clock_;
     TimerHeap heap_;
     asio::steady_timer alarm_;
