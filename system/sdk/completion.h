@@ -14,6 +14,7 @@ class Completion {
 public:
     explicit Completion(std::function<void(api::Result<T>)> callback) : callback_(std::move(callback)) {}
     ~Completion() {
+        if (!callback_) return;  // the usual case, which must not pay for the text of an error
         const auto outcome = begun_ ? api::Outcome::unknown : api::Outcome::not_applied;
         (*this)(api::Error{"cancelled", "cancelled: this client has shut down", outcome});
     }
