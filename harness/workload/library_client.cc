@@ -39,12 +39,18 @@ client::ConsumerOptions draw_consumer(Prng& random) {
     return options;
 }
 
+// Sooner than the SDK does, so that short runs move between balancers, too.
+client::Options following_leaders(client::Options options) {
+    options.follow_leader_after = 4;
+    return options;
+}
+
 }  // namespace
 
 LibraryClient::LibraryClient(Env& env, client::Options options, uint64_t seed, Judges& judges)
     : judges_(judges),
       random_(seed),
-      client_(env, std::move(options)),
+      client_(env, following_leaders(std::move(options))),
       producing_(draw_producer(random_)),
       consuming_(draw_consumer(random_)),
       producer_(client_, producing_),

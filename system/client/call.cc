@@ -470,6 +470,7 @@ void Call::refused(const Error& reason) {
 
 void Call::succeed(wire::Response response) {
     if (retries_ > 0) context_.budget().retried_call_succeeded();
+    context_.links().served_by(response.group ? response.leader : NodeId{});
     const auto* received = std::get_if<wire::ReceiveResponse>(&response.body);
     if (postponed_ && received != nullptr && received->messages.empty()) return go_on_in_parts(postponed_->told);
     QueueIds& ids = context_.queue_ids();

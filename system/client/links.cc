@@ -31,6 +31,10 @@ constexpr Duration learned_rest = Duration::seconds(1);
 // clients must not all connect to every balancer.
 constexpr size_t learned_up_max = 2;
 
+// A client that takes longer for Options::follow_leader_after responses stays where it is. So the many clients that
+// mostly wait remain spread over the balancers.
+constexpr Duration streak_time_max = Duration::seconds(1);
+
 bool for_good(ErrorCode code) {
     return code == ErrorCode::unauthenticated || code == ErrorCode::protocol_version ||
            code == ErrorCode::certificate_refused || code == ErrorCode::tls_mismatch;
@@ -44,6 +48,7 @@ Links::Links(Env& env, const Options& options, LinksHandler& handler)
       configured_(options.endpoints.size()),
       learns_(options.learn_endpoints),
       secret_(options.secret),
+      follow_after_(options.follow_leader_after),
       unanswered_(env.timers),
       learned_unanswered_(env.timers) {
     QUERN_ASSERT(!options.endpoints.empty());
@@ -64,6 +69,7 @@ Links::Links(Env& env, const Options& options, LinksHandler& handler)
 
 void Links::want(size_t endpoint) {
     Slot& slot = slots_[endpoint];
+    slot.spare = false;
     if (slot.started) return;
     slot.started = true;
     slot.link->start();
@@ -223,6 +229,9 @@ void Links::on_link_up(link::Link& link, const wire::HelloReply& server) {
     slot.retries_login = false;
     slot.misunderstandings = 0;
     slot.failed_at.reset();
+    slot.node = server.node;
+    slot.cluster = server.cluster;
+    if (slot.spare && slots_[preferred_].link->up()) return;  // no call waits for it
     if (index < configured_) cluster_ = server.cluster;
     if (learns_ && server.cluster == cluster_) learn(link);
     if (index >= configured_) leave_if_silent();
@@ -236,10 +245,12 @@ void Links::on_link_down(link::Link& link, const Error& reason) {
     misunderstandings = reason.code == ErrorCode::protocol_error ? misunderstandings + 1 : 0;
     slots_[index].refused = for_good(reason.code) || misunderstandings >= misunderstandings_max;
     failed(index);
-    if (index >= configured_) {
+    const bool unneeded = std::exchange(slots_[index].spare, false) && slots_[preferred_].link->up();
+    if (index >= configured_ || unneeded) {
         link.rest();
         slots_[index].started = false;
-        return dial_learned();
+        if (!unneeded) dial_learned();
+        return;
     }
     last_error_ = reason;
     if (all_configured_refuse()) handler_.on_refused(reason);
@@ -253,6 +264,55 @@ bool Links::all_configured_refuse() const {
 }
 
 void Links::on_link_frame(link::Link&, wire::Frame) {}  // an answer that nobody waits for any more
+
+// --- following the leader -----------------------------------------------------------------------------
+
+void Links::served_by(NodeId leader) {
+    if (follow_after_ == 0 || configured_ == 1) return;
+    const Instant now = env_.clock.now();
+    if (leader != streak_.leader || now - streak_.since > streak_time_max) streak_ = {leader, now};
+    if (!leader || ++streak_.count < follow_after_) return;
+    streak_ = {};
+    if (works(slots_[preferred_])) follow(leader);
+}
+
+// Takes one step towards the leader's node: dials an endpoint, or prefers the one that has turned out to be there.
+void Links::follow(NodeId leader) {
+    close_spares(leader);
+    if (slots_[preferred_].node == leader) return;
+    const std::optional<size_t> endpoint = endpoint_of(leader);
+    if (!endpoint) return;
+    Slot& slot = slots_[*endpoint];
+    if (!slot.started) {
+        want(*endpoint);
+        slot.spare = true;
+    } else if (slot.link->up()) {
+        slots_[std::exchange(preferred_, *endpoint)].spare = true;
+        slot.spare = false;
+    }
+}
+
+void Links::close_spares(NodeId leader) {
+    for (Slot& slot : slots_) {
+        if (!slot.spare || slot.node == leader || !slot.link->up() || slot.link->outstanding() > 0) continue;
+        slot.link->hang_up();
+        slot.spare = slot.started = false;
+    }
+}
+
+// Returns the configured endpoint that is known to be the leader's node, else one that may be and is not dialled yet.
+std::optional<size_t> Links::endpoint_of(NodeId leader) const {
+    std::optional<size_t> unknown;
+    for (size_t endpoint = 0; endpoint < configured_; ++endpoint) {
+        const Slot& slot = slots_[endpoint];
+        const bool usable = !slot.refused && !failed_lately(slot);
+        if (slot.node == leader && slot.cluster == slots_[preferred_].cluster) {
+            return usable ? std::optional(endpoint) : std::nullopt;
+        }
+        if (usable && !unknown && !slot.cluster && !slot.started) unknown = endpoint;
+    }
+    return unknown;
+}
 
 // --- learned endpoints --------------------------------------------------------------------------------
 
@@ -300,9 +360,11 @@ void Links::add_learned(const Endpoint& endpoint) {
     slot.failed_at.reset();
 }
 
-bool Links::works(const Slot& slot) const {
-    return slot.link->up() && (!slot.failed_at || env_.clock.now() - *slot.failed_at >= failure_counts_for);
+bool Links::failed_lately(const Slot& slot) const {
+    return slot.failed_at && env_.clock.now() - *slot.failed_at < failure_counts_for;
 }
+
+bool Links::works(const Slot& slot) const { return slot.link->up() && !failed_lately(slot); }
 
 // Who is refused at the configured endpoints does not try the same key elsewhere.
 bool Links::needs_learned() const {

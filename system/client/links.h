@@ -2,6 +2,11 @@
 // that fails, the next one in a ring is preferred. The first is drawn at random, so that clients spread over the
 // balancers.
 //
+// With Options::follow_leader_after, a busy client that works with a single leader prefers the endpoint on that node,
+// which saves each request a hop. It learns which node is at an endpoint by logging in there, one endpoint at a time,
+// and closes the connections that it has no further use for. All calls move together: a change of the catalogue shows at
+// once only at the balancer that made it.
+//
 // With Options::learn_endpoints, the balancers that are named at a login get slots behind the configured ones. They are
 // not part of the ring. They are dialled and asked only while each configured endpoint is down or has failed lately,
 // and they must be of the same cluster. What they answer to a login neither ends a call nor shows in its error.
@@ -40,6 +45,8 @@ public:
     Choice choose(std::optional<size_t> endpoint);
     // Notes that a request to this endpoint failed or was not answered. Another one is then preferred.
     void failed(size_t endpoint);
+    // Notes that a call has succeeded at this leader of a data group; 0 for any other success.
+    void served_by(NodeId leader);
     // True if choose() would give this endpoint only because the preferred one has been dialed a moment ago.
     bool stands_in(size_t endpoint);
     // Expects an answer soon to what was just sent there. `bytes` is how much this client has under way. If nothing at
@@ -73,6 +80,15 @@ private:
         std::optional<Instant> failed_at;  // when a request or an attempt to connect last did, unless it came up since
         bool retries_login = false;        // this attempt uses the other form of the secret
         bool named = false;                // it was learned, and the last login has named it again
+        NodeId node;                       // who was there at the last login
+        ClusterId cluster;                 // likewise
+        bool spare = false;                // it is started only because the client follows leaders
+    };
+    // Responses in a row from one leader.
+    struct Streak {
+        NodeId leader;
+        Instant since;
+        unsigned count = 0;
     };
     std::optional<size_t> configured_up() const;
     void ping(Slot& slot, Instant deadline);
@@ -84,8 +100,13 @@ private:
     void prefer_next(size_t after);
     size_t index_of(const link::Link& link) const;
 
+    void follow(NodeId leader);
+    void close_spares(NodeId leader);
+    std::optional<size_t> endpoint_of(NodeId leader) const;
+
     void learn(const link::Link& from);
     void add_learned(const Endpoint& endpoint);
+    bool failed_lately(const Slot& slot) const;
     bool works(const Slot& slot) const;
     bool all_configured_refuse() const;
     bool needs_learned() const;
@@ -104,7 +125,9 @@ private:
     const size_t configured_;
     const bool learns_;
     const std::string secret_;  // as it was given
+    const unsigned follow_after_;
     size_t preferred_;
+    Streak streak_;
     OwnedTimer unanswered_;                   // runs while calls wait for a link that is dialed for the first time
     ClusterId cluster_;                       // of the configured endpoint that came up last
     uint64_t next_learned_ = 0;               // where the search for one to dial begins; drawn, so that clients spread

@@ -33,6 +33,9 @@ struct Options {
     size_t queue_ids_max = 10'000;
     // If set, the balancers that are named at each login are used while all of `endpoints` fail (links.h).
     bool learn_endpoints = false;
+    // After so many responses in a row from one leader, within a second, the client moves to that node if it is one of
+    // `endpoints` (links.h). 0: it never does.
+    unsigned follow_leader_after = 0;
 };
 
 struct CallOptions {

@@ -48,6 +48,13 @@ void Link::rest() {
     timer_.cancel();
 }
 
+void Link::hang_up() {
+    QUERN_ASSERT(state_ == State::up);
+    QUERN_ASSERT(outstanding() == 0);
+    state_ = State::idle;
+    connection_.reset();
+}
+
 void Link::aim_at(Endpoint endpoint, ClusterId cluster) {
     QUERN_ASSERT(state_ == State::idle);
     options_.endpoint = std::move(endpoint);

@@ -9,7 +9,7 @@
 // callbacks run in slices, one in each turn of the loop. After a lost connection the users take turns there, too.
 //
 // States: idle → dialing → greeting (hello sent) → proving (authenticate sent) → up → waiting (backoff) → dialing … ;
-// stopped after stop(), idle again after rest(). A refused proof or version is reported. The next attempt then follows
+// stopped after stop(), idle again after rest() or hang_up(). A refused proof or version is reported. The next attempt then follows
 // after a longer pause, since an operator may be fixing the cause.
 #pragma once
 
@@ -78,6 +78,8 @@ public:
     void dial_now();
     // Makes no further attempt until start() is called again. The link must have just been reported down.
     void rest();
+    // Closes the connection of a link that is up and has no outstanding request. It is idle then, and not reported down.
+    void hang_up();
     // Gives an idle link another server.
     void aim_at(Endpoint endpoint, ClusterId cluster);
     // Ends the link for good. Outstanding requests are answered with connection_closed. If they are many, that takes

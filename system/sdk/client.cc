@@ -13,6 +13,8 @@ namespace quern::api {
 
 namespace {
 
+constexpr unsigned responses_before_following = 32;
+
 quern::Result<std::shared_ptr<Background>> start_background(const Options& options) {
     quern::Result<sdk::Target> target =
         resolve_target({options.endpoints, options.key, options.secret_file, options.secret, options.authority,
@@ -28,6 +30,7 @@ quern::Result<std::shared_ptr<Background>> start_background(const Options& optio
     Engine::Options engine;
     engine.client.endpoints = std::move(target->endpoints);
     engine.client.learn_endpoints = !target->only_endpoints;
+    engine.client.follow_leader_after = target->only_endpoints ? 0 : responses_before_following;
     engine.client.key_id = std::move(target->key_id);
     engine.client.secret = std::move(target->secret);
     engine.client.request_timeout = Duration::milliseconds(options.timeout.count());
@@ -335,6 +338,7 @@ void Client::receive(const std::string& queue, const ReceiveOptions& options, Ca
     if (impl_->renew_leases) renewing = impl_->background;
     const auto to_messages = [queue, renewing](const Engine::Received& received) {
         std::vector<Message> messages;
+        messages.reserve(received.messages.size());
         for (const wire::ReceivedMessage& one : received.messages)
             messages.push_back(message_of(queue, received.queue, one, renewing));
         return messages;

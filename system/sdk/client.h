@@ -83,8 +83,9 @@ struct Options {
     // Keeps messages leased while a copy of their Message exists, for up to 12 hours, however short the queue's
     // leases are. Needs the permission change_visibility.
     bool renew_leases = true;
-    // While all endpoints fail, the client goes on with other balancers that the cluster has named. This turns that
-    // off, for a client behind NAT or a proxy; so does QUERN_ONLY_ENDPOINTS=1.
+    // While all endpoints fail, the client goes on with other balancers that the cluster has named. And a busy client
+    // moves to the endpoint whose node leads its queues. This turns both off, for a client behind NAT or a proxy; so does
+    // QUERN_ONLY_ENDPOINTS=1.
     bool only_endpoints = false;
     // Is asked for each message, in the thread that sends it. A message keeps a `traceparent` of its own, and gets none if
     // that would make more than 10 attributes.

@@ -43,6 +43,7 @@ public:
     void stop_listening() { acceptor_.reset(); }
     const Endpoint& local() const { return acceptor_->local(); }
     void drop_connections() { sessions_.clear(); }
+    size_t connections() const { return sessions_.size(); }
 
     void answer(const Seen& to, wire::Response response) {
         if (response.time.ms == 0) response.time = time;
@@ -81,6 +82,7 @@ public:
     uint64_t sent = 0;
     ClusterTime time{1'000'000};
     ClusterId own_cluster{1, 2};
+    NodeId node;
     std::vector<std::string> named_at_login;  // addresses of other balancers
     Behaviour behaviour_;
 
@@ -91,6 +93,7 @@ private:
         wire::HelloReply reply;
         reply.cluster = own_cluster;
         reply.time = time;
+        reply.node = node;
         return reply;
     }
     void find_secret(const std::string& name, const std::string&, Callback<void(Result<link::Secrets>)> done) override {
