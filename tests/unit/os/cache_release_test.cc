@@ -1,6 +1,16 @@
 #include "system/os/disk/cache_release.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <linux/magic.h>
+#include <sys/mman.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "system/os/os_env.h"
+#include "tests/conformance/temporary_folder.h"
 
 namespace quern::os {
 namespace {
@@ -50,6 +60,51 @@ TEST_F(CacheReleases, cover_synced_appends_once_but_not_the_end_of_the_file) {
     const FileRange second = cache.syncing();
     EXPECT_EQ(second.from_bytes, 4 * mib);
     EXPECT_EQ(second.to_bytes, 6 * mib);
+}
+
+size_t cached_bytes_at_start(const std::string& path, size_t size_bytes) {
+    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    void* mapped = ::mmap(nullptr, size_bytes, PROT_READ, MAP_SHARED, file, 0);
+    const auto page_bytes = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
+    std::vector<unsigned char> pages(size_bytes / page_bytes);
+    EXPECT_EQ(::mincore(mapped, size_bytes, pages.data()), 0);
+    ::munmap(mapped, size_bytes);
+    ::close(file);
+    return static_cast<size_t>(std::ranges::count_if(pages, [](unsigned char page) { return page & 1; })) * page_bytes;
+}
+
+// The kernel may keep single pages that are in use, so the test allows some.
+TEST_F(CacheReleases, keep_a_file_that_is_written_and_read_once_out_of_the_page_cache) {
+    const conformance::TemporaryFolder folder;
+    struct statfs system {};
+    ASSERT_EQ(::statfs(folder.path().c_str(), &system), 0);
+    if (system.f_type != EXT4_SUPER_MAGIC && system.f_type != XFS_SUPER_MAGIC) GTEST_SKIP() << "needs ext4 or XFS";
+    OsOptions options;
+    options.data_directory = folder.path();
+    const std::unique_ptr<OsEnv> os = std::move(*OsEnv::open(options));
+    const Env env = os->env();
+    bool done = false;
+    const auto wait = [&] {
+        return os->run_until([&] { return done; }, env.clock.now() + Duration::seconds(60)) &&
+               std::exchange(done, false);
+    };
+    const auto note = [&](const auto& result) { done = result.has_value(); };
+    std::unique_ptr<File> file;
+    env.disk.open("bodies", OpenMode::create_new, [&](Result<std::unique_ptr<File>> opened) {
+        file = std::move(*opened);
+        file->write_at(0, Buffer::copy_of(std::string(16 * mib, 'x')), note);
+    });
+    ASSERT_TRUE(wait());
+    file->sync(note);
+    ASSERT_TRUE(wait());
+    EXPECT_LT(cached_bytes_at_start(folder.path() + "/bodies", 16 * mib), 4 * mib);
+    for (uint64_t at = 0; at < 16 * mib; at += piece_bytes) {
+        file->read_at(at, piece_bytes, note);
+        ASSERT_TRUE(wait());
+    }
+    file->size(note);  // it waits behind the releases
+    ASSERT_TRUE(wait());
+    EXPECT_LT(cached_bytes_at_start(folder.path() + "/bodies", 12 * mib), 4 * mib);
 }
 
 }  // namespace
