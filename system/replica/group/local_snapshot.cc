@@ -102,8 +102,8 @@ void read_local_snapshot(storage::NodeStorage& storage, GroupId group, Callback<
 }
 
 LocalSnapshotTask::LocalSnapshotTask(storage::NodeStorage& storage, Env& env, GroupId group, raft::SnapshotMeta meta,
-                                     std::unique_ptr<SnapshotSource> source, const std::set<BodyRef>& dropped,
-                                     Repair repair, Callback<void(Result<raft::SnapshotMeta>)> done)
+                                     std::unique_ptr<SnapshotSource> source, storage::BodyIndex& dropped, Repair repair,
+                                     Callback<void(Result<raft::SnapshotMeta>)> done)
     : storage_(storage),
       env_(env),
       group_(group),
@@ -134,6 +134,7 @@ void LocalSnapshotTask::append_next() {
 void LocalSnapshotTask::carry_next() {
     live_ = source_->next_bodies(env_.tuning.bodies_carried_at_once);
     if (live_.empty()) return sync_bodies();
+    if (!PLANTED(dropped_body_fails_snapshot)) leave_out_dropped();
     carry(false);
 }
 
@@ -156,11 +157,11 @@ void LocalSnapshotTask::on_carry_failed(bool repaired, Error why) {
     find_damaged(0);
 }
 
-// Takes the bodies out of `live_` that were dropped since the state was frozen. Those that had left the log before are
-// gone for good, and nobody needs them: the log behind this snapshot removes their messages. Returns false if there are
-// none.
+// Takes the bodies out of `live_` that were dropped since the state was frozen. Nobody needs them, since the log behind
+// this snapshot removes their messages, and those that had left the log before are gone for good. Returns false if there
+// are none.
 bool LocalSnapshotTask::leave_out_dropped() {
-    return std::erase_if(live_, [this](const BodyRef& body) { return dropped_.contains(body); }) > 0;
+    return std::erase_if(live_, [this](const BodyRef& body) { return dropped_.find(body) != nullptr; }) > 0;
 }
 
 // Looks for damaged bodies among `live_`, from this position on. It reads those of one entry at a time, since all of

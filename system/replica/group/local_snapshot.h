@@ -3,7 +3,6 @@
 #pragma once
 
 #include <memory>
-#include <set>
 #include <vector>
 
 #include "system/io/env.h"
@@ -31,7 +30,7 @@ public:
     // The owner adds to `dropped` the bodies that the state no longer needs since it was frozen. The list outlives
     // this object.
     LocalSnapshotTask(storage::NodeStorage& storage, Env& env, GroupId group, raft::SnapshotMeta meta,
-                      std::unique_ptr<SnapshotSource> source, const std::set<BodyRef>& dropped, Repair repair,
+                      std::unique_ptr<SnapshotSource> source, storage::BodyIndex& dropped, Repair repair,
                       Callback<void(Result<raft::SnapshotMeta>)> done);
     void start();
 
@@ -52,7 +51,7 @@ private:
     GroupId group_;
     raft::SnapshotMeta meta_;
     std::unique_ptr<SnapshotSource> source_;
-    const std::set<BodyRef>& dropped_;
+    storage::BodyIndex& dropped_;
     Repair repair_;
     std::vector<BodyRef> live_;  // the bodies that are being copied now
     std::vector<BodyRef> damaged_;

@@ -7,7 +7,7 @@ namespace quern::replica {
 
 bool OwnSnapshots::may_take() const {
     const Instant now = host_.env().clock.now();
-    if (task_ != nullptr || !dropped_meanwhile_.empty() || !fits_ || now < not_before_) return false;
+    if (task_ != nullptr || dropped_meanwhile_.size() > 0 || !fits_ || now < not_before_) return false;
     return now >= not_before_while_full_ || host_.storage().space() != storage::SpaceState::hard;
 }
 
@@ -20,12 +20,13 @@ void OwnSnapshots::restored(LogIndex index) {
 // A snapshot that is under way may still copy the body, so it is dropped again at the end.
 void OwnSnapshots::drop(const BodyRef& body) {
     bodies_.drop(body);
-    if (task_ != nullptr && body.size_bytes > 0) dropped_meanwhile_.insert(body);
+    if (task_ != nullptr && body.size_bytes > 0)
+        dropped_meanwhile_.insert({body.index.value, body.offset_bytes, body.size_bytes});
 }
 
 void OwnSnapshots::take(const raft::SnapshotMeta& meta, StateMachine& machine) {
     QUERN_ASSERT(task_ == nullptr);
-    QUERN_ASSERT(dropped_meanwhile_.empty());
+    QUERN_ASSERT(dropped_meanwhile_.size() == 0);
     activities_.set(Activity::writing_snapshot, true);
     task_ = std::make_unique<LocalSnapshotTask>(
         host_.storage(), host_.env(), group_, meta, machine.freeze(), dropped_meanwhile_,
@@ -40,10 +41,11 @@ void OwnSnapshots::take(const raft::SnapshotMeta& meta, StateMachine& machine) {
 // Bodies that were dropped after the state was frozen may have been copied all the same. After a purge they are
 // millions, so some go in each turn.
 void OwnSnapshots::drop_again() {
-    for (size_t n = 0; n < host_.env().tuning.bodies_dropped_per_turn && !dropped_meanwhile_.empty(); ++n) {
-        host_.storage().drop_body(group_, dropped_meanwhile_.extract(dropped_meanwhile_.begin()).value());
+    for (const BodyRef& body : dropped_meanwhile_.list({}, host_.env().tuning.bodies_dropped_per_turn)) {
+        dropped_meanwhile_.erase(body);
+        host_.storage().drop_body(group_, body);
     }
-    if (!dropped_meanwhile_.empty()) host_.env().loop.post(guard_.wrap([this] { drop_again(); }));
+    if (dropped_meanwhile_.size() > 0) host_.env().loop.post(guard_.wrap([this] { drop_again(); }));
 }
 
 void OwnSnapshots::ended(const Result<raft::SnapshotMeta>& result) {

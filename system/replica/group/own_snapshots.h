@@ -23,6 +23,7 @@ public:
           repair_(repair),
           activities_(activities),
           taken_(std::move(taken)),
+          dropped_meanwhile_(host.env().tuning.body_index_chunk_slots),
           hold_(host.env(), [this](const BodyRef& body) { drop(body); }) {}
 
     // True if a snapshot may begin: none is under way or being cleared up, none has failed lately, and it fits.
@@ -56,7 +57,7 @@ private:
     Activities& activities_;
     Callback<void(const raft::SnapshotMeta&)> taken_;
     LogIndex index_;
-    std::set<BodyRef> dropped_meanwhile_;
+    storage::BodyIndex dropped_meanwhile_;  // as a compact set, since a drain drops millions
     std::unique_ptr<LocalSnapshotTask> task_;
     Instant not_before_;
     Instant not_before_while_full_;

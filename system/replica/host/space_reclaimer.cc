@@ -33,7 +33,10 @@ void SpaceReclaimer::free_log_space() {
     if (storage.wal_bytes() <= host_.env().tuning.wal_segments_kept * segment_bytes_) return;
     for (const GroupId group : storage.groups_pinning_oldest_segment()) {
         GroupReplica* found = groups_.replica(group);
-        if (found != nullptr && found->started()) found->take_snapshot();
+        if (found == nullptr || !found->started()) continue;
+        // After a restart, bodies count as missing until their deletes are replayed, and would fail the snapshot.
+        const bool replays = found->status().applied < found->status().commit;
+        if (!replays || storage.missing_bodies(group).empty()) found->take_snapshot();
     }
 }
 

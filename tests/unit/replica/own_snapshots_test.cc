@@ -33,8 +33,7 @@ TEST_F(OwnSnapshotsTest, stand_for_the_log_before_them_with_the_messages_that_li
     EXPECT_EQ(read(second), content('b'));
 }
 
-// The snapshot was frozen with the message, and so still moves its body out of the log.
-TEST_F(OwnSnapshotsTest, a_message_that_goes_while_one_is_written_goes_from_the_disk) {
+TEST_F(OwnSnapshotsTest, a_message_that_goes_before_its_body_is_copied_is_left_out) {
     const BodyRef first = send('a');
     const BodyRef second = send('b');
     life->group->take_snapshot();
@@ -43,6 +42,20 @@ TEST_F(OwnSnapshotsTest, a_message_that_goes_while_one_is_written_goes_from_the_
     EXPECT_EQ(taken(), second.index);
     EXPECT_EQ(read(first), "not_found");
     EXPECT_EQ(read(second), content('b'));
+    EXPECT_EQ(storage().body_file_bytes(), storage::body_header_bytes + storage::body_record_bytes(second.size_bytes));
+}
+
+// The snapshot was frozen with the message, and may be about to move its body out of the log.
+TEST_F(OwnSnapshotsTest, a_message_that_goes_while_one_is_written_goes_from_the_disk) {
+    for (int step = 0; step < 24; ++step) {
+        const BodyRef body = send(static_cast<char>('a' + step));
+        life->group->take_snapshot();
+        run(Duration::microseconds(100 * step));
+        take_away(body);
+        run();
+        ASSERT_EQ(taken(), body.index) << step;
+        ASSERT_EQ(read(body), "not_found") << step;
+    }
 }
 
 // As after a purge.
