@@ -6,6 +6,7 @@ from rows import PEERS, ROWS, TITLES, Record, Row, Spread, number_text, row_spre
 PANEL_WIDTH, LABEL_WIDTH, BAR_WIDTH_MAX = 430, 85, 250
 LINE_HEIGHT, TITLE_HEIGHT, MARGIN = 22, 46, 16
 COLUMNS = 2
+GREY = ' fill="#59636e"'
 
 
 def text(x: float, y: float, words: str, attributes: str = "") -> str:
@@ -24,7 +25,7 @@ def panel(records: list[Record], row: Row) -> list[str]:
     spreads = {name: row_spread(records, row, name) for name in TITLES if select(records, row=row.name, system=name)}
     top = max((figures.high for figures in spreads.values() if figures), default=0)
     shapes = [text(0, 14, row.title, ' font-weight="bold"'),
-              text(0, 32, "Higher is better" if row.figure == "rate" else "Lower is better", ' fill="#59636e"')]
+              text(0, 32, "Higher is better" if row.figure == "rate" else "Lower is better", GREY)]
     for index, (name, figures) in enumerate(spreads.items()):
         y = TITLE_HEIGHT + index * LINE_HEIGHT - 4
         shapes.append(text(0, y + 13, TITLES[name]))
@@ -46,5 +47,5 @@ def svg(records: list[Record]) -> str | None:
     for index, row in enumerate(rows):
         x, y = MARGIN + index % COLUMNS * PANEL_WIDTH, MARGIN + index // COLUMNS * panel_height
         lines += [f'<g transform="translate({x} {y})">', *panel(records, row), "</g>"]
-    lines.append(text(MARGIN, height - 12, "Bars are medians over the rounds; lines show the range.", ' fill="#59636e"'))
+    lines.append(text(MARGIN, height - 12, "Bars are medians over the rounds; lines show the range.", GREY))
     return "\n".join([*lines, "</svg>\n"])

@@ -23,6 +23,8 @@ class LoadGenerator:
                  for word in (f"--{name}", value)]
         done = subprocess.run([str(self.program), "sqs" if sqs else cluster.backend, workload, *words],
                               env=cluster.env, cwd=cluster.folder, capture_output=True, text=True, errors="replace")
+        if any(process.poll() is not None for process in cluster.processes):
+            return {"error": "a server has ended"}  # the others may have carried on, with less to do
         if done.returncode not in (0, 1) or not done.stdout:
             return {"error": f"the load generator exited with {done.returncode}: {done.stderr[:200]}"}
         return dict(json.loads(done.stdout))

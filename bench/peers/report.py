@@ -53,7 +53,7 @@ def results_line(records: list[Record], row: Row, names: list[str]) -> list[str]
     best = (max if row.figure == "rate" else min)(medians) if len(medians) > 1 else None
     cells = [cell(figures, row_unit(row), figures is not None and figures.median == best)
              + failures(records, row=row.name, system=name) for name, figures in spreads.items()]
-    return [row.title, *map(str.strip, cells), lead_cell(records, row)]
+    return [row.title, *map(str.strip, cells)] + ([lead_cell(records, row)] if PEERS.keys() & set(names) else [])
 
 
 def comparison(records: list[Record]) -> list[str]:
@@ -71,7 +71,8 @@ def comparison(records: list[Record]) -> list[str]:
         return [cell(spread(advantage(records, row, build))), cell(spread(ratios(ours, theirs)))]
 
     head = ["Workload", *titles(names)]
-    return (table("Results", [*head, "Quern's lead"], [results_line(records, row, names) for row in rows])
+    lead_head = ["Quern's lead"] if PEERS.keys() & set(names) else []
+    return (table("Results", head + lead_head, [results_line(records, row, names) for row in rows])
             + table("Server CPU per message, µs", head, cost_lines("server_cpu_us", number_text))
             + table("Disk flushes per message", head, cost_lines("flushes", lambda value: f"{value:.3f}"))
             + table("Load generator's CPU per message, µs", head, cost_lines("client_cpu_us", number_text))
@@ -120,7 +121,8 @@ def large(records: list[Record]) -> list[str]:
 
 
 def describe(run: Record) -> str:
-    return f"{run['system']}, {run['row']}, round {run['round']}"
+    size = f" of {run['count']:,}" if "count" in run else ""
+    return f"{run['system']}, {run['row']}{size}, round {run['round']}"
 
 
 def notes(records: list[Record]) -> list[str]:

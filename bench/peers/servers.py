@@ -159,7 +159,7 @@ class Quern(Cluster):
                            "--endpoint", f"127.0.0.1:{self.ports[0]}", *words)
 
     def version(self) -> str:
-        return self.output(self.programs / "quern", "--version")
+        return self.output(self.programs / "quern", "--version").removeprefix("quern ")
 
     def load_options(self) -> dict[str, object]:
         return super().load_options() | {"sqs-ports": ",".join(map(str, self.sqs_ports))}

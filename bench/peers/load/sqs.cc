@@ -1,5 +1,5 @@
-// A minimal SQS client: JSON over HTTP/1.1, each request with its own SigV4 signature and invocation id, as an SDK sends
-// them. An SDK would use more CPU than the servers with which it shares the machine.
+// A minimal SQS client: JSON over HTTP/1.1, each request with its own SigV4 signature and invocation id, as an SDK
+// sends them. An SDK would use more CPU than the servers with which it shares the machine.
 #include <arpa/inet.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
