@@ -3,11 +3,17 @@
 quern_sources(load_sources bench/peers)
 add_library(peers_load_commands OBJECT EXCLUDE_FROM_ALL ${load_sources})
 target_link_libraries(peers_load_commands PRIVATE quern::client)
+set(peers_test /usr/bin/python3 -B ${PROJECT_SOURCE_DIR}/tests/bench)
+add_test(NAME bench.peers_report COMMAND ${peers_test}/peers_report_test.py)
 
-# Microbenchmarks. The full tier checks that they all run.
 if(NOT QUERN_FULL_TESTS)
     return()
 endif()
+add_test(NAME bench.peers_load COMMAND ${peers_test}/peers_load_test.py ${PROJECT_BINARY_DIR})
+set_tests_properties(bench.peers_load PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 1200)
+quern_tests_need(quern quernd quern_client_archive)
+
+# Microbenchmarks. The full tier checks that they all run.
 find_package(benchmark REQUIRED)
 quern_sources(sources bench peers)
 add_executable(quern-bench-micro ${sources})

@@ -1,0 +1,124 @@
+"""The tables and the chart of bench/peers/run, its order of runs, and its options. Starts no server."""
+import json
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from types import SimpleNamespace
+from unittest import mock
+from xml.etree import ElementTree
+
+PEERS = Path(__file__).resolve().parents[2] / "bench/peers"
+sys.path.insert(0, str(PEERS))
+import measure  # noqa: E402
+import rows  # noqa: E402
+
+
+def runs(row, figure, **systems):
+    """A string stands for a run that measured a huge figure and then failed with that error."""
+    return [{"row": row, "system": system, "round": number,
+             **({figure: 1e9, "error": value} if isinstance(value, str) else {figure: value})}
+            for system, values in systems.items() for number, value in enumerate(values, 1)]
+
+
+class Command(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def command(self, status, *words):
+        done = subprocess.run([PEERS / "run", *words], capture_output=True, text=True, timeout=120)
+        self.assertEqual(done.returncode, status, done.stderr)
+        self.assertNotIn("Traceback", done.stderr)
+        return done.stdout + done.stderr
+
+    def report(self, records, status=0):
+        (self.folder / "results.jsonl").write_text("".join(json.dumps(record) + "\n" for record in records))
+        return self.command(status, "report", self.folder)
+
+
+class Report(Command):
+    def test_the_lead_is_over_the_best_peer_of_the_same_round(self):
+        # The ratio of the medians would be 3.
+        text = self.report(runs("cycle", "rate", nats=[100, 400, 200], redis=[200, 100, 150], quern=[800, 600, 400]))
+        self.assertIn("| 200 (100–400) | 150 (100–200) | **600** (400–800) | 2.00 (1.50–4.00) |", text)
+        self.assertIn("All 9 runs passed", text)
+
+    def test_a_higher_latency_is_shown_as_behind(self):
+        text = self.report(runs("send-1", "p50_us", nats=[500], redis=[2000], quern=[1000]))
+        self.assertIn("| **0.50 ms** | 2.00 ms | 1.00 ms | 0.50, **behind** |", text)
+
+    def test_a_failed_run_is_named_and_gives_its_round_no_lead(self):
+        text = self.report(runs("cycle", "rate", nats=[100, 100], redis=[200, "3 missing"], quern=[400, 400]), status=1)
+        self.assertIn("| 100 | 200 **1 of 2 failed** | **400** | 2.00 |", text)
+        self.assertIn("* redis, cycle, round 2: 3 missing", text)
+        self.assertNotIn("passed", text)
+
+    def test_another_build_is_compared_but_is_no_peer(self):
+        records = runs("cycle", "rate", nats=[100], quern=[400], old=[800])
+        for record, cpu in zip(records, (90, 30, 20)):
+            record["server_cpu_us"] = cpu
+        text = self.report(records)
+        self.assertIn("| 100 | **400** | 800 | 4.00 |", text)
+        self.assertIn("| 90.0 | 30.0 | 20.0 |", text)
+        self.assertIn("messages/s | 0.50 | 1.50 |", text)
+
+    def test_busy_bystanders_are_reported(self):
+        calm, busy = runs("cycle", "rate", quern=[400, 400])
+        text = self.report([calm | {"idle_cores": 0.02}, busy | {"idle_cores": 0.3}])
+        self.assertIn("round 2: 30% of a core", text)
+        self.assertNotIn("round 1", text)
+
+    def test_a_long_backlog_is_relative_to_the_shortest(self):
+        text = self.report([{"row": "backlog", "system": "quern", "round": 1, "size": 64, "count": count,
+                             "fill_rate": fill, "drain_rate": drain}
+                            for count, fill, drain in ((1000, 800, 1000), (100, 1000, 4000))])
+        self.assertIn("| Quern, 1,000 relative to 100 | 0.80 | 0.25 |", text)
+
+    def test_disk_space_that_stayed_is_not_given_a_time(self):
+        run = {"row": "large", "system": "quern", "round": 1, "size": 64, "count": 9, "disk_wait_s": 120.2}
+        self.assertIn("is back, s | not within 120 |", self.report([run | {"disk_came_back": False}]))
+        self.assertIn("is back, s | 120 |", self.report([run | {"disk_came_back": True}]))
+
+    def test_bars_are_proportional_to_medians(self):
+        self.report(runs("cycle", "rate", nats=[100, 200, 900], redis=["down"], quern=[600]), status=1)
+        panel, = ElementTree.parse(self.folder / "chart.svg").findall("{*}g")
+        nats, quern = (float(bar.get("width")) for bar in panel.findall("{*}rect"))
+        self.assertAlmostEqual(quern / nats, 3, places=1)
+        self.assertEqual([text.text for text in panel.findall("{*}text")][2:],
+                         ["NATS", "200", "Redis", "failed", "Quern", "600"])
+
+    def test_missing_or_damaged_results_are_an_error(self):
+        self.assertIn("results.jsonl", self.command(1, "report", self.folder))
+        self.assertIn("has no runs", self.report([], status=1))
+        self.assertIn("is damaged", self.report([{"row": "cycle"}], status=1))
+
+
+class Order(unittest.TestCase):
+    def test_systems_take_turns_within_a_row_and_each_begins_once(self):
+        clusters = [SimpleNamespace(name=name, processes=[]) for name in "abc"]
+        with mock.patch.object(measure, "settle"):
+            done = list(measure.compare(SimpleNamespace(run=lambda *_: {}), clusters, rows.ROWS[:2], 3, 1))
+        self.assertEqual("".join(run["system"] for run in done), "abc" "bca" "bca" "cab" "cab" "abc")
+        self.assertEqual([run["row"] for run in done], (["send-1"] * 3 + ["paced"] * 3) * 3)
+
+
+class Options(Command):
+    def test_mistakes_are_refused_before_anything_is_installed(self):
+        for name in "quern", "quernd", "results.jsonl":
+            (self.folder / name).touch(mode=0o700)
+        for words, complaint in [
+            ("--rounds 0", "from 1 to 1000"), ("--seconds nan", "from 0.1 to 3600"),
+            ("--rows send-2", "'send-2' is not one of"), ("--systems quern,kafka", "'kafka' is not one of"),
+            ("--systems nats --rows sqs-send", "only Quern has"), ("--also old", "NAME=FOLDER"),
+            ("--also old=@/none", "no program"), ("--also redis=@", "a name of its own"),
+            ("--also a=@ --also a=@", "a name of its own"), ("--build @", "no program"), ("--rabbitmq @", "no program"),
+            ("--out @", "already has results"), ("backlog --counts 10,x", "whole number"),
+            ("large --size 8", "from 32"), ("large --rows cycle", "unrecognized"), ("race", "invalid choice"),
+        ]:
+            with self.subTest(words):
+                self.assertIn(complaint, self.command(2, *(w.replace("@", str(self.folder)) for w in words.split())))
+
+
+if __name__ == "__main__":
+    unittest.main()
