@@ -15,7 +15,7 @@ constexpr std::chrono::microseconds rounds_time{100};
 constexpr std::chrono::microseconds idle_time_min{20};
 }  // namespace
 
-EventLoop::EventLoop() : work_(asio::make_work_guard(context_)), waker_(context_, [this] { handle([] {}); }) {}
+EventLoop::EventLoop() : work_(asio::make_work_guard(context_)) {}
 
 EventLoop::~EventLoop() = default;
 
@@ -45,7 +45,6 @@ void EventLoop::schedule() {
 bool EventLoop::begin_turn() {
     QUERN_ASSERT(!in_turn_);
     in_turn_ = true;
-    mail_state_.fetch_or(awake);
     return !posted_scheduled_ && std::chrono::steady_clock::now() - turn_ended_ >= idle_time_min;
 }
 
@@ -53,7 +52,7 @@ void EventLoop::end_turn() {
     in_turn_ = false;
     if (posted_scheduled_) return;
     turn_ended_ = std::chrono::steady_clock::now();
-    if (!posted_.empty() || (mail_state_.fetch_and(~awake) & has_mail) != 0) schedule();
+    if (!posted_.empty() || has_mail_.load()) schedule();
 }
 
 // Runs the mail and the posted tasks, then a few rounds of the tasks that these post: each round saves a look at the
@@ -62,7 +61,7 @@ void EventLoop::run_tasks() {
     QUERN_ASSERT(posted_running_.empty());
     const auto until = std::chrono::steady_clock::now() + rounds_time;
     for (int round = 0; round < rounds_max; ++round) {
-        const bool mail = (mail_state_.load() & has_mail) != 0;
+        const bool mail = has_mail_.load();
         if (!mail && posted_.empty()) return;
         if (round > 0 && std::chrono::steady_clock::now() >= until) return;
         if (mail) {
@@ -79,16 +78,16 @@ void EventLoop::post_from_any_thread(Callback<void()> task) {
     {
         const std::lock_guard lock(mail_mutex_);
         mail_.push_back(std::move(task));
-        wake = mail_state_.fetch_or(has_mail) == 0;
+        wake = !has_mail_.exchange(true);
     }
-    if (wake) waker_.wake();
+    if (wake) asio::post(context_, [this] { handle([] {}); });
 }
 
 void EventLoop::run_mail() {
     QUERN_ASSERT(mail_running_.empty());
     {
         const std::lock_guard lock(mail_mutex_);
-        mail_state_.fetch_and(~has_mail);
+        has_mail_.store(false);
         mail_running_.swap(mail_);
     }
     run_batch(mail_running_);

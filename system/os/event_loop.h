@@ -10,7 +10,6 @@
 #include "system/base/time.h"
 #include "system/io/loop.h"
 #include "system/os/asio.h"
-#include "system/os/next_input.h"
 
 namespace quern::os {
 
@@ -24,7 +23,7 @@ public:
     void post(Callback<void()> task) override;
     Duration busy() const override;
     // As post(), but may be called from any thread; tasks of one thread keep their order. Several tasks that arrive
-    // between two turns of the loop cost one wake-up, and those that arrive during a turn cost none.
+    // between two turns of the loop cost one wake-up.
     void post_from_any_thread(Callback<void()> task);
     // Runs the body of an Asio handler. If the loop was idle, the tasks that it posts follow at once. A busy loop first
     // handles the other sockets that are ready, and polls once more, so that one run of a task serves them all.
@@ -70,10 +69,7 @@ private:
     std::mutex mail_mutex_;
     std::vector<Callback<void()>> mail_;  // guarded by mail_mutex_
     std::vector<Callback<void()>> mail_running_;
-    static constexpr unsigned has_mail = 1;
-    static constexpr unsigned awake = 2;  // the loop will look for mail before it sleeps
-    std::atomic<unsigned> mail_state_ = 0;
-    LoopWaker waker_;
+    std::atomic<bool> has_mail_ = false;  // changed only under mail_mutex_
 };
 
 }  // namespace quern::os

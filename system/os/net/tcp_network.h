@@ -14,8 +14,7 @@ public:
           turns_(loop, clock, timers),
           busy_(clock, timers),
           certified_(loop, log),
-          hang_ups_(loop),
-          context_{loop, clock, timers, log, resolver_, turns_, busy_, certified_, hang_ups_, nodes_port, nullptr},
+          context_{loop, clock, timers, log, resolver_, turns_, busy_, certified_, nodes_port, nullptr},
           connect_limit_(connect_limit) {}
 
     // Connections made from now on use this context; nullptr: they are plain.
@@ -52,7 +51,6 @@ private:
     HandshakeTurns turns_;
     BusyStreams busy_;
     CertifiedStreams certified_;
-    HangUpWatch hang_ups_;
     TcpContext context_;
     std::optional<TlsFollower> follower_;
     Duration connect_limit_;

@@ -7,7 +7,6 @@
 #include <cerrno>
 #include <climits>
 
-#include "system/os/next_input.h"
 #include "system/os/posix_error.h"
 
 namespace quern::os {
@@ -19,8 +18,6 @@ constexpr size_t stream_gather_parts_max = IOV_MAX;
 constexpr Duration linger_max = Duration::seconds(1);
 constexpr size_t linger_bytes_max = 16 * 1024 * 1024;
 constexpr size_t lingering_max = 128;
-// A stream is watched for a hang-up after so many partial reads. For a short connection that would not pay.
-constexpr int partial_reads_before_watch = 8;
 
 // Fills `vectors` with what follows (part, offset) in the chain. Returns how many it filled.
 size_t gather(const std::vector<Buffer>& parts, size_t part, size_t offset_bytes,
@@ -61,68 +58,13 @@ void TcpStream::read(std::span<uint8_t> into, Callback<void(Result<size_t>)> don
 }
 
 void TcpStream::receive(std::span<uint8_t> into) {
-    into_ = into;
-    if (drained_) return await_input();
-    const std::optional<ssize_t> result = read_socket();
-    if (result) context_.loop.post([self = shared_from_this(), result] { self->complete_read(*result); });
-}
-
-void TcpStream::on_input() {
-    if (into_.empty()) return;
-    if (const std::optional<ssize_t> result = read_socket()) complete_read(*result);
-}
-
-// Returns the number of bytes, 0 at the end of the stream, or -errno. Returns nothing if it has to wait for input.
-std::optional<ssize_t> TcpStream::read_socket() {
-    ssize_t got = 0;
-    do {
-        got = ::recv(socket_.native_handle(), into_.data(), into_.size(), MSG_DONTWAIT);
-    } while (got < 0 && errno == EINTR);
-    if (got < 0) got = -errno;
-    if (got == -EAGAIN) {
-        note_read(ReadExtent::nothing);
-        await_input();
-        return std::nullopt;
-    }
-    note_read(got > 0 && static_cast<size_t>(got) < into_.size() ? ReadExtent::partial : ReadExtent::unknown);
-    into_ = {};
-    return got;
-}
-
-void TcpStream::complete_read(ssize_t result) {
-    if (state_ != State::open) return;  // close() and abandon() have seen to the callback
-    if (result > 0) return finish_read(static_cast<size_t>(result));
-    on_input_ended(static_cast<int>(-result));
-}
-
-void TcpStream::note_read(ReadExtent extent) {
-    const bool partial = extent == ReadExtent::partial;
-    if (partial && partial_reads_ < partial_reads_before_watch && ++partial_reads_ == partial_reads_before_watch) {
-        watch_for_hang_up();
-    }
-    drained_ = extent == ReadExtent::nothing || (partial && watched_);
-}
-
-void TcpStream::watch_for_hang_up() {
-    watched_ = context_.hang_ups.watch(socket_.native_handle(), [stream = weak_from_this()] {
-        const std::shared_ptr<TcpStream> self = stream.lock();
-        if (self == nullptr) return;
-        self->watched_ = false;
-        self->report_input();
-    });
-}
-
-void TcpStream::await_input() {
-    if (std::exchange(awaits_input_, true)) return;
-    await_next_input(context_.loop.context(), socket_, [self = shared_from_this()] {
-        self->awaits_input_ = false;
-        self->report_input();
-    });
-}
-
-void TcpStream::report_input() {
-    drained_ = false;
-    if (state_ == State::open) context_.loop.handle([this] { on_input(); });
+    socket_.async_read_some(asio::buffer(into.data(), into.size()),
+                            [self = shared_from_this()](const asio::error_code& error, size_t bytes) {
+                                if (self->state_ != State::open)
+                                    return;  // close() and abandon() have seen to the callback
+                                if (!error) return self->context_.loop.handle([&] { self->finish_read(bytes); });
+                                self->on_input_ended(error == asio::error::eof ? 0 : error.value());
+                            });
 }
 
 void TcpStream::on_input_ended(int error) {
@@ -283,7 +225,6 @@ void TcpStream::shut() {
     state_ = State::closed;
     if (place_) context_.lingering.erase(*std::exchange(place_, std::nullopt));
     if (linger_timer_) context_.timers.cancel(std::exchange(linger_timer_, TimerId{}));
-    if (std::exchange(watched_, false)) context_.hang_ups.forget(socket_.native_handle());
     asio::error_code ignored;
     socket_.close(ignored);
 }

@@ -20,8 +20,6 @@
 #include "system/io/timers.h"
 #include "system/os/event_loop.h"
 #include "system/os/net/client_ports.h"
-#include "system/os/net/hang_up_watch.h"
-#include "system/os/net/read_extent.h"
 #include "system/os/net/resolver.h"
 #include "system/os/tls/busy_streams.h"
 #include "system/os/tls/certified_streams.h"
@@ -42,7 +40,6 @@ struct TcpContext {
     HandshakeTurns& turns;
     BusyStreams& busy;
     CertifiedStreams& certified;
-    HangUpWatch& hang_ups;
     uint16_t nodes_port;                    // whoever connects to it goes first (handshake_turns.h); 0: there is none
     std::shared_ptr<const TlsContext> tls;  // of streams from now on; nullptr: they are plain
     bool plain_listeners = false;           // streams that others open are plain all the same
@@ -79,18 +76,12 @@ protected:
     //
     // Starts a read, which ends in finish_read() or on_input_ended(), from the loop.
     virtual void receive(std::span<uint8_t> into);
-    // Continues the outstanding read, if there is one, since the socket may have input.
-    virtual void on_input();
     // Sends as much of out_ as there is room for, then calls wait_for_room() or all_sent().
     virtual void send_more();
     // Tells the peer that our side has ended, after all that was written. May call shut().
     virtual void end_output();
     virtual Failure failed(const char* what);
 
-    // Sets drained_ after a read from the socket.
-    void note_read(ReadExtent extent);
-    // Has on_input() called when more arrives. The socket must be drained.
-    void await_input();
     void finish_read(Result<size_t> result);
     // Completes the outstanding read at the end of the input. `error` is errno, or 0 for an end in order.
     void on_input_ended(int error);
@@ -113,18 +104,11 @@ protected:
     // like one that ended in order.
     int broken_ = 0;
 
-    std::span<uint8_t> into_;  // of the outstanding read, until it has its result; empty: there is none
-    bool drained_ = false;     // the socket has nothing to read, or await_input() will report it
-
     BufferChain out_;              // of the outstanding write
     size_t out_part_ = 0;          // the first part not sent whole
     size_t out_offset_bytes_ = 0;  // sent of it
 
 private:
-    std::optional<ssize_t> read_socket();
-    void complete_read(ssize_t result);
-    void watch_for_hang_up();
-    void report_input();
     void tell_input_over();
     void on_sent();
     void finish_write(Result<void> result);
@@ -135,9 +119,6 @@ private:
     void discard_input();
 
     bool closed_posted_ = false;
-    bool awaits_input_ = false;
-    bool watched_ = false;   // by context_.hang_ups, which has not reported anything yet
-    int partial_reads_ = 0;  // counted until the watch begins
     // A read has given the end or the error: the kernel will not wake a reader again.
     bool input_over_ = false;
 

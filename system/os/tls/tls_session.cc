@@ -52,7 +52,6 @@ int TlsSession::take(BIO* bio, char* into, int size) {
     do {
         got = ::recv(self->socket_, into, wanted, MSG_DONTWAIT);
     } while (got < 0 && errno == EINTR);
-    self->last_read_ = got > 0 && static_cast<size_t>(got) < wanted ? ReadExtent::partial : ReadExtent::unknown;
     if (got > 0) {
         self->in_bytes_left_ -= static_cast<size_t>(got);
         self->in_bytes_without_data_ += static_cast<size_t>(got);
@@ -61,7 +60,6 @@ int TlsSession::take(BIO* bio, char* into, int size) {
     if (got == 0) {
         self->peer_closed_ = true;
     } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
-        self->last_read_ = ReadExtent::nothing;
         BIO_set_retry_read(bio);
     } else {
         self->broken_ = errno;
@@ -179,11 +177,10 @@ TlsSession::Step TlsSession::handshake() {
     return step;
 }
 
-TlsSession::Step TlsSession::read(std::span<uint8_t> into, size_t& size, bool socket_is_drained) {
+TlsSession::Step TlsSession::read(std::span<uint8_t> into, size_t& size) {
     size = 0;
-    last_read_ = ReadExtent::unknown;
     if (failure_.code != ErrorCode::ok) return Step::failed;
-    in_bytes_left_ = socket_is_drained ? 0 : in_bytes_per_call;
+    in_bytes_left_ = in_bytes_per_call;
     // One record at a time is all that OpenSSL gives; what has come already is taken with it.
     do {
         size_t got = 0;

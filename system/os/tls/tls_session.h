@@ -10,7 +10,6 @@
 #include <string>
 
 #include "system/io/network.h"
-#include "system/os/net/read_extent.h"
 #include "system/os/tls/tls_context.h"
 
 namespace quern::os {
@@ -48,10 +47,8 @@ public:
     // True if `context` trusts the authority of that certificate, expired or not. Otherwise the session has failed.
     bool judge_peer(const TlsContext& context);
 
-    // Reads 1..into.size() bytes. If the socket is known to be drained, only from what was taken from it before.
-    Step read(std::span<uint8_t> into, size_t& size, bool socket_is_drained = false);
-    // How much the last read from the socket took, within the last call of read().
-    ReadExtent last_read() const { return last_read_; }
+    // Reads 1..into.size() bytes.
+    Step read(std::span<uint8_t> into, size_t& size);
     // Takes all of `bytes` and encrypts them for flush(). Only after the handshake. False if the session has failed.
     bool write(std::span<const uint8_t> bytes);
     // Tells the peer that nothing more will come.
@@ -86,7 +83,6 @@ private:
     std::string dialled_;  // empty: the peer connected to us
     std::unique_ptr<SSL, Free> ssl_;
     bool secured_ = false;
-    ReadExtent last_read_ = ReadExtent::unknown;
     size_t in_bytes_left_ = 0;          // that this call may still take from the socket
     size_t in_bytes_without_data_ = 0;  // since the peer sent data last
     bool peer_closed_ = false;          // without a word of TLS

@@ -42,7 +42,7 @@ void TlsStream::start(const std::string& address) {
     asio::error_code error;
     const uint16_t port = socket_.local_endpoint(error).port();  // 0 if the peer has gone already
     if (port != 0 && port == context_.nodes_port) line_ = HandshakeTurns::Line::nodes;
-    wait_for_handshake_input();
+    wait_for_input();
 }
 
 void TlsStream::shake_hands() {
@@ -50,7 +50,7 @@ void TlsStream::shake_hands() {
     begun_ = true;
     const TlsSession::Step step = session_.handshake();
     flush_aside();
-    if (step == TlsSession::Step::starved) return wait_for_handshake_input();
+    if (step == TlsSession::Step::starved) return wait_for_input();
     if (step != TlsSession::Step::done) return handshake_failed();
     const bool tls_ended_at_proxy = channel_.tls_ended_at_proxy;
     channel_ = session_.channel();
@@ -105,10 +105,13 @@ void TlsStream::go_on() {
 }
 
 // Waits until the socket has input. It may also have broken, which reading from it reports.
-void TlsStream::wait_for_handshake_input() {
+void TlsStream::wait_for_input() {
     session_.rest(busy_);
+    if (std::exchange(awaiting_input_, true)) return;
     socket_.async_wait(asio::ip::tcp::socket::wait_read, [self = shared_from_this(), this](const asio::error_code&) {
+        awaiting_input_ = false;
         if (state_ != State::open) return;
+        if (session_.secured()) return context_.loop.handle([this] { go_on(); });
         if (!accepted_) return shake_hands();
         wait_for_turn();
     });
@@ -134,13 +137,9 @@ void TlsStream::receive(std::span<uint8_t> into) {
 void TlsStream::read_more() {
     if (into_.empty()) return;
     size_t size = 0;
-    const TlsSession::Step step = session_.read(into_, size, drained_);
-    if (!drained_) note_read(session_.last_read());
+    const TlsSession::Step step = session_.read(into_, size);
     flush_aside();
-    if (step == TlsSession::Step::starved) {
-        session_.rest(busy_);
-        return drained_ ? await_input() : post([this] { read_more(); });
-    }
+    if (step == TlsSession::Step::starved) return wait_for_input();
     if (step == TlsSession::Step::failed) return session_failed();
     into_ = {};
     passed();

@@ -22,7 +22,6 @@ public:
 
 private:
     void receive(std::span<uint8_t> into) override;
-    void on_input() override { read_more(); }
     void send_more() override;
     void end_output() override;
     Failure failed(const char* what) override;
@@ -36,7 +35,7 @@ private:
     // Continues the outstanding read and write.
     void go_on();
     void read_more();
-    void wait_for_handshake_input();
+    void wait_for_input();
     void wait_for_turn();
     void passed();
     void remember_peer();
@@ -49,10 +48,12 @@ private:
     const Audience audience_;
     HandshakeTurns::Line line_ = HandshakeTurns::Line::others;
     std::string address_;
-    bool begun_ = false;          // a step of the handshake has run
-    bool known_ = false;          // the peer has proved himself, and his address is remembered
-    int writes_ = 0;              // until then
-    bool write_waits_ = false;    // for the handshake
+    bool begun_ = false;        // a step of the handshake has run
+    bool known_ = false;        // the peer has proved himself, and his address is remembered
+    int writes_ = 0;            // until then
+    std::span<uint8_t> into_;   // of the outstanding read; empty: there is none
+    bool write_waits_ = false;  // for the handshake
+    bool awaiting_input_ = false;
     bool awaiting_room_ = false;  // for what is sent aside
     bool end_told_ = false;
     // Reads and writes since the last stays_busy(), counted up to a small bound.
