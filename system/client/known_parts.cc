@@ -63,7 +63,8 @@ std::vector<QueueId> QueueParts::in_turn(Instant now) {
     std::rotate(ids.begin(), ids.begin() + static_cast<ptrdiff_t>(turns_ / 2 % ids.size()), ids.end());
     if (turns_++ % 2 == 0)
         std::stable_partition(ids.begin(), ids.end(), [this](QueueId id) { return known_.parts.is_closing(id); });
-    if (!avoided_.empty()) std::ranges::stable_partition(ids, [&](QueueId id) { return !is_avoided(id, now); });
+    if (!avoided_.empty())
+        std::stable_partition(ids.begin(), ids.end(), [&](QueueId id) { return !is_avoided(id, now); });
     return ids;
 }
 
