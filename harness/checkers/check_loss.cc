@@ -26,6 +26,8 @@ public:
         for (const auto& [key, story] : index.messages()) {
             if (story.sends.empty() && story.sighting() != nullptr) {
                 copies_.emplace(story.sighting()->seen().hash, &story);
+            } else if (story.sends.empty()) {
+                add_unseen_copy(story);
             }
         }
         for (const auto& [name, queue] : index.queues()) {
@@ -58,7 +60,26 @@ public:
             senders, [&](const OpPart& send) { return has_later_copy(story, send.sent().hash, alive_ns); });
     }
 
+    // A hostile client's responses are not recorded, so the content of what it deletes is unknown. If it deleted a
+    // message that nobody sent, that may be this one's copy. Each accounts for one message.
+    bool claim_unseen_copy(const MessageStory& story) {
+        const int64_t alive_ns = story.leases.empty() ? 0 : story.leases.back().op->invoked_ns;
+        if (!may_have_left(story.queue, {0, alive_ns})) return false;
+        const std::set<std::string>& reachable = index_.queue(story.queue).reachable;
+        const auto copy = std::find_if(unseen_copies_.upper_bound(alive_ns), unseen_copies_.end(),
+                                       [&](const auto& entry) { return reachable.contains(entry.second); });
+        if (copy == unseen_copies_.end()) return false;
+        unseen_copies_.erase(copy);
+        return true;
+    }
+
 private:
+    void add_unseen_copy(const MessageStory& story) {
+        const auto by_hostile = [](const OpPart& deletion) { return deletion.op->hostile; };
+        const auto found = std::ranges::find_if(story.deletes, by_hostile);
+        if (found != story.deletes.end()) unseen_copies_.emplace(found->op->invoked_ns, found->op->queue);
+    }
+
     struct Life {
         int64_t born_ns = 0;
         int64_t alive_ns = 0;
@@ -120,6 +141,7 @@ private:
 
     const HistoryIndex& index_;
     std::multimap<uint64_t, const MessageStory*> copies_;  // by hash: the messages that no send's response names
+    std::multimap<int64_t, std::string> unseen_copies_;    // their queues, by the time of the delete
     std::map<std::string, std::vector<const Operation*>> purges_;
     std::map<std::string, std::vector<const Operation*>> deletions_;
 };
@@ -128,11 +150,11 @@ private:
 
 void check_no_loss(const HistoryIndex& index, Verdict& verdict) {
     if (!index.history().drained) return;
-    const LossCheck check(index);
+    LossCheck check(index);
     for (const auto& [key, story] : index.messages()) {
         // Only the queues that the history creates are drained.
         if (story.sends.empty() && !index.timeline().queue(story.queue).known()) continue;
-        if (!check.is_lost(key, story)) continue;
+        if (!check.is_lost(key, story) || check.claim_unseen_copy(story)) continue;
         const bool sent = !story.sends.empty();
         verdict.add("Q1",
                     fmt::format("{} is lost: {} by {}; received {} times, and nobody deleted it", name_of(key),

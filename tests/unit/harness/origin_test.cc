@@ -38,6 +38,28 @@ TEST(NoLoss, a_stale_delete_is_no_excuse_and_a_lost_answer_is_one) {
     EXPECT_TRUE(h.fails("Q1"));
 }
 
+TEST(NoLoss, a_copy_that_a_hostile_client_deleted_accounts_for_one_redriven_message) {
+    WrittenHistory h;
+    Operation& creation = h.add(OpKind::create_queue, 2, 3);
+    creation.queue = "source";
+    creation.at.queue = QueueId(8);
+    creation.attributes = h.history.operations[0].attributes;
+    h.send(10, "a", 1);
+    h.add(OpKind::redrive, 20, 21).redrives = {{1, queue::RedriveState::running, "source"}};
+    Operation& deletion = h.remove(30, 1, 1);
+    deletion.queue = "source";
+    deletion.receipts[0].receipt.queue = QueueId(8);
+    WrittenHistory::lose(deletion);
+    EXPECT_TRUE(h.fails("Q1"));
+    deletion.hostile = true;
+    EXPECT_FALSE(h.fails("Q1")) << h.words;
+    deletion.queue = "unrelated";
+    EXPECT_TRUE(h.fails("Q1"));
+    deletion.queue = "source";
+    h.send(12, "b", 2);
+    EXPECT_TRUE(h.fails("Q1"));
+}
+
 TEST(NoLoss, purge_deletion_and_retention_are_excuses_only_after_the_send) {
     for (const OpKind kind : {OpKind::purge, OpKind::delete_queue}) {
         WrittenHistory h;
