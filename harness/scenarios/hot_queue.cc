@@ -3,6 +3,7 @@
 #include "harness/plan/concerns.h"
 #include "harness/testbed/footprint.h"
 #include "harness/testbed/judging.h"
+#include "harness/testbed/recovery_times.h"
 #include "system/metadata/validate.h"
 
 namespace quern::harness {
@@ -102,7 +103,8 @@ std::string HotQueue::spread_and_gather(Administrator& administrator) {
     if (!await(gathers_within, quiet)) return "calls on the hot queue have not ended";
     if (!allow_parts(administrator, HotClient::partitions)) return "the attributes of the hot queue cannot be set";
     mood_.sends = mood_.receives = true;
-    const bool spread = await(spreads_within, [this] { return records() > 1; });
+    // A new leader of the catalogue starts to watch the load afresh.
+    const bool spread = await(spreads_within + RecoveryTimes(plan).aftermath(), [this] { return records() > 1; });
     if (!spread && has_usual_limits(plan) && has_quick_hardware(plan)) return "the hot queue has got no further part";
     const auto gathered = [this] { return records() == 1; };
     mood_.receives = false;
