@@ -11,6 +11,7 @@ from rows import Record, Row
 from servers import Cluster, Quern, children_by_parent, cpu_seconds
 
 T = TypeVar("T")
+PAUSE_S = 0.2
 QUIET_CORES = 0.1  # all servers together use less than this when they have finished their background work
 
 
@@ -42,14 +43,24 @@ def cpu_meter(clusters: Sequence[Cluster]) -> Callable[[], float]:
     return lambda: sum(max(0, cpu_seconds(pid) - before[pid]) for pid in pids) / (time.monotonic() - began)
 
 
-def settle(clusters: Sequence[Cluster]) -> None:
-    """Keeps a run from paying for the previous one's dirty pages, deleted files and compactions. Waits up to 5 s."""
+def machine_cpu_seconds() -> float:
+    user, nice, system = map(int, Path("/proc/stat").read_text().split()[1:4])
+    return (user + nice + system) / os.sysconf("SC_CLK_TCK")
+
+
+def settle(clusters: Sequence[Cluster]) -> Record:
+    """Keeps a run from paying for the previous one's dirty pages, deleted files and compactions. Waits up to 5 s.
+
+    Returns how busy the whole machine was in the last pause.
+    """
     for _ in range(25):
-        cores = cpu_meter(clusters)
-        time.sleep(0.2)
+        cores, before = cpu_meter(clusters), machine_cpu_seconds()
+        time.sleep(PAUSE_S)
+        background = (machine_cpu_seconds() - before) / PAUSE_S
         if cores() < QUIET_CORES:
             break
     subprocess.run(["sync", "--file-system", clusters[0].folder], check=True)
+    return {"background_cores": round(background, 2)}
 
 
 def compare(load: LoadGenerator, clusters: list[Cluster], rows: list[Row], rounds: int,
@@ -59,11 +70,11 @@ def compare(load: LoadGenerator, clusters: list[Cluster], rows: list[Row], round
         for index, row in enumerate(rows):
             able = [one for one in clusters if not row.sqs or isinstance(one, Quern) and one.has_sqs]
             for cluster in rotated(able, number + index):
-                settle(clusters)
+                background = settle(clusters)
                 idle_cores = cpu_meter([other for other in clusters if other is not cluster])
                 result = load.run(cluster, row.workload, {**row.options, "measure-ms": round(seconds * 1000)}, row.sqs)
                 yield {"row": row.name, "system": cluster.name, "round": number + 1,
-                       "idle_cores": round(idle_cores(), 4)} | result
+                       "idle_cores": round(idle_cores(), 4)} | background | result
 
 
 def prefixed(prefix: str, result: Record) -> Record:
@@ -76,8 +87,8 @@ def backlog(load: LoadGenerator, builds: list[Quern], counts: list[int], size: i
         for count, cluster in rotated([(count, build) for count in counts for build in builds], number):
             options = {"queue": "backlog", "count": count, "size": size}
             with cluster:
-                settle([cluster])
-                result = prefixed("fill", load.run(cluster, "fill", options))
+                result = settle([cluster])
+                result |= prefixed("fill", load.run(cluster, "fill", options))
                 if "error" not in result:
                     result |= prefixed("drain", load.run(cluster, "drain", options))
             yield {"row": "backlog", "system": cluster.name, "round": number + 1, "count": count, "size": size} | result
@@ -96,9 +107,9 @@ def large_run(load: LoadGenerator, cluster: Quern, count: int, size: int, patien
     """Fills a queue, kills and restarts all nodes, drains the queue, and waits for the disk space to come back."""
     # With many small messages in flight, the client puts up to 1,000 into a request.
     options = {"queue": "backlog", "count": count, "size": size, "in-flight": 8000, "prefetch": 1000}
-    settle([cluster])
+    result = settle([cluster])
     empty_memory, empty_disk = cluster.memory_bytes(), cluster.disk_bytes()
-    result = prefixed("fill", load.run(cluster, "fill", options))
+    result |= prefixed("fill", load.run(cluster, "fill", options))
     if "error" in result:
         return result
     settle([cluster])

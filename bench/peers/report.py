@@ -5,6 +5,7 @@ from rows import (PEERS, ROWS, TITLES, Record, Row, Spread, advantage, by_round,
                   row_unit, select, spread, systems)
 
 BUSY_IDLE_CORES = 0.1
+BUSY_BACKGROUND_CORES = 0.4  # well above the error of a sample that counts timer ticks
 LARGE_LINES = {
     "fill_rate": "Fill, messages/s",
     "memory_per_message": "Memory per message on a node, bytes",
@@ -137,6 +138,8 @@ def notes(records: list[Record]) -> list[str]:
     if busy := [f"* {describe(run)}: {run['idle_cores']:.0%} of a core" for run in runs
                 if run.get("idle_cores", 0) > BUSY_IDLE_CORES]:
         paragraphs.append("**They were busy during these runs:**\n\n" + "\n".join(busy))
+    if disturbed := sum(run.get("background_cores", 0) > BUSY_BACKGROUND_CORES for run in runs):
+        paragraphs.append(f"**The machine was busy with other work just before {disturbed} of {len(runs)} runs.**")
     legend = "Figures are medians over the rounds, with their range. Ratios are taken within each round."
     if PEERS.keys() & set(systems(records)):
         legend += " Quern's lead is over the round's best peer; below 1 it is behind."

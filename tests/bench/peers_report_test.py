@@ -69,6 +69,11 @@ class Report(Command):
         self.assertIn("round 2: 30% of a core", text)
         self.assertNotIn("round 1", text)
 
+    def test_other_work_on_the_machine_is_reported(self):
+        calm, busy = runs("cycle", "rate", quern=[400, 400])
+        self.assertNotIn("other work", self.report([calm | {"background_cores": 0.05}]))
+        self.assertIn("other work just before 1 of 2 runs", self.report([calm, busy | {"background_cores": 1.9}]))
+
     def test_a_long_backlog_is_relative_to_the_shortest(self):
         text = self.report([{"row": "backlog", "system": "quern", "round": 1, "size": 64, "count": count,
                              "fill_rate": fill, "drain_rate": drain}
@@ -97,7 +102,7 @@ class Report(Command):
 class Order(unittest.TestCase):
     def test_systems_take_turns_within_a_row_and_each_begins_once(self):
         clusters = [SimpleNamespace(name=name, processes=[]) for name in "abc"]
-        with mock.patch.object(measure, "settle"):
+        with mock.patch.object(measure, "settle", return_value={}):
             done = list(measure.compare(SimpleNamespace(run=lambda *_: {}), clusters, rows.ROWS[:2], 3, 1))
         self.assertEqual("".join(run["system"] for run in done), "abc" "bca" "bca" "cab" "cab" "abc")
         self.assertEqual([run["row"] for run in done], (["send-1"] * 3 + ["paced"] * 3) * 3)
