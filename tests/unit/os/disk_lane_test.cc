@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <functional>
 #include <future>
 #include <string>
@@ -77,11 +78,11 @@ TEST_F(DiskLanes, stop_leaves_unfinished_and_later_jobs_to_the_loop) {
 TEST_F(DiskLanes, only_the_log_thread_has_a_short_time_slice_and_it_keeps_its_nice_value) {
     const Duration usual = time_slice();
     if (usual <= shortest_time_slice) GTEST_SKIP() << "this needs Linux 6.12 and the default scheduling policy";
-    constexpr int nicest = 19;
+    const int nicer = std::min(::getpriority(PRIO_PROCESS, 0) + 1, 19);
     std::vector<std::pair<int64_t, int>> seen;
     // New threads inherit the nice value, which the test's own thread could not take back.
     std::thread([&] {
-        ASSERT_EQ(::setpriority(PRIO_PROCESS, 0, nicest), 0);
+        ASSERT_EQ(::setpriority(PRIO_PROCESS, 0, nicer), 0);
         DiskCore core(loop_);
         for (DiskLane* lane : {&core.durable, &core.background, &core.reads}) {
             submit(*lane, [&] {
@@ -91,7 +92,7 @@ TEST_F(DiskLanes, only_the_log_thread_has_a_short_time_slice_and_it_keeps_its_ni
             ASSERT_TRUE(wait_for_completions(completions_ + 1));
         }
     }).join();
-    EXPECT_EQ(seen, (decltype(seen){{shortest_time_slice.ns, nicest}, {usual.ns, nicest}, {usual.ns, nicest}}));
+    EXPECT_EQ(seen, (decltype(seen){{shortest_time_slice.ns, nicer}, {usual.ns, nicer}, {usual.ns, nicer}}));
 }
 
 }  // namespace
