@@ -89,6 +89,8 @@ private:
             error_ = done;
             return finish();
         }
+        // Writes of the log wait behind a sync, so each covers little. If one fails, so does the last.
+        if (++steps_ % 2 == 0) bodies_.sync([](const Result<void>&) {});
         step();
     }
     void finish() {
@@ -103,6 +105,7 @@ private:
     GroupBodies& bodies_;
     std::vector<BodyRef> live_;
     size_t next_ = 0;
+    size_t steps_ = 0;
     LogIndex payload_index_;  // of payload_; 0: none
     Buffer payload_;
     std::vector<GroupBodies::Item> items_;

@@ -1,4 +1,4 @@
-// Tests what it costs to drain a backlog from body segments: how often the disk is read, and what is rewritten.
+// Tests what a backlog in body segments costs: how often the disk is read and synced, and what is rewritten.
 #include <gtest/gtest.h>
 
 #include "tests/unit/storage/mem_world.h"
@@ -122,6 +122,32 @@ TEST_F(StoredBacklog, is_compacted_without_a_wait_on_a_full_disk) {
     node->compact_bodies(true);
     world.run();
     EXPECT_EQ(rewrites(), 1u);
+}
+
+// Writes of the log wait behind a sync, so it must not cover a whole segment.
+TEST_F(StoredBacklog, is_synced_in_small_pieces_while_it_is_carried_over) {
+    world.tuning.carry_step_bytes = size_bytes;
+    std::vector<BodyRef> live;
+    ASSERT_TRUE(world.commit(*node, {create_group(2)}));
+    for (uint64_t i = 0; i < 50; ++i) {
+        ASSERT_TRUE(world.commit(*node, {entries(2, i + 1, 1, {content(i)})}));
+        live.push_back(ref(i));
+    }
+    const std::string path = body_path(GroupId(2), 1);
+    bool done = false;
+    size_t sectors_peak = 0;
+    Callback<void()> look = [&] {
+        if (world.disk.exists(path)) sectors_peak = std::max(sectors_peak, world.disk.inode(path).dirty.size());
+        if (!done) world.post([&] { look(); });
+    };
+    node->carry_over(GroupId(2), live, [&](const Result<void>& carried) {
+        EXPECT_TRUE(carried);
+        done = true;
+    });
+    look();
+    world.run();
+    EXPECT_GT(sectors_peak, 0u);
+    EXPECT_LE(sectors_peak * 512, 4 * size_bytes);
 }
 
 }  // namespace
