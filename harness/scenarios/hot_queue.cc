@@ -81,16 +81,21 @@ std::string HotQueue::keep_minimum(Administrator& administrator) {
         const metadata::QueuePolicies policies{.min_partitions = count};
         return administrator.ask(on_hot_queue(wire::SetAttributesRequest{{}, metadata::min_partitions_bit, policies}));
     };
-    const auto open = [this] {
+    metadata::Parts parts;
+    const auto look = [&]() -> const metadata::Parts& {
         const metadata::Catalogue* newest = newest_catalogue(bed_.cluster());
         const metadata::QueueName name{metadata::default_account, HotClient::queue};
         const metadata::QueueRecord* queue = newest == nullptr ? nullptr : newest->find_queue(name);
-        return queue == nullptr ? SIZE_MAX : queue->parts.open_count();
+        if (queue != nullptr && queue->parts.version > parts.version) parts = queue->parts;
+        return parts;
     };
     if (!set_minimum(2)) return "the minimum of the hot queue cannot be set";
-    if (!await(gathers_within, [&] { return open() == 2; })) return "the idle queue does not come to its minimum";
+    if (!await(gathers_within, [&] { return look().open_count() == 2 && parts.all.size() == 2; }))
+        return "the idle queue does not come to its minimum";
+    const CatalogueVersion at_minimum = parts.version;
     const Duration merges_within = bed_.cluster().shape().tuning.moved_group_rest + Duration::seconds(12);
-    if (await(merges_within, [&] { return open() < 2; })) return "the idle queue has fallen below its minimum";
+    if (await(merges_within, [&] { return look().version != at_minimum; }))
+        return "the idle queue does not stay at its minimum";
     return set_minimum(1) ? "" : "the minimum of the hot queue cannot be lowered";
 }
 

@@ -88,8 +88,9 @@ TEST_F(PartitionsAhead, need_no_automatic_balancing) {
 TEST_F(PartitionsAhead, stay_while_idle_and_merge_when_the_minimum_is_lowered) {
     create(4);
     const std::vector<metadata::Parts::Part> before = partitions();
+    const CatalogueVersion version = catalogue().find_queue(id)->version;
     world.run_for(Duration::seconds(40));
-    EXPECT_EQ(partitions(), before);
+    EXPECT_EQ(catalogue().find_queue(id)->version, version);
     set_minimum(2);
     ASSERT_TRUE(until([this] { return partitions().size() == 2; }));
     world.run_for(Duration::seconds(30));
@@ -186,10 +187,11 @@ TEST_F(PartitionOutage, without_any_leader_a_send_takes_the_first_that_returns) 
     lose_majority({group_of(all[0].id), group_of(all[1].id), group_of(all[2].id)});
     const Error error = call(sender, send_request("x")).error;
     EXPECT_EQ(error.outcome, Outcome::not_applied) << error.to_string();
-    const Answer waiting = begin(sender, send_request("x"));
+    std::vector<Answer> waiting(3);
+    for (Answer& one : waiting) one = begin(sender, send_request("x"));
     world.run_for(Duration::seconds(10));
     cut({group_of(all[0].id), group_of(all[1].id)});
-    EXPECT_EQ(await(waiting).queue, all[2].id);
+    for (const Answer& one : waiting) EXPECT_EQ(await(one).queue, all[2].id);
 }
 
 TEST_F(PartitionOutage, receives_use_the_other_partitions_and_never_claim_that_the_queue_is_empty) {
