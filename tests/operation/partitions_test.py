@@ -1,4 +1,5 @@
 """Partitions that are created ahead of load, with the command line against real nodes."""
+import json
 import unittest
 
 from site_of_nodes import PROGRAMS, SiteTest, until
@@ -41,6 +42,33 @@ class Ahead(SiteTest):
         until(lambda: len(partitions(new, "jobs")) == 3, "the restored queue has its partitions")
         self.assertEqual(new.json("queue", "show", "jobs")["attributes"]["min_partitions"], 3)
         self.assertEqual(new.quern("receive", "jobs").stdout.splitlines()[-1], "hello")
+
+
+class Outage(SiteTest):
+    def test_a_queue_stays_usable_without_the_majority_of_its_first_partition(self):
+        site = self.site_of(1, 2, 3, 4, 5).start()
+        site.until_ok("cluster", "set", "balance=off")
+        site.quern("queue", "create", "jobs", "--partitions", 4, "--min-partitions", 4)
+        until(lambda: len(partitions(site, "jobs")) == 4, "the partitions exist")
+        first = partitions(site, "jobs")[0]["group"]
+
+        def group():
+            return next(one for one in json.loads(site.quern("--json", "cluster", "status", check=False).stdout)["groups"]
+                        if one["id"] == first)
+        stopped = [site.nodes[one["node"] - 1] for one in group()["replicas"]][:2]
+        for node in stopped:
+            node.stop()
+        until(lambda: group()["leader"] == 0, "the group has no leader")
+        bodies = [str(number) for number in range(8)]
+        for body in bodies:
+            site.quern("send", "jobs", body)
+        received = [site.json("receive", "jobs", "--visibility", "1h")["body"] for _ in bodies]
+        self.assertEqual(sorted(received), bodies)
+
+        for node in stopped:
+            node.start()
+        site.await_health()
+        self.assertEqual(site.counters("jobs")["sent"], len(bodies))
 
 
 if __name__ == "__main__":
