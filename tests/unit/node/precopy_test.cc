@@ -110,6 +110,7 @@ struct PrecopyFromDisk : Precopy {
     static ClusterShape shape() {
         ClusterShape shape{.storage_nodes = 3, .balancers = 2, .snapshot_entries = 20, .payload_cache_bytes = 1};
         shape.tuning.body_reads_at_once = 1;
+        shape.tuning.body_run_bytes = 1;
         return shape;
     }
     // Leases twenty messages, and begins a move whose pre-copy takes 400 ms to read. Returns in the middle of that.
