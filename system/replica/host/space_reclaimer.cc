@@ -104,7 +104,9 @@ void SpaceReclaimer::replace_large_snapshots(uint64_t shrink_factor) {
         const uint64_t items = data->state().messages() + data->state().queue_count();
         if (copied + items * message_overhead_bytes > bytes_max) continue;
         const uint64_t written = copied + data->state().memory_bytes();
-        if (written <= bytes_max && written <= host_.storage().free_bytes()) replica->take_snapshot();
+        if (written > bytes_max || written > host_.storage().free_bytes()) continue;
+        replica->take_snapshot();
+        truncate_log();  // quiet groups would keep the backlog's part of the log
     }
 }
 

@@ -223,9 +223,15 @@ TEST_F(FullDisks, with_space_replace_the_snapshot_of_a_drained_backlog_once) {
     wait(5);
     const uint64_t before = storage_of(*nodes()[0]).snapshot_file_bytes();
     ASSERT_GT(before, 4000u * 32);
-    thin_out("orders", 4000);
+    // The catalogue's entry holds the oldest segment of the log.
+    ASSERT_EQ(call("others", wire::CreateQueueRequest{}), ErrorCode::ok);
+    for (int batch = 0; batch < 10; ++batch) ASSERT_EQ(send_batch("orders"), ErrorCode::ok);
+    thin_out("orders", 5000);
     wait(5);
-    for (const Machine* node : nodes()) EXPECT_LT(storage_of(*node).snapshot_file_bytes(), before / 8);
+    for (const Machine* node : nodes()) {
+        EXPECT_LT(storage_of(*node).snapshot_file_bytes(), before / 8);
+        EXPECT_LE(storage_of(*node).wal_bytes(), 2 * 64 * mib);
+    }
     const uint64_t done = upkeep_done();
     ASSERT_EQ(send_batch("orders", 1, 1), ErrorCode::ok);
     wait(5);
