@@ -7,7 +7,7 @@ namespace quern::harness {
 namespace {
 
 TEST(HandOffCoverage, default_seeds_reach_it_in_standard_and_fifo_queues) {
-    // A send and a receive also meet in an entry by chance, but far less often.
+    // In a standard queue a send and a receive also meet in an entry by chance. In a FIFO queue they hardly ever do.
     constexpr uint64_t enough = 20;
     uint64_t standard = 0;
     uint64_t fifo = 0;
