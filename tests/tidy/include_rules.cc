@@ -38,7 +38,7 @@ const std::vector<Room>& system_rooms() {
         {"system/os",
          {"system/base", "system/io"},
          {},
-         {"toml++/", "asio/", "asio.hpp", "spdlog/", "openssl/", "posix", "malloc.h", "termios.h"}},
+         {"toml++/", "asio/", "asio.hpp", "spdlog/", "openssl/", "posix", "semaphore.h", "malloc.h", "termios.h"}},
         {"system/storage", {"system/base", "system/io"}, {}, {"zstd.h"}},
         {"system/raft", {"system/base"}, {}, {}},
         {"system/queue", {"system/base"}, {}, {}},
@@ -210,7 +210,7 @@ const std::vector<Room>& test_bed_rooms() {
         {"harness/main",
          {"system/base", "system/os", "harness/history", "harness/checkers", "harness/plan", "harness/run",
           "harness/campaign", "harness/shrink", "harness/explain", "harness/drawn", "harness/consumer",
-          "harness/gateway", "harness/workers"},
+          "harness/gateway", "harness/workers", "harness/capacity"},
          {"harness/testbed/heap_use.h", "harness/testbed/poisoned_memory.h", "system/cli/typed_options.h"},
          {"nlohmann/", "CLI/", "posix"}},
         // Judges of stopped nodes must apply their logs first.
@@ -263,7 +263,18 @@ const std::vector<Room>& consumer_test_rooms() {
     return table;
 }
 
-// Only these modules see a whole simulated cluster. Each may include the layers before it.
+// Benchmarks of simulated clusters. They use the load generator of `quern bench`, and none of the checkers.
+const std::vector<Room>& benchmark_rooms() {
+    static const std::vector<Room> table = {
+        {"harness/capacity",
+         {"system/base", "sim"},
+         {"system/cli/job/load.h", "system/client/client.h", "system/replica/observer.h", "system/wire/frame.h"},
+         {"nlohmann/"}},
+    };
+    return table;
+}
+
+// These modules see a whole simulated cluster. Each may include the layers before it.
 const std::vector<Room>& run_layers() {
     static const std::vector<Room> table = [] {
         Room layer = {
@@ -327,7 +338,7 @@ bool any_begins(std::string_view path, const List& beginnings) {
 
 const Room* room_of(std::string_view path) {
     for (const std::vector<Room>* rooms : {&system_rooms(), &door_rooms(), &storage_role_rooms(), &test_bed_rooms(),
-                                           &consumer_test_rooms(), &run_layers()}) {
+                                           &consumer_test_rooms(), &benchmark_rooms(), &run_layers()}) {
         for (const Room& room : *rooms) {
             if (below(path, room.folder)) return &room;
         }

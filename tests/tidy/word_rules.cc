@@ -58,7 +58,7 @@ const std::vector<WordRule>& rules() {
          {"sleep_for", "sleep_until", "usleep(", "nanosleep(", "sleep("},
          {},
          {"system/os/", "tests/integration/", "tests/conformance/", "tests/unit/os/", "docs/examples/",
-          "harness/testing/", "tests/testing/", "tests/install/testing/"}},
+          "harness/testing/", "tests/testing/", "tests/install/testing/", "bench/peers/"}},
         {"one word for one idea: docs/concepts/glossary.md has it",
          {"asleep", "asleep_", "bury", "detour", "Detour", "drowsy", "Grave", "Graveyard", "mend", "mended", "office",
           "Scene", "sleepy", "Trouble", "Witness", "told_", "pass_on", "doubt_links"},
