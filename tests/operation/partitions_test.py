@@ -54,7 +54,7 @@ class Outage(SiteTest):
 
         def group():
             return next(one for one in json.loads(site.quern("--json", "cluster", "status", check=False).stdout)["groups"]
-                        if one["id"] == first)
+                        if one["group"] == first)
         stopped = [site.nodes[one["node"] - 1] for one in group()["replicas"]][:2]
         for node in stopped:
             node.stop()
