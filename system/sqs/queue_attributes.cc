@@ -39,8 +39,8 @@ constexpr Setting settings[] = {
 };
 
 // Attributes of standard queues that SQS does not have.
-constexpr std::string_view most_partitions = "QuernPartitions";
-constexpr std::string_view least_partitions = "QuernMinPartitions";
+constexpr std::string_view allowed_partitions = "QuernPartitions";
+constexpr std::string_view kept_partitions = "QuernMinPartitions";
 constexpr std::string_view late_deletes = "QuernLateDeletes";
 using metadata::late_deletes_words;
 
@@ -73,8 +73,8 @@ Values values_of(const wire::QueueStatusResponse& status, const Caller& caller) 
     values.merge(encryption_values(record.policies->encryption, status.settings.encrypted_disks, caller));
     for (const Setting& one : settings) values[one.name] = std::to_string(one.of(record.attributes) / one.unit);
     if (!metadata::is_fifo_name(record.name.name)) {
-        values[most_partitions] = std::to_string(record.attributes.partitions);
-        values[least_partitions] = std::to_string(record.policies->min_partitions);
+        values[allowed_partitions] = std::to_string(record.attributes.partitions);
+        values[kept_partitions] = std::to_string(record.policies->min_partitions);
         values[late_deletes] = late_deletes_words[static_cast<size_t>(record.policies->late_deletes)];
         return values;
     }
@@ -94,7 +94,7 @@ std::optional<Fault> read_partitions(std::string_view name, std::string_view tex
     const std::optional<int64_t> count = parse_integer(text);
     if (!count || *count < 1 || *count > int64_t{limits::parts_max})
         return invalid_attribute(name, fmt::format("Must be between 1 and {}.", limits::parts_max));
-    if (name == most_partitions) {
+    if (name == allowed_partitions) {
         given.values.partitions = static_cast<uint64_t>(*count);
         given.mask |= metadata::partitions_mask();
     } else {
@@ -146,7 +146,7 @@ std::optional<Fault> read_attribute(std::string_view name, std::string_view text
         return std::nullopt;
     }
     if (is_encryption_attribute(name)) return read_encryption_attribute(name, text, caller, given);
-    if (name == late_deletes || name == most_partitions || name == least_partitions) {
+    if (name == late_deletes || name == allowed_partitions || name == kept_partitions) {
         if (metadata::is_fifo_name(queue)) {
             return Fault{FaultKind::invalid_attribute_name,
                          fmt::format("You can specify {} only for a standard queue.", name)};
@@ -243,7 +243,7 @@ void write_queue_attributes(const std::vector<std::string>& names, const wire::Q
         const bool is_unset =
             pair.first == late_deletes
                 ? pair.second == late_deletes_words[0]
-                : (pair.first == most_partitions || pair.first == least_partitions) && pair.second == "1";
+                : (pair.first == allowed_partitions || pair.first == kept_partitions) && pair.second == "1";
         const bool in_all = all && !is_unset;
         return pair.second.empty() || (!in_all && std::ranges::count(names, pair.first) == 0);
     });

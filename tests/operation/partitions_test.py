@@ -53,8 +53,8 @@ class Outage(SiteTest):
         first = partitions(site, "jobs")[0]["group"]
 
         def group():
-            return next(one for one in json.loads(site.quern("--json", "cluster", "status", check=False).stdout)["groups"]
-                        if one["group"] == first)
+            status = json.loads(site.quern("--json", "cluster", "status", check=False).stdout)
+            return next(one for one in status["groups"] if one["group"] == first)
         stopped = [site.nodes[one["node"] - 1] for one in group()["replicas"]][:2]
         for node in stopped:
             node.stop()
