@@ -40,7 +40,7 @@ constexpr Setting settings[] = {
 
 // Attributes of standard queues that SQS does not have.
 constexpr std::string_view allowed_partitions = "QuernPartitions";
-constexpr std::string_view kept_partitions = "QuernMinPartitions";
+constexpr std::string_view ready_partitions = "QuernMinPartitions";
 constexpr std::string_view late_deletes = "QuernLateDeletes";
 using metadata::late_deletes_words;
 
@@ -74,7 +74,7 @@ Values values_of(const wire::QueueStatusResponse& status, const Caller& caller) 
     for (const Setting& one : settings) values[one.name] = std::to_string(one.of(record.attributes) / one.unit);
     if (!metadata::is_fifo_name(record.name.name)) {
         values[allowed_partitions] = std::to_string(record.attributes.partitions);
-        values[kept_partitions] = std::to_string(record.policies->min_partitions);
+        values[ready_partitions] = std::to_string(record.policies->min_partitions);
         values[late_deletes] = late_deletes_words[static_cast<size_t>(record.policies->late_deletes)];
         return values;
     }
@@ -146,7 +146,7 @@ std::optional<Fault> read_attribute(std::string_view name, std::string_view text
         return std::nullopt;
     }
     if (is_encryption_attribute(name)) return read_encryption_attribute(name, text, caller, given);
-    if (name == late_deletes || name == allowed_partitions || name == kept_partitions) {
+    if (name == late_deletes || name == allowed_partitions || name == ready_partitions) {
         if (metadata::is_fifo_name(queue)) {
             return Fault{FaultKind::invalid_attribute_name,
                          fmt::format("You can specify {} only for a standard queue.", name)};
@@ -243,7 +243,7 @@ void write_queue_attributes(const std::vector<std::string>& names, const wire::Q
         const bool is_unset =
             pair.first == late_deletes
                 ? pair.second == late_deletes_words[0]
-                : (pair.first == allowed_partitions || pair.first == kept_partitions) && pair.second == "1";
+                : (pair.first == allowed_partitions || pair.first == ready_partitions) && pair.second == "1";
         const bool in_all = all && !is_unset;
         return pair.second.empty() || (!in_all && std::ranges::count(names, pair.first) == 0);
     });
