@@ -25,6 +25,13 @@ std::vector<queue::Delivery> foreseen(const queue::GroupState& state, const Poll
     return deliveries;
 }
 
+// Returns how much of a queue's ready count a receive takes. It may well be filled by one message group, so each open
+// group is worth one.
+uint32_t claim_of(const queue::GroupState& state, QueueId queue, const queue::Receive& receive) {
+    const queue::Attributes* attributes = state.attributes(queue);
+    return attributes != nullptr && attributes->fifo ? 1 : receive.messages_max;
+}
+
 }  // namespace
 
 LongPolls::LongPolls(Env& env, LongPollsHost& host, size_t parked_max)
@@ -73,7 +80,7 @@ void LongPolls::hand_off(const std::vector<queue::Command>& entry) {
         const auto* receive = std::get_if<queue::Receive>(&command.operation);
         if (receive != nullptr && arrivals.contains(command.queue)) {
             uint64_t& unclaimed = arrivals.at(command.queue).unclaimed;
-            unclaimed -= std::min<uint64_t>(unclaimed, claim_of(command.queue, *receive));
+            unclaimed -= std::min<uint64_t>(unclaimed, claim_of(state(), command.queue, *receive));
         }
     }
     size_t left = env_.tuning.polls_per_turn;
@@ -82,7 +89,7 @@ void LongPolls::hand_off(const std::vector<queue::Command>& entry) {
             const Poll& first = polls_.at(polls_.first_of(queue));
             // These are answered without a log entry, and no other poll may overtake them.
             if (first.question || outdated_.why(first)) break;
-            claimed += claim_of(queue, first.receive());
+            claimed += claim_of(state(), queue, first.receive());
             propose(take(first.request), true);
         }
     }
@@ -131,13 +138,6 @@ bool LongPolls::unasked(QueueId queue) const {
 
 bool LongPolls::may_wake() const { return woken_ < env_.tuning.woken_polls_max && !pause_timer_.pending(); }
 
-// Returns how much of a queue's ready count a receive takes. It may well be filled by one message group, so each open
-// group is worth one.
-uint32_t LongPolls::claim_of(QueueId queue, const queue::Receive& receive) const {
-    const queue::Attributes* attributes = state().attributes(queue);
-    return attributes != nullptr && attributes->fifo ? 1 : receive.messages_max;
-}
-
 Error LongPolls::gone(const Poll& poll) const {
     return Error(state().absence(poll.command.queue))
         .with_outcome(repeats(poll) ? Outcome::unknown : Outcome::not_applied);
@@ -179,7 +179,7 @@ void LongPolls::propose(PollPtr poll, bool reserved) {
     }
     if (poll->question) return answer_question(std::move(poll));
     if (PLANTED(receive_before_commit)) host_.deliver(std::make_unique<Poll>(*poll), foreseen(state(), *poll));
-    poll->spoken_for = claim_of(poll->command.queue, poll->receive());
+    poll->spoken_for = claim_of(state(), poll->command.queue, poll->receive());
     asked_.proposed(poll->command.queue, poll->spoken_for);
     poll->reserved = reserved;
     poll->proposed = now();

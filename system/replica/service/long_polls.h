@@ -102,7 +102,6 @@ private:
     bool repeats(const Poll& poll) const;
     bool unasked(QueueId queue) const;
     bool may_wake() const;
-    uint32_t claim_of(QueueId queue, const queue::Receive& receive) const;
     Error gone(const Poll& poll) const;
     PollPtr take(uint64_t request);
     void park(PollPtr poll);
