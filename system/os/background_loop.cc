@@ -30,6 +30,8 @@ Result<std::unique_ptr<BackgroundLoop>> BackgroundLoop::start(const OsOptions& o
 BackgroundLoop::BackgroundLoop(std::shared_ptr<Shared> shared) : shared_(std::move(shared)) {
     thread_ = start_quiet_thread("quern-loop", [loop = shared_] {
         loop->os->run();
+        // A busy loop finds the last task by itself, while end() may still be waking it. This waits for end().
+        { const std::lock_guard lock(loop->mutex); }
         loop->os.reset();
     });
     thread_id_ = thread_.get_id();

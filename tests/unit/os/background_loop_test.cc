@@ -1,7 +1,10 @@
 #include "system/os/background_loop.h"
 
 #include <gtest/gtest.h>
+#include <malloc.h>
 #include <signal.h>
+
+#include <functional>
 
 #include "system/os/awaited.h"
 
@@ -61,6 +64,25 @@ TEST(BackgroundLoop, may_be_ended_by_its_own_task) {
         loop.reset();
     });
     EXPECT_TRUE(destroyed->wait());
+}
+
+// A busy loop may run its last task before end() has woken it, and must exist until then.
+TEST(BackgroundLoop, may_be_ended_while_it_is_busy) {
+    ::mallopt(M_PERTURB, 0xa5);  // so that the use of a freed loop crashes or hangs
+    for (int round = 0; round < 300; ++round) {
+        const auto loop = start_loop();
+        const auto busy = std::make_shared<Awaited<bool>>();
+        const std::function<void()> spin = [&] { loop->env().loop.post([&spin] { spin(); }); };
+        loop->post([&spin, busy] {
+            spin();
+            busy->bring(true);
+        });
+        busy->wait();
+        bool ended = false;
+        loop->end([&ended] { ended = true; });
+        EXPECT_TRUE(ended);
+    }
+    ::mallopt(M_PERTURB, 0);
 }
 
 TEST(BackgroundLoop, leaves_the_programs_signals_alone) {
