@@ -1,5 +1,5 @@
-// The time slice of the calling thread. Since Linux 6.12 any thread may ask for a shorter one. It gets the same share of
-// the CPU, but on waking it can preempt a thread with a longer slice instead of waiting for that slice to end.
+// The time slice of the calling thread. Since Linux 6.12 any thread may ask for a shorter one. It gets the same share
+// of the CPU, but on waking it can preempt a thread with a longer slice instead of waiting for that slice to end.
 #pragma once
 
 #include "system/base/time.h"
