@@ -5,6 +5,18 @@
 
 namespace quern::client {
 
+// A client's sends in flight gather at about so many partitions. Spread over dozens, each would cost the balancer and
+// the leader system calls of its own.
+constexpr size_t partitions_sent_to_at_once = 4;
+
+QueueParts::QueueParts(PartCalls& calls, std::string name, const wire::PartsResponse& told)
+    : id_(told.parts.all.front().id), name_(std::move(name)), known_(told), desk_(calls, name_, known_.parts) {
+    if (told.parts.all.size() <= partitions_sent_to_at_once) return;
+    // Otherwise clients that start together would all use the same few partitions, and move on together.
+    last_sent_to_ = bounded(calls.env().entropy.next(), told.parts.all.size());
+    desk_.start_after(told.parts.all[last_sent_to_].id);
+}
+
 void QueueParts::learn(const wire::PartsResponse& told) {
     if (told.record_version <= known_.record_version) return;
     known_ = told;
@@ -27,16 +39,20 @@ QueueId QueueParts::begin_send(Instant now) {
     const std::vector<metadata::Parts::Part>& all = known_.parts.all;
     QueueId best = is_confirmed() ? QueueId{} : id_;
     size_t fewest = is_confirmed() ? SIZE_MAX : 0;
-    for (size_t step = 1, last = last_sent_to_; step <= all.size() && fewest > 0; ++step) {
+    size_t in_flight = 1;
+    for (const auto& [part, count] : sends_in_flight_) in_flight += count;
+    const size_t kept_below = all.size() > partitions_sent_to_at_once ? in_flight / partitions_sent_to_at_once : 0;
+    // Step 0 asks whether the partition of the last send is kept.
+    for (size_t step = 0, last = last_sent_to_; step <= all.size() && fewest > 0; ++step) {
         const size_t place = (last + step) % all.size();
         const metadata::Parts::Part& part = all[place];
         // The first partition never closes, whatever a balancer says.
         const bool closing = part.closing && place > 0 && !PLANTED(closing_part_takes_sends);
         const auto sending = sends_in_flight_.find(part.id);
         const size_t count = sending == sends_in_flight_.end() ? 0 : sending->second;
-        if (closing || count >= fewest || is_avoided(part.id, now)) continue;
+        if (closing || count >= (step == 0 ? kept_below : fewest) || is_avoided(part.id, now)) continue;
         best = part.id;
-        fewest = count;
+        fewest = step == 0 ? 0 : count;
         last_sent_to_ = place;
     }
     if (best) ++sends_in_flight_[best];

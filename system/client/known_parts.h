@@ -11,8 +11,7 @@ namespace quern::client {
 
 class QueueParts {
 public:
-    QueueParts(PartCalls& calls, std::string name, const wire::PartsResponse& told)
-        : id_(told.parts.all.front().id), name_(std::move(name)), known_(told), desk_(calls, name_, known_.parts) {}
+    QueueParts(PartCalls& calls, std::string name, const wire::PartsResponse& told);
 
     QueueId id() const { return id_; }  // of the first part, which is never lost
     const metadata::Parts& parts() const { return known_.parts; }
@@ -30,7 +29,8 @@ public:
     void avoid(QueueId part, Instant until) { avoided_[part] = until; }
 
     // Returns the open partition with the fewest sends in flight, so that one which stops responding holds up only its
-    // share of them. Equal ones take turns. Returns 0 if all are avoided; otherwise end_send() must follow.
+    // share of them. Equal ones take turns. Among more than four, one is kept until it has a quarter of the sends, so that
+    // these travel together. Returns 0 if all are avoided; otherwise end_send() must follow.
     // Only the first one is used until its group knows of the others. From then on that group refuses all who do not,
     // so no purge, count or empty answer can miss a message that was sent to them.
     QueueId begin_send(Instant now);

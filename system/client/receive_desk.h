@@ -30,6 +30,8 @@ public:
     void leave(uint64_t ticket) { line_.erase(ticket); }
     void received(QueueId part, Yield yield);
     void parts_changed();
+    // The turns begin after this partition.
+    void start_after(QueueId part) { chosen_last_ = part; }
 
 private:
     struct Waiting {

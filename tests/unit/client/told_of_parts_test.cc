@@ -94,6 +94,69 @@ TEST_F(ToldOfParts, sends_use_the_first_part_until_its_group_knows_the_others) {
     }
 }
 
+struct ManyPartitions : ToldOfParts {
+    ManyPartitions() {
+        for (uint64_t id = 10; parts.all.size() < 48; ++id) parts.all.push_back({QueueId(id)});
+        script = [this](const Seen& seen) {
+            if (responds) balancer.answer_send(seen);
+            return true;
+        };
+    }
+    // Returns the partition that got the send, once the balancer has it.
+    QueueId send(Client& sender) {
+        sender.send("q", OutgoingMessage::of(Buffer::copy_of("x")), [](const Result<queue::MessageId>&) {});
+        w.wait([] { return false; }, Duration::milliseconds(20));
+        return balancer.seen.back().request.queue;
+    }
+    bool responds = true;
+};
+
+TEST_F(ManyPartitions, sends_in_flight_gather_at_a_few_but_none_gets_more_than_a_quarter) {
+    send(client);
+    responds = false;
+    std::map<QueueId, int> sends;
+    for (int i = 0; i < 40; ++i) ++sends[send(client)];
+    EXPECT_LE(sends.size(), 16u);
+    for (const auto& [partition, count] : sends) EXPECT_LE(count, 10);
+}
+
+TEST_F(ManyPartitions, single_sends_reach_all_in_turn) {
+    send(client);
+    std::set<QueueId> used;
+    for (int i = 0; i < 48; ++i) used.insert(send(client));
+    EXPECT_EQ(used.size(), 48u);
+}
+
+TEST_F(ManyPartitions, producers_start_at_different_ones) {
+    std::set<QueueId> used;
+    for (int i = 0; i < 10; ++i) {
+        Client other(w.host.env(), w.options());
+        send(other);  // to the first partition, which confirms the others
+        used.insert(send(other));
+    }
+    EXPECT_GE(used.size(), 5u);
+}
+
+TEST_F(ManyPartitions, consumers_start_at_different_ones) {
+    script = [this](const Seen& seen) {
+        wire::ReceiveResponse body{.messages = {}, .ready = 1};
+        if (!std::get<wire::ReceiveRequest>(seen.request.operation).question) body.messages.emplace_back();
+        balancer.answer_body(seen, body, seen.request.queue);
+        return true;
+    };
+    std::set<QueueId> used;
+    for (int i = 0; i < 10; ++i) {
+        Client other(w.host.env(), w.options());
+        // During the first receive all partitions report messages.
+        for (int receive = 0; receive < 2; ++receive) {
+            other.receive("q", {1, 1000}, [](const Result<wire::ReceiveResponse>&) {});
+            w.wait([] { return false; }, Duration::milliseconds(20));
+        }
+        used.insert(balancer.seen.back().request.queue);
+    }
+    EXPECT_GE(used.size(), 5u);
+}
+
 TEST_F(ToldOfParts, a_purge_that_one_part_has_done_is_of_unknown_outcome) {
     script = [&](const Seen& seen) {
         const Error refusal = Error(ErrorCode::invalid_argument).with_outcome(Outcome::not_applied);
