@@ -65,6 +65,9 @@ struct NodeUse {
 };
 
 struct Throughput {
+    // The fewer of those acknowledged and those completed within the window. So neither a backlog that grows nor one that
+    // shrinks adds to it.
+    uint64_t messages = 0;
     Latency latency;  // of the messages that were completed within the window
     std::vector<NodeUse> nodes;
     Delivery delivery;

@@ -68,14 +68,20 @@ std::vector<Histogram> QueueLoads::measure(Duration time) {
     return latencies;
 }
 
+uint64_t QueueLoads::acknowledged() const {
+    uint64_t messages = 0;
+    for (const auto& load : loads_) messages += load->sent();
+    return messages;
+}
+
 void QueueLoads::finish(Delivery& delivery) {
     for (const auto& load : loads_) {
         load->stop_sending();
         load->start_receiving();
     }
     await_loads(cluster_.world(), loads_, [](const cli::Load& load) { return load.drained(); });
+    delivery.acknowledged += acknowledged();
     for (const auto& load : loads_) {
-        delivery.acknowledged += load->sent();
         delivery.lost += load->check().missing();
         delivery.duplicated += load->check().duplicated();
         delivery.errors += load->errors() + (load->idle_senders() ? 0 : 1);

@@ -21,6 +21,7 @@ public:
     void fill(uint64_t messages);
     // Runs the world for so long. Returns the latencies of each queue's messages that were completed meanwhile.
     std::vector<Histogram> measure(Duration time);
+    uint64_t acknowledged() const;
     // Stops sending, receives what is left, and adds the outcome to `delivery`.
     void finish(Delivery& delivery);
 

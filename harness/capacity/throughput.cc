@@ -15,9 +15,13 @@ Result<Throughput> measure_throughput(const Costs& costs, const ThroughputRun& r
     cluster.world().run_for(run.window / 2);
 
     const std::vector<NodeUse> earlier = cluster.use();
+    const uint64_t acknowledged = loads.acknowledged();
     Histogram all;
     for (const Histogram& of_queue : loads.measure(run.window)) all.merge(of_queue);
-    Throughput result{latency_of(all), use_since(earlier, cluster.use()), {}};
+    Throughput result{std::min(all.count(), loads.acknowledged() - acknowledged),
+                      latency_of(all),
+                      use_since(earlier, cluster.use()),
+                      {}};
     loads.finish(result.delivery);
     return result;
 }

@@ -83,10 +83,10 @@ Result<CapacityReport::Json> CapacityReport::measure(capacity::ThroughputRun run
     const Result<capacity::Throughput> result = capacity::measure_throughput(calibration_.costs, run);
     if (!result) return fail(result.error());
     count(result->delivery);
-    if (result->latency.messages == 0) {
+    if (result->messages == 0) {
         return fail(ErrorCode::timed_out, "no message was completed within the window; choose a longer --window");
     }
-    const auto messages = static_cast<double>(result->latency.messages);
+    const auto messages = static_cast<double>(result->messages);
     Json nodes = Json::array();
     Duration busy;
     for (const capacity::NodeUse& node : result->nodes) {
@@ -114,9 +114,9 @@ Result<CapacityReport::Json> CapacityReport::measure(capacity::ThroughputRun run
 
 Result<void> CapacityReport::compare_with_real_runs() {
     line("\nThree nodes that share a core: real runs, and the same runs simulated");
-    line("{:<44}{:>8}{:>27}{:>27}{:>18}", "", "", "messages/s", "CPU us per message", "p50 ms");
-    line("{0:<44}{1:>8}{2:>10}{3:>10}{4:>7}{2:>10}{3:>10}{4:>7}{2:>8}{3:>10}", "load", "fitted", "real", "simulated",
-         "error");
+    line("{:<42}{:>27}{:>27}{:>18}{:>17}", "", "messages/s", "CPU us per message", "p50 ms", "core busy");
+    line("{0:<36}{1:>6}{2:>10}{3:>10}{4:>7}{2:>10}{3:>10}{4:>7}{2:>8}{3:>10}{2:>7}{3:>10}", "load", "fitted", "real",
+         "simulated", "error");
     json_["calibration"] = Json::array();
     for (const capacity::RealRun& real : calibration_.runs) {
         Result<Json> row = measure(real.same);
@@ -125,9 +125,10 @@ Result<void> CapacityReport::compare_with_real_runs() {
         const double real_cpu = milliseconds(real.cpu) * 1000;
         const double rate = row->at("rate");
         const double cpu = row->at("cpu_us_per_message");
-        line("{:<44}{:>8}{:>10}{:>10.0f}{:>+6.0f}%{:>10.1f}{:>10.1f}{:>+6.0f}%{:>8.2f}{:>10.2f}", real.name,
-             real.fitted ? "yes" : "no", real.rate, rate, 100 * (rate / real_rate - 1), real_cpu, cpu,
-             100 * (cpu / real_cpu - 1), milliseconds(real.p50), row->at("latency").at("p50_ms").get<double>());
+        line("{:<36}{:>6}{:>10}{:>10.0f}{:>+6.0f}%{:>10.1f}{:>10.1f}{:>+6.0f}%{:>8.2f}{:>10.2f}{:>6.0f}%{:>9.0f}%",
+             real.name, real.fitted ? "yes" : "no", real.rate, rate, 100 * (rate / real_rate - 1), real_cpu, cpu,
+             100 * (cpu / real_cpu - 1), milliseconds(real.p50), row->at("latency").at("p50_ms").get<double>(),
+             real_rate * real_cpu / 1e4, rate * cpu / 1e4);
         (*row)["name"] = real.name;
         (*row)["fitted"] = real.fitted;
         (*row)["real"] = {{"rate", real.rate}, {"cpu_us_per_message", real_cpu}, {"p50_ms", milliseconds(real.p50)}};

@@ -6,7 +6,7 @@ namespace quern::sim {
 
 namespace {
 // As in system/os/event_loop.cc.
-constexpr uint32_t posted_rounds_max = 4;
+constexpr uint32_t posted_rounds_max = 8;
 constexpr Duration posted_rounds_time = Duration::microseconds(100);
 }  // namespace
 

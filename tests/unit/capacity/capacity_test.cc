@@ -14,17 +14,17 @@ Costs costs_with(sim::Work work, Duration price) {
     return costs;
 }
 
-// Three replicas each send, receive and delete a message, so three cores finish one in three times the price.
+// Each of three replicas pays to send, receive and delete a message. Their shared core finishes one in nine times the price.
 TEST(Capacity, throughput_of_saturated_nodes_follows_the_price) {
-    for (const int64_t price_us : {250, 1000}) {
-        const Result<Throughput> result =
-            measure_throughput(costs_with(sim::Work::message, Duration::microseconds(price_us)),
-                               {.queues = 6, .load = {.in_flight = 4}, .window = Duration::seconds(2)});
+    for (const int64_t price_us : {100, 400}) {
+        const Result<Throughput> result = measure_throughput(
+            costs_with(sim::Work::message, Duration::microseconds(price_us)),
+            {.groups = 3, .queues = 3, .load = {.in_flight = 2}, .through = 1, .window = Duration::seconds(2)});
         ASSERT_TRUE(result) << result.error().to_string();
-        const double limit = 2e6 / (3.0 * static_cast<double>(price_us));
-        EXPECT_NEAR(static_cast<double>(result->latency.messages), limit, 0.1 * limit);
+        const double limit = 2e6 / (9.0 * static_cast<double>(price_us));
+        EXPECT_NEAR(static_cast<double>(result->messages), limit, 0.1 * limit);
         EXPECT_TRUE(result->delivery.good());
-        EXPECT_GT(result->delivery.acknowledged, result->latency.messages);
+        EXPECT_GT(result->delivery.acknowledged, result->messages);
     }
 }
 
@@ -44,8 +44,7 @@ TEST(Capacity, a_forwarded_send_is_charged_to_the_nodes_that_handle_it) {
                                                          {.load = {.sends_only = true, .in_flight = 1}, .through = 2});
     ASSERT_TRUE(result) << result.error().to_string();
     const auto per_message = [&](size_t node, sim::Work work) {
-        return static_cast<double>(result->nodes.at(node).counts.of(work)) /
-               static_cast<double>(result->latency.messages);
+        return static_cast<double>(result->nodes.at(node).counts.of(work)) / static_cast<double>(result->messages);
     };
     for (size_t node = 0; node < 3; ++node) {
         EXPECT_NEAR(per_message(node, sim::Work::request), node == 0 ? 1 : 0, 0.05);
