@@ -5,6 +5,9 @@ Usage: fit.py QUERN_SIM RUNS_FILE OUTPUT_FILE
 The simulator repeats each run and counts each node's work per message. The prices are the non-negative ones with which
 those counts best explain the real node's CPU time per message, by least squares of the relative errors. Prices change
 how much is batched, and so the counts; therefore this is repeated a few times.
+
+Disk operations and log entries occur in nearly the same proportion in every run, so the fit cannot tell their prices
+apart well. That of a disk operation is kept at or above the measured CPU time of a durable write.
 """
 import json
 import subprocess
@@ -18,15 +21,15 @@ FIRST_GUESS_NS = {"wake_up": 5000, "socket_call": 4000, "disk_operation": 15000,
 ROUNDS = 3
 
 
-def least_squares(rows: list[list[float]]) -> list[float]:
-    """Returns the x >= 0 for which each row times x is nearest to 1, by coordinate descent."""
+def least_squares(rows: list[list[float]], least: list[float]) -> list[float]:
+    """Returns the x >= least for which each row times x is nearest to 1, by coordinate descent."""
     columns = list(zip(*rows))
     products = [[sum(a * b for a, b in zip(one, other)) for other in columns] for one in columns]
     x = [0.0] * len(columns)
     for _ in range(5000):
         for i, column in enumerate(columns):
             gap = sum(column) - sum(product * value for product, value in zip(products[i], x))
-            x[i] = max(0.0, x[i] + gap / products[i][i])
+            x[i] = max(least[i], x[i] + gap / products[i][i])
     return x
 
 
@@ -39,7 +42,8 @@ def improve(simulator: str, calibration: dict[str, Any]) -> dict[str, int]:
     rows = [[node["work_per_message"][work] / cpu_ns for work in FIRST_GUESS_NS]
             for real, simulated in zip(runs, json.loads(output)["calibration"])
             for cpu_ns, node in zip(real["cpu_ns_by_node"], simulated["by_node"])]
-    return {work: round(price) for work, price in zip(FIRST_GUESS_NS, least_squares(rows))}
+    least = [calibration["disk_sync_cpu_ns"] if work == "disk_operation" else 0.0 for work in FIRST_GUESS_NS]
+    return {work: round(price) for work, price in zip(FIRST_GUESS_NS, least_squares(rows, least))}
 
 
 def main(simulator: str, runs_file: str, output_file: str) -> None:

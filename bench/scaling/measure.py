@@ -53,8 +53,8 @@ def cpu_ns(pid: int) -> int:
     return time.clock_gettime_ns(~pid << 3 | 2)
 
 
-def sync_us(path: Path) -> float:
-    """The median time of overwriting a block durably, as a node's log does."""
+def sync_ns(path: Path) -> tuple[float, float]:
+    """The median time and the mean CPU time of overwriting a block durably, as a node's log does."""
     path.write_bytes(bytes(1 << 20))
     try:
         file = os.open(path, os.O_WRONLY | os.O_DSYNC | os.O_DIRECT)
@@ -63,12 +63,14 @@ def sync_us(path: Path) -> float:
     os.fsync(file)
     block = mmap.mmap(-1, 4096)
     times = []
+    cpu = time.thread_time_ns()
     for offset in range(0, 1 << 20, len(block)):
         began = time.monotonic_ns()
         os.pwrite(file, block, offset)
         times.append(time.monotonic_ns() - began)
+    cpu = time.thread_time_ns() - cpu
     os.close(file)
-    return statistics.median(times) / 1000
+    return statistics.median(times), cpu / len(times)
 
 
 def measure(load: Load, bench: list[str], first_port: int, seconds: int, pids: list[int]) -> dict[str, Any]:
@@ -94,10 +96,11 @@ def measure(load: Load, bench: list[str], first_port: int, seconds: int, pids: l
 
 def main(quern: str, folder: str, first_port: str, seconds: str, *pids: str) -> None:
     with ThreadPoolExecutor(len(pids)) as pool:  # the nodes write at the same time, too
-        sync = statistics.mean(pool.map(sync_us, [Path(folder, f"sync{pid}") for pid in pids]))
+        waits, cpu = zip(*pool.map(sync_ns, [Path(folder, f"sync{pid}") for pid in pids]))
     bench = [quern, "bench", "--json", "--only-endpoints", f"--secret-file={folder}/admin.secret"]
     runs = [measure(load, bench, int(first_port), int(seconds), [int(pid) for pid in pids]) for load in LOADS]
-    print(json.dumps({"disk_sync_us": max(1, round(sync)), "runs": runs}))
+    print(json.dumps({"disk_sync_us": max(1, round(statistics.mean(waits) / 1000)),
+                      "disk_sync_cpu_ns": round(min(cpu)), "runs": runs}))
 
 
 if __name__ == "__main__":

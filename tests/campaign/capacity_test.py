@@ -40,7 +40,7 @@ class Capacity(Simulator):
             # Runs that are not marked for the fit must have no effect on it.
             factor = 1 if run["fitted"] else 10
             run["cpu_ns_by_node"] = [factor * 1e9 * node["busy"] / row["rate"] for node in row["by_node"]]
-        self.costs(runs=runs)
+        self.costs(runs=runs, disk_sync_cpu_ns=0)
         self.shell(shlex.join([sys.executable, "-B", str(SCALING / "fit.py"), SIM, "costs.json", "costs.json"]))
         for expected, row in zip(made_up, json.loads(self.sim(command).stdout)["calibration"], strict=True):
             self.assertAlmostEqual(row["cpu_us_per_message"] / expected["cpu_us_per_message"], 1, delta=0.25)
