@@ -6,8 +6,8 @@ namespace {
 
 using Parsed = RequestParser::State;
 
-// Most requests fit the small space. Longer bodies get one of their size, up to the large one, while they come. During a long wait the read only
-// has to show that the client goes away, or that its next request begins.
+// Most requests fit the small space. Longer bodies get one of their size, up to the large one, while they come.
+// During a long wait the read only has to show that the client goes away, or that its next request begins.
 constexpr size_t tiny_space_bytes = 16;
 constexpr size_t small_space_bytes = 2 * 1024;
 constexpr size_t large_space_bytes = 64 * 1024;
