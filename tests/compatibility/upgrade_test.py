@@ -137,6 +137,16 @@ class Rolling(unittest.TestCase):
     def test_from_the_second_release(self):
         self.upgrade(SECOND, 6, "0.1.0", "0.1.0")
 
+    def test_options_that_the_second_release_lacks_advise_the_upgrade(self):
+        site = ReleasedSite()
+        self.addCleanup(site.close)
+        site.start(programs_of(SECOND) / "quernd")
+        for queue, *options in ("wide", "--partitions", 2, "--min-partitions", 2), ("late", "--late-deletes", "accept"):
+            for verb, advice in ("create", "finish the upgrade"), ("set", "quern upgrade check"):
+                done = site.quern("queue", verb, queue, *options, check=False)
+                self.assertEqual(done.returncode, 1, done.stdout)
+                self.assertIn(advice, done.stderr)
+
 
 class OldClients(unittest.TestCase):
     def begin(self, release, numbers=(1,)):

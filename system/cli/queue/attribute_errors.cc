@@ -59,6 +59,10 @@ void reword_difference(std::string& detail, const AttributeWords& attribute) {
 }  // namespace
 
 Error in_typed_units(Error error) {
+    if (error.code == ErrorCode::invalid_attribute && error.detail == "the request names an unknown attribute") {
+        error.detail = "one of these options needs a higher feature level; see `quern upgrade check`";
+        return std::move(error).with_advice();
+    }
     for (const AttributeWords& attribute : attribute_words) {
         if (error.code == ErrorCode::queue_already_exists) reword_difference(error.detail, attribute);
         if (error.code != ErrorCode::invalid_attribute || error.limit < 0 || error.actual < 0) continue;

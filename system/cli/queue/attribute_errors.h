@@ -6,7 +6,8 @@
 namespace quern::cli {
 
 // Turns "visibility_ms is too high (limit 43200000, actual 86400000)" into "--visibility is at most 12h, but is 24h",
-// and "visibility_ms is 30000, not 600000" into "visibility is 30s, not 10m". Returns other errors as they are.
+// and "visibility_ms is 30000, not 600000" into "visibility is 30s, not 10m". Says why an attribute is unknown.
+// Returns other errors as they are.
 Error in_typed_units(Error error);
 
 }  // namespace quern::cli

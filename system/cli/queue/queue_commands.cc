@@ -34,11 +34,22 @@ Result<wire::Response> ask_for_attributes(const GlobalOptions& global, wire::Req
 // The cluster accepts a create of an existing queue without comparing tags, or attributes given with their defaults.
 Result<void> check_created(const metadata::QueueRecord& queue, const wire::SetAttributesRequest& given,
                            const std::map<std::string, std::string>& tags) {
+    // A node that knows these options refuses a queue that lacks them. One of an earlier release overlooks them.
+    if (given.policies->has_extensions() && !queue.policies->has_extensions()) {
+        return fail(
+            Error(ErrorCode::unsupported_operation,
+                  fmt::format("queue \"{}\" exists now, but a node of an earlier release ignored --min-partitions "
+                              "or --late-deletes; finish the upgrade, then use `quern queue set`",
+                              queue.name.name))
+                .with_advice());
+    }
     std::string difference = metadata::describe_difference(
         queue.attributes, metadata::merge_attributes(queue.attributes, given.attributes, given.mask));
-    if (difference.empty() && *queue.policies != metadata::merge_policies(*queue.policies, *given.policies, given.mask))
-        difference =
-            "its dead-letter queue, allowed sources, policy, minimum partitions or late-deletes setting differ";
+    const metadata::QueuePolicies asked = metadata::merge_policies(*queue.policies, *given.policies, given.mask);
+    if (difference.empty() && queue.policies->min_partitions != asked.min_partitions)
+        difference = fmt::format("min_partitions is {}, not {}", queue.policies->min_partitions, asked.min_partitions);
+    if (difference.empty() && *queue.policies != asked)
+        difference = "its dead-letter queue, allowed sources, policy or late-deletes setting differ";
     if (!difference.empty()) {
         return fail(ErrorCode::queue_already_exists,
                     fmt::format("queue \"{}\" exists with other attributes: {}", queue.name.name, difference));
