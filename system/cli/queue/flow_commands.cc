@@ -69,12 +69,15 @@ Result<queue::MessageId> message_named(std::string text, ClusterId cluster) {
 }
 
 // The first partition explains the queue, and knows only its own late deletes. If another one does not respond soon, the
-// findings stay as they are.
+// findings stay as they are, and a warning says so.
 void count_late_deletes_of_all_partitions(Session& session, const std::string& name,
                                           std::vector<queue::Finding>& findings) {
     const Result<wire::Response> response =
         ask_and_wait(session.os(), session.client(), on_queue(name, wire::QueueStatusRequest{}),
                      {.timeout = std::min(session.timeout(), Duration::seconds(5))}, [] { return false; });
+    const ErrorCode code = response ? response->error.code : response.error().code;
+    if (code == ErrorCode::unavailable || code == ErrorCode::timed_out)
+        fmt::print(stderr, "quern: a partition of this queue does not respond; see `quern cluster status`\n");
     const auto* status = response ? std::get_if<wire::QueueStatusResponse>(&response->body) : nullptr;
     if (status == nullptr || status->counters.late_deletes_ignored == 0) return;
     const queue::Finding sum = queue::late_deletes_finding(status->counters.late_deletes_ignored);
