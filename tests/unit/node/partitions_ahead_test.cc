@@ -155,6 +155,22 @@ TEST_F(PartitionOutage, a_new_client_does_not_need_the_first_partition) {
     EXPECT_LT(world.now() - start, Duration::seconds(7));
 }
 
+TEST_F(PartitionOutage, a_partition_that_is_added_meanwhile_gets_no_send_before_all_balancers_know_it) {
+    lose_majority({group_of(id)});
+    for (int i = 0; i < 10; ++i) send_many(new_client(), 1);
+    const wire::SetAttributesRequest change{{.partitions = 4},
+                                            metadata::partitions_mask() | metadata::min_partitions_bit,
+                                            metadata::QueuePolicies{.min_partitions = 4}};
+    begin(sender, change);  // its response waits for the group
+    ASSERT_TRUE(world.run_until([this] { return partitions().size() == 4; }, patience));
+    const SimTime added = world.now();
+    world.run_for(Duration::milliseconds(200));
+    const QueueId newest = partitions().back().id;
+    client::Client& late = new_client();
+    ASSERT_TRUE(send_many(late, 3).contains(newest));
+    EXPECT_GT(world.now() - added, usual_tuning.cache_lease);
+}
+
 TEST_F(PartitionOutage, a_send_in_doubt_stays_with_its_partition_and_holds_up_no_other) {
     const QueueId failed = partitions().at(2).id;
     cut({group_of(failed)});  // its leader still accepts sends, and cannot commit them

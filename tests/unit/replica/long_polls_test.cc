@@ -339,6 +339,22 @@ TEST_F(Desk, goes_on_with_other_queues_when_as_many_commands_as_may_were_under_w
     EXPECT_TRUE(group.answers.contains(waits));
 }
 
+TEST_F(Desk, hands_off_to_no_more_polls_than_may_be_under_way) {
+    const size_t count = Tuning{}.woken_polls_max + 1;
+    park(count);
+    group.held = true;
+    queue::Command send;
+    send.queue = orders;
+    send.operation = queue::Send{std::vector<queue::SendEntry>(1)};
+    for (size_t i = 0; i < count; ++i) desk.hand_off({send});
+    EXPECT_EQ(group.proposed, count - 1);
+    for (size_t i = 0; i < count; ++i) group.send(orders, 1);
+    group.held = false;
+    for (auto& each : group.kept) each();
+    world.run_for(Duration::seconds(1));
+    EXPECT_EQ(group.served, count);
+}
+
 // --- permissions
 
 TEST_F(Desk, hands_nothing_to_a_poll_that_was_authorised_before_the_change) {
