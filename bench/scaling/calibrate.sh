@@ -16,7 +16,7 @@ read_options "bin seconds out" "$@"
 read -r -a cores <<<"$(python3 -c 'import os; print(*sorted(os.sched_getaffinity(0)))')"
 [ ${#cores[@]} -ge 2 ] || wrong_usage "it needs two cores"
 [ -x "$bin/quern-sim" ] || wrong_usage "there is no quern-sim in $bin"
-[ -w "$(dirname "$out")" ] || wrong_usage "cannot write $out"
+[[ ! -d $out && -w $(dirname "$out") && (! -e $out || -w $out) ]] || wrong_usage "cannot write $out"
 
 make_cluster main "$bin"
 taskset -pc "${cores[0]}" $$ >/dev/null

@@ -10,6 +10,7 @@ Disk operations and log entries occur in nearly the same proportion in every run
 apart well. That of a disk operation is kept at or above the measured CPU time of a durable write.
 """
 import json
+import signal
 import subprocess
 import sys
 import tempfile
@@ -56,4 +57,5 @@ def main(simulator: str, runs_file: str, output_file: str) -> None:
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
     main(*sys.argv[1:])

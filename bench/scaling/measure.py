@@ -6,6 +6,7 @@ import dataclasses
 import json
 import mmap
 import os
+import signal
 import statistics
 import subprocess
 import sys
@@ -99,9 +100,15 @@ def main(quern: str, folder: str, first_port: str, seconds: str, *pids: str) -> 
         waits, cpu = zip(*pool.map(sync_ns, [Path(folder, f"sync{pid}") for pid in pids]))
     bench = [quern, "bench", "--json", "--only-endpoints", f"--secret-file={folder}/admin.secret"]
     runs = [measure(load, bench, int(first_port), int(seconds), [int(pid) for pid in pids]) for load in LOADS]
+    # The heaviest loads keep the nodes' core busy, unless something else takes it or holds up the disk.
+    share = max(run["rate"] * run["cpu_ns"] / 1e9 for run in runs)
+    if share < 0.9:
+        print(f"warning: the nodes never got more than {share:.0%} of their core, so the real rates are low; "
+              "is the machine idle?", file=sys.stderr)
     print(json.dumps({"disk_sync_us": max(1, round(statistics.mean(waits) / 1000)),
                       "disk_sync_cpu_ns": round(min(cpu)), "runs": runs}))
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
     main(*sys.argv[1:])

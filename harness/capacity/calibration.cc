@@ -4,6 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "system/base/telemetry/log.h"
+
 namespace quern::harness::capacity {
 
 namespace {
@@ -66,7 +68,12 @@ RealRun CalibrationFields::run(const Json& object) {
 
 Result<Calibration> calibration_of(std::string_view json) {
     using Json = nlohmann::json;
-    const Json root = Json::parse(json, nullptr, false);
+    Json root;
+    try {
+        root = Json::parse(json);
+    } catch (const Json::exception& error) {
+        return fail(ErrorCode::invalid_argument, printable(error.what(), 200));
+    }
     if (!root.is_object()) return fail(ErrorCode::invalid_argument, "not a JSON object");
     CalibrationFields fields;
     Calibration calibration;

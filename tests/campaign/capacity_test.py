@@ -58,8 +58,9 @@ class Capacity(Simulator):
                                ("disk_sync_us", {"disk_sync_us": "fast"}), ("name", {"runs": [7]}),
                                ("through", {"runs": [COSTS["runs"][0] | {"through": 4}]})):
             self.assertIn(f'"{field}" must be', self.sim(self.costs(**changes), 2).stderr)
-        self.write("costs.json", "{")
-        self.assertIn("not a JSON object", self.sim("capacity --costs costs.json", 2).stderr)
+        for text, words in ("[]", "not a JSON object"), ('{"a": 1\n"b": 2}', "at line 2"):
+            self.write("costs.json", text)
+            self.assertIn(words, self.sim("capacity --costs costs.json", 2).stderr)
 
 
 if __name__ == "__main__":
