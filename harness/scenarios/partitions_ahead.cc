@@ -82,6 +82,16 @@ private:
         for (sim::Machine* machine : bed_.cluster().storage_machines()) machine->fault_points().set_cut_groups(groups);
     }
 
+    // Only the core has been healed, and new partitions avoid the groups of a node that is short of space.
+    bool unhealed_disk_is_short() {
+        return std::ranges::any_of(bed_.cluster().storage_machines(), [this](sim::Machine* machine) {
+            replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
+            if (host == nullptr || host->node_storage() == nullptr) return false;
+            return std::ranges::count(supervisor_.core(), machine) == 0 &&
+                   host->node_storage()->space() != storage::SpaceState::ok;
+        });
+    }
+
     bool create() {
         const wire::CreateQueueRequest creation{
             {.partitions = ahead_partitions}, {}, metadata::QueuePolicies{.min_partitions = ahead_partitions}};
@@ -90,8 +100,9 @@ private:
             const metadata::QueueRecord* queue = record(created->queue);
             return queue != nullptr && queue->parts.open_count() == ahead_partitions;
         };
-        if (!expect(created && await(complete), "L34", "an idle queue does not get its minimum of partitions"))
-            return false;
+        const bool reached = created && await(complete);
+        if (created && !reached && unhealed_disk_is_short()) return false;
+        if (!expect(reached, "L34", "an idle queue does not get its minimum of partitions")) return false;
         std::set<GroupId> groups;
         for (const metadata::Parts::Part& part : record(created->queue)->parts.all) {
             ids_.push_back(part.id);
