@@ -298,7 +298,10 @@ void SqsCall::on_retry_after_success(SqsResult result) {
         if (parts_.on_late_retry && result.response->queue != lost_->response->queue && details_.doubtful == 1)
             note(details_, "a retried send was stored in another partition too");
         note(details_, result.details.violation);
-        details_.withheld = result.details.withheld;
+        // If two attempts may have leased messages, each in its partition, a retry returns those of one.
+        const QueueId partition = result.response->queue;
+        const bool of_other_attempt = partition && partition != lost_->response->queue && details_.doubtful > 1;
+        if (!of_other_attempt) details_.withheld = result.details.withheld;
         return finish(std::move(result));
     }
     const bool is_definite = result.response || result.response.error().outcome == Outcome::not_applied;
