@@ -69,7 +69,8 @@ def compare(load: LoadGenerator, clusters: list[Cluster], rows: list[Row], round
     for number in range(rounds):
         for index, row in enumerate(rows):
             able = [one for one in clusters if not row.sqs or isinstance(one, Quern) and one.has_sqs]
-            for cluster in rotated(able, number + index):
+            # Rotation alone would always put a system behind the same one, whose work may slow it down.
+            for cluster in rotated(able if (number + index) % 2 else able[::-1], (number + index) // 2):
                 background = settle(clusters)
                 idle_cores = cpu_meter([other for other in clusters if other is not cluster])
                 result = load.run(cluster, row.workload, {**row.options, "measure-ms": round(seconds * 1000)}, row.sqs)
