@@ -12,6 +12,7 @@ option(QUERN_UNITY "compile the files of a module together (docs/adr/0006)" ON)
 option(QUERN_LTO "optimise quernd and quern-sim as a whole when they are linked" ${PROJECT_IS_TOP_LEVEL})
 option(QUERN_FUZZ "libFuzzer programs of tests/fuzz (clang)" OFF)
 set(QUERN_SANITIZE "" CACHE STRING "sanitizers to build with, e.g. address,undefined")
+set(QUERN_GUIDED "" CACHE STRING "the step of system/cmake/guided_server.sh: generate or use")
 set(QUERN_PROFILE "" CACHE STRING "profile-guided optimisation for bench/tuned.sh: generate, recount or use")
 
 include(system/cmake/compiler.cmake)

@@ -1,4 +1,5 @@
 """Three-node clusters of each system on 127.0.0.1, with all their files in one folder."""
+import contextlib
 import json
 import os
 import re
@@ -103,6 +104,9 @@ class Cluster:
             process.wait()
         self.processes.clear()
 
+    def stop(self) -> None:
+        self.kill()
+
     def __enter__(self) -> "Cluster":
         self.folder.mkdir(mode=0o700)
         try:
@@ -113,7 +117,7 @@ class Cluster:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.kill()
+        self.stop()
         shutil.rmtree(self.folder, ignore_errors=True)
 
 
@@ -129,6 +133,17 @@ class Quern(Cluster):
         # The first release has no SQS gateway, and refuses the key `sqs`.
         self.has_sqs = b"AmazonSQS" in (programs / "quernd").read_bytes()
         self.sqs_ports = [free_port() for _ in NODES]
+
+    def stop(self) -> None:
+        """A node that was built with counters writes its profile only if it exits by itself."""
+        try:
+            for process in self.processes:
+                process.terminate()
+            for process in self.processes:
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    process.wait(timeout=20)
+        finally:
+            self.kill()
 
     def start(self) -> None:
         for name in "cluster", "admin":

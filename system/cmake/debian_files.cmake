@@ -1,4 +1,4 @@
-# CPack runs this when the files of both packages are laid out. It adds what only a Debian package has.
+# CPack runs this when the files of both packages are laid out. It adds what only a package has.
 string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)
 foreach(pair "programs;quern" "development;libquern-dev")
     list(POP_FRONT pair component package)
@@ -19,3 +19,8 @@ endforeach()
 file(WRITE ${CPACK_TEMPORARY_INSTALL_DIRECTORY}/programs/usr/share/lintian/overrides/quern
      "# The simulator listens only on the loopback interface, and is linked for speed.\nquern: hardening-no-pie [usr/bin/quern-sim]\n")
 file(COPY ${CPACK_QUERN_DEPLOY}/quern.service DESTINATION ${CPACK_TEMPORARY_INSTALL_DIRECTORY}/programs/lib/systemd/system)
+# The server from guided_server.sh takes the place of the build's own.
+if(CPACK_QUERN_SERVER)
+    execute_process(COMMAND install -s -m 755 ${CPACK_QUERN_SERVER} ${CPACK_TEMPORARY_INSTALL_DIRECTORY}/programs/usr/bin/quernd
+                    COMMAND_ERROR_IS_FATAL ANY)
+endif()

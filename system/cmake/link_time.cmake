@@ -6,6 +6,17 @@ if(QUERN_LTO AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUA
     set(link_time_objects -flto -ffat-lto-objects --param=inline-unit-growth=300 --param=max-inline-insns-auto=30
                           --param=early-inlining-insns=14)
     add_link_options($<IF:$<BOOL:$<TARGET_PROPERTY:QUERN_WHOLE>>,-flto=auto,-fno-lto>)
+    # Such a build makes only quernd, so it needs no machine code in its objects.
+    if(QUERN_GUIDED)
+        list(REMOVE_ITEM link_time_objects -ffat-lto-objects)
+        set(guided_options -fprofile-${QUERN_GUIDED} -w)
+        if(QUERN_GUIDED STREQUAL use)
+            # Threads share the counters. Code that the training did not reach is optimised as usual, not for size.
+            list(APPEND guided_options -fprofile-correction -fprofile-partial-training)
+        endif()
+        add_compile_options(${guided_options})
+        add_link_options(${guided_options})
+    endif()
 endif()
 
 function(quern_optimise_whole program)

@@ -44,8 +44,12 @@ expect_configured 2 "a package came"
 expect_configured 2 "nothing changed since"
 
 mkdir -p checkout/system/cmake
-ln -s /bin/true checkout/system/cmake/package.sh
-checkout/quern package
+ln -s /bin/echo checkout/system/cmake/package.sh
+ln -s /bin/false checkout/system/cmake/guided_server.sh
+! checkout/quern package 2>/dev/null || { echo "packages were made although the training failed" && exit 1; }
+[[ $(checkout/quern package --no-profile) == */dist ]] || { echo "--no-profile does not pack the plain server" && exit 1; }
+ln -sf /bin/true checkout/system/cmake/guided_server.sh
+[[ $(checkout/quern package) == *SERVER=*/build/guided/bin/quernd ]] || { echo "the guided server is not packed" && exit 1; }
 installed=$(sed -nE 's/^install\(TARGETS(( quern[a-z_-]*)+) .*/\1/p' "$root/system/cmake/install.cmake")
 for target in ${installed:?}; do
     grep -qx "$target" built || { echo "./quern package does not build $target" && exit 1; }

@@ -45,6 +45,12 @@ class Packed(unittest.TestCase):
 
 
 class Contents(Packed):
+    def test_another_server_can_be_packed(self):
+        packages = self.pack("other", "-D", f"CPACK_QUERN_SERVER={PROGRAMS / 'quern-disk'}")
+        run("dpkg-deb", "--extract", next(packages.glob("quern_*.deb")), packages / "files")
+        for programs in packages / "files/usr/bin", packages / "image/usr/bin":
+            self.assertEqual(run(programs / "quernd", "--version"), run(PROGRAMS / "quern-disk", "--version"))
+
     def test_the_archive_runs_with_its_own_libraries(self):
         run("tar", "-C", self.folder, "-xf", self.archive)
         tree = self.folder / self.archive.name.removesuffix(".tar.gz")
