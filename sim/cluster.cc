@@ -114,7 +114,7 @@ void Cluster::add_place(const std::string& name, node::Role role, NodeId id) {
 
 // The catalogue had taken the node in, but that answer was lost; it counted as lost, and an operator has removed it.
 static bool was_removed_while_joining(const Error& error) {
-    return error.detail.find(" was removed, and never comes back") != std::string::npos;
+    return error.detail.find(" was removed from the cluster, and never comes back") != std::string::npos;
 }
 
 void Cluster::boot(Place& place) {
