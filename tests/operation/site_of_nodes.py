@@ -89,7 +89,16 @@ class Node:
             # The shell ends at once, so nobody has to wait for the node.
             subprocess.run(["sh", "-c", '"$@" & echo $! >"$0"', self.folder / "pid", program or PROGRAMS / "quernd", "--config", self.folder / "node.toml"],
                            stdout=log, stderr=log, check=True, env={"QUERN_CLOCK_OFFSET_FILE": str(self.folder / "clock"), **variables})
-        until(self.pid, "the node runs")
+        until(self.has_begun, "the node runs")
+
+    def has_begun(self):
+        """While the shell's child becomes the node, its command line is briefly empty, and pid() takes it for dead."""
+        pid = int((self.folder / "pid").read_text())
+        try:
+            words = pathlib.Path(f"/proc/{pid}/cmdline").read_text().split("\0")
+        except OSError:
+            return True
+        return words[0] not in ("", "sh") or has_exited(pid)
 
     def stop(self, number=signal.SIGKILL):
         if pid := self.pid():
