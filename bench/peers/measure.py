@@ -70,7 +70,8 @@ def compare(load: LoadGenerator, clusters: list[Cluster], rows: list[Row], round
         for index, row in enumerate(rows):
             able = [one for one in clusters if not row.sqs or isinstance(one, Quern) and one.has_sqs]
             # Rotation alone would always put a system behind the same one, whose work may slow it down.
-            for cluster in rotated(able if (number + index) % 2 else able[::-1], (number + index) // 2):
+            order = rotated(able, number + index)
+            for cluster in order[:1] + order[:0:-1] if (number + index) % 2 else order:
                 background = settle(clusters)
                 idle_cores = cpu_meter([other for other in clusters if other is not cluster])
                 result = load.run(cluster, row.workload, {**row.options, "measure-ms": round(seconds * 1000)}, row.sqs)

@@ -104,7 +104,7 @@ class Order(unittest.TestCase):
         clusters = [SimpleNamespace(name=name, processes=[]) for name in "abc"]
         with mock.patch.object(measure, "settle", return_value={}):
             done = list(measure.compare(SimpleNamespace(run=lambda *_: {}), clusters, rows.ROWS[:2], 3, 1))
-        self.assertEqual("".join(run["system"] for run in done), "abc" "bca" "bca" "cab" "cab" "abc")
+        self.assertEqual("".join(run["system"] for run in done), "abc" "bac" "bac" "cab" "cab" "acb")
         self.assertEqual([run["row"] for run in done], (["send-1"] * 3 + ["paced"] * 3) * 3)
 
 
