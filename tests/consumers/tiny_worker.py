@@ -2,6 +2,7 @@
 
 Its arguments select behaviours; see their uses below. With `send` it only sends its other arguments.
 """
+import fcntl
 import json
 import os
 import signal
@@ -30,6 +31,7 @@ def call(action, **parameters):
 
 def record(line):
     with open(os.environ["QUERN_SIM_DIR"] + "/done", "a+", encoding="utf-8") as done:
+        fcntl.flock(done, fcntl.LOCK_EX)  # two deliveries may overlap
         done.seek(0)
         if "idempotent" not in MODES or line not in done.read().splitlines():
             done.write(line + "\n")
