@@ -161,7 +161,7 @@ void LocalSnapshotTask::on_carry_failed(bool repaired, Error why) {
 // this snapshot removes their messages, and those that had left the log before are gone for good. Returns false if there
 // are none.
 bool LocalSnapshotTask::leave_out_dropped() {
-    return std::erase_if(live_, [this](const BodyRef& body) { return dropped_.find(body) != nullptr; }) > 0;
+    return std::erase_if(live_, [this](const BodyRef& body) { return dropped_.find(body).has_value(); }) > 0;
 }
 
 // Looks for damaged bodies among `live_`, from this position on. It reads those of one entry at a time, since all of

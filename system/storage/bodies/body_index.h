@@ -1,4 +1,4 @@
-// Where the stored bodies of one group lie: 24 bytes a body, sorted by (entry index, offset).
+// Where the stored bodies of one group lie, sorted by (entry index, offset).
 // Sorted chunks instead of a tree of single bodies: bodies come mostly in rising order and go in
 // any. A backlog is added, read and removed in order, which takes constant time for each body.
 #pragma once
@@ -6,22 +6,12 @@
 #include <cstddef>
 #include <map>
 #include <optional>
-#include <span>
 #include <utility>
 #include <vector>
 
-#include "system/base/body_ref.h"
+#include "system/storage/bodies/packed_slots.h"
 
 namespace quern::storage {
-
-struct BodySlot {
-    uint64_t index = 0;
-    uint32_t offset_bytes = 0;
-    uint32_t size_bytes = 0;
-    uint32_t segment = 0;
-    uint32_t unit = 0;  // file offset / body_align_bytes
-    BodyRef body() const { return {LogIndex(index), offset_bytes, size_bytes}; }
-};
 
 class BodyIndex {
 public:
@@ -31,18 +21,22 @@ public:
 
     // Adds a body. Returns false, and changes nothing, if it is there already.
     bool insert(const BodySlot& slot);
-    // Returns where the body lies; null if it is not there. Valid until the next change.
-    BodySlot* find(const BodyRef& body);
+    // Returns where the body lies; nothing if it is not there.
+    std::optional<BodySlot> find(const BodyRef& body);
+    // Notes the new place of a body that is there.
+    void relocate(const BodySlot& slot);
     // Removes a body, and returns where it lay; nothing if it is not there.
     std::optional<BodySlot> erase(const BodyRef& body);
     void clear();
     size_t size() const { return size_; }
     uint64_t body_bytes() const { return body_bytes_; }
+    // Estimates the memory that the index takes.
+    size_t memory_bytes() const;
     // Calls `visit` with each slot, in order.
     template <typename Visit>
     void for_each(Visit visit) const {
         for (const auto& [key, chunk] : chunks_) {
-            for (const BodySlot& slot : chunk.live()) visit(slot);
+            for (size_t place = 0; place < chunk.size(); ++place) visit(chunk[place]);
         }
     }
     // Returns the next bodies after `after`, in order.
@@ -55,34 +49,29 @@ public:
         auto it = chunks_.upper_bound(key_of(after));
         if (it != chunks_.begin()) --it;
         while (it != chunks_.end() && it->first <= key_of(through)) {
-            std::vector<BodySlot>& chunk = it->second.trimmed();
-            std::erase_if(chunk, [&](const BodySlot& slot) {
-                if (slot.body() <= after || slot.body() > through || visit(slot)) return false;
+            PackedSlots& chunk = it->second;
+            for (size_t place = 0; place < chunk.size();) {
+                const BodySlot slot = chunk[place];
+                if (slot.body() <= after || slot.body() > through || visit(slot)) {
+                    ++place;
+                    continue;
+                }
+                chunk.erase(place);
                 --size_;
                 body_bytes_ -= slot.size_bytes;
-                return true;
-            });
+            }
             it = chunk.empty() ? chunks_.erase(it) : std::next(it);
         }
     }
 
 private:
     using Key = std::pair<uint64_t, uint32_t>;
-    struct Chunk {
-        std::vector<BodySlot> slots;
-        size_t erased = 0;  // slots at the front that no longer count, so that the others need not move
-
-        std::span<BodySlot> live() { return std::span(slots).subspan(erased); }
-        std::span<const BodySlot> live() const { return std::span(slots).subspan(erased); }
-        // Returns the slots, after removing the erased ones.
-        std::vector<BodySlot>& trimmed();
-    };
-    using Chunks = std::map<Key, Chunk>;  // by a key not above the first slot's
+    using Chunks = std::map<Key, PackedSlots>;  // by a key not above the first slot's
     static Key key_of(const BodyRef& body) { return {body.index.value, body.offset_bytes}; }
     static Key key_of(const BodySlot& slot) { return {slot.index, slot.offset_bytes}; }
     Chunks::iterator chunk_for(const Key& key);
     // Returns the position of the first slot that is not below the key.
-    size_t place_in(std::span<const BodySlot> slots, const Key& key);
+    size_t place_in(const PackedSlots& slots, const Key& key);
 
     size_t chunk_slots_max_;
     Chunks chunks_;                            // none is empty

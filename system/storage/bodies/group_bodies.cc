@@ -36,9 +36,10 @@ void GroupBodies::add_recovered(uint64_t number, std::shared_ptr<File> file, uin
         const BodySlot slot{line.body.index.value, line.body.offset_bytes, line.body.size_bytes, n, line.unit};
         segment.record_bytes += body_record_bytes(slot.size_bytes);
         if (!index_.insert(slot)) {
-            BodySlot* other = index_.find(line.body);  // null if it has the same place and another size
-            if (other == nullptr || other->segment > n) continue;
-            release(std::exchange(*other, slot));
+            const std::optional<BodySlot> other = index_.find(line.body);  // none if only its size differs
+            if (!other || other->segment > n) continue;
+            release(*other);
+            index_.relocate(slot);
         }
         segment.live_bytes += body_record_bytes(slot.size_bytes);
     }
@@ -154,9 +155,8 @@ void GroupBodies::seal_current() {
                                if (current_ == 0) return open_segment();  // dropped meanwhile
                                Segment& sealed = segments_.at(current_);
                                sealed.bytes += size;
-                               sealed.sealed = true;
                                sealed.dirty = true;
-                               sealed.lines = {};
+                               sealed.seal();
                                const uint32_t number = std::exchange(current_, 0);
                                after_release(number);
                                open_segment();
@@ -225,10 +225,10 @@ void GroupBodies::settle_item(const Job& job, const Item& item, uint32_t unit) {
     const BodyRef& body = item.body;
     BodySlot slot{body.index.value, body.offset_bytes, body.size_bytes, current_, unit};
     if (job.moved_from != 0) {
-        BodySlot* old = index_.find(body);
-        if (old == nullptr || old->segment != job.moved_from) return;
+        const std::optional<BodySlot> old = index_.find(body);
+        if (!old || old->segment != job.moved_from) return;
         release(*old);
-        *old = slot;
+        index_.relocate(slot);
     } else {
         const bool is_first = !unwritten_.empty() && unwritten_.begin()->first == body;
         const auto pending = is_first ? unwritten_.begin() : unwritten_.find(body);
@@ -288,7 +288,7 @@ void GroupBodies::read(const BodyRef& body, Callback<void(Result<Buffer>)> done)
     Result<Buffer> at_once;
     if (const auto it = unwritten_.find(body); it != unwritten_.end()) {
         at_once = it->second.bytes;
-    } else if (const BodySlot* slot = index_.find(body)) {
+    } else if (const std::optional<BodySlot> slot = index_.find(body)) {
         const auto segment = segments_.find(slot->segment);
         QUERN_ASSERT(segment != segments_.end());
         const auto file = segment->second.file;
@@ -316,8 +316,8 @@ size_t GroupBodies::read_run(std::span<const BodyRef> bodies, Callback<void(std:
     uint64_t to = 0;
     uint64_t record_bytes = 0;
     for (const BodyRef& body : bodies) {
-        const BodySlot* slot = index_.find(body);
-        if (slot == nullptr) break;
+        const std::optional<BodySlot> slot = index_.find(body);
+        if (!slot) break;
         const uint64_t begin = slot->unit * body_align_bytes;
         const uint64_t end = begin + body_record_header_bytes + body.size_bytes;
         if (run.empty()) {
@@ -350,8 +350,8 @@ size_t GroupBodies::read_run(std::span<const BodyRef> bodies, Callback<void(std:
 
 // Forgets a damaged body, to make room for a good copy from a peer. Until that comes the body reads as corrupt.
 void GroupBodies::forget_damaged(const BodyRef& body, uint32_t tag) {
-    const BodySlot* slot = index_.find(body);
-    if (slot == nullptr || segments_.at(slot->segment).tag != tag) return;  // moved meanwhile
+    const std::optional<BodySlot> slot = index_.find(body);
+    if (!slot || segments_.at(slot->segment).tag != tag) return;  // moved meanwhile
     segments_.at(slot->segment).unread = true;
     missing_.insert(body);
     unindex(body);

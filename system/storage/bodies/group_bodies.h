@@ -46,7 +46,7 @@ public:
 
     // True if the body can be read here. Its write may still fail, unless is_written() is true as well.
     bool holds(const BodyRef& body);
-    bool is_written(const BodyRef& body) { return index_.find(body) != nullptr; }
+    bool is_written(const BodyRef& body) { return index_.find(body).has_value(); }
     // Returns the bytes of a body whose write is under way; null if there is none.
     const Buffer* unwritten(const BodyRef& body) const {
         const auto it = unwritten_.find(body);
@@ -104,6 +104,11 @@ private:
         bool unfit = false;           // has damaged bodies: cannot be rewritten
         bool unread = false;          // a read failed here, so it may hold the only copy of a missing body
         std::vector<BodyLine> lines;  // for the footer, until sealed
+
+        void seal() {
+            sealed = true;
+            lines = std::vector<BodyLine>();  // `= {}` would keep the memory
+        }
     };
     struct Job {
         uint64_t number = 0;  // appends count from 1; other jobs have 0

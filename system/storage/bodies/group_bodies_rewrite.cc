@@ -81,8 +81,7 @@ void GroupBodies::retire_current() {
     if (current.live_bytes > 0 && !(large && current.live_bytes * 2 < current.bytes) && !is_worth_compacting(current))
         return;
     if (current.bytes == 0 && PLANTED(empty_body_file_stays)) return;
-    current.sealed = true;
-    current.lines = {};
+    current.seal();
     after_release(std::exchange(current_, 0));
 }
 
@@ -126,8 +125,8 @@ void GroupBodies::rewrite_step(const std::shared_ptr<Rewrite>& rewrite) {
     Job job;
     job.moved_from = rewrite->number;
     for (const BodyLine& line : part.lines) {
-        const BodySlot* slot = index_.find(line.body);
-        if (slot == nullptr || slot->segment != rewrite->number || slot->unit != line.unit) continue;
+        const std::optional<BodySlot> slot = index_.find(line.body);
+        if (!slot || slot->segment != rewrite->number || slot->unit != line.unit) continue;
         const uint64_t from = line.unit * body_align_bytes + body_record_header_bytes;
         job.items.push_back({line.body, rewrite->bytes.slice(from, line.body.size_bytes)});
     }
@@ -173,6 +172,9 @@ void GroupBodies::check_invariants() const {
     for (const auto& [number, segment] : segments_) QUERN_ASSERT(segment.live_bytes <= segment.record_bytes);
     for (const auto& [number, segment] : segments_) QUERN_ASSERT(live_bytes[number] == segment.live_bytes);
     QUERN_ASSERT(live_bytes.size() == segments_.size());
+    for (const auto& [number, segment] : segments_)
+        QUERN_ASSERT_MSG(!segment.sealed || segment.lines.capacity() == 0,
+                         "a sealed segment keeps its footer in memory");
 }
 
 }  // namespace quern::storage

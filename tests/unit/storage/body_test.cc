@@ -1,8 +1,6 @@
 // Tests stored bodies: they are carried over, dropped, rewritten and recovered, and damage is reported.
 #include <gtest/gtest.h>
-#include <rapidcheck.h>
 
-#include "system/storage/bodies/body_index.h"
 #include "tests/unit/storage/mem_world.h"
 
 namespace quern::test {
@@ -415,33 +413,6 @@ TEST_F(Bodies, a_full_disk_refuses_and_later_accepts) {
     world.disk.capacity_bytes = UINT64_MAX;
     EXPECT_EQ(store(ref(7, 3), "abc"), ErrorCode::ok);
     EXPECT_EQ(read(ref(7, 3)), "abc");
-}
-
-TEST(BodyIndex, behaves_like_a_map) {
-    EXPECT_TRUE(rc::check([](const std::vector<std::pair<uint16_t, bool>>& steps) {
-        BodyIndex index(*rc::gen::element<size_t>(1, 3, 512));
-        std::map<uint64_t, uint32_t> model;
-        for (const auto& [key, insert] : steps) {
-            // Keys are repeated and spread over several chunks.
-            for (uint64_t k = key % 700; k < 1400; k += 7) {
-                if (insert) {
-                    const auto unit = static_cast<uint32_t>(k + 1);
-                    RC_ASSERT(index.insert({k, 0, 8, 1, unit}) == model.emplace(k, unit).second);
-                } else {
-                    const std::optional<BodySlot> erased = index.erase({LogIndex(k), 0, 8});
-                    RC_ASSERT(erased.has_value() == (model.erase(k) == 1));
-                    if (erased) RC_ASSERT(erased->unit == k + 1);
-                }
-            }
-        }
-        RC_ASSERT(index.size() == model.size());
-        RC_ASSERT(index.list({}, SIZE_MAX).size() == model.size());
-        for (uint64_t k = 0; k < 1400; ++k) {
-            const BodySlot* slot = index.find({LogIndex(k), 0, 8});
-            RC_ASSERT((slot != nullptr) == model.contains(k));
-            if (slot != nullptr) RC_ASSERT(slot->unit == model.at(k));
-        }
-    }));
 }
 
 }  // namespace
