@@ -1,9 +1,6 @@
 #include "system/queue/message_page.h"
 
 #include <algorithm>
-#include <cstdlib>
-#include <cstring>
-#include <new>
 
 namespace quern::queue {
 
@@ -11,16 +8,15 @@ namespace {
 
 MessagePage* allocate(uint32_t capacity) {
     QUERN_ASSERT(capacity >= page_capacity_min && capacity <= page_messages);
-    void* memory = std::malloc(sizeof(MessagePage) + capacity * sizeof(MessageRecord));
-    QUERN_ASSERT(memory != nullptr);
-    auto* page = new (memory) MessagePage;
+    auto* page = new MessagePage;
     page->capacity = capacity;
+    page->records = std::make_unique<MessageRecord[]>(capacity);
     return page;
 }
 
 // Copies the live messages of `from` to `to`, which is empty and large enough, or is `from`.
 void copy_live(const MessagePage& from, MessagePage& to) {
-    MessageRecord* out = to.records();
+    MessageRecord* out = to.records.get();
     for (uint64_t left = from.live; left != 0; left &= left - 1) {
         *out++ = from.record(static_cast<unsigned>(std::countr_zero(left)));
     }
@@ -42,12 +38,11 @@ MessagePage* MessagePage::duplicate() const {
     copy->stored = stored;
     copy->live = live;
     copy->marks = marks;
-    const auto count = static_cast<size_t>(std::popcount(stored));
-    std::memcpy(copy->records(), records(), count * sizeof(MessageRecord));
+    std::copy_n(records.get(), std::popcount(stored), copy->records.get());
     return copy;
 }
 
-void MessagePage::destroy() { std::free(this); }
+void MessagePage::destroy() { delete this; }
 
 Shared<MessagePage> make_page(uint32_t capacity) { return Shared<MessagePage>(allocate(capacity)); }
 

@@ -9,6 +9,7 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 
 #include "system/base/assert.h"
 #include "system/base/shared.h"
@@ -37,18 +38,18 @@ inline bool is_leaving(const MessageRecord& record) { return record.due_ms >= de
 
 constexpr unsigned page_messages = 64;
 
-// Made with make_page() or duplicate(); its records follow it in memory.
+// Made with make_page() or duplicate(). The records are allocated apart from it: 64 of them fill one of the allocator's
+// size classes exactly, and with this header they would take the next, which is a seventh larger.
 struct MessagePage {
     uint32_t references = 1;
     uint32_t capacity = 0;            // records there is room for: 4, 8, .. 64
     uint64_t stored = 0;              // bit b: message b has a slot (it may be dead by now)
     uint64_t live = 0;                // a subset of stored
     std::array<uint64_t, 2> marks{};  // ready, delayed: disjoint subsets of live
+    std::unique_ptr<MessageRecord[]> records;
 
-    MessageRecord* records() { return reinterpret_cast<MessageRecord*>(this + 1); }
-    const MessageRecord* records() const { return reinterpret_cast<const MessageRecord*>(this + 1); }
-    MessageRecord& record(unsigned bit) { return records()[slot(bit)]; }
-    const MessageRecord& record(unsigned bit) const { return records()[slot(bit)]; }
+    MessageRecord& record(unsigned bit) { return records[slot(bit)]; }
+    const MessageRecord& record(unsigned bit) const { return records[slot(bit)]; }
 
     bool has(unsigned bit) const { return (live >> bit & 1) != 0; }
     MessageState state(unsigned bit) const {
