@@ -40,6 +40,7 @@ std::optional<SystemCallCounts> count_system_calls(const std::function<void()>& 
     }
     SystemCallCounts counts;
     int status = 0;
+    bool can_count = true;
     while (::waitpid(child, &status, 0) == child && WIFSTOPPED(status)) {
         if (WSTOPSIG(status) == SIGSTOP) {
             ::ptrace(PTRACE_SETOPTIONS, child, nullptr, long{PTRACE_O_TRACESYSGOOD | PTRACE_O_EXITKILL});
@@ -47,11 +48,11 @@ std::optional<SystemCallCounts> count_system_calls(const std::function<void()>& 
             ::kill(child, SIGKILL);
         }
         __ptrace_syscall_info call{};
-        ::ptrace(PTRACE_GET_SYSCALL_INFO, child, sizeof(call), &call);
+        if (::ptrace(PTRACE_GET_SYSCALL_INFO, child, sizeof(call), &call) < 0 && errno == EIO) can_count = false;
         if (call.op == PTRACE_SYSCALL_INFO_ENTRY) ++counts[call.entry.nr];
         ::ptrace(PTRACE_SYSCALL, child, nullptr, nullptr);
     }
-    if (WIFEXITED(status) && WEXITSTATUS(status) == not_traceable) return std::nullopt;
+    if (!can_count || (WIFEXITED(status) && WEXITSTATUS(status) == not_traceable)) return std::nullopt;
     EXPECT_EQ(status, 0);
     return counts;
 }
@@ -103,7 +104,7 @@ TEST(IdleLoop, runs_the_task_that_a_read_posts_without_polling_again) {
         if (::connect(socket, reinterpret_cast<sockaddr*>(&to), sizeof(to)) != 0) return;
         count_events(*os, ran, [socket] { ::send(socket, "x", 1, 0); });
     });
-    if (!counts) GTEST_SKIP() << "ptrace is not allowed";
+    if (!counts) GTEST_SKIP() << "ptrace is not allowed, or Linux is older than 5.3";
     EXPECT_EQ(polls_of(*counts), counted_events);
 }
 
@@ -113,7 +114,7 @@ TEST(IdleLoop, runs_the_task_that_mail_posts_without_polling_again) {
         int ran = 0;
         count_events(*os, ran, [&] { os->post([&] { os->env().loop.post([&ran] { ++ran; }); }); });
     });
-    if (!counts) GTEST_SKIP() << "ptrace is not allowed";
+    if (!counts) GTEST_SKIP() << "ptrace is not allowed, or Linux is older than 5.3";
     EXPECT_EQ(polls_of(*counts), counted_events);
 }
 
