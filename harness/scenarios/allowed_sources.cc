@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "harness/plan/concerns.h"
+#include "harness/testbed/awaited_call.h"
 #include "harness/testbed/judging.h"
 #include "harness/workload/sqs/sqs_client.h"
 #include "system/metadata/validate.h"
@@ -16,13 +17,6 @@ constexpr const char* allowing_queue = "allow-dead.fifo";
 constexpr const char* allowed_queue = "allow-source.fifo";
 // A balancer that has heard nothing for two seconds no longer uses its cache.
 constexpr Duration policy_known_within = Duration::seconds(3);
-
-wire::Request request_to(const char* queue, wire::Operation operation) {
-    wire::Request request;
-    request.queue_name = queue;
-    request.operation = std::move(operation);
-    return request;
-}
 
 class AllowedSources {
 public:
@@ -63,7 +57,7 @@ private:
 
     // Returns the response if it is ok or invalid_argument.
     std::optional<wire::Response> call(OpKind kind, const char* queue, wire::Operation operation, bool native = false) {
-        const wire::Request request = request_to(queue, std::move(operation));
+        const wire::Request request = request_by_name(queue, std::move(operation));
         std::optional<wire::Response> response =
             sdk_ && !native ? call_over_sqs(kind, request) : administrator_.ask(request, {ErrorCode::invalid_argument});
         expect(response.has_value(), "L15", std::string(op_kind_name(kind)) + " fails on queue " + queue);

@@ -1,6 +1,7 @@
 #include "harness/scenarios/hot_queue.h"
 
 #include "harness/plan/concerns.h"
+#include "harness/testbed/awaited_call.h"
 #include "harness/testbed/footprint.h"
 #include "harness/testbed/judging.h"
 #include "harness/testbed/recovery_times.h"
@@ -13,17 +14,10 @@ namespace {
 constexpr Duration spreads_within = Duration::seconds(30);
 constexpr Duration gathers_within = Duration::seconds(240);
 
-wire::Request on_hot_queue(wire::Operation operation) {
-    wire::Request request;
-    request.queue_name = HotClient::queue;
-    request.operation = std::move(operation);
-    return request;
-}
-
 bool allow_parts(Administrator& administrator, uint64_t partitions) {
     wire::SetAttributesRequest change{{}, metadata::partitions_mask()};
     change.attributes.partitions = partitions;
-    return administrator.ask(on_hot_queue(change)).has_value();
+    return administrator.ask(request_by_name(HotClient::queue, change)).has_value();
 }
 
 }  // namespace
@@ -44,7 +38,7 @@ HotQueue::HotQueue(TestBed& bed, const FaultInjector& faults, Supervisor& superv
 bool HotQueue::prepare(Administrator& administrator) {
     wire::CreateQueueRequest creation;
     creation.attributes.partitions = HotClient::partitions;
-    return administrator.ask(on_hot_queue(creation)).has_value();
+    return administrator.ask(request_by_name(HotClient::queue, creation)).has_value();
 }
 
 void HotQueue::start(Duration within) {
@@ -79,7 +73,8 @@ size_t HotQueue::records() {
 std::string HotQueue::keep_minimum(Administrator& administrator) {
     const auto set_minimum = [&](uint8_t count) {
         const metadata::QueuePolicies policies{.min_partitions = count};
-        return administrator.ask(on_hot_queue(wire::SetAttributesRequest{{}, metadata::min_partitions_bit, policies}));
+        return administrator.ask(
+            request_by_name(HotClient::queue, wire::SetAttributesRequest{{}, metadata::min_partitions_bit, policies}));
     };
     metadata::Parts parts;
     const auto look = [&]() -> const metadata::Parts& {
@@ -126,7 +121,8 @@ std::string HotQueue::spread_and_gather(Administrator& administrator) {
     mood_.sends = false;
     const auto empty = [&] {
         const PartRules::Moment began = rules_.moment();
-        const std::optional<wire::Response> status = administrator.ask(on_hot_queue(wire::QueueStatusRequest{}));
+        const std::optional<wire::Response> status =
+            administrator.ask(request_by_name(HotClient::queue, wire::QueueStatusRequest{}));
         if (!status) return false;
         const uint64_t live = std::get<wire::QueueStatusResponse>(status->body).counters.live();
         if (mood_.trusts_counts) rules_.counted(live, began);

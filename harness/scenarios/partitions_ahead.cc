@@ -16,13 +16,6 @@ constexpr const char* ahead_queue = "ahead";
 constexpr uint8_t ahead_partitions = 3;
 constexpr int ahead_sends = 12;
 
-wire::Request on_ahead_queue(wire::Operation operation) {
-    wire::Request request;
-    request.queue_name = ahead_queue;
-    request.operation = std::move(operation);
-    return request;
-}
-
 class PartitionsAhead {
 public:
     PartitionsAhead(TestBed& bed, Supervisor& supervisor, Administrator& administrator)
@@ -95,7 +88,7 @@ private:
     bool create() {
         const wire::CreateQueueRequest creation{
             {.partitions = ahead_partitions}, {}, metadata::QueuePolicies{.min_partitions = ahead_partitions}};
-        const std::optional<wire::Response> created = administrator_.ask(on_ahead_queue(creation));
+        const std::optional<wire::Response> created = administrator_.ask(request_by_name(ahead_queue, creation));
         const auto complete = [&] {
             const metadata::QueueRecord* queue = record(created->queue);
             return queue != nullptr && queue->parts.open_count() == ahead_partitions;
@@ -118,7 +111,7 @@ private:
     }
 
     wire::Response call(client::Client& client, wire::Operation operation, const client::CallOptions& how = {}) {
-        AwaitedCall call(client, on_ahead_queue(std::move(operation)), how);
+        AwaitedCall call(client, request_by_name(ahead_queue, std::move(operation)), how);
         while (!call.answer() && bed_.clock().time_left())
             supervisor_.run_until([&call] { return call.answer().has_value(); }, Duration::milliseconds(100));
         wire::Response unanswered;
@@ -155,7 +148,18 @@ private:
                         "a receive misses the messages of partitions with a leader: " + response.error.to_string()))
                 return false;
         }
-        return true;
+        return reads_record(random_.chance(1, 2) ? early : late);
+    }
+
+    // The record must show a change that was just made, perhaps through another balancer.
+    bool reads_record(client::Client& client) {
+        const wire::TagQueueRequest tagging{{{"outage", "1"}}, {}};
+        if (!administrator_.ask(request_by_name(ahead_queue, tagging))) return true;
+        const wire::Response response = call(client, wire::queue_record_request);
+        const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
+        return expect(
+            status != nullptr && status->record.tags.contains("outage"), "L35",
+            "the current record of a queue cannot be read without a partition: " + response.error.to_string());
     }
 
     void check_stored_once(client::Client& client) {

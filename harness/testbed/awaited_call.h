@@ -8,6 +8,13 @@
 
 namespace quern::harness {
 
+inline wire::Request request_by_name(std::string queue, wire::Operation operation) {
+    wire::Request request;
+    request.queue_name = std::move(queue);
+    request.operation = std::move(operation);
+    return request;
+}
+
 class AwaitedCall {
 public:
     // `client` must outlive this object.

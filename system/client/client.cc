@@ -83,7 +83,8 @@ Client::CallId Client::Impl::begin(wire::Request request, BufferChain contents, 
     }
     const CallId id = next_id_++;
     std::shared_ptr<QueueParts> queue;
-    if (!known_parts_.empty() && !request.queue && goes_to_parts(request.operation)) {
+    if (!known_parts_.empty() && !request.queue && goes_to_parts(request.operation) &&
+        !is_record_only(request.operation)) {
         queue = known_parts_.find(queue_ids_.find(request.queue_name));
     }
     Asked asked{std::move(request), std::move(contents), std::move(done), options};

@@ -43,7 +43,7 @@ Action::Step EntriesAction::begin(const Input& input) {
     if (kept_ > 0) return request();
     // SQS looks for the queue before it reads receipts or the entries of a batch.
     const bool queue_first = is_batch() || entries_[0].fault->kind == FaultKind::receipt_handle_is_invalid;
-    return queue_first ? Step(ask(queue_, wire::QueueStatusRequest{})) : finish();
+    return queue_first ? Step(ask(queue_, wire::queue_record_request)) : finish();
 }
 
 Action::Step EntriesAction::refused(const Error& error) {

@@ -90,7 +90,7 @@ private:
 
     Step go_on() {
         asked_ = asked_ == Asked::destination || redrive_.destination.empty() ? Asked::start : Asked::destination;
-        if (asked_ == Asked::destination) return ask(redrive_.destination, wire::QueueStatusRequest{});
+        if (asked_ == Asked::destination) return ask(redrive_.destination, wire::queue_record_request);
         return ask(source_, wire::StartRedriveRequest{redrive_});
     }
 

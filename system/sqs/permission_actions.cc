@@ -24,7 +24,7 @@ public:
                                          "A label must be 1 to 80 letters, digits, hyphens and underscores."));
         }
         if (adds_) read_grant(input);
-        return ask(queue_, wire::QueueStatusRequest{});
+        return ask(queue_, wire::queue_record_request);
     }
     Step answered(const wire::Response& response) override {
         const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
@@ -49,7 +49,7 @@ public:
     }
     Step refused(const Error& error) override {
         if (error.code != ErrorCode::queue_changed || ++tries_ == permission_tries_max) return fault_of(error);
-        return ask(queue_, wire::QueueStatusRequest{});
+        return ask(queue_, wire::queue_record_request);
     }
 
 private:

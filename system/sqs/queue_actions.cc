@@ -55,7 +55,7 @@ public:
         }
         if (exists_ || error.code != ErrorCode::queue_already_exists) return fault_of(error, given_);
         exists_ = fault_of(error);
-        return given_.mask == 0 ? answered({}) : ask(name_, wire::QueueStatusRequest{});
+        return given_.mask == 0 ? answered({}) : ask(name_, wire::queue_record_request);
     }
 
 private:
@@ -73,7 +73,7 @@ public:
         const std::string_view owner = input.text("QueueOwnerAWSAccountId").value_or(caller_.account);
         if (!is_queue_name(name) || !metadata::validate_account(owner)) return no_such_queue();
         output_.text("QueueUrl", caller_.url_of(caller_.queue_in(owner, name)));
-        return ask(caller_.queue_in(owner, name), wire::QueueStatusRequest{});
+        return ask(caller_.queue_in(owner, name), wire::queue_record_request);
     }
 };
 
@@ -95,7 +95,7 @@ public:
                 return invalid_value("NextToken", token, "It was not returned by a list request.");
         }
         list.dead_letter_queue = queue_;
-        if (!queue_.empty()) return ask(queue_, wire::QueueStatusRequest{});
+        if (!queue_.empty()) return ask(queue_, wire::queue_record_request);
         const std::string_view prefix = input.text("QueueNamePrefix").value_or("");
         if (!prefix.empty() && !is_name(prefix, limits::queue_name_bytes_max, "-_.")) return Done{};
         list.prefix = prefix;
@@ -133,7 +133,7 @@ public:
 
     Step begin(const Input& input) override {
         names_ = read_attribute_names(input, queue_);
-        return ask(queue_, wire::QueueStatusRequest{});
+        return ask(queue_, wire::QueueStatusRequest{.record_only = !asks_for_counts(names_)});
     }
     Step answered(const wire::Response& response) override {
         const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);

@@ -234,6 +234,11 @@ std::vector<std::string> read_attribute_names(const Input& input, std::string_vi
     return names;
 }
 
+bool asks_for_counts(const std::vector<std::string>& names) {
+    return std::ranges::any_of(
+        names, [](const std::string& name) { return name == "All" || name.starts_with("ApproximateNumberOf"); });
+}
+
 void write_queue_attributes(const std::vector<std::string>& names, const wire::QueueStatusResponse& status,
                             const Caller& caller, Output& output) {
     Values values = values_of(status, caller);

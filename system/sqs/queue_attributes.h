@@ -23,6 +23,8 @@ Fault fault_of(const Error& error, const GivenAttributes& given);
 
 // Returns the names of the attributes that a request asks for; they may include "All".
 std::vector<std::string> read_attribute_names(const Input& input, std::string_view queue);
+// True if one of these attributes is a number of messages.
+bool asks_for_counts(const std::vector<std::string>& names);
 void write_queue_attributes(const std::vector<std::string>& names, const wire::QueueStatusResponse& status,
                             const Caller& caller, Output& output);
 

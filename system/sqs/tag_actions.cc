@@ -49,7 +49,7 @@ class ListQueueTags final : public Action {
 public:
     using Action::Action;
 
-    Step begin(const Input&) override { return ask(queue_, wire::QueueStatusRequest{}); }
+    Step begin(const Input&) override { return ask(queue_, wire::queue_record_request); }
     Step answered(const wire::Response& response) override {
         const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
         if (status == nullptr) return misunderstood();

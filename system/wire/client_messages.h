@@ -62,7 +62,12 @@ struct PeekRequest {
     MessageSeq from;
     uint32_t messages_max = 1;
 };
-struct QueueStatusRequest {};  // record and counters
+struct QueueStatusRequest {  // record and counters
+    // Only the response's `record` and `settings` count. It then succeeds even if the queue's groups have no leader.
+    // Balancers of earlier releases ignore this.
+    bool record_only = false;
+};
+inline constexpr QueueStatusRequest queue_record_request{.record_only = true};
 
 struct CreateQueueRequest {
     QueueAttributes attributes;
@@ -433,6 +438,7 @@ std::string_view operation_name(const Operation& operation);
 metadata::Action required_action(const Operation& operation);
 // True if a client has to ask each part of a queue that has several, or to choose one.
 bool goes_to_parts(const Operation& operation);
+bool is_record_only(const Operation& operation);
 bool has_labels(const SendRequest& send);
 // True for an operation on messages that a cluster below ordered_level does not know.
 bool needs_ordered_level(const Operation& operation);

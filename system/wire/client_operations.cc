@@ -100,6 +100,10 @@ metadata::Action required_action(const Operation& operation) {
     return operation_info(operation).action;
 }
 bool goes_to_parts(const Operation& operation) { return operation_info(operation).has_any(trait::partitioned); }
+bool is_record_only(const Operation& operation) {
+    const auto* status = std::get_if<QueueStatusRequest>(&operation);
+    return status != nullptr && status->record_only;
+}
 bool has_labels(const SendRequest& send) {
     return std::ranges::any_of(send.entries, [](const queue::SendEntry& entry) { return entry.label_bytes != 0; });
 }

@@ -55,8 +55,8 @@ EncodedOperation make_operation(FlatBufferBuilder& builder, const PeekRequest& p
     return {fb::Operation::PeekRequest, fb::CreatePeekRequest(builder, peek.from.value, peek.messages_max).Union()};
 }
 
-EncodedOperation make_operation(FlatBufferBuilder& builder, const QueueStatusRequest&) {
-    return {fb::Operation::QueueStatusRequest, fb::CreateQueueStatusRequest(builder).Union()};
+EncodedOperation make_operation(FlatBufferBuilder& builder, const QueueStatusRequest& status) {
+    return {fb::Operation::QueueStatusRequest, fb::CreateQueueStatusRequest(builder, status.record_only).Union()};
 }
 
 template <typename Admin>
@@ -171,7 +171,8 @@ Result<Operation> read_operation(Reader& reader, const fb::Request& from, Pieces
             const auto& peek = *from.operation_as_PeekRequest();
             return PeekRequest{MessageSeq(peek.from()), peek.messages_max()};
         }
-        case fb::Operation::QueueStatusRequest: return QueueStatusRequest{};
+        case fb::Operation::QueueStatusRequest:
+            return QueueStatusRequest{from.operation_as_QueueStatusRequest()->record_only()};
         case fb::Operation::RestoreMessagesRequest: {
             const size_t bytes = from.operation_as_RestoreMessagesRequest()->page_bytes();
             reader.require(contents.can_take(bytes), "the page is too short");

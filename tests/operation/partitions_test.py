@@ -64,6 +64,8 @@ class Outage(SiteTest):
             site.quern("send", "jobs", body)
         received = [site.json("receive", "jobs", "--visibility", "1h")["body"] for _ in bodies]
         self.assertEqual(sorted(received), bodies)
+        site.quern("queue", "pause", "jobs")
+        self.refused(site.quern("send", "jobs", "late", check=False), 1, "paused")
 
         for node in stopped:
             node.start()

@@ -2,6 +2,7 @@
 // have applied its token. So the balancer only sees to it that the client chooses from the right list.
 #include "system/balancer/requests/data_request.h"
 #include "system/base/planted/planted_bug.h"
+#include "system/base/tuning.h"
 
 namespace quern::balancer {
 
@@ -9,7 +10,7 @@ namespace quern::balancer {
 bool DataRequest::check_parts() {
     const wire::Request& request = arrived_.request;
     const QueueTarget& queue = granted_.queue;
-    if (!wire::goes_to_parts(request.operation)) return true;
+    if (!wire::goes_to_parts(request.operation) || wire::is_record_only(request.operation)) return true;
     const CatalogueVersion version = queue.parts ? queue.parts->version : CatalogueVersion{};
     if (request.parts_known && PLANTED(old_parts_pass)) return true;
     if (request.parts_known == version) {
@@ -40,6 +41,17 @@ bool DataRequest::check_parts() {
     response.error.outcome = call_.ambiguous() ? Outcome::unknown : Outcome::not_applied;
     finish(response);
     return false;
+}
+
+// Returns how long the request waits for a leader before it is served in another way; zero: until its deadline.
+Duration DataRequest::leader_patience() const {
+    const wire::Request& request = arrived_.request;
+    if (wire::is_record_only(request.operation)) return context_.env.tuning.leaderless_patience;
+    // A proxy may repeat an SDK's first attempt. If only one copy avoided its partition, both would be stored, so that
+    // happens only in queues whose owners have asked for several partitions at all times.
+    const bool is_sdk_send = request.token.sdk_call && std::holds_alternative<wire::SendRequest>(request.operation);
+    if (is_sdk_send && granted_.queue.min_partitions == 1) return Duration::zero();
+    return Duration::milliseconds(request.leader_patience_ms);
 }
 
 }  // namespace quern::balancer

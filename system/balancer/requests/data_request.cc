@@ -236,7 +236,7 @@ void DataRequest::ask() {
     options.deadline = arrived_.deadline;
     options.mutates = wire::mutates(request.operation);
     options.repeatable = !options.mutates || static_cast<bool>(request.token.session);
-    options.leader_patience = Duration::milliseconds(request.leader_patience_ms);
+    options.leader_patience = leader_patience();
     if (granted_.queue.parts) options.newest_partition = granted_.queue.parts->all.back().id;
     options.payer = identity_.tenant.user;
     if (poll_) {
@@ -256,6 +256,8 @@ void DataRequest::ask() {
 void DataRequest::replied(Result<GroupReply> result) {
     QUERN_ASSERT(state_ == State::asking);
     unpark();
+    if (!result && result.error().code == ErrorCode::not_leader && wire::is_record_only(arrived_.request.operation))
+        return deliver_record_from_catalogue();
     if (!result) return finish(std::move(result.error()));
     const Error& error = result->answer.summary.error;
     const ErrorCode code = error.code;
@@ -428,7 +430,26 @@ void DataRequest::deliver_status(const Answer& answer) {
     const auto head_bytes = static_cast<uint32_t>(answer.message.head.size());
     Result<wire::Response> response = wire::decode_response(answer.message.head, head_bytes);
     if (!response) return refuse(std::move(response.error()));
-    auto* status = std::get_if<wire::QueueStatusResponse>(&response->body);
+    deliver_with_record(std::move(*response));
+}
+
+// Normally the group vouches that the cached record is current, which spares the metadata group a read for each request.
+void DataRequest::deliver_record_from_catalogue() {
+    state_ = State::permitting;
+    permit_.ask_again(patience(), [this](Result<Granted> granted) {
+        if (!granted) return refuse(std::move(granted.error()));
+        granted_ = std::move(*granted);
+        wire::Response response;
+        response.queue = granted_.queue.id;
+        response.group = granted_.queue.group;
+        response.time = context_.catalogue.time();
+        response.body = wire::QueueStatusResponse{};
+        deliver_with_record(std::move(response));
+    });
+}
+
+void DataRequest::deliver_with_record(wire::Response response) {
+    auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
     if (status == nullptr) {
         return refuse(Error(ErrorCode::protocol_error, "the node's response is not a queue status"));
     }
@@ -436,7 +457,7 @@ void DataRequest::deliver_status(const Answer& answer) {
     status->record = *granted_.record;
     status->settings = context_.catalogue.settings();
     if (granted_.queue.foreign) status->record.tags.clear();
-    finish(*response);
+    finish(response);
 }
 
 // Ends the request with an error that is not the group's answer to it. If an earlier attempt may have been applied, the

@@ -4,6 +4,7 @@
 //   stale_catalogue, or a queue asked for by name is gone  → permitting anew, on a fresh catalogue
 //   needs_attributes                                       → recording (ensure_queue) → asking
 //   queue_moving                                           → pausing until the queue is open again → permitting anew
+//   no leader, for a status that wants only the record      → permitting anew, on a fresh catalogue → answered
 // Such turns are bounded (see Tuning), and there is a pause before each from the second on. The leader's answer is
 // passed on as it came; only the answer to `status` gets the queue's record added.
 // A first attempt by name whose queue may be newer than the request is not passed on: the client is referred to the id.
@@ -41,6 +42,7 @@ private:
     void refer_to(QueueId queue);
     void ask();
     bool check_parts();
+    Duration leader_patience() const;
     void plan_poll();
     wire::ForwardHeader header() const;
     void replied(Result<GroupReply> result);
@@ -60,6 +62,8 @@ private:
     void ask_permit();
     void deliver(Answer answer);
     void deliver_status(const Answer& answer);
+    void deliver_record_from_catalogue();
+    void deliver_with_record(wire::Response response);
     void deliver_after_courier(Answer answer);
     bool was_displaced(const Answer& answer) const;
     void deliver_after_pause(Answer answer);

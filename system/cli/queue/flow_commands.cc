@@ -23,7 +23,7 @@ struct PauseOptions {
 Result<int> change_pause(const GlobalOptions& global, const PauseOptions& options, bool pauses) {
     Result<std::unique_ptr<Session>> session = Session::open(global);
     if (!session) return fail(std::move(session.error()));
-    auto status = (*session)->ask_for<wire::QueueStatusResponse>(on_queue(options.queue, wire::QueueStatusRequest{}));
+    auto status = (*session)->ask_for<wire::QueueStatusResponse>(on_queue(options.queue, wire::queue_record_request));
     if (!status) return fail(std::move(status.error()));
     const int named = (options.receives && !options.sends ? 0 : sends_paused) |
                       (options.sends && !options.receives ? 0 : receives_paused);
@@ -114,7 +114,7 @@ Result<int> explain(const GlobalOptions& global, const ExplainOptions& options) 
 Result<int> list_sources(const GlobalOptions& global, const std::string& queue) {
     Result<std::unique_ptr<Session>> session = Session::open(global);
     if (!session) return fail(std::move(session.error()));
-    if (auto exists = (*session)->ask(on_queue(queue, wire::QueueStatusRequest{})); !exists)
+    if (auto exists = (*session)->ask(on_queue(queue, wire::queue_record_request)); !exists)
         return fail(std::move(exists.error()));
     std::vector<std::string> names;
     wire::ListQueuesRequest list;

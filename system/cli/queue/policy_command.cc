@@ -51,7 +51,7 @@ Result<int> set_policy(const GlobalOptions& global, const PolicyOptions& options
     }
     Result<std::unique_ptr<Session>> session = Session::open(global);
     if (!session) return fail(std::move(session.error()));
-    auto status = (*session)->ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::QueueStatusRequest{}));
+    auto status = (*session)->ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::queue_record_request));
     if (!status) return fail(std::move(status.error()));
     // A native client does not learn the cluster's feature level, except by a refusal.
     Result<void> replaced;

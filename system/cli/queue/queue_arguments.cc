@@ -93,7 +93,7 @@ private:
         const metadata::QueueName abroad{url->region + ':' + at_home.account, url->name};
         if (!home_region_.empty()) return abroad;
         // The cluster has no regions, or its balancer is too old to name its own.
-        const Result<wire::Response> status = session_->ask(on_queue(abroad.in_full(), wire::QueueStatusRequest{}));
+        const Result<wire::Response> status = session_->ask(on_queue(abroad.in_full(), wire::queue_record_request));
         if (status) return abroad;
         const ErrorCode code = status.error().code;
         if (code == ErrorCode::queue_does_not_exist || code == ErrorCode::access_denied) return at_home;

@@ -198,7 +198,7 @@ Result<std::vector<std::string>> keys_to_remove(Session& session, const std::str
                                                 const std::vector<std::string>& arguments) {
     const auto has_comma = [](const std::string& text) { return text.find(',') != std::string::npos; };
     if (std::ranges::none_of(arguments, has_comma)) return arguments;
-    const auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::QueueStatusRequest{}));
+    const auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::queue_record_request));
     if (!status && status.error().code != ErrorCode::access_denied) return fail(status.error());
     std::vector<std::string> keys;
     for (const std::string& argument : arguments) {
@@ -248,7 +248,7 @@ void add_queue_tag(CLI::App& group, Commands& commands) {
 }
 
 Result<int> show_owner(Session& session, const std::string& queue, bool json) {
-    auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::QueueStatusRequest{}));
+    auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::queue_record_request));
     if (!status) return fail(std::move(status.error()));
     if (!status->record.owner)
         return fail(ErrorCode::not_supported, "the queue was created by a version without owners");

@@ -27,7 +27,7 @@ Result<metadata::QueueRecord> record_in(Result<wire::Response> response) {
 }
 
 Result<metadata::QueueRecord> fetch_record(const QueueRequester& request, const std::string& queue) {
-    return record_in(request_on(request, queue, wire::QueueStatusRequest{}));
+    return record_in(request_on(request, queue, wire::queue_record_request));
 }
 
 // Policies, and names with a region, are checked against these.

@@ -63,7 +63,7 @@ void add_receive(CLI::App& app, Commands& commands) {
 // A request by id goes to that queue, whatever name it has.
 Result<void> check_part(Session& session, const wire::Request& request) {
     if (!request.queue) return {};
-    auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(request.queue_name, wire::QueueStatusRequest{}));
+    auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(request.queue_name, wire::queue_record_request));
     if (!status) return fail(std::move(status.error()));
     if (status->record.has_part(request.queue)) return {};
     const std::string text = fmt::format("queue {0} has no partition {1}; `quern queue show {0}` lists its partitions",

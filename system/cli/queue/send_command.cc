@@ -94,7 +94,7 @@ void print_line_failure(const Error& error, const LineReport& report, bool json)
 // Fails as a send would if the queue does not exist. A user who may only send cannot look a queue up, and so sends a
 // message that every queue refuses for its delay.
 Result<void> check_queue_exists(Session& session, const std::string& queue) {
-    const Result<wire::Response> status = session.ask(on_queue(queue, wire::QueueStatusRequest{}));
+    const Result<wire::Response> status = session.ask(on_queue(queue, wire::queue_record_request));
     if (status) return {};
     if (status.error().code != ErrorCode::access_denied) return fail(status.error());
     wire::SendRequest probe;

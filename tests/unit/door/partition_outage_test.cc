@@ -49,6 +49,22 @@ struct DoorPartitions : testing::Test, DoorSite {
                   12);
     }
 
+    void expect_record_without(size_t partition) {
+        cut({catalogue().find_queue(record().parts.all.at(partition).id)->group});
+        world.run_for(Duration::seconds(5));
+        EXPECT_TRUE(sqs.call("GetQueueUrl", R"("QueueName":"q")").field("QueueUrl").ends_with("/q"));
+        EXPECT_TRUE(
+            sqs.call("GetQueueAttributes", R"("AttributeNames":["QueueArn"])").field("QueueArn").ends_with(":q"));
+        SqsClient other(*this, 2);
+        ASSERT_EQ(other.call("TagQueue", R"("Tags":{"team":"a"})").status, 200);
+        EXPECT_EQ(sqs.call("ListQueueTags").field("team"), "a");
+        ASSERT_EQ(other.call("SetQueueAttributes", R"("Attributes":{"DelaySeconds":"7"})").status, 200);
+        EXPECT_EQ(sqs.call("GetQueueAttributes", R"("AttributeNames":["DelaySeconds"])").field("DelaySeconds"), "7");
+        EXPECT_EQ(attributes().status, 503) << "counts would be too low";
+        EXPECT_EQ(sqs.call("GetQueueAttributes", R"("AttributeNames":["ApproximateNumberOfMessagesDelayed"])").status,
+                  503);
+    }
+
     SqsClient sqs{*this};
 };
 
@@ -69,6 +85,28 @@ TEST_F(DoorPartitions, the_attributes_read_back_and_wrong_ones_are_refused) {
 TEST_F(DoorPartitions, first_attempts_avoid_a_further_partition) { expect_sends_to_avoid(2); }
 
 TEST_F(DoorPartitions, first_attempts_avoid_the_first_partition) { expect_sends_to_avoid(0); }
+
+TEST_F(DoorPartitions, the_record_can_be_read_without_a_further_partition) { expect_record_without(2); }
+
+TEST_F(DoorPartitions, the_record_can_be_read_without_the_first_partition) { expect_record_without(0); }
+
+TEST_F(DoorPartitions, without_a_minimum_a_repeated_first_attempt_is_stored_once_across_an_outage) {
+    ASSERT_EQ(sqs.call("SetQueueAttributes", R"("Attributes":{"QuernMinPartitions":"1"})").status, 200);
+    const std::vector<std::string> ids = send_many("a", 1);
+    cut({catalogue().find_queue(record().parts.all.at(1).id)->group});
+    world.run_for(Duration::seconds(5));
+    bool failed = false;
+    for (size_t i = 0; i < ids.size() && !failed; ++i) {
+        SqsClient proxy(*this, 2);
+        proxy.set_invocation("a" + std::to_string(i), 1);
+        const SqsAnswer answer = proxy.send("x");
+        failed = answer.status >= 500;
+        EXPECT_TRUE(failed || answer.field("MessageId") == ids[i]) << answer.body;
+    }
+    EXPECT_TRUE(failed) << "no send belonged to the partition";
+    cut({});
+    EXPECT_EQ(attributes().field("ApproximateNumberOfMessages"), "12");
+}
 
 TEST_F(DoorPartitions, a_retry_waits_for_the_partition_that_may_have_its_message) {
     const std::vector<std::string> ids = send_many("a", 1);

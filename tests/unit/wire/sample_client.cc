@@ -53,7 +53,7 @@ Operation operation(Prng& prng, size_t alternative, Arena& arena) {
             })};
         case 4: return PurgeRequest{};
         case 5: return PeekRequest{MessageSeq(prng.next()), number32(prng)};
-        case 6: return QueueStatusRequest{};
+        case 6: return QueueStatusRequest{prng.chance(1, 2)};
         case 7: return CreateQueueRequest{attributes(prng), tags(prng), policies(prng)};
         case 8: return DeleteQueueRequest{};
         case 9:
