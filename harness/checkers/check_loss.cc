@@ -43,30 +43,27 @@ public:
 
     bool is_lost(MessageKey key, const MessageStory& story) const {
         if (story.queue.empty() || message_may_be_deleted(index_, story)) return false;
-        const std::vector<OpPart> senders = index_.possible_senders(story);
-        // The message was stored after `born_ns`, and was still there at some time after `alive_ns`.
-        int64_t born_ns = senders.empty() ? 0 : never_ns;
-        for (const OpPart& send : senders) born_ns = std::min(born_ns, send.op->invoked_ns);
-        int64_t alive_ns = born_ns;
-        for (const OpPart& lease : story.leases) alive_ns = std::max(alive_ns, lease.op->invoked_ns);
+        const Life life = life_of(story);
         const ClusterTime sent = sent_at_least(story);
-        if (may_be_removed(story.queue, key.first, sent, {born_ns, alive_ns})) return false;
-        if (!may_have_left(story.queue, {born_ns, alive_ns})) return true;
+        if (may_be_removed(story.queue, key.first, sent, life)) return false;
+        if (!may_have_left(story.queue, life)) return true;
+        const int64_t alive_ns = life.alive_ns;
         for (const std::string& name : index_.queue(story.queue).reachable) {
             if (may_be_removed(name, {}, sent, {alive_ns, alive_ns})) return false;
         }
         if (story.sighting() != nullptr) return !has_later_copy(story, story.sighting()->seen().hash, alive_ns);
-        return std::ranges::none_of(
-            senders, [&](const OpPart& send) { return has_later_copy(story, send.sent().hash, alive_ns); });
+        return std::ranges::none_of(index_.possible_senders(story), [&](const OpPart& send) {
+            return has_later_copy(story, send.sent().hash, alive_ns);
+        });
     }
 
     // A hostile client's responses are not recorded, so the content of what it deletes is unknown. If it deleted a
     // message that nobody sent, that may be this one's copy. Each accounts for one message.
     bool claim_unseen_copy(const MessageStory& story) {
-        const int64_t alive_ns = story.leases.empty() ? 0 : story.leases.back().op->invoked_ns;
-        if (!may_have_left(story.queue, {0, alive_ns})) return false;
+        const Life life = life_of(story);
+        if (!may_have_left(story.queue, life)) return false;
         const std::set<std::string>& reachable = index_.queue(story.queue).reachable;
-        const auto copy = std::find_if(unseen_copies_.upper_bound(alive_ns), unseen_copies_.end(),
+        const auto copy = std::find_if(unseen_copies_.upper_bound(life.alive_ns), unseen_copies_.end(),
                                        [&](const auto& entry) { return reachable.contains(entry.second); });
         if (copy == unseen_copies_.end()) return false;
         unseen_copies_.erase(copy);
@@ -80,10 +77,20 @@ private:
         if (found != story.deletes.end()) unseen_copies_.emplace(found->op->invoked_ns, found->op->queue);
     }
 
+    // The message was stored after `born_ns`, and was still there at some time after `alive_ns`.
     struct Life {
         int64_t born_ns = 0;
         int64_t alive_ns = 0;
     };
+
+    Life life_of(const MessageStory& story) const {
+        const std::vector<OpPart> senders = index_.possible_senders(story);
+        int64_t born_ns = senders.empty() ? 0 : never_ns;
+        for (const OpPart& send : senders) born_ns = std::min(born_ns, send.op->invoked_ns);
+        int64_t alive_ns = born_ns;
+        for (const OpPart& lease : story.leases) alive_ns = std::max(alive_ns, lease.op->invoked_ns);
+        return {born_ns, alive_ns};
+    }
 
     ClusterTime sent_at_least(const MessageStory& story) const {
         if (story.sighting() != nullptr && story.sighting()->seen().sent.ms != 0) return story.sighting()->seen().sent;

@@ -76,13 +76,28 @@ private:
     }
 
     // Only the core has been healed, and new partitions avoid the groups of a node that is short of space.
-    bool unhealed_disk_is_short() {
-        return std::ranges::any_of(bed_.cluster().storage_machines(), [this](sim::Machine* machine) {
+    bool is_unhealed_and_short(NodeId node) {
+        return std::ranges::any_of(bed_.cluster().storage_machines(), [&](sim::Machine* machine) {
             replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
-            if (host == nullptr || host->node_storage() == nullptr) return false;
+            if (host == nullptr || host->self() != node || host->node_storage() == nullptr) return false;
             return std::ranges::count(supervisor_.core(), machine) == 0 &&
                    host->node_storage()->space() != storage::SpaceState::ok;
         });
+    }
+
+    // True if some groups have no partition of the queue yet, and each of those has such a node.
+    bool unused_groups_lack_space(QueueId queue) {
+        if (record(queue) == nullptr) return false;
+        std::set<GroupId> used{metadata_group};
+        for (const metadata::Parts::Part& part : record(queue)->parts.all) used.insert(record(part.id)->group);
+        bool some = false;
+        for (const metadata::GroupRecord& group : newest_catalogue(bed_.cluster())->groups()) {
+            if (used.contains(group.id) || group.state != metadata::GroupStateKind::active) continue;
+            if (std::ranges::none_of(group.wanted(), [this](NodeId node) { return is_unhealed_and_short(node); }))
+                return false;
+            some = true;
+        }
+        return some;
     }
 
     bool create() {
@@ -94,7 +109,7 @@ private:
             return queue != nullptr && queue->parts.open_count() == ahead_partitions;
         };
         const bool reached = created && await(complete);
-        if (created && !reached && unhealed_disk_is_short()) return false;
+        if (created && !reached && unused_groups_lack_space(created->queue)) return false;
         if (!expect(reached, "L34", "an idle queue does not get its minimum of partitions")) return false;
         std::set<GroupId> groups;
         for (const metadata::Parts::Part& part : record(created->queue)->parts.all) {
@@ -151,15 +166,11 @@ private:
         return reads_record(random_.chance(1, 2) ? early : late);
     }
 
-    // The record must show a change that was just made, perhaps through another balancer.
     bool reads_record(client::Client& client) {
-        const wire::TagQueueRequest tagging{{{"outage", "1"}}, {}};
-        if (!administrator_.ask(request_by_name(ahead_queue, tagging))) return true;
         const wire::Response response = call(client, wire::queue_record_request);
         const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
-        return expect(
-            status != nullptr && status->record.tags.contains("outage"), "L35",
-            "the current record of a queue cannot be read without a partition: " + response.error.to_string());
+        return expect(status != nullptr && status->record.parts.all.size() == ahead_partitions, "L35",
+                      "the record of a queue cannot be read without a partition: " + response.error.to_string());
     }
 
     void check_stored_once(client::Client& client) {

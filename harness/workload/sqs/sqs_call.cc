@@ -280,6 +280,7 @@ void SqsCall::on_final(SqsResult result) {
 void SqsCall::lose_response(SqsResult result) {
     lost_ = result;
     lost_begun_ = begun_;
+    lost_had_rival_ = details_.doubtful > 0;
     result.details = details_;
     if (parts_.on_late_retry) details_.violation.clear();
     details_.doubtful += has_effect() ? 1 : 0;
@@ -300,7 +301,7 @@ void SqsCall::on_retry_after_success(SqsResult result) {
         note(details_, result.details.violation);
         // If two attempts may have leased messages, each in its partition, a retry returns those of one.
         const QueueId partition = result.response->queue;
-        const bool of_other_attempt = partition && partition != lost_->response->queue && details_.doubtful > 1;
+        const bool of_other_attempt = partition && partition != lost_->response->queue && lost_had_rival_;
         if (!of_other_attempt) details_.withheld = result.details.withheld;
         return finish(std::move(result));
     }

@@ -84,6 +84,7 @@ private:
     uint64_t corrupted_before_ = 0;
     std::optional<SqsResult> lost_;  // the success that the call takes for lost
     Instant lost_begun_;
+    bool lost_had_rival_ = false;  // an earlier attempt may have been in flight together with it
     std::unique_ptr<HttpConnection> connection_;
     OwnedTimer timer_;
 };

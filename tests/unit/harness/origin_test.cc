@@ -38,18 +38,31 @@ TEST(NoLoss, a_stale_delete_is_no_excuse_and_a_lost_answer_is_one) {
     EXPECT_TRUE(h.fails("Q1"));
 }
 
-TEST(NoLoss, a_copy_that_a_hostile_client_deleted_accounts_for_one_redriven_message) {
-    WrittenHistory h;
+// Adds a redrive at 20 ms, and a delete in its destination at 30 ms of a message that no response has shown.
+Operation& delete_unseen_copy(WrittenHistory& h) {
     Operation& creation = h.add(OpKind::create_queue, 2, 3);
     creation.queue = "source";
     creation.at.queue = QueueId(8);
     creation.attributes = h.history.operations[0].attributes;
-    h.send(10, "a", 1);
     h.add(OpKind::redrive, 20, 21).redrives = {{1, queue::RedriveState::running, "source"}};
     Operation& deletion = h.remove(30, 1, 1);
     deletion.queue = "source";
     deletion.receipts[0].receipt.queue = QueueId(8);
     WrittenHistory::lose(deletion);
+    return deletion;
+}
+
+TEST(NoLoss, a_hostile_delete_does_not_account_for_a_later_message) {
+    WrittenHistory h;
+    delete_unseen_copy(h).hostile = true;
+    h.send(5000, "a", 1);
+    EXPECT_TRUE(h.fails("Q1"));
+}
+
+TEST(NoLoss, a_copy_that_a_hostile_client_deleted_accounts_for_one_redriven_message) {
+    WrittenHistory h;
+    h.send(10, "a", 1);
+    Operation& deletion = delete_unseen_copy(h);
     EXPECT_TRUE(h.fails("Q1"));
     deletion.hostile = true;
     EXPECT_FALSE(h.fails("Q1")) << h.words;
