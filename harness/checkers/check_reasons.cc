@@ -72,9 +72,8 @@ std::map<std::string, uint64_t> check_reasons(const History& history, const Dist
         const Disturbance* cause = disturbances.find(op, Excuse::service);
         ++calls;
         ++(cause == nullptr ? strict : excused[cause->reason]);
-        const int64_t timeout_ms =
-            std::min(bounds.short_timeout_ms, op.kind == OpKind::receive ? bounds.short_receive_timeout_ms : INT64_MAX);
-        const bool gave_up = comes_of_faults(op.error) && (op.returned_ns - op.invoked_ns) / 1'000'000 >= timeout_ms;
+        const bool gave_up =
+            comes_of_faults(op.error) && (op.returned_ns - op.invoked_ns) / 1'000'000 >= bounds.short_timeout_ms;
         if (!gave_up && !has_reason(op, op.error, disturbances)) {
             verdict.add("Q21", "a call failed, and no fault explains it: " + to_string(op), op.returned_ns);
         } else if (!has_reason(op, op.sqs.retried_after, disturbances)) {

@@ -91,9 +91,8 @@ LatencyBounds latency_bounds(const RunPlan& plan) {
     const int64_t waits = plan.dead_letters == 0 ? 0 : plan.partitions != 0 ? 3 : 1;
     // Each permission that a tour takes away makes other calls start again. That may outlast a hurried client.
     const bool hurried = plan.request_timeout_ms < (plan.tours != 0 ? call_ms_max(plan) : quick_call_ms_max);
-    const int64_t dead_letters_ms = waits * usual_tuning.dead_letter_wait.to_milliseconds();
-    return {call_ms_max(plan), dead_letters_ms, hurried ? plan.request_timeout_ms : INT64_MAX,
-            plan.request_timeout_ms < dead_letters_ms ? plan.request_timeout_ms : INT64_MAX};
+    return {call_ms_max(plan), waits * usual_tuning.dead_letter_wait.to_milliseconds(),
+            hurried ? plan.request_timeout_ms : INT64_MAX};
 }
 
 // Adds what no event marks: limits that the workload may reach at any time, and cluster time that may have gone wrong.

@@ -423,7 +423,9 @@ void DataRequest::deliver_after_courier(Answer answer) {
     Callback<void()> delivered;
     if (waits) delivered = awaits_courier_->wrap(give);
     if (!context_.couriers.send(granted_.queue.id, std::move(delivered)) || !waits) return give();
-    pause_timer_.start(std::min(patience(), context_.env.clock.now() + context_.env.tuning.dead_letter_wait), give);
+    // The client needs the rest of its time for the response, and for other partitions.
+    const Instant now = context_.env.clock.now();
+    pause_timer_.start(now + std::min((patience() - now) / 4, context_.env.tuning.dead_letter_wait), give);
 }
 
 void DataRequest::deliver_status(const Answer& answer) {

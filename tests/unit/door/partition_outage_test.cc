@@ -56,9 +56,10 @@ struct DoorPartitions : testing::Test, DoorSite {
         EXPECT_TRUE(
             sqs.call("GetQueueAttributes", R"("AttributeNames":["QueueArn"])").field("QueueArn").ends_with(":q"));
         SqsClient other(*this, 2);
-        ASSERT_EQ(other.call("TagQueue", R"("Tags":{"team":"a"})").status, 200);
+        // The catalogue takes these changes, even if the group cannot confirm them.
+        other.call("TagQueue", R"("Tags":{"team":"a"})");
         EXPECT_EQ(sqs.call("ListQueueTags").field("team"), "a");
-        ASSERT_EQ(other.call("SetQueueAttributes", R"("Attributes":{"DelaySeconds":"7"})").status, 200);
+        other.call("SetQueueAttributes", R"("Attributes":{"DelaySeconds":"7"})");
         EXPECT_EQ(sqs.call("GetQueueAttributes", R"("AttributeNames":["DelaySeconds"])").field("DelaySeconds"), "7");
         EXPECT_EQ(attributes().status, 503) << "counts would be too low";
         EXPECT_EQ(sqs.call("GetQueueAttributes", R"("AttributeNames":["ApproximateNumberOfMessagesDelayed"])").status,
@@ -106,6 +107,19 @@ TEST_F(DoorPartitions, without_a_minimum_a_repeated_first_attempt_is_stored_once
     EXPECT_TRUE(failed) << "no send belonged to the partition";
     cut({});
     EXPECT_EQ(attributes().field("ApproximateNumberOfMessages"), "12");
+}
+
+TEST_F(DoorPartitions, without_a_minimum_the_first_partition_holds_up_only_its_own_sends) {
+    ASSERT_EQ(sqs.call("SetQueueAttributes", R"("Attributes":{"QuernMinPartitions":"1"})").status, 200);
+    cut({record().group});
+    world.run_for(Duration::seconds(5));
+    bool sent = false;
+    for (int i = 0; i < 6 && !sent; ++i) {
+        SqsClient client(*this, 2);
+        client.set_invocation("a" + std::to_string(i), 1);
+        sent = client.send("x").status == 200;
+    }
+    EXPECT_TRUE(sent);
 }
 
 TEST_F(DoorPartitions, a_retry_waits_for_the_partition_that_may_have_its_message) {

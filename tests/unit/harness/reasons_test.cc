@@ -110,16 +110,6 @@ TEST(Reasons, a_client_with_a_timeout_below_the_bound_may_use_it_up) {
     EXPECT_FALSE(passes(written, {}, {.short_timeout_ms = 700}));
 }
 
-TEST(Reasons, only_a_receive_may_use_up_a_timeout_below_the_wait_for_dead_letters) {
-    WrittenHistory written;
-    Operation& call = written.add(OpKind::receive, 10, 410);
-    WrittenHistory::fail(call, ErrorCode::timed_out);
-    EXPECT_TRUE(passes(written, {}, {.short_receive_timeout_ms = 400}));
-    EXPECT_FALSE(passes(written, {}, {.short_receive_timeout_ms = 700}));
-    call.kind = OpKind::send;
-    EXPECT_FALSE(passes(written, {}, {.short_receive_timeout_ms = 400}));
-}
-
 TEST(Reasons, only_the_wait_of_a_queue_begins_again_when_that_is_created_again) {
     WrittenHistory written;
     Operation& poll = written.add(OpKind::receive, 10, 7'010);

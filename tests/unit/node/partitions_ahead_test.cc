@@ -25,15 +25,18 @@ struct PartitionsAhead : testing::Test, Site {
         return libraries.emplace_back(host.env(),
                                       client::Options{cluster.client_endpoints(), admin_key_id, admin_secret});
     }
-    static Answer begin(client::Client& client, wire::Operation operation) {
+    static Answer begin(client::Client& client, wire::Operation operation, const client::CallOptions& options = {}) {
         wire::Request request;
         request.queue_name = "q";
         request.operation = std::move(operation);
         Answer answer = std::make_shared<std::optional<wire::Response>>();
-        client.call(std::move(request), [answer](Result<wire::Response> response) {
-            *answer = response.value_or(wire::Response{});
-            if (!response) (*answer)->error = response.error();
-        });
+        client.call(
+            std::move(request),
+            [answer](Result<wire::Response> response) {
+                *answer = response.value_or(wire::Response{});
+                if (!response) (*answer)->error = response.error();
+            },
+            options);
         return answer;
     }
     wire::Response await(const Answer& answer) {
@@ -77,6 +80,23 @@ TEST_F(PartitionsAhead, appear_at_once_in_the_groups_that_exist) {
 TEST_F(PartitionsAhead, get_new_groups_and_share_them_only_beyond_two_for_each_node) {
     EXPECT_LT(create(8), Duration::seconds(10));
     EXPECT_EQ(groups_used(), 6u);
+}
+
+TEST_F(PartitionsAhead, a_receive_does_not_use_up_its_timeout_while_dead_letters_move) {
+    const QueueId dead = ask("dead", wire::CreateQueueRequest{}).queue;
+    const metadata::QueuePolicies policies{.dead_letter_queue = "dead"};
+    id = call(sender, wire::CreateQueueRequest{{.receives_max = 1, .visibility_ms = 100}, {}, policies}).queue;
+    ASSERT_NE(group_of(id), group_of(dead));
+    for (Machine* one : cluster.storage_machines()) one->fault_points().set_cut_groups({group_of(dead)});
+    const wire::SendRequest send{{queue::SendEntry{as_bytes(std::string_view("x")), 1}}};
+    ASSERT_EQ(call(sender, send).error.code, ErrorCode::ok);
+    ASSERT_EQ(std::get<wire::ReceiveResponse>(call(sender, wire::ReceiveRequest{1, 0}).body).messages.size(), 1U);
+    world.run_for(Duration::milliseconds(200));
+    const SimTime start = world.now();
+    const Answer empty = begin(sender, wire::ReceiveRequest{1, 0}, {.timeout = Duration::milliseconds(200)});
+    EXPECT_EQ(await(empty).error.code, ErrorCode::ok);
+    EXPECT_GT(world.now() - start, Duration::milliseconds(20)) << "it did not wait for the dead letter";
+    EXPECT_LT(world.now() - start, Duration::milliseconds(100));
 }
 
 TEST_F(PartitionsAhead, need_no_automatic_balancing) {
