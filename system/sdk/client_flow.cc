@@ -36,7 +36,7 @@ std::vector<Redrive> redrives_of(const wire::QueueStatusResponse& status) {
 void explain_message(Engine& engine, const std::string& queue, queue::MessageId id,
                      Completion<std::vector<Finding>> done) {
     engine.ask(
-        queue, {}, wire::QueueStatusRequest{},
+        queue, {}, wire::queue_record_request,
         [&engine, queue, id, done = std::move(done)](quern::Result<wire::Response> response) mutable {
             if (!response) return done(to_api(response.error()));
             const auto* status = std::get_if<wire::QueueStatusResponse>(&response->body);

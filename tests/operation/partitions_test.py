@@ -62,10 +62,9 @@ class Outage(SiteTest):
         bodies = [str(number) for number in range(8)]
         for body in bodies:
             site.quern("send", "jobs", body)
-        received = [site.json("receive", "jobs", "--visibility", "1h")["body"] for _ in bodies]
-        self.assertEqual(sorted(received), bodies)
-        site.quern("queue", "pause", "jobs")
-        self.refused(site.quern("send", "jobs", "late", check=False), 1, "paused")
+        received = [site.json("receive", "jobs", "--visibility", "1h") for _ in bodies]
+        self.assertEqual(sorted(message["body"] for message in received), bodies)
+        self.assertIn("leased", site.quern("explain", "jobs", received[0]["id"]).stdout)
 
         for node in stopped:
             node.start()

@@ -91,7 +91,7 @@ Result<int> explain(const GlobalOptions& global, const ExplainOptions& options) 
     wire::Request request = on_queue(options.queue, wire::ExplainRequest{});
     if (!options.message.empty()) {
         auto status =
-            (*session)->ask_for<wire::QueueStatusResponse>(on_queue(options.queue, wire::QueueStatusRequest{}));
+            (*session)->ask_for<wire::QueueStatusResponse>(on_queue(options.queue, wire::queue_record_request));
         if (!status) return fail(std::move(status.error()));
         const Result<queue::MessageId> id = message_named(options.message, (*session)->client().cluster());
         if (!id) return fail(id.error());
