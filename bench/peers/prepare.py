@@ -55,6 +55,6 @@ def build_load(quern: Path) -> Path:
     install(LOAD_PACKAGES)
     say("building the load generator")
     folder = ROOT / "build/peers/load"
-    call("cmake", "-S", ROOT / "bench/peers/load", "-B", folder, "-G", "Ninja", f"-DQUERN={quern}")
+    call("cmake", "--fresh", "-S", ROOT / "bench/peers/load", "-B", folder, "-G", "Ninja", f"-DQUERN={quern}")
     call("cmake", "--build", folder, "--parallel", len(os.sched_getaffinity(0)))
     return folder / "load"
