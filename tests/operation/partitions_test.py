@@ -64,7 +64,7 @@ class Outage(SiteTest):
             site.quern("send", "jobs", body)
         received = [site.json("receive", "jobs", "--visibility", "1h") for _ in bodies]
         self.assertEqual(sorted(message["body"] for message in received), bodies)
-        self.assertIn("leased", site.quern("explain", "jobs", received[0]["id"]).stdout)
+        self.assertIn("a consumer has it", site.quern("explain", "jobs", received[0]["id"]).stdout)
 
         for node in stopped:
             node.start()
