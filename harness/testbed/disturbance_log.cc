@@ -4,6 +4,7 @@
 #include <set>
 
 #include "sim/faults/plan_generate.h"
+#include "system/link/link.h"
 
 namespace quern::harness {
 
@@ -21,6 +22,14 @@ bool leads_catalogue(sim::Cluster& cluster, const sim::Machine& machine) {
     if (host == nullptr) return false;
     const auto found = host->groups().find(metadata_group);
     return found != host->groups().end() && found->second->status().role == raft::Role::leader;
+}
+
+bool has_unanswered_logins(sim::Cluster& cluster, const sim::Machine& machine) {
+    node::Node* node = cluster.node_on(machine);
+    if (node == nullptr || node->balancer() == nullptr) return false;
+    OpenWork work;
+    node->balancer()->list_work(work);
+    return work.amounts().contains("handshakes");
 }
 
 bool has_all_its_data(sim::Cluster& cluster, const sim::Machine& machine) {
@@ -168,7 +177,12 @@ void DisturbanceLog::node_died(const sim::Machine& machine) {
     if (!down_.contains(machine.index())) {
         down_[machine.index()] = add({node_down, Excuse::service, times_.usual()}, {now_ns(), never_ns}, {{&machine}});
     }
-    if (!machine.powered()) windows_[down_[machine.index()]].recovery = times_.after_loss();
+    if (machine.powered()) return;
+    windows_[down_[machine.index()]].recovery = times_.after_loss();
+    // A client that waits for the response to its login sends nothing, so it gets no reset, and waits for its timeout.
+    if (has_unanswered_logins(bed_.cluster(), machine))
+        add_instant({"network", Excuse::service, link::Link::Options{}.handshake_timeout + times_.reconnection()},
+                    machine);
 }
 
 void DisturbanceLog::node_started(const sim::Machine& machine) {
