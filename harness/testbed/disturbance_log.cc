@@ -4,13 +4,13 @@
 #include <set>
 
 #include "sim/faults/plan_generate.h"
-#include "system/link/link.h"
 
 namespace quern::harness {
 
 namespace {
 
 constexpr std::string_view node_down = "node_down";
+constexpr Duration login_step_timeout = Duration::seconds(5);  // a client's link::Link::Options::handshake_timeout
 
 bool is_client_machine(const sim::Machine* machine) {
     const std::string& name = machine->name();
@@ -181,8 +181,7 @@ void DisturbanceLog::node_died(const sim::Machine& machine) {
     windows_[down_[machine.index()]].recovery = times_.after_loss();
     // A client that waits for the response to its login sends nothing, so it gets no reset, and waits for its timeout.
     if (has_unanswered_logins(bed_.cluster(), machine))
-        add_instant({"network", Excuse::service, link::Link::Options{}.handshake_timeout + times_.reconnection()},
-                    machine);
+        add_instant({"network", Excuse::service, login_step_timeout + times_.reconnection()}, machine);
 }
 
 void DisturbanceLog::node_started(const sim::Machine& machine) {
