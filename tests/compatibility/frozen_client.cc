@@ -7,6 +7,7 @@
 #include <iostream>
 #include <type_traits>
 
+// NOLINTBEGIN(performance-unnecessary-value-param): programs that copy their callbacks must keep compiling
 namespace {
 
 using namespace std::chrono_literals;
@@ -164,6 +165,7 @@ static_assert(std::is_same_v<quern::api::Client, Client>);
 static_assert(std::is_same_v<decltype(Message::sent), milliseconds>);
 
 }  // namespace
+// NOLINTEND(performance-unnecessary-value-param)
 
 int main() {
     try {

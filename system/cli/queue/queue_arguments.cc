@@ -88,9 +88,9 @@ private:
         const Result<sqs::QueueUrl> url = parse_queue_reference(reference);
         if (!url) return fail(url.error());
         if (Result<void> known = learn_home(); !known) return fail(std::move(known.error()));
-        const metadata::QueueName at_home{url->account.empty() ? own_account_ : url->account, url->name};
+        metadata::QueueName at_home{url->account.empty() ? own_account_ : url->account, url->name};
         if (url->region.empty() || url->region == home_region_) return at_home;
-        const metadata::QueueName abroad{url->region + ':' + at_home.account, url->name};
+        metadata::QueueName abroad{url->region + ':' + at_home.account, url->name};
         if (!home_region_.empty()) return abroad;
         // The cluster has no regions, or its balancer is too old to name its own.
         const Result<wire::Response> status = session_->ask(on_queue(abroad.in_full(), wire::queue_record_request));

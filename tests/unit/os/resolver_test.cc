@@ -138,6 +138,7 @@ TEST_F(Resolving, a_slow_name_delays_no_other_and_is_looked_up_once) {
 
 TEST_F(Resolving, more_names_than_threads_wait_for_their_turn) {
     std::vector<Outcome> outcomes;
+    outcomes.reserve(2 * Resolver::threads_max);
     for (size_t i = 0; i < 2 * Resolver::threads_max; ++i) outcomes.push_back(begin("host" + std::to_string(i)));
     for (const Outcome& outcome : outcomes) EXPECT_EQ(await(outcome), "not_found");
 }
