@@ -4,6 +4,7 @@ import contextlib
 import io
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -225,6 +226,30 @@ class ClangTidy(Repository):
         (self.build / "compile_commands.json").write_text(json.dumps(entries))
         self.expect(0)
 
+    def test_a_module_is_one_unit_and_findings_name_their_own_lines(self):
+        self.write({"m/a.cc": '#include <vector>\n#include "b.h"\nint one() { return 1; }',
+                    "m/b.cc": "#include <vector>\n\n" + BAD_CC, "m/b.h": "#pragma once\n",
+                    "m/unused.h": "#pragma once\ninline int* none() { return 0; }\n"})
+        with mock.patch("subprocess.run", wraps=subprocess.run) as run:
+            output = self.expect(1)
+        self.assertEqual(sum("--quiet" in call.args[0] for call in run.call_args_list), 1)
+        self.assertEqual(sorted(re.findall(r"(?m)/(m/.*?:\d+):.*\[([\w-]+),", output)),
+                         [("m/b.cc:3", "modernize-use-nullptr"), ("m/unused.h:2", "modernize-use-nullptr")])
+
+    def test_checks_of_the_main_file_reach_every_source(self):
+        self.write({"m/a.cc": "#include <vector>\nusing std::vector;  // no vector follows\n",
+                    "m/b.cc": "#include <vector>\nstd::vector<int> numbers() { return {}; }\n",
+                    "m/c.cc": "#include <vector>\n#include <vector>\n"})
+        output = self.expect(1)
+        self.assertRegex(output, "m/a.cc:2:.*misc-unused-using-decls")
+        self.assertRegex(output, "m/c.cc:2:.*readability-duplicate-include")
+
+    def test_files_whose_private_names_collide_are_still_checked(self):
+        self.write({"m/a.cc": "static int one() { return 1; }\n", "m/b.cc": "static int one() { return 1; }\n"})
+        self.expect(0)
+        self.write({"m/c.cc": BAD_CC})
+        self.assertRegex(self.expect(1), "m/c.cc:1:.*modernize-use-nullptr")
+
     def test_cache(self):
         def runs(status):
             with mock.patch("subprocess.run", wraps=subprocess.run) as run:
@@ -250,9 +275,9 @@ class Environment(Repository):
     def test_packages(self):
         self.assertEqual(self.expect(0, first="--packages"), "shellcheck\n")
         self.write({"tests/a_test.py": "", "a.h": ""})
-        self.assertEqual(self.expect(0, first="--packages"), "flake8\nshellcheck\nclang-tidy-14\n")
+        self.assertEqual(self.expect(0, first="--packages"), "flake8\nshellcheck\nclang-tidy-22\n")
         self.write({"bench/peers/load/nats.cc": ""})
-        self.assertEqual(self.expect(0, "clang-tidy", first="--packages"), "clang-tidy-14\nlibnats-dev\n")
+        self.assertEqual(self.expect(0, "clang-tidy", first="--packages"), "clang-tidy-22\nlibnats-dev\n")
 
     def test_missing_linter(self):
         (self.folder / "git").symlink_to(shutil.which("git"))
