@@ -32,6 +32,7 @@ function(quern_tests name path)
     list(TRANSFORM ARG_SOURCES PREPEND ${PROJECT_SOURCE_DIR}/)
     list(TRANSFORM ARG_MODULES PREPEND quern_)
     add_executable(test_${name} ${sources})
+    add_dependencies(test_${name} joined_${name})
     quern_unity(test_${name} ${ARG_SOURCES})
     target_link_libraries(test_${name} PRIVATE ${ARG_MODULES} ${ARG_LIBS} quern_test_paths GTest::gtest_main)
     quern_precompiled(test_${name} tests)
@@ -101,12 +102,12 @@ quern_tests(integration tests/integration EXCEPT chaos MODULES sdk os simworld w
 target_compile_definitions(test_integration PRIVATE QUERN_PROGRAM="$<TARGET_FILE:quern>")
 add_dependencies(test_integration quern quernd)
 
-quern_tests(tidy tests/tidy)
-add_test(NAME tidy.format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/format.sh --check)
-set_tests_properties(tidy.format PROPERTIES SKIP_RETURN_CODE 77)
+if(QUERN_FULL_TESTS)  # `./quern lint` runs them, too
+    quern_tests(tidy tests/tidy)
+    add_test(NAME tidy.format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/format.sh --check)
+    set_tests_properties(tidy.format PROPERTIES SKIP_RETURN_CODE 77)
+endif()
 include(tidy/headers.cmake)
-add_test(NAME lint.new_files COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lint/lint.py ${PROJECT_BINARY_DIR})
-set_tests_properties(lint.new_files PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 4800)
 
 if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT QUERN_PROFILE AND NOT QUERN_SANITIZE)  # others are not fortified
     foreach(program quern quernd)

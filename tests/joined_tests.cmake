@@ -1,6 +1,9 @@
 # With QUERN_UNITY the files of a test program are compiled together, like those of a module (docs/adr/0006). Most of a
 # file's time goes into headers and templates that its neighbours use as well.
 
+# The generated files that clang-tidy reads.
+add_custom_target(lint_inputs DEPENDS quern_proto)
+
 # Sets `result` to what is compiled in place of the sources: files written by join_files.cmake, and the sources that
 # stay alone. A source is joined if its name ends in _test.cc, it defines no macro, and its tests lie in its one
 # unnamed namespace. That is looked at only when cmake configures.
@@ -29,5 +32,7 @@ function(quern_join_tests result name)
                                    -DOUTPUT=${piece} -P ${script})
         list(APPEND pieces ${piece})
     endforeach()
+    add_custom_target(joined_${name} DEPENDS ${pieces})
+    add_dependencies(lint_inputs joined_${name})
     set(${result} ${pieces} ${batches_alone} ${alone} PARENT_SCOPE)
 endfunction()

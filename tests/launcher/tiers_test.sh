@@ -62,10 +62,20 @@ did_not '^quern '
 run test -R raft
 did '^cmake .*--preset dev -DBUILD_TESTING=ON'
 did '^apt-get install .*python3-boto3'
-did '^apt-get install .*flake8'
+did_not '^apt-get install .*(flake8|clang)'
 did '^run_tests.sh .*/build/dev .* -R raft$'
 did_not '^apt-get install .*(chromium|prometheus|awscli|valgrind|libclang-rt)'
 ! grep -q core.cc checkout/build/dev/edited_files || fail "a tier does not build the batches of CI"
+
+run lint >linted
+did '^apt-get install .*flake8'
+did '^ninja .*/build/lint -j [0-9]+ lint_inputs test_tidy$'
+did '^run_tests.sh .*/build/lint .* -R .tidy'
+grep -q flake8 linted || fail "the linters did not run"
+cp checkout/tests/lint/lint.py clean.py
+echo 'import sys; sys.exit("--packages" not in sys.argv)' >checkout/tests/lint/lint.py
+if run lint; then fail "a finding does not fail the command"; fi
+mv clean.py checkout/tests/lint/lint.py
 
 run test raft --gtest_filter=A
 did '^ninja .* -j [0-9]+ test_raft$'
