@@ -1,4 +1,4 @@
-// The gateway's routes beside SQS: points, and the control of `quern-sim serve` (docs/testing/consumers.md).
+// The gateway's routes beside SQS: points, and the control of `quern-sim serve` (docs/clients/testing-consumers.md).
 #pragma once
 
 #include "harness/gateway/run_state.h"

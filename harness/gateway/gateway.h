@@ -6,7 +6,7 @@
 //     begin_run → (setup) → send_input → (produce) → start_workers → … finished → stop_workers → (check) → result
 //
 // Without a WorkerControl it is the gateway of `quern-sim serve`: every access key is a worker, begin_run is the only
-// step, and time is skipped only on request (docs/testing/consumers.md).
+// step, and time is skipped only on request (docs/clients/testing-consumers.md).
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 // Deterministic tests of code that uses quern::Client, against a simulated cluster with faults. Installed as
-// <quern/testing.h>; link quern::testing in place of quern::client. The manual is docs/testing/cpp-consumers.md.
+// <quern/testing.h>; link quern::testing in place of quern::client. The manual is docs/clients/testing-cpp.md.
 //
 //     const auto report = quern::testing::explore("orders", [](quern::testing::Run& run) {
 //         FakeLedger ledger;  // survives the crashes of workers

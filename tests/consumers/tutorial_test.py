@@ -8,7 +8,7 @@ from documents_test import blocks, pattern, prepared
 from npm_packages import node_modules
 from recipes import blocks as section_blocks
 
-TUTORIAL = "docs/testing/consumer-tutorial.md"
+TUTORIAL = "docs/clients/testing-tutorial.md"
 EXAMPLE = SOURCE / "docs/examples/payments"
 
 
@@ -59,7 +59,7 @@ class Tutorial(SandboxTest):
 
 class Fixture(SandboxTest):
     def write(self, name, heading):
-        (self.folder / name).write_text(section_blocks(heading, "../testing/consumers.md")[0])
+        (self.folder / name).write_text(section_blocks(heading, "testing-consumers.md")[0])
 
 
 class Pytest(Fixture):

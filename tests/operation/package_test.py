@@ -65,7 +65,7 @@ class Contents(Packed):
         run("dpkg-deb", "--extract", self.deb, root / "files")
         for tool in "bash", "sh", "cp", "chmod", "rm", "python3":
             (root / "files/usr/bin" / tool).symlink_to(f"/usr/bin/{tool}")
-        (_, copy, _), (_, console, _), *_ = blocks("docs/testing/consumer-tutorial.md")
+        (_, copy, _), (_, console, _), *_ = blocks("docs/clients/testing-tutorial.md")
         command, shown = console.removeprefix("$ ").split("\n", 1)
         script = copy.replace("/usr/", f"{root}/files/usr/") + command + " || echo status $?"
         nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.getuid() == 0 else {}
