@@ -137,7 +137,7 @@ struct SqsDetails {
     std::string error;      // the error code of SQS
     std::string violation;  // how a response departed from the SQS API; empty if none did
     // Attempts before the last one that may have taken effect, or may yet. Such a receive may hold leases that nobody
-    // saw, and such a call may also reach a later queue of its name (docs/concepts/guarantees.md).
+    // saw, and such a call may also reach a later queue of its name (docs/clients/sqs.md).
     uint32_t doubtful = 0;
     ErrorCode retried_after = ErrorCode::ok;  // the first trouble at a gateway that the call's success conceals
     bool forgery_accepted = false;            // `violation` is about a wrongly signed request that was served
