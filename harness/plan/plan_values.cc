@@ -1,7 +1,6 @@
 #include "harness/plan/plan_values.h"
 
 #include <algorithm>
-#include <numeric>
 #include <span>
 
 #include <fmt/format.h>
@@ -9,6 +8,7 @@
 
 #include "harness/plan/drill.h"
 #include "harness/plan/parse_number.h"
+#include "system/base/closest_word.h"
 #include "system/base/telemetry/log.h"
 
 namespace quern::harness {
@@ -111,32 +111,10 @@ Result<int64_t> parse_quantity(std::string_view text, const ValueRange& range) {
     return static_cast<int64_t>(value);
 }
 
-// The Levenshtein distance.
-size_t edit_distance(std::string_view from, std::string_view to) {
-    std::vector<size_t> row(to.size() + 1);
-    std::iota(row.begin(), row.end(), size_t{0});
-    for (const char letter : from) {
-        size_t diagonal = row[0]++;
-        for (size_t i = 0; i < to.size(); ++i) {
-            const size_t replaced = diagonal + (letter == to[i] ? 0 : 1);
-            diagonal = row[i + 1];
-            row[i + 1] = std::min({replaced, row[i] + 1, row[i + 1] + 1});
-        }
-    }
-    return row.back();
-}
-
 // Prefers a slip of the fingers, then a word of which only a part was typed. Empty if nothing is near.
 std::string nearest_word(std::string_view word, const std::vector<std::string>& valid) {
-    word = word.substr(0, 64);
-    std::string nearest;
-    size_t fewest = std::min<size_t>(word.size() / 2, 2 + word.size() / 8) + 1;
-    for (const std::string& candidate : valid) {
-        const size_t edits = edit_distance(word, candidate);
-        if (edits >= fewest) continue;
-        fewest = edits;
-        nearest = candidate;
-    }
+    word = word.substr(0, compared_word_bytes_max);
+    std::string nearest(closest_word(word, valid, std::min(word.size() / 2, 2 + word.size() / 8)));
     for (const std::string& candidate : valid) {
         if (nearest.empty() && word.size() >= 3 && candidate.find(word) != std::string::npos) nearest = candidate;
     }

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "system/base/closest_word.h"
 #include "system/base/duration_text.h"
 #include "system/base/quantity.h"
 #include "system/base/telemetry/log.h"
@@ -209,7 +210,7 @@ void ConfigReader::complain(std::string_view field, std::string_view what) {
 }
 
 std::string ConfigReader::unknown(std::string_view field, std::string_view place) const {
-    const std::string_view meant = nearest_name(field, known_);
+    const std::string_view meant = closest_word(field, known_);
     const std::string advice = meant.empty() ? "docs/reference/configuration.md lists the fields"
                                              : fmt::format("did you mean {}{}?", prefix_, meant);
     return fmt::format("{}: {}{} is not a known field; {}", place, prefix_, printable(field), advice);

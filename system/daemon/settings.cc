@@ -2,30 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "system/base/telemetry/log.h"
 #include "system/base/typed_words.h"
 
 namespace quern::daemon {
 
 namespace {
-
-// Returns the Damerau-Levenshtein distance, in which swapping two neighbours is one edit.
-size_t edits_between(std::string_view a, std::string_view b) {
-    std::vector<std::vector<size_t>> edits(a.size() + 1, std::vector<size_t>(b.size() + 1));
-    for (size_t i = 0; i <= a.size(); ++i) {
-        for (size_t j = 0; j <= b.size(); ++j) {
-            size_t& least = edits[i][j] = i + j;
-            if (i == 0 || j == 0) continue;
-            least = std::min(
-                {edits[i - 1][j] + 1, edits[i][j - 1] + 1, edits[i - 1][j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1)});
-            if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
-                least = std::min(least, edits[i - 2][j - 2] + 1);
-        }
-    }
-    return edits.back().back();
-}
 
 std::map<std::string, std::string> values_of(const Settings& settings) {
     std::map<std::string, std::string> values;
@@ -90,20 +72,6 @@ std::set<std::string> changed_fields(const Settings& before, const Settings& aft
         }
     }
     return changed;
-}
-
-std::string_view nearest_name(std::string_view typed, const std::set<std::string, std::less<>>& names) {
-    constexpr size_t compared_bytes_max = 64;
-    typed = typed.substr(0, compared_bytes_max);
-    std::string_view nearest;
-    size_t fewest = std::max<size_t>(2, typed.size() / 3) + 1;
-    for (const std::string& name : names) {
-        const size_t edits = edits_between(typed, name);
-        if (edits >= fewest) continue;
-        fewest = edits;
-        nearest = name;
-    }
-    return nearest;
 }
 
 }  // namespace quern::daemon

@@ -39,7 +39,4 @@ std::string settings_text(const Settings& settings);
 // Returns the fields whose values differ.
 std::set<std::string> changed_fields(const Settings& before, const Settings& after);
 
-// Returns the name that is most like `typed`; empty if all differ too much.
-std::string_view nearest_name(std::string_view typed, const std::set<std::string, std::less<>>& names);
-
 }  // namespace quern::daemon
