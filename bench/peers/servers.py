@@ -1,5 +1,6 @@
 """Three-node clusters of each system on 127.0.0.1, with all their files in one folder."""
 import contextlib
+import itertools
 import json
 import os
 import re
@@ -11,8 +12,11 @@ import time
 from pathlib import Path
 from typing import Callable
 
+from node_files import Table, certify, node_config, write_secret
+
 NODES = range(3)
-PORTS = iter(range(24000, 32000))  # below the range of outgoing connections
+PORT_RANGE = range(24000, 32000)  # below the range of outgoing connections
+PORTS = itertools.cycle(PORT_RANGE)
 
 
 class Failure(Exception):
@@ -20,7 +24,7 @@ class Failure(Exception):
 
 
 def free_port() -> int:
-    for port in PORTS:
+    for port in itertools.islice(PORTS, len(PORT_RANGE)):
         with socket.socket() as probe:
             try:
                 probe.bind(("127.0.0.1", port))
@@ -125,11 +129,13 @@ class Quern(Cluster):
     """Nodes with default settings that are both storage and balancer."""
     backend = "quern"
 
-    def __init__(self, name: str, folder: Path, programs: Path) -> None:
+    def __init__(self, name: str, folder: Path, programs: Path, tls: bool = False) -> None:
         super().__init__(name, folder)
-        self.programs = programs
+        self.programs, self.tls = programs, tls
         self.env = {name: value for name, value in self.env.items() if not name.startswith("QUERN_")}
         self.env.update(PATH=f"{programs}:{self.env['PATH']}", QUERN_SECRET_FILE=str(folder / "admin.secret"))
+        if tls:
+            self.env["QUERN_AUTHORITY"] = str(folder / "authority.crt")
         # The first release has no SQS gateway, and refuses the key `sqs`.
         self.has_sqs = b"AmazonSQS" in (programs / "quernd").read_bytes()
         self.sqs_ports = [free_port() for _ in NODES]
@@ -147,20 +153,17 @@ class Quern(Cluster):
 
     def start(self) -> None:
         for name in "cluster", "admin":
-            (self.folder / f"{name}.secret").touch(mode=0o600)
-            (self.folder / f"{name}.secret").write_text(secrets.token_hex(32) + "\n")
-        cluster, peer_ports = secrets.token_hex(16), [free_port() for _ in NODES]
-        members = "".join(f'[[nodes]]\nid = {node + 1}\nhost = "127.0.0.1"\nclient_port = {self.ports[node]}\n'
-                          f"peer_port = {peer_ports[node]}\n" for node in NODES)
+            write_secret(self.folder / f"{name}.secret", secrets.token_hex(32))
+        if self.tls:
+            certify(self.programs / "quern", self.folder, len(NODES), "127.0.0.1")
+        founders: list[Table] = [{"host": "127.0.0.1", "client_port": port, "peer_port": free_port()}
+                                 for port in self.ports]
         for node in NODES:
-            settings = {"node": node + 1, "cluster": cluster, "client": f"127.0.0.1:{self.ports[node]}",
-                        "peer": f"127.0.0.1:{peer_ports[node]}", "data": f"{self.folder}/data{node}",
-                        "secret_file": f"{self.folder}/cluster.secret",
-                        "admin_secret_file": f"{self.folder}/admin.secret"}
+            settings = {"client": f"127.0.0.1:{self.ports[node]}", "peer": f"127.0.0.1:{founders[node]['peer_port']}",
+                        "data": f"{self.folder}/data{node}"}
             if self.has_sqs:
                 settings["sqs"] = f"127.0.0.1:{self.sqs_ports[node]}"
-            lines = "".join(f"{key} = {json.dumps(value)}\n" for key, value in settings.items())
-            (self.folder / f"n{node}.toml").write_text(lines + members)
+            (self.folder / f"n{node}.toml").write_text(node_config(self.folder, node + 1, settings, founders, self.tls))
         self.start_nodes()
 
     def start_nodes(self) -> None:
