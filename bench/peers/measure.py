@@ -1,11 +1,12 @@
 """The three benchmarks. Each yields one record per run; a run that failed has the key `error`."""
 import json
+import math
 import os
 import subprocess
 import time
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Callable, Iterator, Sequence, TypeVar
+from typing import Callable, Iterator, Mapping, Sequence, TypeVar
 
 from rows import Record, Row
 from servers import Cluster, Quern, children_by_parent, cpu_seconds
@@ -13,6 +14,13 @@ from servers import Cluster, Quern, children_by_parent, cpu_seconds
 T = TypeVar("T")
 PAUSE_S = 0.2
 QUIET_CORES = 0.1  # all servers together use less than this when they have finished their background work
+WARM_UP_S = 1  # of `quern bench`
+START_S = 3  # new nodes fill their spare log files
+QUIESCE_S = 10  # idle groups stop their heartbeats
+
+
+def words_of(options: Mapping[str, object]) -> list[str]:
+    return [str(word) for name, value in options.items() for word in (f"--{name}", value)]
 
 
 @dataclass
@@ -20,11 +28,10 @@ class LoadGenerator:
     program: Path
 
     def run(self, cluster: Cluster, workload: str, options: dict[str, object], sqs: bool = False) -> Record:
-        words = [str(word) for name, value in (cluster.load_options() | options).items()
-                 for word in (f"--{name}", value)]
+        words = words_of(cluster.load_options() | options)
         done = subprocess.run([str(self.program), "sqs" if sqs else cluster.backend, workload, *words],
                               env=cluster.env, cwd=cluster.folder, capture_output=True, text=True, errors="replace")
-        if any(process.poll() is not None for process in cluster.processes):
+        if cluster.has_ended():
             return {"error": "a server has ended"}  # the others may have carried on, with less to do
         if done.returncode not in (0, 1) or not done.stdout:
             return {"error": f"the load generator exited with {done.returncode}: {done.stderr[:200]}"}
@@ -41,6 +48,12 @@ def cpu_meter(clusters: Sequence[Cluster]) -> Callable[[], float]:
     pids += [child for pid in pids for child in children.get(pid, [])]
     began, before = time.monotonic(), {pid: cpu_seconds(pid) for pid in pids}
     return lambda: sum(max(0, cpu_seconds(pid) - before[pid]) for pid in pids) / (time.monotonic() - began)
+
+
+def cores_during(cluster: Cluster, seconds: float) -> float:
+    cores = cpu_meter([cluster])
+    time.sleep(seconds)
+    return cores()
 
 
 def machine_cpu_seconds() -> float:
@@ -63,20 +76,65 @@ def settle(clusters: Sequence[Cluster]) -> Record:
     return {"background_cores": round(background, 2)}
 
 
-def compare(load: LoadGenerator, clusters: list[Cluster], rows: list[Row], rounds: int,
+def quern_bench(cluster: Quern, row: Row, number: int, seconds: int) -> Record:
+    """Clients at the leader's node save a hop. So that chance does not decide, node 1 leads the group of the first
+    queue, and all clients of a round connect to the same node."""
+    cluster.wait_until("node 1 led", lambda: '"leader":1' in cluster.command("cluster", "transfer-leader", "1", "1"))
+    port = cluster.ports[0 if row.at_leader else number % len(cluster.ports)]
+    options = {"endpoint": f"127.0.0.1:{port}", "operation": row.workload, "seconds": seconds, **row.options}
+    command = [str(cluster.programs / "quern"), "bench", "--json", "--verify", *words_of(options)]
+    with subprocess.Popen(command, env=cluster.env, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                          errors="replace") as client:
+        try:
+            time.sleep(WARM_UP_S)
+            cores = cores_during(cluster, seconds)
+            output, errors = client.communicate()
+        finally:
+            client.kill()
+    if client.returncode != 0:
+        return {"error": f"quern bench exited with {client.returncode}: {(errors or output).strip()[-200:]}"}
+    figures = json.loads(output)
+    if "backlog" in row.options:  # latency would be the wait in the backlog, and CPU time would include filling it
+        return {"rate": figures["rate"]}
+    figures["server_cpu_us"] = cores * 1e6 / figures["rate"]
+    return {key: figures[key] for key in ("rate", "p50_us", "p99_us", "server_cpu_us")}
+
+
+def on_own_cluster(build: Quern, row: Row, number: int, seconds: float) -> Record:
+    with Quern(build.name, Path(f"{build.folder}+{row.name}"), build.programs, row.tls) as cluster:
+        time.sleep(QUIESCE_S if row.workload == "idle" else START_S)
+        result = settle([cluster])
+        if row.workload == "idle":
+            result["idle_cpu_us"] = cores_during(cluster, seconds) * 1e6
+        else:
+            result |= quern_bench(cluster, row, number, math.ceil(seconds))
+        return {"error": "a server has ended"} if cluster.has_ended() else result
+
+
+def can_run(cluster: Cluster, row: Row) -> bool:
+    return cluster.has_sqs or not row.sqs if isinstance(cluster, Quern) else not (row.sqs or row.own_cluster)
+
+
+def compare(load: LoadGenerator | None, clusters: list[Cluster], rows: list[Row], rounds: int,
             seconds: float) -> Iterator[Record]:
-    """All clusters stay up. They take turns within each row, so that the runs of a ratio are seconds apart."""
+    """All clusters stay up. They take turns within each row, so that the runs of a ratio are seconds apart.
+
+    Rows with their own cluster need neither `load` nor running clusters.
+    """
     for number in range(rounds):
         for index, row in enumerate(rows):
-            able = [one for one in clusters if not row.sqs or isinstance(one, Quern) and one.has_sqs]
             # Rotation alone would always put a system behind the same one, whose work may slow it down.
-            order = rotated(able, number + index)
+            order = rotated([one for one in clusters if can_run(one, row)], number + index)
             for cluster in order[:1] + order[:0:-1] if (number + index) % 2 else order:
+                run = {"row": row.name, "system": cluster.name, "round": number + 1}
+                if row.own_cluster and isinstance(cluster, Quern):
+                    yield run | on_own_cluster(cluster, row, number, seconds)
+                    continue
+                assert load
                 background = settle(clusters)
                 idle_cores = cpu_meter([other for other in clusters if other is not cluster])
                 result = load.run(cluster, row.workload, {**row.options, "measure-ms": round(seconds * 1000)}, row.sqs)
-                yield {"row": row.name, "system": cluster.name, "round": number + 1,
-                       "idle_cores": round(idle_cores(), 4)} | background | result
+                yield run | {"idle_cores": round(idle_cores(), 4)} | background | result
 
 
 def prefixed(prefix: str, result: Record) -> Record:

@@ -30,9 +30,9 @@ def node_config(folder: Path, number: int, settings: Table, founders: Sequence[T
     return text + "".join("[[nodes]]\n" + lines_of({"id": id, **founder}) for id, founder in enumerate(founders, 1))
 
 
-def certify(quern: Path, folder: Path, nodes: int, host: str) -> None:
-    """Makes a CA, and certificates for the nodes from 1 to `nodes`, which are all on one host."""
-    of_nodes = [["node", str(number), "--cluster", CLUSTER_ID, "--host", host] for number in range(1, nodes + 1)]
+def certify(quern: Path, folder: Path, hosts: Sequence[str]) -> None:
+    """Makes a CA, and a certificate for the node on each host. The nodes get the IDs from 1."""
+    of_nodes = [["node", str(number), "--cluster", CLUSTER_ID, "--host", host] for number, host in enumerate(hosts, 1)]
     for words in [["authority"], *of_nodes]:
         subprocess.run([str(quern), "certificate", *words, "--directory", str(folder)], stdout=subprocess.DEVNULL,
                        check=True, timeout=120)

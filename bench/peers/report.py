@@ -1,10 +1,11 @@
 """Markdown tables of saved runs. Failed runs are listed first, and count in no figure."""
-from typing import Callable
+from typing import Callable, Iterable
 
 from rows import (PEERS, ROWS, TITLES, Record, Row, Spread, advantage, by_round, lead, number_text, ratios, row_spread,
                   row_unit, select, spread, systems)
 
 BUSY_IDLE_CORES = 0.1
+COSTS = {"server_cpu_us": "Server CPU", "p50_us": "p50", "p99_us": "p99"}
 BUSY_BACKGROUND_CORES = 0.4  # well above the error of a sample that counts timer ticks
 LARGE_LINES = {
     "fill_rate": "Fill, messages/s",
@@ -57,6 +58,10 @@ def results_line(records: list[Record], row: Row, names: list[str]) -> list[str]
     return [row.title, *map(str.strip, cells)] + ([lead_cell(records, row)] if PEERS.keys() & set(names) else [])
 
 
+def ratio_cells(above: list[Record], below: list[Record], figures: Iterable[str]) -> list[str]:
+    return [cell(spread(ratios(by_round(above, figure), by_round(below, figure)))) for figure in figures]
+
+
 def comparison(records: list[Record]) -> list[str]:
     rows = [row for row in ROWS if select(records, row=row.name)]
     names = systems(records)
@@ -68,17 +73,30 @@ def comparison(records: list[Record]) -> list[str]:
                 for row, line in zip(rows, spreads) if any(line)]
 
     def against(row: Row, build: str) -> list[str]:
-        ours, theirs = (by_round(records, "server_cpu_us", row=row.name, system=name) for name in ("quern", build))
-        return [cell(spread(advantage(records, row, build))), cell(spread(ratios(ours, theirs)))]
+        ours, theirs = (select(records, row=row.name, system=name) for name in ("quern", build))
+        return [cell(spread(advantage(records, row, build))), *ratio_cells(ours, theirs, COSTS)]
+
+    def against_baseline(row: Row, name: str) -> list[str]:
+        ours, theirs = (select(records, row=one, system=name) for one in (row.name, row.baseline))
+        return [f"{TITLES.get(name, name)}, {row.name} / {row.baseline}",
+                *ratio_cells(ours, theirs, [row.figure, *COSTS])]
+
+    def milliseconds(value: float) -> str:
+        return number_text(value / 1000)
 
     head = ["Workload", *titles(names)]
     lead_head = ["Quern's lead"] if PEERS.keys() & set(names) else []
     return (table("Results", head + lead_head, [results_line(records, row, names) for row in rows])
             + table("Server CPU per message, µs", head, cost_lines("server_cpu_us", number_text))
+            + table("Latency, p50, ms", head, cost_lines("p50_us", milliseconds))
+            + table("Latency, p99, ms", head, cost_lines("p99_us", milliseconds))
             + table("Disk flushes per message", head, cost_lines("flushes", lambda value: f"{value:.3f}"))
             + table("Load generator's CPU per message, µs", head, cost_lines("client_cpu_us", number_text))
+            + table("Rows relative to their baselines", ["Rows", "Result", *COSTS.values()],
+                    [against_baseline(row, name) for row in rows if row.baseline
+                     for name in systems(select(records, row=row.name))])
             + table("Quern relative to its other builds",
-                    ["Workload", *(f"{what} / {build}" for build in builds for what in ("Speed", "Server CPU"))],
+                    ["Workload", *(f"{what} / {build}" for build in builds for what in ("Speed", *COSTS.values()))],
                     [[row.title, *(text for build in builds for text in against(row, build))]
                      for row in rows if builds]))
 

@@ -11,12 +11,17 @@ class Row(NamedTuple):
     name: str
     title: str
     figure: str  # the key of the records that the row shows
-    workload: str  # this and the options are for the load generator
+    workload: str  # this and the options are for the load generator, or for `quern bench`
     options: dict[str, int]
     sqs: bool = False
+    own_cluster: bool = False  # each run starts a new Quern cluster, and `quern bench` loads it
+    tls: bool = False
+    at_leader: bool = False  # whether `quern bench` always connects to the leader, as the load generator does
+    baseline: str = ""  # the row that this one is compared with
 
 
-ROWS = [
+BATCHES = {"in-flight": 8, "batch": 100, "size": 100}
+DEFAULT_ROWS = [
     Row("send-1", "Send latency, 1 in flight, p50", "p50_us", "send", {"in-flight": 1}),
     Row("paced", "Send to receive at 500 messages/s, p50", "p50_us", "cycle", {"in-flight": 64, "rate": 500}),
     Row("send-64", "Sends/s, 64 in flight", "rate", "send", {"in-flight": 64}),
@@ -26,6 +31,27 @@ ROWS = [
     Row("sqs-cycle", "SQS cycle in batches of ten, messages/s", "rate", "cycle",
         {"in-flight": 160, "batch": 10, "receivers": 16}, sqs=True),
 ]
+ROWS = DEFAULT_ROWS + [
+    Row("connections", "Native sends/s, 64 connections", "rate", "send", {"in-flight": 64, "producers": 64},
+        own_cluster=True, at_leader=True, baseline="sqs-send"),
+    Row("plain", "Cycle without TLS, 64 in flight, messages/s", "rate", "cycle", {"in-flight": 64}, own_cluster=True),
+    Row("tls", "Cycle with TLS on all ports, 64 in flight, messages/s", "rate", "cycle", {"in-flight": 64},
+        own_cluster=True, tls=True, baseline="plain"),
+    Row("short-queue", "Cycle in batches of 100, 1,000 waiting, messages/s", "rate", "cycle",
+        BATCHES | {"backlog": 1000}, own_cluster=True),
+    Row("long-queue", "Cycle in batches of 100, 1,000,000 waiting, messages/s", "rate", "cycle",
+        BATCHES | {"backlog": 1_000_000}, own_cluster=True, baseline="short-queue"),
+    Row("fifo", "FIFO cycle in batches of 100, 100,000 groups, messages/s", "rate", "cycle",
+        BATCHES | {"backlog": 100_000, "groups": 100_000}, own_cluster=True, baseline="short-queue"),
+    Row("idle", "Server CPU per idle second", "idle_cpu_us", "idle", {}, own_cluster=True),
+    Row("tls-idle", "Server CPU per idle second, with TLS", "idle_cpu_us", "idle", {}, own_cluster=True, tls=True,
+        baseline="idle"),
+]
+
+
+def with_baselines(names: list[str]) -> list[Row]:
+    wanted = {*names, *(row.baseline for row in ROWS if row.name in names)}
+    return [row for row in ROWS if row.name in wanted]
 
 
 class Spread(NamedTuple):

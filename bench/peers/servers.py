@@ -10,13 +10,14 @@ import socket
 import subprocess
 import time
 from pathlib import Path
-from typing import Callable
+from typing import Callable, TypeVar
 
 from node_files import Table, certify, node_config, write_secret
 
 NODES = range(3)
 PORT_RANGE = range(24000, 32000)  # below the range of outgoing connections
 PORTS = itertools.cycle(PORT_RANGE)
+AnyCluster = TypeVar("AnyCluster", bound="Cluster")
 
 
 class Failure(Exception):
@@ -91,10 +92,14 @@ class Cluster:
     def logs(self) -> list[str]:
         return [log.read_text(errors="replace") for log in sorted(self.folder.glob("*.log"))]
 
+    def has_ended(self) -> bool:
+        """Whether any of the servers has ended."""
+        return any(process.poll() is not None for process in self.processes)
+
     def wait_until(self, what: str, condition: Callable[[], object]) -> None:
         deadline = time.monotonic() + 300
         while not condition():
-            ended = any(process.poll() is not None for process in self.processes)
+            ended = self.has_ended()
             if ended or time.monotonic() > deadline:
                 reason = "a server ended" if ended else "timed out"
                 tails = "\n".join(log[-600:] for log in self.logs())
@@ -111,7 +116,7 @@ class Cluster:
     def stop(self) -> None:
         self.kill()
 
-    def __enter__(self) -> "Cluster":
+    def __enter__(self: AnyCluster) -> AnyCluster:
         self.folder.mkdir(mode=0o700)
         try:
             self.start()
@@ -155,7 +160,7 @@ class Quern(Cluster):
         for name in "cluster", "admin":
             write_secret(self.folder / f"{name}.secret", secrets.token_hex(32))
         if self.tls:
-            certify(self.programs / "quern", self.folder, len(NODES), "127.0.0.1")
+            certify(self.programs / "quern", self.folder, ["127.0.0.1"] * len(NODES))
         founders: list[Table] = [{"host": "127.0.0.1", "client_port": port, "peer_port": free_port()}
                                  for port in self.ports]
         for node in NODES:

@@ -32,10 +32,17 @@ class Load(unittest.TestCase):
         return json.loads(self.cluster.command("receive", queue, "--delete"))["body"]
 
     def test_native_and_sqs_rows_pass_their_checks(self):
-        unpaced = [row for row in rows.ROWS if "rate" not in row.options]  # a busy machine may not keep a pace
+        unpaced = [row for row in rows.DEFAULT_ROWS if "rate" not in row.options]  # a busy machine may not keep a pace
         for run in measure.compare(self.load, [self.cluster], unpaced, rounds=1, seconds=3):
             self.assertNotIn("error", run)
             self.assertGreater(run["server_cpu_us"], 0)
+
+    def test_rows_with_their_own_cluster_pass_their_checks(self):
+        chosen = [row for row in rows.ROWS if row.name in ("tls", "fifo", "idle")]
+        runs = list(measure.compare(None, [self.cluster], chosen, rounds=1, seconds=1))
+        for row, run in zip(chosen, runs, strict=True):
+            self.assertNotIn("error", run)
+            self.assertGreater(run[row.figure], 0)
 
     def test_a_drain_gets_what_was_filled(self):
         result = self.load.run(self.cluster, "drain", self.fill("whole"))

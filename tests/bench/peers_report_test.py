@@ -63,6 +63,14 @@ class Report(Command):
         self.assertIn("| 90.0 | 30.0 | 20.0 |", text)
         self.assertIn("messages/s | 0.50 | 1.50 |", text)
 
+    def test_a_row_is_compared_with_its_baseline_in_the_same_round(self):
+        records = runs("plain", "rate", quern=[100, 400]) + runs("tls", "rate", quern=[90, 280])
+        for record, p99 in zip(records, (2000, 2000, 3000, 3000)):
+            record["p99_us"] = p99
+        text = self.report(records)
+        self.assertIn("| Quern, tls / plain | 0.80 (0.70–0.90) |  |  | 1.50 |", text)
+        self.assertIn("all ports, 64 in flight, messages/s | 3.00 |", text)
+
     def test_busy_bystanders_are_reported(self):
         calm, busy = runs("cycle", "rate", quern=[400, 400])
         text = self.report([calm | {"idle_cores": 0.02}, busy | {"idle_cores": 0.3}])
@@ -109,6 +117,9 @@ class Order(unittest.TestCase):
 
 
 class Options(Command):
+    def test_a_row_brings_its_baseline(self):
+        self.assertEqual([row.name for row in rows.with_baselines(["fifo", "cycle"])], ["cycle", "short-queue", "fifo"])
+
     def test_mistakes_are_refused_before_anything_is_installed(self):
         for name in "quern", "quernd", "results.jsonl":
             (self.folder / name).touch(mode=0o700)
@@ -116,6 +127,7 @@ class Options(Command):
             ("--rounds 0", "from 1 to 1000"), ("--seconds nan", "from 0.1 to 3600"),
             ("--rows send-2", "'send-2' is not one of"), ("--systems quern,kafka", "'kafka' is not one of"),
             ("--systems nats --rows sqs-send", "only Quern has"), ("--also old", "NAME=FOLDER"),
+            ("--systems nats --rows tls,idle", "only Quern has"),
             ("--also old=@/none", "no program"), ("--also redis=@", "a name of its own"),
             ("--also a=@ --also a=@", "a name of its own"), ("--build @", "no program"), ("--rabbitmq @", "no program"),
             ("--out @", "already has results"), ("backlog --counts 10,x", "whole number"),
