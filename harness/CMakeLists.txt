@@ -1,5 +1,4 @@
 # Workloads, checkers and campaigns, and the programs that run them in the simulator and against real nodes.
-include(embed.cmake)
 
 quern_module(hostile harness/hostile DEPS link)
 quern_module(history harness/history DEPS queue)

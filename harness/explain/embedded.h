@@ -1,18 +1,20 @@
-// The scripts and style sheets of pages. They are files in this folder, which the build embeds (harness/embed.cmake).
+// The scripts and style sheets of pages: files in this folder, which the build embeds (system/cmake/embed.cmake).
 #pragma once
+
+#include <string>
+#include <string_view>
+
+#include "system/base/assert.h"
 
 namespace quern::harness {
 
-// The viewer's ES modules. view.js is the entry point.
-extern const char* const view_js;
-extern const char* const view_data_js;
-extern const char* const view_details_js;
-extern const char* const view_draw_js;
-extern const char* const view_input_js;
-extern const char* const view_layout_js;
+// Returns an empty text if there is no such file.
+std::string_view embedded_file(std::string_view name);
 
-extern const char* const page_css;  // shared by all pages
-extern const char* const view_css;
-extern const char* const report_css;
+inline std::string page_file(std::string_view name) {
+    const std::string_view text = embedded_file(name);
+    QUERN_ASSERT(!text.empty());
+    return std::string(text);
+}
 
 }  // namespace quern::harness

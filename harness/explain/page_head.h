@@ -14,7 +14,7 @@ inline std::string page_head(const std::string& title, const std::string& style,
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>)page" +
-           title + "</title>\n" + meta + "<style>\n" + page_css + style + "</style>\n</head>\n<body>\n";
+           title + "</title>\n" + meta + "<style>\n" + page_file("page.css") + style + "</style>\n</head>\n<body>\n";
 }
 
 }  // namespace quern::harness

@@ -143,7 +143,7 @@ std::string tally_table(const CampaignResult& r) {
 
 std::string report_page(const CampaignResult& result) {
     const RunResult& total = result.total;
-    std::string text = page_head("A campaign of Quern", report_css);
+    std::string text = page_head("A campaign of Quern", page_file("report.css"));
     text += "<h1>A campaign of Quern</h1>\n";
     text += "<pre>" + escaped(result.summary_text()) + "</pre>\n";
     text += figures(result);

@@ -57,9 +57,9 @@ aria-label="Timeline. Arrow keys move, plus and minus zoom, zero shows the whole
 )page";
 
 // Returns an entry of an import map, under which the other modules find this one.
-std::string inline_module(std::string_view name, std::string_view source) {
+std::string inline_module(std::string_view name) {
     std::string entry = fmt::format(R"("{}": "data:text/javascript;charset=utf-8,)", name);
-    for (const char c : source) {
+    for (const char c : page_file(name)) {
         const auto byte = static_cast<unsigned char>(c);
         const bool plain = byte >= ' ' && byte < 0x7f && std::string_view("\"#%<?\\").find(c) == std::string_view::npos;
         entry += plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
@@ -70,17 +70,17 @@ std::string inline_module(std::string_view name, std::string_view source) {
 }  // namespace
 
 std::string view_document(std::string_view data) {
-    std::string page = page_head("Quern simulator", view_css, no_network_policy) + view_markup;
+    std::string page = page_head("Quern simulator", page_file("view.css"), no_network_policy) + view_markup;
     page += R"(<script type="application/json" id="data">)";
     // Both "</script" and "<!--" would change where the element ends. In JSON, "<" occurs only within strings.
     for (const char c : data) page += c == '<' ? std::string_view("\\u003c") : std::string_view(&c, 1);
     page += "</script>\n<script type=\"importmap\">{\"imports\": {\n";
-    page += inline_module("view_data.js", view_data_js) + ",\n";
-    page += inline_module("view_details.js", view_details_js) + ",\n";
-    page += inline_module("view_draw.js", view_draw_js) + ",\n";
-    page += inline_module("view_input.js", view_input_js) + ",\n";
-    page += inline_module("view_layout.js", view_layout_js) + "\n}}</script>\n";
-    return page + "<script type=\"module\">\n" + view_js + "</script>\n</body>\n</html>\n";
+    page += inline_module("view_data.js") + ",\n";
+    page += inline_module("view_details.js") + ",\n";
+    page += inline_module("view_draw.js") + ",\n";
+    page += inline_module("view_input.js") + ",\n";
+    page += inline_module("view_layout.js") + "\n}}</script>\n";
+    return page + "<script type=\"module\">\n" + page_file("view.js") + "</script>\n</body>\n</html>\n";
 }
 
 }  // namespace quern::harness

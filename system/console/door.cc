@@ -79,7 +79,7 @@ std::string Door::make_link(std::string key_id, std::string secret) {
 
 http::Response Door::file(std::string_view path) const {
     const std::string_view name = path == "/" ? "index.html" : path.substr(1);
-    const std::string_view packed = packed_file(name);
+    const std::string_view packed = embedded_file(name);
     if (packed.empty()) return http::plain(404, "Available paths: /, /metrics, /health and /ready.");
     const std::string_view type = name.ends_with(".js")    ? "text/javascript; charset=utf-8"
                                   : name.ends_with(".css") ? "text/css; charset=utf-8"

@@ -6,6 +6,6 @@
 namespace quern::console {
 
 // Returns an empty text if there is no such file.
-std::string_view packed_file(std::string_view name);
+std::string_view embedded_file(std::string_view name);
 
 }  // namespace quern::console
