@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "harness/campaign/markup.h"
 #include "harness/campaign/seconds.h"
 
 namespace quern::harness {
@@ -15,19 +16,11 @@ std::string xml_text(const std::string& raw) {
     const auto text = Json::parse(Json(raw).dump(-1, ' ', false, Json::error_handler_t::replace)).get<std::string>();
     std::string out;
     for (const char c : text) {
-        switch (c) {
-            case '<': out += "&lt;"; break;
-            case '>': out += "&gt;"; break;
-            case '&': out += "&amp;"; break;
-            case '"': out += "&quot;"; break;
-            case '\n': out += c; break;
-            default:
-                out += static_cast<unsigned char>(c) < ' ' ? fmt::format("\\x{:02x}", static_cast<int>(c))
-                                                           : std::string(1, c);
-        }
+        const bool is_control = static_cast<unsigned char>(c) < ' ' && c != '\n';
+        out += is_control ? fmt::format("\\x{:02x}", static_cast<int>(c)) : std::string(1, c);
         if (out.ends_with("\xEF\xBF\xBE") || out.ends_with("\xEF\xBF\xBF")) out.back() = '\xBD';
     }
-    return out;
+    return markup_escaped(out);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "harness/campaign/markup.h"
 #include "harness/campaign/seconds.h"
 #include "harness/explain/embedded.h"
 #include "harness/explain/page_head.h"
@@ -13,20 +14,6 @@
 namespace quern::harness {
 
 namespace {
-
-std::string escaped(std::string_view text) {
-    std::string out;
-    for (const char c : text) {
-        switch (c) {
-            case '<': out += "&lt;"; break;
-            case '>': out += "&gt;"; break;
-            case '&': out += "&amp;"; break;
-            case '"': out += "&quot;"; break;
-            default: out += c;
-        }
-    }
-    return out;
-}
 
 std::string row(std::string_view name, const std::string& value) {
     return fmt::format("<tr><th>{}</th><td>{}</td></tr>\n", name, value);
@@ -57,7 +44,7 @@ std::string figures(const CampaignResult& r) {
 
 std::string cell(const Coverage& coverage, const CoverageCell& at) {
     const uint64_t count = coverage.at(at);
-    const std::string title = escaped(at.to_string());
+    const std::string title = markup_escaped(at.to_string());
     if (!possible(at)) return fmt::format("<td class=\"cannot\" title=\"{}: cannot be\">–</td>", title);
     if (count == 0) return fmt::format("<td class=\"empty\" title=\"{}: never\">0</td>", title);
     const double heat = std::min(0.85, static_cast<double>(std::bit_width(count)) * 0.07);
@@ -113,7 +100,7 @@ std::string failures(const CampaignResult& r) {
     const size_t shown = std::min(r.failed.size(), failures_shown_max);
     std::string text;
     for (size_t i = 0; i < shown; ++i) {
-        text += "<pre>" + escaped(r.failed[i].text + (i == 0 ? r.shrunk.text : "")) + "</pre>\n";
+        text += "<pre>" + markup_escaped(r.failed[i].text + (i == 0 ? r.shrunk.text : "")) + "</pre>\n";
     }
     if (r.failed_seeds.size() > shown) text += fmt::format("<p>and {} more seeds</p>\n", r.failed_seeds.size() - shown);
     return text;
@@ -126,12 +113,12 @@ std::string switch_pairs(const CampaignResult& r) {
         "<h2>Pairs of switches</h2>\n<p>{}</p>\n<div class=\"scroll\"><pre style=\"white-space: pre\">{}</pre></div>\n",
         missing.empty() ? "Every legal pair occurred."
                         : fmt::format("These did not occur: {}.", fmt::join(missing, ", ")),
-        escaped(r.pairs.table()));
+        markup_escaped(r.pairs.table()));
 }
 
 std::string tally_table(const CampaignResult& r) {
     std::string text = "<table>\n";
-    for (const auto& [name, count] : r.total.tallies) text += row(escaped(name), std::to_string(count));
+    for (const auto& [name, count] : r.total.tallies) text += row(markup_escaped(name), std::to_string(count));
     for (const std::string& action : r.missing_sqs_actions()) {
         text += fmt::format("<tr class=\"never\"><th>sqs.action.{}</th><td>never</td></tr>\n", action);
     }
@@ -145,7 +132,7 @@ std::string report_page(const CampaignResult& result) {
     const RunResult& total = result.total;
     std::string text = page_head("A campaign of Quern", page_file("report.css"));
     text += "<h1>A campaign of Quern</h1>\n";
-    text += "<pre>" + escaped(result.summary_text()) + "</pre>\n";
+    text += "<pre>" + markup_escaped(result.summary_text()) + "</pre>\n";
     text += figures(result);
     text += "<h2>Failures</h2>\n";
     text += failures(result);
