@@ -3,57 +3,47 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <chrono>
 #include <cstring>
 
 namespace quern::http {
 
 namespace {
 
-constexpr int64_t day_seconds = 86'400;
-constexpr int64_t era_days = 146'097;          // 400 years
-constexpr int64_t days_before_1970 = 719'468;  // since 1 March of the year 0
+namespace chrono = std::chrono;
 
 struct Civil {
     int64_t year, month, day, hour, minute, second;
-    bool operator==(const Civil&) const = default;
+    unsigned weekday;  // 0 is Sunday
 };
 
-Civil civil_of(int64_t seconds) {
-    const int64_t days = seconds / day_seconds + days_before_1970;
-    const int64_t day_of_era = days % era_days;
-    const int64_t year_of_era = (day_of_era - day_of_era / 1460 + day_of_era / 36'524 - day_of_era / 146'096) / 365;
-    const int64_t day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    const int64_t since_march = (5 * day_of_year + 2) / 153;
-    return {.year = year_of_era + days / era_days * 400 + (since_march >= 10 ? 1 : 0),
-            .month = (since_march + 2) % 12 + 1,
-            .day = day_of_year - (153 * since_march + 2) / 5 + 1,
-            .hour = seconds % day_seconds / 3600,
-            .minute = seconds % 3600 / 60,
-            .second = seconds % 60};
-}
-
-int64_t seconds_of(const Civil& time) {
-    const int64_t year = time.year - (time.month <= 2 ? 1 : 0);
-    const int64_t year_of_era = year % 400;
-    const int64_t day_of_year = (153 * ((time.month + 9) % 12) + 2) / 5 + time.day - 1;
-    const int64_t day_of_era = year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year;
-    const int64_t days = year / 400 * era_days + day_of_era - days_before_1970;
-    return days * day_seconds + time.hour * 3600 + time.minute * 60 + time.second;
+Civil civil_of(ClusterTime time) {
+    const chrono::sys_seconds seconds{chrono::seconds(time.ms / 1000)};
+    const chrono::sys_days day = chrono::floor<chrono::days>(seconds);
+    const chrono::year_month_day date(day);
+    const chrono::hh_mm_ss clock(seconds - day);
+    return {.year = static_cast<int>(date.year()),
+            .month = static_cast<unsigned>(date.month()),
+            .day = static_cast<unsigned>(date.day()),
+            .hour = clock.hours().count(),
+            .minute = clock.minutes().count(),
+            .second = clock.seconds().count(),
+            .weekday = chrono::weekday(day).c_encoding()};
 }
 
 }  // namespace
 
 std::string date_text(ClusterTime time) {
-    constexpr std::array weekdays{"Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"};
+    constexpr std::array weekdays{"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
     constexpr std::array months{"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-    const Civil at = civil_of(time.ms / 1000);
+    const Civil at = civil_of(time);
     // Every response has one, and a formatter took longer than all the rest of its head.
     std::string text = "Www, DD Mmm YYYY hh:mm:ss GMT";
     const auto two_digits = [&text](size_t offset, int64_t value) {
         text[offset] = static_cast<char>('0' + value / 10 % 10);
         text[offset + 1] = static_cast<char>('0' + value % 10);
     };
-    std::memcpy(&text[0], weekdays[time.ms / 1000 / day_seconds % 7], 3);
+    std::memcpy(&text[0], weekdays[at.weekday], 3);
     two_digits(5, at.day);
     std::memcpy(&text[8], months[at.month - 1], 3);
     two_digits(12, at.year / 100);
@@ -65,7 +55,7 @@ std::string date_text(ClusterTime time) {
 }
 
 std::string compact_date_text(ClusterTime time) {
-    const Civil at = civil_of(time.ms / 1000);
+    const Civil at = civil_of(time);
     return fmt::format("{}{:02}{:02}T{:02}{:02}{:02}Z", at.year, at.month, at.day, at.hour, at.minute, at.second);
 }
 
@@ -73,18 +63,20 @@ std::optional<ClusterTime> parse_compact_date(std::string_view text) {
     if (text.size() != 16 || text[8] != 'T' || text[15] != 'Z') return {};
     bool digits = true;
     const auto number = [&](size_t at, size_t size) {
-        int64_t value = 0;
+        int value = 0;
         for (const char c : text.substr(at, size)) {
             digits = digits && c >= '0' && c <= '9';
             value = value * 10 + (c - '0');
         }
         return value;
     };
-    const Civil given{number(0, 4), number(4, 2), number(6, 2), number(9, 2), number(11, 2), number(13, 2)};
-    if (!digits || given.year < 1970) return {};
-    const int64_t seconds = seconds_of(given);
-    if (seconds < 0 || civil_of(seconds) != given) return {};
-    return ClusterTime{seconds * 1000};
+    const chrono::year_month_day date = chrono::year(number(0, 4)) / number(4, 2) / number(6, 2);
+    const chrono::hours hour(number(9, 2));
+    const chrono::minutes minute(number(11, 2));
+    const chrono::seconds second(number(13, 2));
+    if (!digits || !date.ok() || date.year() < chrono::year(1970)) return {};
+    if (hour.count() > 23 || minute.count() > 59 || second.count() > 59) return {};
+    return ClusterTime{(chrono::sys_days(date) + hour + minute + second).time_since_epoch().count() * 1000};
 }
 
 }  // namespace quern::http

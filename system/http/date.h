@@ -1,5 +1,4 @@
-// Times of day in UTC, as headers carry them. Days are counted as in Howard Hinnant, "chrono-Compatible Low-Level Date
-// Algorithms". All times are from 1970 on.
+// Times of day in UTC, as headers carry them. All times are from 1970 on.
 #pragma once
 
 #include <optional>

@@ -126,8 +126,9 @@ TEST(Date, is_written_and_read) {
     EXPECT_EQ(date_text({784'111'777'000}), "Sun, 06 Nov 1994 08:49:37 GMT");
     EXPECT_EQ(compact_date_text({0}), "19700101T000000Z");
     EXPECT_EQ(parse_compact_date("20240229T235959Z"), ClusterTime{1'709'251'199'000});
-    for (const char* wrong : {"20230229T000000Z", "21000229T000000Z", "20241301T000000Z", "20240101T240000Z",
-                              "19691231T235959Z", "19700100T000000Z", "2024010aT000000Z", "20240101T000000"}) {
+    for (const char* wrong :
+         {"20230229T000000Z", "21000229T000000Z", "20241301T000000Z", "20240101T240000Z", "19691231T235959Z",
+          "19700100T000000Z", "2024010aT000000Z", "20240101T006000Z", "20240101T000060Z", "20240101T000000"}) {
         EXPECT_FALSE(parse_compact_date(wrong)) << wrong;
     }
 }
