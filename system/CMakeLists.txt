@@ -38,7 +38,7 @@ quern_module(node system/node DEPS replica balancer door console)
 
 quern_module(backup system/backup DEPS client)
 quern_module(files system/files DEPS backup)
-quern_module(s3 system/s3 DEPS backup http json LIBS EXPAT::EXPAT ${CMAKE_DL_LIBS})
+quern_module(s3 system/s3 DEPS backup http LIBS EXPAT::EXPAT ${CMAKE_DL_LIBS})
 quern_module(cli_job system/cli/job DEPS client json)
 foreach(module json console backup s3)
     target_compile_options(quern_${module} PRIVATE ${tools_options} -fno-lto)

@@ -8,6 +8,7 @@
 #include "harness/workload/sqs/document.h"
 #include "harness/workload/sqs/encoding.h"
 #include "sim/cluster.h"
+#include "system/base/percent_encoding.h"
 #include "system/http/date.h"
 #include "system/sqs/queue_url.h"
 #include "system/sqs/signature.h"
@@ -71,9 +72,8 @@ void add_json_members(const sqs::Parameter& parameter, aws::Node& node) {
 
 void append_form_fields(const sqs::Parameter& parameter, const std::string& prefix, std::string& form) {
     for (const auto& [name, member] : parameter.members) {
-        const std::string path = prefix + sqs::percent_encoded(name);
-        if (member.text)
-            form += fmt::format("{}{}={}", form.empty() ? "" : "&", path, sqs::percent_encoded(*member.text));
+        const std::string path = prefix + percent_encoded(name);
+        if (member.text) form += fmt::format("{}{}={}", form.empty() ? "" : "&", path, percent_encoded(*member.text));
         append_form_fields(member, path + '.', form);
     }
 }

@@ -1,5 +1,6 @@
 #include "system/json/answers.h"
 
+#include "system/base/base64.h"
 #include "system/metadata/validate.h"
 #include "system/wire/message_attributes.h"
 
@@ -63,7 +64,7 @@ Json of_message(const wire::ReceivedMessage& message, QueueId queue, bool with_r
     if (is_text(body)) {
         object["body"] = body;
     } else {
-        object["body_base64"] = base64(body);
+        object["body_base64"] = to_base64(body);
     }
     if (with_receipt) object["receipt"] = queue::receipt_to_text(message.receipt);
     object["receive_count"] = message.receive_count;
@@ -72,7 +73,7 @@ Json of_message(const wire::ReceivedMessage& message, QueueId queue, bool with_r
     const auto attributes = wire::decode_message_attributes(message.attributes()).value_or(wire::MessageAttributes{});
     for (const wire::MessageAttribute& one : attributes.user) {
         object["attributes"][one.name] = {{"type", one.type},
-                                          {"value", one.is_binary() ? base64(one.value) : one.value}};
+                                          {"value", one.is_binary() ? to_base64(one.value) : one.value}};
     }
     const queue::Label label = message.label();
     if (!label.group.empty()) object["group"] = label.group;

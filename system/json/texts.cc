@@ -19,18 +19,6 @@ std::string_view outcome_name(Outcome outcome) {
     return "unknown";
 }
 
-std::string base64(std::string_view bytes) {
-    static constexpr char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    std::string text;
-    for (size_t i = 0; i < bytes.size(); i += 3) {
-        const size_t count = std::min<size_t>(3, bytes.size() - i);
-        uint32_t group = 0;
-        for (size_t k = 0; k < 3; ++k) group = group << 8 | (k < count ? static_cast<uint8_t>(bytes[i + k]) : 0u);
-        for (size_t k = 0; k < 4; ++k) text += k <= count ? alphabet[group >> (18 - 6 * k) & 63] : '=';
-    }
-    return text;
-}
-
 bool is_text(std::string_view bytes) {
     for (size_t i = 0; i < bytes.size();) {
         const auto lead = static_cast<uint8_t>(bytes[i]);

@@ -11,7 +11,6 @@
 namespace quern::json {
 
 std::string_view outcome_name(Outcome outcome);
-std::string base64(std::string_view bytes);
 bool is_text(std::string_view bytes);  // True for UTF-8 without control characters other than tab and line breaks
 // Returns a cluster time as UTC: "2023-05-17T08:30:00.123Z".
 std::string time_text(ClusterTime time);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "system/base/percent_encoding.h"
 #include "system/base/quantity.h"
 #include "system/base/typed_words.h"
 #include "system/wire/characters.h"
@@ -23,15 +24,6 @@ Failure wrong_setting(std::string why) {
 
 bool consists_of(std::string_view text, const char* punctuation) {
     return std::ranges::all_of(text, [punctuation](char c) { return wire::is_name_character(c, punctuation); });
-}
-
-std::string percent_encoded(std::string_view text) {
-    std::string encoded;
-    for (const char c : text) {
-        encoded += wire::is_name_character(c, "-_.~") ? std::string(1, c)
-                                                      : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-    }
-    return encoded;
 }
 
 // A value that comes from a file, as a Kubernetes secret does, often ends with a line break.

@@ -9,11 +9,11 @@
 #include "system/backup/manifest.h"
 #include "system/base/assert.h"
 #include "system/base/backoff.h"
+#include "system/base/base64.h"
 #include "system/base/mac.h"
 #include "system/base/number_text.h"
 #include "system/base/telemetry/log.h"
 #include "system/base/typed_words.h"
-#include "system/json/texts.h"
 
 namespace quern::s3 {
 
@@ -37,8 +37,8 @@ std::string checksum_header(std::string_view body) {
     std::array<uint8_t, EVP_MAX_MD_SIZE> md5{};
     unsigned length = 0;
     if (EVP_Digest(body.data(), body.size(), md5.data(), &length, EVP_md5(), nullptr) == 1)
-        return "Content-MD5: " + json::base64(as_text({md5.data(), length}));
-    return "x-amz-checksum-sha256: " + json::base64(as_text(sha256_digest(as_bytes(body))));
+        return "Content-MD5: " + to_base64(as_text({md5.data(), length}));
+    return "x-amz-checksum-sha256: " + to_base64(as_text(sha256_digest(as_bytes(body))));
 }
 
 size_t take_body(char* bytes, size_t, size_t count, void* response) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "system/base/base64.h"
 #include "system/base/telemetry/log.h"
 #include "system/sqs/digest.h"
 

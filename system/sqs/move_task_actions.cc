@@ -1,6 +1,7 @@
 // The actions on message move tasks, which Quern calls redrives. A task's handle names its queue and its number there.
 #include <fmt/format.h>
 
+#include "system/base/base64.h"
 #include "system/sqs/actions.h"
 
 namespace quern::sqs {

@@ -1,6 +1,7 @@
 // The actions that make, find, change and end queues.
 #include <fmt/format.h>
 
+#include "system/base/base64.h"
 #include "system/metadata/validate.h"
 #include "system/sqs/actions.h"
 #include "system/sqs/queue_attributes.h"

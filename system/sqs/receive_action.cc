@@ -1,4 +1,5 @@
 // ReceiveMessage.
+#include "system/base/base64.h"
 #include "system/metadata/validate.h"
 #include "system/sqs/actions.h"
 #include "system/sqs/digest.h"

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "system/base/limits.h"
+#include "system/base/percent_encoding.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/base/telemetry/log.h"
 #include "system/base/wipe.h"

@@ -26,11 +26,4 @@ std::string hex(ByteSpan bytes);
 // Writes 128 bits as a UUID is written.
 std::string uuid_text(uint64_t high, uint64_t low);
 
-// RFC 4648, section 4, with padding.
-std::string to_base64(std::string_view bytes);
-std::optional<std::string> from_base64(std::string_view text);
-
-// Writes all but the unreserved characters of RFC 3986, and those of `kept`, as %XX.
-std::string percent_encoded(std::string_view bytes, std::string_view kept = {});
-
 }  // namespace quern::sqs

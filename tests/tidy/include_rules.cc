@@ -88,7 +88,7 @@ const std::vector<Room>& system_rooms() {
         {"system/s3",
          {"system/base"},
          {"system/backup/store.h", "system/backup/manifest.h", "system/http/date.h", "system/io/clock.h",
-          "system/io/entropy.h", "system/json/texts.h", "system/wire/characters.h"},
+          "system/io/entropy.h", "system/wire/characters.h"},
          {"curl/", "dlfcn.h", "expat.h", "openssl/", "posix"}},
         {"system/files", {"system/base"}, {"system/backup/store.h"}, {"posix"}},
         {"system/disk",

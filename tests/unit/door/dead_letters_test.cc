@@ -1,6 +1,6 @@
 // Dead-letter queues and move tasks through the door. Queues that are made one after another are in different groups.
+#include "system/base/base64.h"
 #include "system/metadata/validate.h"
-#include "system/sqs/text.h"
 #include "tests/unit/door/queue_calls.h"
 
 namespace quern::sim {
@@ -165,7 +165,7 @@ TEST(DoorMoveTasks, keep_their_rate_are_listed_and_can_be_cancelled) {
         return sqs.call("CancelMessageMoveTask", R"("TaskHandle":")" + text + '"');
     };
     EXPECT_SAYS(cancel("garbage"), "Value for parameter TaskHandle is invalid.");
-    EXPECT_SAYS(cancel(sqs::to_base64(R"({"taskId":"1","sourceArn":")" + queue_arn("dead") + "\"}")),
+    EXPECT_SAYS(cancel(to_base64(R"({"taskId":"1","sourceArn":")" + queue_arn("dead") + "\"}")),
                 "Task does not exist.");
     EXPECT_SAYS(cancel(handle), R"({"ApproximateNumberOfMessagesMoved":3})");
     EXPECT_SAYS(cancel(handle), "Only active tasks can be cancelled.");
