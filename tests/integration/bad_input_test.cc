@@ -4,7 +4,6 @@
 #include <sys/stat.h>
 
 #include "tests/integration/dev_cluster.h"
-#include "tests/integration/plain_cluster.h"
 
 namespace quern::tests {
 namespace {

@@ -7,9 +7,7 @@
 #include <filesystem>
 
 #include "system/base/tuning.h"
-#include "tests/integration/cores_host.h"
-#include "tests/integration/plain_cluster.h"
-#include "tests/integration/tls_cluster.h"
+#include "tests/integration/cluster.h"
 #include "tests/unit/os/service_manager.h"
 
 namespace quern::tests {
@@ -21,7 +19,7 @@ testing::AssertionResult has(const std::string& text, const std::string& part) {
 }
 
 // Adds up the child's replicas of all roles.
-int groups_on(const CoresHost& host, int child) {
+int groups_on(const Host& host, int child) {
     const std::string page = host.page(child, "/metrics");
     const std::string series = "\nquern_groups{";
     int sum = 0;
@@ -36,13 +34,13 @@ protected:
         host.ok({"queue", "create", "jobs"});
         host.ok({"send", "jobs", "kept"});
     }
-    void expect_message(const CoresHost& through) const { EXPECT_TRUE(has(through.ok({"receive", "jobs"}), "kept")); }
-    static bool page_comes(const CoresHost& asked, const std::string& path, const std::string& part) {
+    void expect_message(const Host& through) const { EXPECT_TRUE(has(through.ok({"receive", "jobs"}), "kept")); }
+    static bool page_comes(const Host& asked, const std::string& path, const std::string& part) {
         return eventually(60, [&] { return bool(has(asked.page(2, path), part)); });
     }
 
     const TemporaryFolder folder;
-    CoresHost host{folder, 1};
+    Host host{folder, 1};
 };
 
 TEST_F(Cores, all_children_serve_the_shared_port_and_a_killed_one_comes_back) {
@@ -132,7 +130,8 @@ TEST_F(Cores, a_second_quernd_is_refused_and_a_killed_parent_leaves_no_orphans) 
 
 TEST_F(Cores, children_that_the_cluster_refuses_are_not_started_again) {
     ASSERT_NO_FATAL_FAILURE(host.start_and_wait(1));
-    CoresHost other(folder, 2, &host);
+    Host other(folder, 2, "127.0.0.2");
+    other.founders = {&host};
     other.secret = "wrong.secret";
     write_file(folder / other.secret, secret_line('b'));
     EXPECT_EQ(other.start(2).wait(30), 1);
@@ -180,11 +179,7 @@ TEST_F(Cores, a_single_founder_that_lost_its_data_joins_its_children) {
 }
 
 TEST_F(Cores, children_share_the_certificate_of_their_host) {
-    ASSERT_EQ(run_quern({"certificate", "authority", "--directory", folder.path()}).status, 0);
-    ASSERT_EQ(run_quern({"certificate", "node", "1", "--cluster", tls_cluster_id, "--host", host.address, "--directory",
-                         folder.path()})
-                  .status,
-              0);
+    certify(folder.path(), 1, host.address);
     host.tls = true;
     ASSERT_NO_FATAL_FAILURE(host.start_and_wait(2));
     send_message();
@@ -199,7 +194,8 @@ TEST_F(Cores, a_host_is_drained_and_removed_by_its_name) {
     EXPECT_FALSE(has(host.run({"cluster", "status"}).out, "draining"));
     EXPECT_TRUE(has(host.run({"cluster", "drain", "127.0.0.9"}).err, "no node is on host 127.0.0.9"));
 
-    CoresHost other(folder, 2, &host);
+    Host other(folder, 2, "127.0.0.2");
+    other.founders = {&host};
     ASSERT_NO_FATAL_FAILURE(other.start_and_wait(2));
     EXPECT_TRUE(has(other.run({"cluster", "remove", host.address}).err, "is not drained"));
     EXPECT_TRUE(has(other.run({"cluster", "remove", host.address, "--lost"}).err, "so the host is not lost"));
@@ -223,7 +219,8 @@ TEST_F(Cores, a_host_that_is_gone_is_given_up_by_its_name) {
     send_message();
     // Groups that still lack replicas would take them on the other host. Now that gets only two voters of group 0.
     ASSERT_TRUE(eventually(60, [&] { return host.run({"cluster", "status"}).status == 0; }));
-    CoresHost other(folder, 2, &host);
+    Host other(folder, 2, "127.0.0.2");
+    other.founders = {&host};
     ASSERT_NO_FATAL_FAILURE(other.start_and_wait(2));
     ASSERT_TRUE(eventually(60, [&] { return groups_on(other, 1) == 1 && groups_on(other, 2) == 1; }))
         << host.run({"cluster", "status"}).out;

@@ -4,13 +4,13 @@
 #include <signal.h>
 
 #include <filesystem>
+#include <map>
 #include <set>
 #include <thread>
 
+#include "tests/integration/cluster.h"
 #include "tests/integration/dev_cluster.h"
-#include "tests/integration/plain_cluster.h"
 #include "tests/integration/steady_load.h"
-#include "tests/integration/tls_cluster.h"
 
 namespace quern::tests {
 namespace {
@@ -50,7 +50,7 @@ std::string node_status(const std::string& status, int id) {
     return begin == std::string::npos ? "" : status.substr(begin, status.find('}', begin) - begin);
 }
 
-void wait_for_state(const PlainCluster& cluster, int id, const std::string& state) {
+void wait_for_state(const Cluster& cluster, int id, const std::string& state) {
     EXPECT_TRUE(eventually(30, [&] {
         return says(node_status(cluster.run({"cluster", "status", "--json"}).out, id), "\"" + state + "\"");
     })) << cluster.run({"cluster", "status"}).out;
@@ -69,9 +69,9 @@ void expect_backlog(quern::Client& client, const std::string& queue, const std::
 
 TEST(Elastic, all_nodes_are_exchanged_under_load_and_nothing_is_lost) {
     const TemporaryFolder folder;
-    PlainCluster cluster(folder);
+    Cluster cluster(folder, {.hosts = 6});
     ASSERT_NO_FATAL_FAILURE(cluster.found());
-    SteadyLoad load(cluster.endpoints(), cluster.secret_file());
+    SteadyLoad load(cluster.endpoints(), cluster.file("admin.secret"));
     // These messages wait through all changes, some in each group.
     const std::vector<std::string> queues = {"backlog0", "backlog1", "backlog2", "backlog3"};
     std::vector<std::string> backlog;
@@ -81,16 +81,16 @@ TEST(Elastic, all_nodes_are_exchanged_under_load_and_nothing_is_lost) {
         for (const auto& sent : load.client().send_all(queue, backlog)) ASSERT_TRUE(sent) << sent.error().text;
     }
 
-    for (int node = 4; node <= 6; ++node) cluster.start(node);
+    for (int node = 4; node <= 6; ++node) cluster.host(node).start();
     for (int node = 4; node <= 6; ++node)
         ASSERT_TRUE(cluster.node(node).wait_for(" is up", 30)) << cluster.node(node).output();
 
-    cluster.wipe(2);
-    ASSERT_TRUE(cluster.start(2).wait_for("node 7 is up", 30)) << cluster.node(2).output();
+    cluster.host(2).wipe();
+    ASSERT_TRUE(cluster.host(2).start().wait_for("node 7 is up", 30)) << cluster.node(2).output();
     wait_for_state(cluster, 2, "removed");
     // There is something to erase.
     EXPECT_TRUE(eventually(30, [&] {
-        const std::string files = files_of_replicas(cluster.data(2));
+        const std::string files = files_of_replicas(cluster.host(2).data);
         return says(files, ".seg") && says(files, ".snap");
     }));
 
@@ -100,7 +100,7 @@ TEST(Elastic, all_nodes_are_exchanged_under_load_and_nothing_is_lost) {
         cluster.ok({"cluster", "drain", id, "--wait"});
         cluster.ok({"cluster", "remove", id});
         expect_end(cluster.node(node), "was removed from the cluster", status_removed);
-        EXPECT_EQ(files_of_replicas(cluster.data(node)), "");
+        EXPECT_EQ(files_of_replicas(cluster.host(node).data), "");
     }
     EXPECT_TRUE(eventually(60, [&] { return cluster.run({"cluster", "status"}).status == 0; }));
     load.finish();
@@ -109,7 +109,7 @@ TEST(Elastic, all_nodes_are_exchanged_under_load_and_nothing_is_lost) {
 
 TEST(Elastic, what_would_do_harm_is_refused) {
     const TemporaryFolder folder;
-    PlainCluster cluster(folder);
+    Cluster cluster(folder, {.hosts = 6});
     ASSERT_NO_FATAL_FAILURE(cluster.found());
     expect_one_sentence(cluster.run({"cluster", "drain", "1"}), "3 replicas need 3 nodes");
     expect_one_sentence(cluster.run({"cluster", "remove", "1"}), "`quern cluster drain 1 --wait` first");
@@ -118,8 +118,10 @@ TEST(Elastic, what_would_do_harm_is_refused) {
     expect_one_sentence(cluster.run({"cluster", "remove", "9", "--lost"}), "there is no node 9");
 
     write_file(folder / "wrong.secret", secret_line('b'));
-    expect_end(cluster.start(4, "wrong.secret"),
+    cluster.host(4).secret = "wrong.secret";
+    expect_end(cluster.host(4).start(),
                "it refuses this node's secret; give this node the secret_file of the other nodes");
+    cluster.host(4).secret = "cluster.secret";
     Output status;
     ASSERT_TRUE(eventually(30, [&] { return (status = cluster.run({"cluster", "status", "--json"})).status == 0; }));
     EXPECT_EQ(node_status(status.out, 4), "");
@@ -127,7 +129,7 @@ TEST(Elastic, what_would_do_harm_is_refused) {
     EXPECT_EQ(cluster.ok({"cluster", "set", "replace_after=600"}), "replace_after=10m is set\n");
     // Node 1 cannot be emptied while the only node that could take its replicas stands still.
     cluster.ok({"cluster", "set", "balance=repair"});
-    ASSERT_TRUE(cluster.start(4).wait_for("node 4 is up", 30)) << cluster.node(4).output();
+    ASSERT_TRUE(cluster.host(4).start().wait_for("node 4 is up", 30)) << cluster.node(4).output();
     cluster.node(4).signal(SIGSTOP);
     cluster.ok({"cluster", "drain", "1"});
     expect_one_sentence(cluster.run({"cluster", "remove", "1"}), "node 1 still holds");
@@ -136,19 +138,19 @@ TEST(Elastic, what_would_do_harm_is_refused) {
     cluster.ok({"cluster", "remove", "1"});
     expect_end(cluster.node(1), "was removed from the cluster", status_removed);
 
-    expect_end(cluster.start(1), "aside and name a running node", status_removed);
+    expect_end(cluster.host(1).start(), "aside and name a running node", status_removed);
     expect_one_sentence(cluster.run({"cluster", "undrain", "1"}), "never comes back");
-    cluster.wipe(1);
-    EXPECT_TRUE(cluster.start(1).wait_for("node 5 is up", 30)) << cluster.node(1).output();
+    cluster.host(1).wipe();
+    EXPECT_TRUE(cluster.host(1).start().wait_for("node 5 is up", 30)) << cluster.node(1).output();
 }
 
 TEST(Elastic, a_node_that_stalls_for_a_moment_is_not_given_up) {
     const TemporaryFolder folder;
-    PlainCluster cluster(folder);
+    Cluster cluster(folder, {.hosts = 6});
     ASSERT_NO_FATAL_FAILURE(cluster.found());
     cluster.node(3).signal(SIGSTOP);
     Program remove({"cluster", "remove", "3", "--lost", "--endpoint", cluster.endpoints().front(), "--secret-file",
-                    cluster.secret_file()},
+                    cluster.file("admin.secret")},
                    folder / "remove.log");
     std::this_thread::sleep_for(std::chrono::seconds(2));  // a status waits for one
     cluster.node(3).signal(SIGCONT);
@@ -157,26 +159,19 @@ TEST(Elastic, a_node_that_stalls_for_a_moment_is_not_given_up) {
 
 TEST(Elastic, a_node_joins_over_tls_under_a_certificate_with_another_number) {
     const TemporaryFolder folder;
-    TlsCluster cluster(folder);
-    ASSERT_NO_FATAL_FAILURE(cluster.start());
-    cluster.certify(17);
-    const int port = free_ports(2);
-    write_file(folder / "joiner.toml",
-               fmt::format("cluster = \"{0}\"\njoin = [\"127.0.0.1:{1}\"]\nclient = \"127.0.0.1:{2}\"\n"
-                           "peer = \"127.0.0.1:{3}\"\ndata = \"{4}/joiner\"\nsecret_file = \"{4}/cluster.secret\"\n"
-                           "[tls]\ncertificate = \"{4}/node-17.crt\"\nkey = \"{4}/node-17.key\"\n"
-                           "authority = \"{4}/authority.crt\"\n",
-                           tls_cluster_id, cluster.peer_port(1), port, port + 1, folder.path()));
-    Program joiner({"--config", folder / "joiner.toml"}, folder / "joiner.log", "quernd");
-    ASSERT_TRUE(joiner.wait_for("node 4 is up", 30)) << joiner.output();
+    Cluster cluster(folder, {.tls = true});
+    ASSERT_NO_FATAL_FAILURE(cluster.found());
+    certify(folder.path(), 17);
+    Host joiner(folder, 17);
+    joiner.founders = {&cluster.host(1)};
+    joiner.tls = true;
+    ASSERT_TRUE(joiner.start().wait_for("node 4 is up", 30)) << joiner.quernd().output();
     EXPECT_EQ(cluster.run({"queue", "create", "jobs"}).status, 0);
     EXPECT_EQ(cluster.run({"send", "jobs", "hello"}).status, 0);
     // Node 1 is empty only when node 4 has a replica of every group.
     const Output drained = cluster.run({"cluster", "drain", "1", "--wait"});
-    EXPECT_EQ(drained.status, 0) << drained.out << drained.err << joiner.output();
-    const Output received =
-        run_quern({"receive", "jobs", "--endpoint", "127.0.0.1:" + std::to_string(port), "--secret-file",
-                   folder / "admin.secret", "--authority", folder / "authority.crt"});
+    EXPECT_EQ(drained.status, 0) << drained.out << drained.err << joiner.quernd().output();
+    const Output received = joiner.run({"receive", "jobs"});
     EXPECT_TRUE(says(received.out, "hello")) << received.out << received.err;
 }
 

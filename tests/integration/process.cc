@@ -136,6 +136,20 @@ std::string secret_line(char digit) {
     return line;
 }
 
+bool process_runs(int pid) {
+    const std::string stat = read_file("/proc/" + std::to_string(pid) + "/stat");
+    return !stat.empty() && stat.find(") Z ") == std::string::npos;
+}
+
+bool eventually(int seconds, const std::function<bool()>& holds) {
+    const auto deadline = Clock::now() + std::chrono::seconds(seconds);
+    while (!holds()) {
+        if (Clock::now() > deadline) return false;
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+    return true;
+}
+
 void write_file(const std::string& path, const std::string& text) {
     std::ofstream file(path, std::ios::binary);
     file << text;

@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,12 @@ private:
     int status_ = -1;
     bool ended_ = false;
 };
+
+// False also for a process that has ended and was not waited for yet.
+bool process_runs(int pid);
+
+// Checks again and again until the condition holds. Returns false if time is up before.
+bool eventually(int seconds, const std::function<bool()>& holds);
 
 // A directory that is removed with all in it.
 class TemporaryFolder {

@@ -3,7 +3,6 @@
 #include <signal.h>
 
 #include "tests/integration/dev_cluster.h"
-#include "tests/integration/plain_cluster.h"
 
 namespace quern::tests {
 namespace {

@@ -11,8 +11,7 @@
 #include "system/os/os_env.h"
 #include "system/wire/handshake.h"
 #include "tests/certificates.h"
-#include "tests/integration/plain_cluster.h"
-#include "tests/integration/tls_cluster.h"
+#include "tests/integration/cluster.h"
 
 namespace quern::tests {
 namespace {
@@ -36,7 +35,7 @@ struct Answer {
     std::vector<std::string> names;  // in the certificate of the other side
 };
 
-Answer ask_admin(const TlsCluster& cluster, int node, const std::string& path) {
+Answer ask_admin(const Cluster& cluster, int node, const std::string& path) {
     const auto env = process({{}, {}, cluster.file("authority.crt")});
     std::unique_ptr<Connection> connection;
     Answer answer;
@@ -51,14 +50,15 @@ Answer ask_admin(const TlsCluster& cluster, int node, const std::string& path) {
             read();
         });
     };
-    env->env().network.connect(
-        {"127.0.0.1", static_cast<uint16_t>(cluster.admin_port(node))}, [&](Result<std::unique_ptr<Connection>> made) {
-            over = !made;
-            if (over) return;
-            connection = std::move(*made);
-            connection->write(Buffer::copy_of("GET " + path + " HTTP/1.0\r\n\r\n"), [](Result<void>) {});
-            read();
-        });
+    env->env().network.connect({"127.0.0.1", static_cast<uint16_t>(cluster.host(node).admin_port)},
+                               [&](Result<std::unique_ptr<Connection>> made) {
+                                   over = !made;
+                                   if (over) return;
+                                   connection = std::move(*made);
+                                   connection->write(Buffer::copy_of("GET " + path + " HTTP/1.0\r\n\r\n"),
+                                                     [](Result<void>) {});
+                                   read();
+                               });
     env->run_until([&] { return over; }, env->env().clock.now() + Duration::seconds(10));
     return answer;
 }
@@ -72,12 +72,12 @@ struct Asker final : link::LinkHandler {
 };
 
 // Logs in as node 4, a balancer, with the cluster's secret.
-Asker log_in_as_balancer(const TlsCluster& cluster, os::TlsFiles files) {
+Asker log_in_as_balancer(const Cluster& cluster, os::TlsFiles files) {
     files.host_checked = false;
     const auto env = process(std::move(files));
     Env seen = env->env();
     link::Link::Options options;
-    options.endpoint = {"127.0.0.1", static_cast<uint16_t>(cluster.peer_port(1))};
+    options.endpoint = {"127.0.0.1", static_cast<uint16_t>(cluster.host(1).peer_port)};
     options.port = wire::Port::peer;
     options.name = link::to_string({NodeId(4), {}});
     options.secret = ClusterKeys({std::vector<uint8_t>(32, 0xaa)}).current().peer;
@@ -90,7 +90,7 @@ Asker log_in_as_balancer(const TlsCluster& cluster, os::TlsFiles files) {
     return asker;
 }
 
-void strangers_stay_outside(const TlsCluster& cluster) {
+void strangers_stay_outside(const Cluster& cluster) {
     std::vector<std::string> plain = cluster.with_options({"queue", "list"});
     plain.resize(plain.size() - 2);
     expect_refusal(run_quern(plain), "tls_mismatch");
@@ -102,7 +102,7 @@ void strangers_stay_outside(const TlsCluster& cluster) {
     expect_refusal(run_quern(misled), "is not signed by a trusted CA");
 
     // All have the cluster's secret, but the certificate is of another authority, missing, or of another node.
-    os::TlsFiles files = other.sign("node", {std::string("node-4.") + tls_cluster_id + ".quern"});
+    os::TlsFiles files = other.sign("node", {std::string("node-4.") + test_cluster_id + ".quern"});
     files.authority = cluster.file("authority.crt");
     Asker asker = log_in_as_balancer(cluster, files);
     EXPECT_FALSE(asker.up);
@@ -116,7 +116,7 @@ void strangers_stay_outside(const TlsCluster& cluster) {
     EXPECT_NE(asker.refusal.detail.find("the certificate is for node-3."), std::string::npos)
         << asker.refusal.to_string();
     // With the right certificate the login succeeds, so the certificate was the reason.
-    cluster.certify(4);
+    certify(cluster.folder(), 4);
     asker = log_in_as_balancer(cluster,
                                {cluster.file("node-4.crt"), cluster.file("node-4.key"), cluster.file("authority.crt")});
     EXPECT_TRUE(asker.up) << asker.refusal.to_string();
@@ -124,13 +124,13 @@ void strangers_stay_outside(const TlsCluster& cluster) {
 
 // The man in the middle has a certificate that clients accept. The client's proof is valid, but only for its own
 // stream.
-void a_man_in_the_middle_gets_no_session(const TlsCluster& cluster) {
+void a_man_in_the_middle_gets_no_session(const Cluster& cluster) {
     const auto middle =
         process({cluster.file("node-3.crt"), cluster.file("node-3.key"), cluster.file("authority.crt")});
     const auto port = static_cast<uint16_t>(free_ports(1));
     Env env = middle->env();
-    auto relay = std::make_unique<sim::Relay>(env, Endpoint{"127.0.0.1", port},
-                                              Endpoint{"127.0.0.1", static_cast<uint16_t>(cluster.client_port(1))});
+    auto relay = std::make_unique<sim::Relay>(
+        env, Endpoint{"127.0.0.1", port}, Endpoint{"127.0.0.1", static_cast<uint16_t>(cluster.host(1).client_port)});
     std::thread thread([&] { middle->run(); });
     const Output output =
         run_quern({"queue", "list", "--endpoint", "127.0.0.1:" + std::to_string(port), "--secret-file",
@@ -142,13 +142,13 @@ void a_man_in_the_middle_gets_no_session(const TlsCluster& cluster) {
     relay.reset();
 }
 
-void certificates_change_under_load(TlsCluster& cluster) {
+void certificates_change_under_load(Cluster& cluster) {
     const std::string before = ask_admin(cluster, 1, "/metrics").text;
     EXPECT_NE(before.find("quern_certificate_expires_seconds"), std::string::npos) << before;
     Program bench(cluster.with_options({"bench", "--seconds", "4", "--verify"}), cluster.file("bench"));
     std::this_thread::sleep_for(std::chrono::seconds(2));
-    for (int node = 1; node <= tls_nodes; ++node) {
-        cluster.certify(node, "renewed.example");
+    for (int node = 1; node <= Cluster::founder_count; ++node) {
+        certify(cluster.folder(), node, "renewed.example");
         cluster.node(node).signal(SIGHUP);
         EXPECT_TRUE(cluster.node(node).wait_for("new connections use the certificate", 60));
         const std::vector<std::string> names = ask_admin(cluster, node, "/health").names;
@@ -164,8 +164,8 @@ void certificates_change_under_load(TlsCluster& cluster) {
 
 TEST(TlsCluster, serves_those_who_may_enter) {
     const TemporaryFolder folder;
-    TlsCluster cluster(folder);
-    ASSERT_NO_FATAL_FAILURE(cluster.start());
+    Cluster cluster(folder, {.tls = true});
+    ASSERT_NO_FATAL_FAILURE(cluster.found());
     EXPECT_EQ(cluster.run({"queue", "create", "jobs"}).status, 0);
     EXPECT_EQ(cluster.run({"send", "jobs", "hello"}).status, 0);
     EXPECT_EQ(cluster.run({"receive", "jobs", "--delete"}).out, "hello\n");
@@ -176,9 +176,9 @@ TEST(TlsCluster, serves_those_who_may_enter) {
 
 TEST(TlsCluster, a_node_that_others_would_refuse_does_not_start) {
     const TemporaryFolder folder;
-    const TlsCluster cluster(folder);
+    const Cluster cluster(folder, {.tls = true});
     auto check = [&] {
-        Program program({"--config", cluster.config_file(1), "--check"}, cluster.file("said"), "quernd");
+        Program program({"--config", cluster.host(1).config_file, "--check"}, cluster.file("said"), "quernd");
         const int status = program.wait(20);
         return std::to_string(status) + " " + program.output();
     };
@@ -198,8 +198,8 @@ TEST(TlsCluster, a_node_that_others_would_refuse_does_not_start) {
 
 TEST(TlsCluster, other_addresses_need_tls_or_a_line_that_does_without) {
     const TemporaryFolder folder;
-    const TlsCluster cluster(folder);
-    std::ifstream file(cluster.config_file(1));
+    const Cluster cluster(folder, {.tls = true});
+    std::ifstream file(cluster.host(1).config_file);
     std::string text{std::istreambuf_iterator<char>(file), {}};
     const size_t tls = text.find("[tls]");
     text.erase(tls, text.find("[[nodes]]") - tls);
