@@ -11,12 +11,10 @@ import unittest
 
 HERE = pathlib.Path(__file__).absolute().parent
 sys.path.append(str(HERE.parent / "operation"))
-import site_of_nodes  # noqa: E402
-from site_of_nodes import PROGRAMS, SOURCE, Node, Site, address, fetch, until  # noqa: E402, F401
+from site_of_nodes import ADMIN_SECRET, PROGRAMS, SOURCE, ManualSite, fetch, until, write_secret  # noqa: E402, F401
 
 FIRST, SECOND = RELEASES = "e0097b8", "a1a6cc38"
 RECORDED = HERE / "recorded"
-CLUSTER_SECRET, ADMIN_SECRET = "5a" * 32, "the administrator of a test"
 
 
 def build(release, folder):
@@ -54,47 +52,15 @@ def programs_of(release):
     return folder
 
 
-def write_secret(file, text):
-    file.write_text(text + "\n")
-    file.chmod(0o600)
+class ReleasedSite(ManualSite):
+    """A cluster with only the settings that the first release has."""
 
+    def founders(self):
+        return [{"host": node.host, "peer_port": 7500, "client_port": 7400} for node in self.nodes]
 
-class ReleasedSite(Site):
-    """A cluster set up by hand, as the first release required. `quern` is the one in `programs`."""
-
-    def __init__(self, programs=PROGRAMS, numbers=(1,)):
-        self.folder = pathlib.Path(tempfile.mkdtemp())
-        self.cluster, self.background = self.folder / "quern-cluster", []
-        self.nodes = [Node(self.cluster / address(number)) for number in numbers]
-        write_secret(self.folder / "cluster.secret", CLUSTER_SECRET)
-        write_secret(self.folder / "admin.secret", ADMIN_SECRET)
-        self.environment = {"PATH": f"{self.folder}/tools:{programs}:/usr/bin:/bin", "SITE": str(self.cluster),
-                            "QUERN_BUILD": str(PROGRAMS.parent), "QUERN_KEY": "admin",
-                            "QUERN_SECRET_FILE": str(self.folder / "admin.secret"),
-                            "QUERN_ENDPOINTS": ",".join(f"{node.host}:7400" for node in self.nodes)}
-        for number, node in enumerate(self.nodes, 1):
-            node.folder.mkdir(parents=True)
-            (node.folder / "node.toml").write_text(self.configuration(number))
-        (self.folder / "tools").mkdir()
-        (self.folder / "tools/ssh").write_text(f'#!/bin/sh\nexec {sys.executable} -B {site_of_nodes.__file__} "$@"\n')
-        (self.folder / "tools/ssh").chmod(0o755)
-
-    def configuration(self, number):
-        own = self.nodes[number - 1]
-        text = f"""node = {number}
-cluster = "6f1d0c5a9b7e4c21a3d84e0f52b96c17"
-client = "{own.host}:7400"
-peer = "{own.host}:7500"
-admin = "{own.host}:7600"
-data = "{own.folder}/data"
-secret_file = "{self.folder}/cluster.secret"
-admin_secret_file = "{self.folder}/admin.secret"
-data_groups = 2
-replication = {len(self.nodes)}
-"""
-        for id, node in enumerate(self.nodes, 1):
-            text += f'[[nodes]]\nid = {id}\nhost = "{node.host}"\npeer_port = 7500\nclient_port = 7400\n'
-        return text
+    def settings(self, node):
+        return {"client": f"{node.host}:7400", "peer": f"{node.host}:7500", "data_groups": 2,
+                "replication": len(self.nodes)}
 
     def messages(self, *words, **options):
         """Runs `receive` or `peek`, which print one object a line."""

@@ -18,7 +18,11 @@ import urllib.error
 import urllib.request
 
 SOURCE = pathlib.Path(__file__).absolute().parents[2]
-PROGRAMS = pathlib.Path(os.environ["QUERN_BUILD"]) / "bin"
+sys.path.append(str(SOURCE / "bench/peers"))
+from node_files import certify, node_config, write_secret  # noqa: E402
+
+PROGRAMS = pathlib.Path(os.environ.get("QUERN_BUILD", SOURCE / "build/dev")) / "bin"
+CLUSTER_SECRET, ADMIN_SECRET = "5a" * 32, "the administrator of a test"  # of a ManualSite
 
 
 def address(number):
@@ -118,18 +122,21 @@ class Node:
 
 class Site:
     def __init__(self, tls=False, numbers=(1, 2, 3)):
-        self.folder = pathlib.Path(tempfile.mkdtemp())
-        self.cluster, self.background = self.folder / "quern-cluster", []
-        hosts = [address(number) for number in numbers]
-        self.environment = {"PATH": f"{self.folder}/tools:{PROGRAMS}:/usr/bin:/bin", "QUERN_BUILD": str(PROGRAMS.parent), "SITE": str(self.cluster)}
+        self.prepare(PROGRAMS, numbers)
+        hosts = [node.host for node in self.nodes]
         self.printed = self.quern("init", "--nodes", ",".join(hosts), "--zones", ",".join("abcdefg"[:len(hosts)])).stdout
         self.environment.update(pair.split("=") for pair in re.search("export (.*)", self.printed)[1].split())
-        self.nodes = [Node(self.cluster / host) for host in hosts]
+        if tls:
+            self.add_tls()
+
+    def prepare(self, programs, numbers, folder=None):
+        self.folder = pathlib.Path(folder or tempfile.mkdtemp())
+        self.cluster, self.background = self.folder / "quern-cluster", []
+        self.nodes = [Node(self.cluster / address(number)) for number in numbers]
+        self.environment = {"PATH": f"{self.folder}/tools:{programs}:/usr/bin:/bin", "QUERN_BUILD": str(PROGRAMS.parent), "SITE": str(self.cluster)}
         (self.folder / "tools").mkdir()
         (self.folder / "tools/ssh").write_text(f'#!/bin/sh\nexec {sys.executable} -B {__file__} "$@"\n')
         (self.folder / "tools/ssh").chmod(0o755)
-        if tls:
-            self.add_tls()
 
     def add_tls(self):
         """Sets up TLS by hand, so that certificates can be renewed."""
@@ -225,6 +232,29 @@ class Site:
 
     def counters(self, queue):
         return self.json("queue", "show", queue)["counters"]
+
+
+class ManualSite(Site):
+    """A cluster set up without `quern init`. Subclasses choose the settings. `quern` is the one in `programs`."""
+
+    def __init__(self, programs=PROGRAMS, numbers=(1,), folder=None, tls=False):
+        self.prepare(programs, numbers, folder)
+        self.tls = tls
+        write_secret(self.folder / "cluster.secret", CLUSTER_SECRET)
+        write_secret(self.folder / "admin.secret", ADMIN_SECRET)
+        self.environment.update(QUERN_KEY="admin", QUERN_SECRET_FILE=str(self.folder / "admin.secret"),
+                                QUERN_ENDPOINTS=",".join(f"{node.host}:7400" for node in self.nodes))
+        if tls:
+            certify(programs / "quern", self.folder, [node.host for node in self.nodes])
+            self.environment["QUERN_AUTHORITY"] = str(self.folder / "authority.crt")
+        for number, node in enumerate(self.nodes, 1):
+            node.folder.mkdir(parents=True)
+            (node.folder / "node.toml").write_text(self.configuration(number))
+
+    def configuration(self, number):
+        node = self.nodes[number - 1]
+        settings = {"admin": f"{node.host}:7600", "data": node.folder / "data", **self.settings(node)}
+        return node_config(self.folder, number, settings, self.founders(), self.tls)
 
 
 class SiteTest(unittest.TestCase):
