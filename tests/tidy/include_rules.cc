@@ -307,7 +307,7 @@ struct LibraryFiles {
 };
 const std::vector<LibraryFiles>& library_files() {
     static const std::vector<LibraryFiles> table = {
-        {"system/base", "openssl/", {"system/base/mac.cc", "system/base/wipe.cc"}},
+        {"system/base", "openssl/", {"system/base/base64.cc", "system/base/mac.cc", "system/base/wipe.cc"}},
         {"system/base", "xxhash.h", {"system/base/checksum.cc"}},
         {"system/base", "sys/auxv.h", {"system/base/checksum.cc"}},
         {"system/base", "xxh_x86dispatch.h", {"system/base/checksum.cc"}},
@@ -359,6 +359,8 @@ bool is_standard(std::string_view header) {
 }
 
 bool may_include_library(const Room& room, std::string_view path, std::string_view header) {
+    // For the calendar alone; word_rules.cc forbids the clocks.
+    if (header == "chrono" && path == "system/http/date.cc") return true;
     if (is_standard(header)) {
         const bool plain = std::find(std::begin(worldly), std::end(worldly), header) == std::end(worldly);
         return plain || std::any_of(std::begin(worldly_folders), std::end(worldly_folders),
