@@ -7,12 +7,30 @@
 #include "harness/main/commands.h"
 #include "harness/main/hunt_command.h"
 #include "harness/main/program_beside.h"
+#include "harness/plan/plan_reference.h"
 #include "system/base/version.h"
 #include "system/cli/typed_options.h"
 
 namespace quern::harness {
 
 namespace {
+
+// Adds a flag to `plan` that prints a list instead of a plan, so it goes with no other argument.
+void add_list_flag(CLI::App& plan, const std::string& name, const std::string& help, std::string (*list)(),
+                   Command& chosen) {
+    // CLI11's excludes() would add a note to the help of every other option.
+    const auto print = [&plan, name, list] {
+        for (const CLI::Option* other : plan.parse_order()) {
+            if (other->get_name() == name) continue;
+            std::cerr << name << " excludes " << other->get_name() << "\n";
+            return exit_usage;
+        }
+        std::cout << list();
+        return 0;
+    };
+    plan.add_flag_callback(
+        name, [print, &chosen] { chosen = print; }, help);
+}
 
 int main(int argc, char** argv) {
     CLI::App app{"Runs whole Quern clusters in a simulated world: to test your consumers, and Quern itself."};
@@ -26,6 +44,10 @@ int main(int argc, char** argv) {
     add_plan_options(*verify, source);
     CLI::App* show = app.add_subcommand("plan", "Print the plan of a seed, or check a plan file and print it in full");
     add_plan_options(*show, source);
+    add_list_flag(*show, "--settings", "list the settings of a plan, with default, range and meaning",
+                  settings_reference, chosen);
+    add_list_flag(*show, "--limits", "list the internal limits that a plan can set, likewise", limits_reference,
+                  chosen);
     add_replay_command(app, chosen);
     add_shrink_command(app, chosen);
     add_check_command(app, chosen);

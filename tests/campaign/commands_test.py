@@ -93,6 +93,43 @@ class Summary(Simulator):
 
 
 class Plans(Simulator):
+    def listed(self, flag):
+        """Returns the default, range and meaning of each name that `plan --settings` or `--limits` lists."""
+        lines = self.sim(f"plan {flag}").stdout.splitlines()
+        rows = [re.split(r"  +", line.strip()) for line in lines if re.match("  [a-z]", line)]
+        for row in rows:
+            self.assertEqual(len(row), 4, row)
+            self.assertRegex(row[3], r"^[A-Z0-9]\S* \S")
+        self.assertEqual(len(rows), len({row[0] for row in rows}), "a name is listed twice")
+        return {row[0]: row[1:] for row in rows}
+
+    def printed_settings(self, arguments, stdin=""):
+        lines = self.sim(f"plan {arguments}", stdin=stdin).stdout.splitlines()
+        return dict(line.split() for line in lines if line.split()[0] not in ("fault", "aim", "attack", "op"))
+
+    def test_every_setting_is_listed_with_its_default_and_a_meaning(self):
+        listed = self.listed("--settings")
+        defaults = self.printed_settings("--plan -", "weight_send 0")
+        self.assertEqual(set(listed), set(defaults))
+        plan = "".join(f"{name} {row[0]}\n" for name, row in listed.items())
+        self.assertEqual(self.printed_settings("--plan -", plan), defaults)
+        self.assertEqual(listed["election_ms"], ["500ms", "10ms to 1m", "Election timeout"])
+
+    def test_every_limit_is_listed_with_its_range_and_a_meaning(self):
+        listed = self.listed("--limits")
+        # A plan prints only the limits that it sets, and about one seed in forty sets them all.
+        generated = {name for seed in range(1, 201) for name in self.printed_settings(seed) if name[:6] == "limit_"}
+        self.assertEqual(set(listed), generated)
+        for end in 0, 1:
+            plan = "".join(f"{name} {row[1].split(' to ')[end]}\n" for name, row in listed.items())
+            self.assertLess(generated, set(self.printed_settings("--plan -", plan)))
+        self.assertEqual(listed["limit_repair_pause"][:2], ["200ms", "10ms to 1d"])
+        self.assertIn("give 10ms to 1d", self.sim("plan --plan -", 2, "limit_repair_pause 9ms").stderr)
+
+    def test_a_list_goes_with_no_plan(self):
+        for arguments in "7 --settings", "--limits --plan -", "--settings --limits":
+            self.assertIn("excludes", self.sim(f"plan {arguments}", 2).stderr)
+
     def test_shards_of_a_plan_add_up_to_the_whole(self):
         self.write("a.plan", SHORT)
         self.write("b.plan", SHORT + "clients 2\n")

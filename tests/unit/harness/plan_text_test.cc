@@ -9,6 +9,7 @@
 #include "harness/plan/drill.h"
 #include "harness/plan/oddities.h"
 #include "harness/plan/plan_lines.h"
+#include "harness/plan/plan_reference.h"
 #include "harness/plan/roles.h"
 #include "harness/run/runner.h"
 #include "tests/paths.h"
@@ -159,23 +160,19 @@ TEST(PlanText, holds_every_operation_that_the_workload_makes) {
 }
 
 TEST(PlanReference, has_every_setting_with_its_default_and_range) {
-    const std::string page = source_file_text("docs/formats/plan.md");
+    std::vector<ReferenceRow> rows = limit_rows();
+    for (const ReferenceSection& section : setting_sections())
+        rows.insert(rows.end(), section.rows.begin(), section.rows.end());
     RunPlan defaults;
-    for (const Knob& knob : knobs_of(defaults)) {
+    const std::vector<Knob> knobs = knobs_of(defaults);
+    EXPECT_EQ(rows.size(), knobs.size() + 1) << "each has one row, and so has the seed";
+    for (const Knob& knob : knobs) {
+        const auto row = std::ranges::find(rows, knob.name, &ReferenceRow::name);
+        ASSERT_TRUE(row != rows.end()) << knob.name;
+        EXPECT_EQ(row->range, range_text(knob.range)) << knob.name;
+        EXPECT_NE(row->meaning, "") << knob.name;
         if (knob.name.starts_with("limit_")) continue;
-        const std::string row = knob.name.starts_with("weight_")
-                                    ? fmt::format("`{}`", knob.name.substr(7))
-                                    : fmt::format("| `{}` | {} | {} |", knob.name,
-                                                  value_text(*knob.value, knob.range.unit), range_text(knob.range));
-        EXPECT_NE(page.find(row), std::string::npos) << row;
-    }
-    const std::string limits_page = source_file_text("docs/formats/plan-limits.md");
-    for (const LimitInfo& limit : limit_infos()) {
-        const std::string row =
-            fmt::format("| `{}` | {} | {} |", limit.name,
-                        limit.usual == INT64_MAX ? "varies" : value_text(limit.usual, limit.range.unit),
-                        value_text(limit.range.least, limit.range.unit));
-        EXPECT_NE(limits_page.find(row), std::string::npos) << row;
+        EXPECT_EQ(row->default_value, value_text(*knob.value, knob.range.unit)) << knob.name;
     }
 }
 
@@ -203,7 +200,7 @@ TEST(PlanReference, has_every_kind_with_its_parameters) {
 TEST(PlanReference, its_examples_are_valid_and_draw_no_warning) {
     constexpr std::string_view fence = "```text\n";
     size_t examples = 0;
-    for (const char* path : {"docs/formats/plan.md", "docs/formats/plan-limits.md", "docs/testing/faults.md"}) {
+    for (const char* path : {"docs/formats/plan.md", "docs/testing/faults.md"}) {
         const std::string page = source_file_text(path);
         for (size_t at = page.find(fence); at != std::string::npos; at = page.find(fence, at)) {
             at += fence.size();
