@@ -33,15 +33,15 @@ struct Row {
     size_t matter() const { return counts[caught] + counts[escaped]; }
     size_t per_cent() const { return matter() == 0 ? 0 : counts[caught] * 100 / matter(); }
     std::string to_string(std::string_view name) const {
-        return fmt::format("| {:<20} | {:>5} | {:>7} | {:>15} | {:>8} | {:>7} | {:>6} | {:>5} |\n", name, drawn,
+        return fmt::format("| {:<20} | {:>7} | {:>7} | {:>15} | {:>8} | {:>7} | {:>6} | {:>5} |\n", name, drawn,
                            counts[not_met], counts[changes_nothing], counts[harmless], counts[escaped], counts[caught],
                            matter() == 0 ? "-" : fmt::format("{} %", per_cent()));
     }
 };
 
 std::string table(std::string_view title, const std::map<std::string_view, Row>& rows, const Row& all) {
-    std::string text = fmt::format("| {:<20} | drawn | {} | share |\n", title, fmt::join(ending_names, " | "));
-    text += "| -------------------- | ----: | ------: | --------------: | -------: | ------: | -----: | ----: |\n";
+    std::string text = fmt::format("| {:<20} | mutants | {} | share |\n", title, fmt::join(ending_names, " | "));
+    text += "| -------------------- | ------: | ------: | --------------: | -------: | ------: | -----: | ----: |\n";
     for (const auto& [name, row] : rows) text += row.to_string(name);
     return text + all.to_string("all");
 }
@@ -64,7 +64,7 @@ std::string drawn_tables(const std::vector<HuntedBug>& bugs) {
     for (const HuntedBug& one : bugs) {
         for (Row* row : {&rooms[one.bug.room], &kinds[kind_name(one.bug)], &all}) row->add(one);
     }
-    return table("room", rooms, all) + "\n" + table("kind", kinds, all);
+    return table("module", rooms, all) + "\n" + table("rule", kinds, all);
 }
 
 std::string mutation_scores(const std::vector<HuntedBug>& bugs) {

@@ -113,7 +113,8 @@ int DrawnCommand::run(char** argv, const BugHuntOptions& options, const std::vec
                     caught_per_cent(hunted), mutation_scores(hunted));
     fmt::print("{}", json ? drawn_to_json(hunted) : drawn_escapes(hunted) + "\n" + tables);
     for (const uint64_t seed : hunt.failing_anyway()) fmt::print(stderr, "seed {} fails without any bug\n", seed);
-    if (!into.empty() && !write_between_marks(into, "drawn bugs", tables)) return exit_usage;
+    const std::string page = mutation_scores(hunted) + "\n" + drawn_tables(hunted);
+    if (!into.empty() && !write_between_marks(into, "drawn bugs", page)) return exit_usage;
     return caught_per_cent(hunted) >= expected_per_cent_ && hunt.failing_anyway().empty() ? 0 : exit_failed;
 }
 
