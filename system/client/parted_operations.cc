@@ -1,6 +1,7 @@
 // The operations on a queue with parts, except the receive.
 #include "system/base/planted/planted_bug.h"
 #include "system/client/parted_call.h"
+#include "system/queue/counter_table.h"
 
 namespace quern::client {
 
@@ -151,11 +152,7 @@ private:
 };
 
 void add(queue::Counters& sum, const queue::Counters& more) {
-    using C = queue::Counters;
-    for (uint64_t C::*count : {&C::ready, &C::delayed, &C::leased, &C::live_bytes, &C::sent, &C::received, &C::deleted,
-                               &C::expired, &C::purged, &C::dropped, &C::late_deletes_ignored}) {
-        sum.*count += more.*count;
-    }
+    for (const queue::CounterInfo& info : queue::counter_table) sum.*info.member += more.*info.member;
 }
 
 // The first part is asked first. After its answer the client knows all parts that held messages when the call began.

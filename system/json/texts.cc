@@ -7,6 +7,7 @@
 #include "system/io/network.h"
 #include "system/metadata/authorise.h"
 #include "system/metadata/late_deletes.h"
+#include "system/queue/counter_table.h"
 
 namespace quern::json {
 
@@ -53,18 +54,10 @@ std::vector<std::string> action_names(metadata::ActionSet actions) {
     return names;
 }
 
-std::vector<NamedCount> named(const queue::Counters& c) {
-    return {{"ready", c.ready},
-            {"leased", c.leased},
-            {"delayed", c.delayed},
-            {"live_bytes", c.live_bytes},
-            {"sent", c.sent},
-            {"received", c.received},
-            {"deleted", c.deleted},
-            {"expired", c.expired},
-            {"purged", c.purged},
-            {"dropped", c.dropped},
-            {"late_deletes_ignored", c.late_deletes_ignored}};
+std::vector<NamedCount> named(const queue::Counters& counters) {
+    std::vector<NamedCount> counts;
+    for (const queue::CounterInfo& info : queue::counter_table) counts.push_back({info.name, counters.*info.member});
+    return counts;
 }
 
 std::vector<NamedCount> named(const wire::QueueStatusResponse& status) {

@@ -4,15 +4,27 @@
 
 #include "system/http/fields.h"
 #include "system/io/neighbourhood.h"
+#include "system/queue/counter_table.h"
 
 namespace quern::node {
 
 namespace {
 
-constexpr std::array<std::string_view, 6> families = {"queue_messages",       "queue_messages_total",
-                                                      "queue_oldest_seconds", "queue_bytes",
-                                                      "queue_consumers",      "queue_late_deletes_ignored_total"};
+constexpr queue::QueueMetric oldest_metric{"queue_oldest_seconds", "Age of the queue's oldest message."};
+constexpr queue::QueueMetric consumers_metric{
+    "queue_consumers", "Keys and addresses that hold leases or tried to receive in the last minute."};
 constexpr size_t copies_max = 4;  // of a page in one turn; further visitors wait for the next reading
+
+// Returns the metrics in the order of the page.
+std::vector<queue::QueueMetric> queue_metric_families() {
+    std::vector families{queue::messages_metric, queue::events_metric, oldest_metric, queue::bytes_metric,
+                         consumers_metric};
+    for (const queue::CounterInfo& info : queue::counter_table) {
+        if (std::ranges::count(families, info.metric.name, &queue::QueueMetric::name) == 0)
+            families.push_back(info.metric);
+    }
+    return families;
+}
 
 // Returns where a list of all accounts goes on. The catalogue ignores a prefix there, so this skips the names of the
 // account that cannot have it. '~' sorts after all characters of a name.
@@ -95,10 +107,10 @@ void QueueMetrics::on_page(Result<wire::QueryReply> reply) {
     Metrics whole;
     whole.gauge("queues_left_out").set(left_out ? 1 : 0);
     http::Response response = metrics_page(whole);
-    for (size_t i = 0; i < families.size(); ++i) {
-        response.body += fmt::format("# HELP quern_{0} {1}\n# TYPE quern_{0} {2}\n", families[i],
-                                     metric_help(families[i]), families[i].ends_with("_total") ? "counter" : "gauge");
-        response.body += reading_->lines[i];
+    for (const queue::QueueMetric& family : queue_metric_families()) {
+        response.body += fmt::format("# HELP quern_{0} {1}\n# TYPE quern_{0} {2}\n", family.name, family.help,
+                                     family.name.ends_with("_total") ? "counter" : "gauge");
+        response.body += reading_->lines[family.name];
     }
     finish(response);
 }
@@ -122,29 +134,21 @@ void QueueMetrics::add(const metadata::QueueRecord& record) {
         ++reading_->queues;
         const std::string labels =
             labels_of(record.name) + (id == record.id ? "" : fmt::format(",part=\"{}\"", id.value));
-        const auto line = [&](size_t family, std::string_view more, uint64_t value) {
-            fmt::format_to(std::back_inserter(reading_->lines[family]), "quern_{}{{{}{}}} {}\n", families[family],
+        const auto line = [&](const queue::QueueMetric& metric, std::string_view counter, uint64_t value) {
+            const std::string more = metric.label.empty() ? "" : fmt::format(",{}=\"{}\"", metric.label, counter);
+            fmt::format_to(std::back_inserter(reading_->lines[metric.name]), "quern_{}{{{}{}}} {}\n", metric.name,
                            labels, more, value);
         };
-        const queue::Counters& c = summary->counters;
-        for (const auto& [state_name, count] :
-             {std::pair{"ready", c.ready}, {"leased", c.leased}, {"delayed", c.delayed}})
-            line(0, fmt::format(",state=\"{}\"", state_name), count);
-        const uint64_t moved = state->transfers(id).moved;
-        for (const auto& [event, count] : {std::pair{"sent", c.sent},
-                                           {"received", c.received},
-                                           {"deleted", c.deleted - moved},
-                                           {"moved", moved},
-                                           {"expired", c.expired},
-                                           {"purged", c.purged},
-                                           {"dropped", c.dropped}}) {
-            line(1, fmt::format(",event=\"{}\"", event), count);
+        for (const queue::CounterInfo& info : queue::counter_table) {
+            // Counters::deleted includes the messages that were moved to another queue.
+            const bool includes_moved = info.member == &queue::Counters::deleted;
+            const uint64_t moved = includes_moved ? state->transfers(id).moved : 0;
+            line(info.metric, info.name, summary->counters.*info.member - moved);
+            if (includes_moved) line(info.metric, "moved", moved);
         }
         const ClusterTime now = host.reporter().time();
-        line(2, "", static_cast<uint64_t>(now.ms - std::min(summary->oldest_sent, now).ms) / 1000);
-        line(3, "", c.live_bytes);
-        line(5, "", c.late_deletes_ignored);
-        line(4, "", host.consumers().count(id, env_.clock.now()));
+        line(oldest_metric, {}, static_cast<uint64_t>(now.ms - std::min(summary->oldest_sent, now).ms) / 1000);
+        line(consumers_metric, {}, host.consumers().count(id, env_.clock.now()));
     };
     add_part(record.id, host.led_state(record.group));
     for (size_t part = 1; part < record.parts.all.size(); ++part) {

@@ -6,6 +6,8 @@
 // default account, too, so that its series stay those of earlier releases.
 #pragma once
 
+#include <map>
+
 #include "system/http/port.h"
 #include "system/replica/host/host.h"
 
@@ -39,7 +41,7 @@ private:
         Selection selection;
         std::string after{};
         // The lines of one metric must stand together.
-        std::array<std::string, 6> lines{};
+        std::map<std::string_view, std::string> lines{};
         size_t queues = 0;
         size_t pages = 0;
     };

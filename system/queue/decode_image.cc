@@ -3,6 +3,7 @@
 
 #include "system/base/attribute_bytes.h"
 #include "system/base/planted/planted_bug.h"
+#include "system/queue/counter_table.h"
 #include "system/queue/encoding.h"
 #include "system/queue/extras_codec.h"
 #include "system/queue/group_image.h"
@@ -74,10 +75,7 @@ private:
 
 Counters read_counters(ByteReader& in) {
     Counters c;
-    for (uint64_t* v : {&c.ready, &c.delayed, &c.leased, &c.live_bytes, &c.sent, &c.received, &c.deleted, &c.expired,
-                        &c.purged, &c.dropped}) {
-        *v = in.u64();
-    }
+    for (const auto member : queue_item_counters) c.*member = in.u64();
     return c;
 }
 

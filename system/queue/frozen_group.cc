@@ -1,5 +1,6 @@
 // Writing a snapshot item by item.
 #include "system/base/attribute_bytes.h"
+#include "system/queue/counter_table.h"
 #include "system/queue/encoding.h"
 #include "system/queue/extras_codec.h"
 #include "system/queue/group_image.h"
@@ -10,10 +11,7 @@ namespace quern::queue {
 namespace {
 
 void write_counters(ByteWriter& out, const Counters& c) {
-    for (uint64_t v :
-         {c.ready, c.delayed, c.leased, c.live_bytes, c.sent, c.received, c.deleted, c.expired, c.purged, c.dropped}) {
-        out.u64(v);
-    }
+    for (const auto member : queue_item_counters) out.u64(c.*member);
 }
 
 void write_record(ByteWriter& out, const MessageRecord& r, MessageState state) {

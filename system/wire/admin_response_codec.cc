@@ -1,3 +1,6 @@
+#include <tuple>
+
+#include "system/queue/counter_table.h"
 #include "system/wire/client_codec_internal.h"
 
 namespace quern::wire {
@@ -5,26 +8,20 @@ namespace quern::wire {
 namespace {
 
 Offset<fb::Counters> make_counters(FlatBufferBuilder& builder, const queue::Counters& counters) {
-    return fb::CreateCounters(builder, counters.ready, counters.delayed, counters.leased, counters.live_bytes,
-                              counters.sent, counters.received, counters.deleted, counters.expired, counters.purged,
-                              counters.dropped, counters.late_deletes_ignored);
+    return std::apply([&](auto... members) { return fb::CreateCounters(builder, counters.*members...); },
+                      queue::counters_by_position<queue::counter_table.size()>());
 }
 
 queue::Counters read_counters(Reader& reader, const fb::Counters* from) {
     reader.require(from != nullptr, "counters are missing");
     if (!reader.ok()) return {};
     queue::Counters counters;
-    counters.ready = from->ready();
-    counters.delayed = from->delayed();
-    counters.leased = from->leased();
-    counters.live_bytes = from->live_bytes();
-    counters.sent = from->sent();
-    counters.received = from->received();
-    counters.deleted = from->deleted();
-    counters.expired = from->expired();
-    counters.purged = from->purged();
-    counters.dropped = from->dropped();
-    counters.late_deletes_ignored = from->late_deletes_ignored();
+    // The schema has a field for each row, or make_counters() would not compile. So all of them have been verified.
+    const auto* table = reinterpret_cast<const flatbuffers::Table*>(from);
+    for (const queue::CounterInfo& info : queue::counter_table) {
+        const auto field = flatbuffers::FieldIndexToOffset(static_cast<flatbuffers::voffset_t>(info.position));
+        counters.*info.member = table->GetField<uint64_t>(field, 0);
+    }
     return counters;
 }
 

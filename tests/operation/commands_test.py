@@ -1,6 +1,7 @@
 """The command line with slow, broken and oversized input and output: its counts and exit statuses are true."""
 import json
 import os
+import re
 import signal
 import subprocess
 import time
@@ -9,7 +10,7 @@ import unittest
 import boto3
 import botocore.exceptions
 
-from site_of_nodes import Site, SiteTest, until
+from site_of_nodes import Site, SiteTest, fetch, until
 
 PIPES = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
 
@@ -240,6 +241,27 @@ class Counts(OneNode):
         for words in "queue list", f"peek {queue}", f"--json send {queue} x", "events --follow", "top", "--help":
             self.refused(self.shell(f"timeout 60 quern {words} >/dev/full"), 1, "cannot write to standard output")
         self.refused(self.shell("quern --json queue show nowhere >/dev/full"), 1, "queue_does_not_exist")
+
+    def test_json_text_and_metrics_have_the_same_counters_in_their_released_order(self):
+        queue = self.queue("--visibility", "1h", "--max-messages", 12, "--overflow", "drop_oldest")
+        self.site.quern("send", queue, "--lines", "-", stdin=numbers(17))
+        self.site.quern("queue", "purge", queue)
+        self.site.quern("send", queue, "--lines", "-", stdin=numbers(9))
+        self.site.quern("receive", queue, "--max", 4, "--delete")
+        self.site.quern("receive", queue, "--max", 2)
+        self.site.quern("send", queue, "later", "--delay", "1h")
+        expected = [("ready", 3), ("leased", 2), ("delayed", 1), ("live_bytes", 10), ("sent", 27), ("received", 6),
+                    ("deleted", 4), ("expired", 0), ("purged", 12), ("dropped", 5), ("late_deletes_ignored", 0)]
+        self.assertEqual(list(self.site.counters(queue).items()), expected)
+        self.assertEqual([tuple(line.split()) for line in self.site.quern("queue", "show", queue).stdout.splitlines()[-11:]],
+                         [(name, str(count)) for name, count in expected])
+        page = fetch(f"{self.site.nodes[0].url()}/metrics/queues?prefix={queue}")[1]
+        series = re.findall(rf'^quern_queue_(\w+){{queue="{queue}",?(.*)}} (\d+)$', page, re.M)
+        self.assertEqual([name for name, _, _ in series[10:]], ["oldest_seconds", "bytes", "consumers", "late_deletes_ignored_total"])
+        self.assertEqual([" ".join(one) for one in series[:10] + series[11::2]],
+                         [f'messages state="{name}" {count}' for name, count in expected[:3]] +
+                         [f'messages_total event="{name}" {count}' for name, count in expected[4:7] + [("moved", 0)] + expected[7:10]] +
+                         ["bytes  10", "late_deletes_ignored_total  0"])
 
     def test_delete_counts_what_it_deleted(self):
         queue = self.queue(lines="a\n")

@@ -18,8 +18,9 @@ struct Room {
 };
 
 #define QUERN_RAFT_TYPES "system/raft/types.h"
-#define QUERN_QUEUE_TYPES \
-    "system/queue/types.h", "system/queue/command.h", "system/queue/receipt.h", "system/queue/label.h"
+#define QUERN_QUEUE_TYPES                                                                               \
+    "system/queue/types.h", "system/queue/command.h", "system/queue/receipt.h", "system/queue/label.h", \
+        "system/queue/counter_table.h"
 #define QUERN_METADATA_TYPES                                                                                         \
     "system/metadata/load.h", "system/metadata/types.h", "system/metadata/command.h", "system/metadata/authorise.h", \
         "system/metadata/listable.h", "system/metadata/observation.h", "system/metadata/problems.h",                 \

@@ -1,4 +1,5 @@
 // What each metric means. A test compares this list with what a node shows, and with docs/reference/metrics.md.
+// The metrics of single queues have their texts in system/queue/counter_table.h and system/node/queue_metrics.cc.
 #include "system/base/telemetry/metrics.h"
 
 namespace quern {
@@ -79,12 +80,6 @@ constexpr std::pair<std::string_view, std::string_view> help_texts[] = {
     {"body_read_bytes_peak", "Peak of body_read_bytes since startup."},
     {"body_segments_rewritten_total", "Segments of long-lived bodies that were compacted."},
     {"snapshot_body_bytes_sent_total", "Bytes of bodies that this node has sent with snapshots."},
-    {"queue_messages", "Messages in the queue."},
-    {"queue_messages_total", "Message events in the queue since it was created."},
-    {"queue_oldest_seconds", "Age of the queue's oldest message."},
-    {"queue_bytes", "Bytes of the queue's messages."},
-    {"queue_late_deletes_ignored_total", "Deletes without effect because the message had been received again."},
-    {"queue_consumers", "Keys and addresses that hold leases or tried to receive in the last minute."},
     {"queues_left_out", "1 if this page omits queues; choose a longer prefix."},
     {"groups_leading", "Older name of the leaders in groups."},
     {"disk_free_bytes", "Older name of the free bytes in disk_bytes."},
