@@ -18,7 +18,8 @@ Result<void> check_batch(size_t entries) {
 
 Result<void> check_count(uint32_t count) {
     if (count >= 1 && count <= limits::receive_entries_max) return {};
-    return fail(Error(ErrorCode::invalid_argument, "the requested number of messages is out of range",
+    return fail(Error(ErrorCode::invalid_argument,
+                      "the number of messages must be from 1 to " + std::to_string(limits::receive_entries_max),
                       limits::receive_entries_max, count));
 }
 

@@ -324,8 +324,10 @@ private:
     void permitted() override {
         const auto& list = std::get<wire::ListQueuesRequest>(arrived_.request.operation);
         if (list.count_max == 0 || list.count_max > limits::listed_queues_max) {
-            return finish(Error(ErrorCode::invalid_argument, "the page size for listing queues is out of range",
-                                limits::listed_queues_max, list.count_max));
+            return finish(
+                Error(ErrorCode::invalid_argument,
+                      "the page size for listing queues must be from 1 to " + std::to_string(limits::listed_queues_max),
+                      limits::listed_queues_max, list.count_max));
         }
         if (!list.dead_letter_queue.empty()) {
             if (auto valid = metadata::validate_queue_name(list.dead_letter_queue); !valid)

@@ -218,8 +218,10 @@ private:
         const auto& list = std::get<wire::ListUsersRequest>(arrived_.request.operation);
         if (list.own) return finish_list({{*granted().lister}});
         if (list.count_max == 0 || list.count_max > limits::listed_users_max) {
-            return finish(Error(ErrorCode::invalid_argument, "the page size for listing users is out of range",
-                                limits::listed_users_max, list.count_max));
+            return finish(
+                Error(ErrorCode::invalid_argument,
+                      "the page size for listing users must be from 1 to " + std::to_string(limits::listed_users_max),
+                      limits::listed_users_max, list.count_max));
         }
         ask_catalogue(wire::ListUsers{list.after, list.count_max, granted().user});
     }
