@@ -36,27 +36,29 @@ void add_bench_command(CLI::App& app, Commands& commands) {
     command->add_option("--operation", options->operation, "what to measure: send, receive, cycle, or create (queues)")
         ->check(CLI::IsMember({"send", "receive", "cycle", "create"}))
         ->capture_default_str();
-    command->add_option("--in-flight", options->in_flight, "concurrent requests, 1 to 4096")
+    command->add_option("--in-flight", options->in_flight, "concurrent requests")
         ->check(CLI::Range(1, 4096))
         ->capture_default_str();
-    add_bytes(command, "--size", options->size_bytes, "message body size, up to 1MiB; default 1KiB");
-    command->add_option("--producers", options->producers, "number of sending clients, 1 to 256")
+    add_bytes(command, "--size", options->size_bytes, "message body size; default 1KiB")
+        ->type_name(size_range({0, limits::message_bytes_max}));
+    command->add_option("--producers", options->producers, "number of sending clients")
         ->check(CLI::Range(1, 256))
         ->capture_default_str();
-    command->add_option("--consumers", options->consumers, "number of receiving clients, 1 to 256")
+    command->add_option("--consumers", options->consumers, "number of receiving clients")
         ->check(CLI::Range(1, 256))
         ->capture_default_str();
     rewrite_option(
-        command->add_option("--rate", options->sends_per_second, "sends per second, evenly spaced; default: unlimited"),
+        command->add_option("--rate", options->sends_per_second, "sends per second, evenly spaced; default: unlimited")
+            ->type_name("N/s"),
         typed_send_rate);
     takes_duration(
         command->add_option("--seconds", options->seconds, "how long to measure, after a one-second warm-up"), 1000,
         {1000, 86'400'000})
         ->capture_default_str();
-    command->add_option("--batch", options->batch, "messages per send, 1 to 1000")
+    command->add_option("--batch", options->batch, "messages per send")
         ->check(CLI::Range(1, 1000))
         ->capture_default_str();
-    command->add_option("--receive-batch", options->receive_batch, "maximum messages per receive, 1 to 1000")
+    command->add_option("--receive-batch", options->receive_batch, "maximum messages per receive")
         ->check(CLI::Range(1, 1000))
         ->capture_default_str();
     command->add_option("--queues", options->queues, "number of queues for `create`; they are not deleted afterwards")

@@ -12,7 +12,7 @@ CLI::App* Commands::add(CLI::App& parent, const std::string& name, const std::st
 
 CLI::Option* add_duration(CLI::App* command, const std::string& name, int64_t& milliseconds,
                           const std::string& description, Bounds bounds) {
-    return rewrite_option(command->add_option(name, milliseconds, description)->type_name("DURATION"),
+    return rewrite_option(command->add_option(name, milliseconds, description)->type_name(duration_range(bounds)),
                           [bounds](const std::string& text) { return plain_digits(parse_duration(text, bounds)); });
 }
 

@@ -35,6 +35,9 @@ CLI::Option* add_duration(CLI::App* command, const std::string& name, int64_t& m
 CLI::Option* add_bytes(CLI::App* command, const std::string& name, int64_t& bytes, const std::string& description,
                        Bounds bounds = {});
 
+// Help, manual and completion leave out an option with this description, and all long names of an option but the first.
+constexpr const char* alias_description = "alias";
+
 void add_queue_commands(CLI::App& app, Commands& commands);
 void add_flow_commands(CLI::App& group, Commands& commands);
 void add_policy_command(CLI::App& group, Commands& commands);
@@ -57,5 +60,12 @@ void add_explain_command(CLI::App& parent, Commands& commands);
 void add_console_command(CLI::App& app, Commands& commands);
 void add_init_command(CLI::App& app, Commands& commands);
 void add_manual_commands(CLI::App& app, Commands& commands);
+
+// Groups the commands in --help, and hides aliases. Call it after all commands were added.
+void arrange_help(CLI::App& app);
+// Returns all commands: "quern", "quern queue", "quern queue create" and so on.
+std::vector<std::string> command_paths(const CLI::App& app);
+// Returns the long options that `command` accepts, including the global ones.
+std::vector<std::string> option_names(const CLI::App& command);
 
 }  // namespace quern::cli

@@ -2,8 +2,8 @@
 // everything else.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
-#include <cstring>
 #include <system_error>
 
 #include "system/base/telemetry/log.h"
@@ -12,6 +12,7 @@
 #include "system/cli/dev/emulator_directory.h"
 #include "system/cli/output.h"
 #include "system/cli/queue/apply_command.h"
+#include "system/cli/usage_errors.h"
 #include "system/io/endpoint_text.h"
 #include "system/os/process/streams.h"
 
@@ -59,13 +60,6 @@ void add_global_options(CLI::App& app, GlobalOptions& options) {
     app.add_flag("--json", options.json, "print results and errors as JSON, for scripts");
 }
 
-bool wants_json(int argc, char** argv) {
-    for (int i = 1; i < argc; ++i) {
-        if (std::strcmp(argv[i], "--json") == 0) return true;
-    }
-    return false;
-}
-
 // Returns the command as far as it was understood, for its help: "quern queue create".
 std::string command_path(const CLI::App& app) {
     std::string path = app.get_name();
@@ -80,15 +74,6 @@ const CLI::App& deepest_command(const CLI::App& app) {
     const CLI::App* level = &app;
     while (!level->get_subcommands().empty()) level = level->get_subcommands().front();
     return *level;
-}
-
-// Names the commands below `group`: "create, list, show".
-std::string commands_below(const CLI::App& group) {
-    std::string names;
-    for (const CLI::App* command : group.get_subcommands([](const CLI::App*) { return true; })) {
-        names += (names.empty() ? "" : ", ") + command->get_name();
-    }
-    return names;
 }
 
 // Says how to send a message of several words, of which `surplus` are those after the first. Returns nothing if that
@@ -106,24 +91,46 @@ std::string advice_on_quotes(const CLI::App& command, const std::vector<std::str
            printable(command.get_option("queue")->as<std::string>()) + " '" + printable(message) + "'";
 }
 
-int complain(const CLI::App& app, const CLI::ParseError& error, bool json) {
-    std::string message = error.what();
-    // CLI11's message, "A subcommand is required", would not say which word was not understood.
-    const std::vector<std::string> unknown = app.remaining(true);
+// True if CLI11 has read this one of the `arguments` as an option.
+bool is_option_word(const std::string& word, const std::vector<std::string>& arguments) {
+    const bool is_number = word.size() > 1 && word[1] >= '0' && word[1] <= '9';
+    return word.size() > 1 && word.starts_with('-') && !is_number &&
+           std::ranges::find(arguments, word) < std::ranges::find(arguments, "--");
+}
+
+// A word that was not understood comes first, since it often causes the error that CLI11 reports.
+std::string usage_message(const CLI::App& app, const CLI::ParseError& error,
+                          const std::vector<std::string>& arguments) {
     const CLI::App& command = deepest_command(app);
-    const std::string known = commands_below(command);
-    if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::RequiredError) && !unknown.empty() &&
-        !known.empty()) {
-        message = "unknown command '" + printable(unknown.front()) + "'; available commands: " + known;
+    const std::string path = command_path(app);
+    const std::vector<std::string> all_paths = command_paths(app);
+    const std::string available = available_commands(path, all_paths);
+    std::vector<std::string> unknown = app.remaining(true);
+    std::erase(unknown, "--");
+    for (const std::string& word : unknown) {
+        if (is_option_word(word, arguments)) return unknown_option(word, path, option_names(command));
+        if (!available.empty()) return unknown_command(word, path, all_paths);
     }
-    if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError)) {
-        const std::string advice = advice_on_quotes(command, unknown);
-        if (!advice.empty()) message = advice;
+    const auto code = static_cast<CLI::ExitCodes>(error.get_exit_code());
+    if (code == CLI::ExitCodes::ExtrasError && !unknown.empty()) {
+        const std::string advice = advice_on_quotes(command, app.remaining(true));
+        return advice.empty() ? "unexpected argument '" + printable(unknown.front(), 60) + "'" : advice;
     }
+    if (code == CLI::ExitCodes::RequiredError && command.get_require_subcommand_min() > 0)
+        return "a command is required" + available;
+    std::string message = error.what();
+    // CLI11 says "--partitions: 1 required 1..64 missing".
+    if (code == CLI::ExitCodes::ArgumentMismatch && message.ends_with(" missing"))
+        return message.substr(0, message.find(':')) + " needs a value";
+    return message;
+}
+
+int complain(const CLI::App& app, const CLI::ParseError& error, const std::vector<std::string>& arguments) {
+    std::string message = usage_message(app, error, arguments);
     for (char& c : message) {
         if (c == '\n') c = ' ';
     }
-    print_usage_error(message, command_path(app) + " --help", json);
+    print_usage_error(message, command_path(app) + " --help", std::ranges::count(arguments, "--json") > 0);
     return 2;
 }
 
@@ -165,11 +172,12 @@ int run(int argc, char** argv) {
         return 0;
     });
     accept_typed_values(app);
+    arrange_help(app);
     try {
         app.parse(argc, argv);
     } catch (const CLI::ParseError& error) {
         if (error.get_exit_code() == 0) return app.exit(error);  // --help, --version
-        return complain(app, error, wants_json(argc, argv));
+        return complain(app, error, std::vector<std::string>(argv + std::min(argc, 1), argv + argc));
     }
     use_local_emulator(options);
     Result<int> status = commands.chosen()(options);

@@ -32,9 +32,22 @@ Result<std::string> plain_digits(const Result<Number>& number) {
     return std::to_string(*number);
 }
 
+// These return what --help shows for an option's value: "1..64", "1..", "100ms..1h", or a word if anything goes.
+inline std::string count_range(uint64_t least, uint64_t most) {
+    if (most < UINT32_MAX) return std::to_string(least) + ".." + std::to_string(most);
+    return least == 0 ? "N" : std::to_string(least) + "..";
+}
+inline std::string duration_range(Bounds bounds) {
+    return bounds.most == INT64_MAX ? "DURATION" : typed_duration(bounds.least) + ".." + typed_duration(bounds.most);
+}
+inline std::string size_range(Bounds bounds) {
+    return bounds.most == INT64_MAX ? "BYTES" : typed_bytes(bounds.least) + ".." + typed_bytes(bounds.most);
+}
+
 // For an integer that counts `unit_ms`, such as seconds or days. A number alone keeps that meaning.
 inline CLI::Option* takes_duration(CLI::Option* option, int64_t unit_ms, Bounds milliseconds = {}) {
-    return rewrite_option(option->type_name("DURATION"), [=](const std::string& text) -> Result<std::string> {
+    option->type_name(duration_range(milliseconds));
+    return rewrite_option(option, [=](const std::string& text) -> Result<std::string> {
         const Result<int64_t> value = parse_duration(text, milliseconds, unit_ms);
         if (!value) return fail(value.error());
         if (*value % unit_ms != 0)
@@ -45,13 +58,14 @@ inline CLI::Option* takes_duration(CLI::Option* option, int64_t unit_ms, Bounds 
 
 // For an integer number of bytes.
 inline CLI::Option* takes_size(CLI::Option* option, Bounds bytes = {}) {
-    return rewrite_option(option->type_name("BYTES"),
+    return rewrite_option(option->type_name(size_range(bytes)),
                           [=](const std::string& text) { return plain_digits(parse_size(text, bytes)); });
 }
 
 // For a floating-point number of seconds.
 inline CLI::Option* takes_seconds(CLI::Option* option, Bounds milliseconds = {}) {
-    return rewrite_option(option->type_name("DURATION"), [=](const std::string& text) -> Result<std::string> {
+    option->type_name(duration_range(milliseconds));
+    return rewrite_option(option, [=](const std::string& text) -> Result<std::string> {
         const Result<int64_t> value = parse_duration(text, milliseconds);
         if (!value) return fail(value.error());
         return std::to_string(*value / 1000) + "." + std::to_string(1000 + *value % 1000).substr(1);
@@ -67,7 +81,7 @@ inline CLI::Option* takes_rate(CLI::Option* option, uint64_t least, uint64_t mos
 
 // For an integer percentage: "10", "10%".
 inline CLI::Option* takes_percent(CLI::Option* option, uint64_t least = 0) {
-    return rewrite_option(option->type_name("PERCENT"), [=](const std::string& text) {
+    return rewrite_option(option->type_name(count_range(least, 100)), [=](const std::string& text) {
         const std::string_view number = trim_blanks(text);
         return plain_digits(parse_count(number.substr(0, number.size() - (number.ends_with('%') ? 1 : 0)), least, 100));
     });
@@ -78,7 +92,13 @@ inline CLI::Option* takes_list(CLI::Option* option) {
     return option->delimiter(',')->transform([](const std::string& item) { return std::string(trim_blanks(item)); });
 }
 
-// `type` is as --help shows it: "UINT", "INT:POSITIVE" or "INT:INT in [1 - 64]". Errors name the range in it.
+// Makes --help show only `text` for the option's value. CLI11 would append a description of each check.
+inline void show_value_as(CLI::Option* option, const std::string& text) {
+    option->type_name(text);
+    for (int check = 0; option->get_type_name() != text; ++check) option->get_validator(check)->description("");
+}
+
+// `type` is as CLI11 names it: "UINT", "INT:POSITIVE" or "INT:INT in [1 - 64]". Errors and --help give the range in it.
 inline void accept_typed_count(CLI::Option* option, const std::string& type) {
     uint64_t least = type.find("POSITIVE") == std::string::npos ? 0 : 1;
     uint64_t most = type.starts_with("UINT") ? UINT64_MAX : INT64_MAX;
@@ -95,6 +115,7 @@ inline void accept_typed_count(CLI::Option* option, const std::string& type) {
         if (text.empty() && may_be_empty) return text;
         return plain_digits(parse_count(text, least, most));
     });
+    show_value_as(option, count_range(least, most));
 }
 
 // In the words of a fixed set, case is free and - stands for _.
@@ -114,6 +135,9 @@ inline void accept_typed_choice(CLI::Option* option, const std::string& type) {
         }
         return text;
     });
+    std::string shown;
+    for (const std::string& choice : choices) shown += (shown.empty() ? "" : "|") + choice;
+    show_value_as(option, shown);
 }
 
 // Makes every integer option of `app` and of its commands a count, and every choice tolerant. Call it once, after all
@@ -125,6 +149,9 @@ inline void accept_typed_values(CLI::App& app) {
         const std::string_view base = std::string_view(type).substr(0, type.find(':'));
         if (base == "INT" || base == "UINT") accept_typed_count(option, type);
         if (type.find(":{") != std::string::npos) accept_typed_choice(option, type);
+        // CLI11 would show "1..64=4".
+        if (const std::string usual = option->get_default_str(); !usual.empty())
+            option->description(option->get_description() + "; default " + usual)->default_str("");
     }
     for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; })) accept_typed_values(*command);
 }

@@ -250,7 +250,7 @@ void add_user_share(CLI::App& group, Commands& commands) {
                      "  quern user share reports 10     at most a tenth of the memory, connections and\n"
                      "                                  waiting receives that a node has for clients\n");
     command->add_option("name", options->user, "the user")->required();
-    takes_percent(command->add_option("percent", options->share, "1 to 100; a new user has 100"), 1)->required();
+    takes_percent(command->add_option("percent", options->share, "the share; a new user has 100"), 1)->required();
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         return change(global, *options, "changed", options->user, [&](Session&) {
             return fmt::format("user {} may use {} % of shared resources", options->user, options->share);

@@ -130,8 +130,8 @@ def flags(site, *command):
     options = re.search(r"^Options:\n(.*?)(\n\n|\Z)", text, re.M | re.S)[1]
     names = [name for line in re.findall(r"^  (-\S+)", options, re.M) for name in line.split(",")]
     found = {" ".join(command): sorted(names)}
-    if below := re.search(r"^Subcommands:\n(.*?)(\n\n|\Z)", text, re.M | re.S):
-        for name in re.findall(r"^  ([\w-]+)", below[1], re.M):
+    for below in re.findall(r"^\w[\w ]*commands:\n(.*?)(?:\n\n|\Z)", text, re.M | re.S):
+        for name in re.findall(r"^  ([\w-]+)", below, re.M):
             found |= flags(site, *command, name)
     return found
 

@@ -41,7 +41,7 @@ void queues_and_bodies(const DevCluster& cluster) {
     expect_failure(cluster.run({"queue", "create", "small", "--max-messages", "3"}),
                    {"queue_already_exists", "quern queue set"});
     expect_failure(cluster.run({"queue", "set", "small", "--visibility", "13h"}),
-                   {"invalid_attribute: --visibility is at most 12h, but is 13h\n"});
+                   {"invalid_attribute: --visibility must be from 0s to 12h, not 13h\n"});
     expect_failure(cluster.run({"queue", "create", "small", "--max-message-bytes", "1KiB", "--visibility", "10m"}),
                    {"visibility is 30s, not 10m"});
     // Scripts get the numbers.
@@ -190,8 +190,8 @@ TEST(BadInput, a_wrong_command_line_is_told_how_to_be_right) {
     const Output words = run_quern({"send", "jobs", "hello", "big", "world"});
     EXPECT_NE(words.err.find("needs quotes: quern send jobs 'hello big world'"), std::string::npos) << words.err;
     const Output command = run_quern({"queue", "ls"});
-    EXPECT_NE(command.err.find(
-                  "unknown command 'ls'; available commands: create, list, show, set, tag, owner, delete, purge"),
+    EXPECT_NE(command.err.find("unknown command 'ls' (did you mean `quern queue list`?); available commands: create, "
+                               "list, show, set, tag, owner, delete, purge"),
               std::string::npos)
         << command.err;
 }

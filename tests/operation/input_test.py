@@ -149,6 +149,114 @@ class Options(Running):
         self.assertIn("must be a duration from 0s to 365d", done.stderr)
 
 
+class Messages(Running):
+    POLICY = '{"Statement":{"Effect":"Allow","Action":"sqs:SendMessage","Principal":{"AWS":"444455556666"}}}'
+
+    def says(self, status, sentence, line):
+        self.refused(self.site.quern(*line.split(), check=False), status, sentence)
+
+    def commands(self):
+        return [path.split() for path in re.findall(r"\['quern ?(.*)'\]", self.site.quern("completion").stdout)]
+
+    def test_every_command_names_an_unknown_option_before_anything_else(self):
+        self.assertGreater(len(self.commands()), 70)
+        for command in self.commands():
+            self.fails(2, "unknown option '--jsno' (did you mean --json?)", *command, "--jsno")
+
+    def test_mistakes_get_a_suggestion(self):
+        for line, sentence in (
+                ("queue set q --visibility-timeout 30", "'--visibility-timeout' (did you mean --visibility?)"),
+                ("queue set --DelaySeconds=30 q", "unknown option '--DelaySeconds' (did you mean --delay?)"),
+                ("queue create q --max-receive-count 3", "(did you mean --max-receives?)"),
+                ("receive q --vis 3", "(did you mean --visibility?)"),
+                ("queue list --zebra", "unknown option '--zebra'; see `quern queue list --help`"),
+                ("--delete receive q", "--delete must come after the command `quern receive`"),
+                ("queue create q --fifo", "a name that ends in .fifo makes a FIFO queue"),
+                ("send q -x", "put -- before a message"),
+                ("send q -- -a -b", "unexpected argument '-b'"),
+                ("send q two words", "needs quotes: quern send q 'two words'"),
+                ("queue show a b", "unexpected argument 'b'"),
+                ("queue set q --partitions", "--partitions needs a value"),
+                ("queue set q --delay 1 --delay_ms 2", "--delay-ms excludes --delay"),
+                ("queue set q", "at least one attribute is required"),
+                ("status", "unknown command 'status' (did you mean `quern cluster status`?)"),
+                ("recieve q --max 3", "(did you mean `quern receive`?)"),
+                ("create q", "`quern queue create` or `quern user create` or `quern backup create`"),
+                ("queue ls", "(did you mean `quern queue list`?); available commands: create, list,"),
+                ("queue send q x", "(did you mean `quern send` or `quern backup send`?)"),
+                ("queue rm q", "unknown command 'rm'; available"),
+                ("frobnicate", "unknown command 'frobnicate'; available commands: queue, send,"),
+                ("help queue crate", "(did you mean `quern queue create`?)"),
+                ("cluster", "a command is required; available commands: status,")):
+            with self.subTest(line):
+                self.says(2, sentence, line)
+        self.assertEqual(self.site.json("status", check=False)["error"]["code"], "usage")
+
+    def test_help_is_a_command_and_shows_plain_ranges(self):
+        for command in self.commands():
+            text = self.site.quern(*command, "--help").stdout
+            self.assertEqual(self.site.quern("help", *command).stdout, text)
+            self.assertNotRegex(text, r"\b(U?INT|FLOAT|POSITIVE)\b|TEXT:| in \[|\.\.\w+=| alias\n")
+        text = self.site.quern("queue", "set", "--help").stdout
+        for line in "partitions 1..64", "visibility 0s..12h", "max-message-bytes 1KiB..1MiB", "overflow reject|drop_oldest":
+            self.assertRegex(text, rf"\n  --{re.escape(line)}\s")
+        self.assertRegex(self.site.quern("peek", "--help").stdout, r"--max 1\.\.1000 .*; default 10\n")
+
+    def test_every_command_is_in_a_group(self):
+        groups = dict(re.findall(r"^(.*)commands:\n((?:  .*\n)+)", self.site.quern("--help").stdout, re.M))
+        self.assertEqual(list(groups), ["Queue and message ", "Monitoring ", "Administration ", "Development ", "Reference "])
+        self.assertCountEqual(re.findall(r"^  (\w+)", "".join(groups.values()), re.M),
+                              [command[0] for command in self.commands() if len(command) == 1])
+
+    def test_a_value_out_of_range_gets_the_range(self):
+        queue, urgent = self.queue(), self.queue("--priorities", 3, suffix="-urgent")
+        for status, line, sentence in ((1, f"send {queue} x --priority 3", "no such priority: it must be 0;"),
+                                       (1, f"send {urgent} x --priority 3", "it must be from 0 to 2;"),
+                                       (1, f"receive {queue} --visibility 13h", "must be from 0s to 12h"),
+                                       (1, f"queue set {queue} --retention 1s", "must be from 1m to 14d, not 1s"),
+                                       (1, f"queue set {queue} --receive-wait 21", "must be from 0s to 20s, not 21s"),
+                                       (1, f"queue set {queue} --max-leased 2G", "must be from 1 to 1000000000"),
+                                       (2, f"queue set {queue} --partitions 65", "from 1 to 64")):
+            with self.subTest(line):
+                self.says(status, sentence, line)
+        error = self.site.json("queue", "set", queue, "--visibility", "13h", check=False)["error"]
+        self.assertIn("must be from 0 to 43200000", error["message"])
+        self.assertEqual((error["code"], error["limit"], error["actual"]), ("invalid_attribute", 43200000, 46800000))
+
+    def test_what_a_fifo_queue_cannot_do_is_named(self):
+        queue = self.queue(suffix=".fifo")
+        for option in "--partitions", "--min-partitions":
+            self.says(1, "FIFO queues cannot be partitioned", f"queue set {queue} {option} 4")
+        self.says(1, "FIFO queues cannot have priorities", f"queue set {queue} --priorities 4")
+
+    def test_what_show_prints_is_accepted_as_options_and_as_keys(self):
+        dead = self.queue(suffix="-dead")
+        standard = self.queue(*f"""--max-message-bytes 2KiB --max-leased 5000 --visibility 1500ms --delay 90s --retention 2d
+            --receive-wait 7s --partitions 4 --min-partitions 2 --priorities 3 --dead-letter-queue {dead} --max-receives 5
+            --allow-sources a,b --late-deletes accept""".split())
+        self.site.quern("queue", "policy", standard, stdin=self.POLICY)
+        self.site.quern("queue", "pause", standard)
+        fifo = self.queue(*"""--max-messages 10k --max-bytes 1MiB --overflow drop_oldest --content-deduplication on
+            --deduplication-scope group""".split(), suffix=".fifo")
+        for queue, suffix in (standard, ""), (fifo, ".fifo"):
+            attributes = self.show(queue)["attributes"]
+            rows = [re.split(" {2,}", line) for line in self.site.quern("queue", "show", queue).stdout.splitlines()]
+            names = [row[0] for row in rows]
+            for form, shown in ("json", attributes), ("text", dict(rows[names.index("group") + 1:names.index("ready")])):
+                created, changed, applied = (f"{form}-{how}{suffix}" for how in ("created", "changed", "applied"))
+                self.site.quern("queue", "create", created, *(f"--{name}={value}" for name, value in shown.items()))
+                self.site.quern("queue", "create", changed)
+                self.site.quern("queue", "set", changed, *(f"--{name.replace('_', '-')}={value}" for name, value in shown.items()))
+                keys = "".join(f"{name} = {json.dumps(value)}\n" for name, value in shown.items())
+                self.site.quern("queue", "apply", "-", stdin=f'[[queues]]\nname = "{applied}"\n{keys}')
+                for copy in created, changed, applied:
+                    self.assertEqual(self.show(copy)["attributes"], attributes, copy)
+
+    def test_an_invalid_policy_creates_no_queue(self):
+        self.says(1, "invalid_argument", "queue create never --policy {")
+        self.says(1, "queue_does_not_exist", "queue show never")
+
+
 class Lines(Running):
     def send(self, queue, content, *options, **more):
         return self.site.quern("send", queue, "--lines", save(self.site.folder / "lines", content), *options, **more)

@@ -179,8 +179,11 @@ Result<DevCluster> inspect_dev_directory(const DevRequest& request) {
             return fail(std::move(valid.error()));
     }
     if (cluster.port + 3 * cluster.nodes > 65536) {
-        return fail(Error(ErrorCode::invalid_argument, "the port is too high to fit the ports of all nodes",
-                          65536 - 3 * static_cast<int64_t>(cluster.nodes), cluster.port));
+        const int64_t most = 65536 - 3 * static_cast<int64_t>(cluster.nodes);
+        return fail(
+            Error(ErrorCode::invalid_argument,
+                  fmt::format("the port is too high to fit the ports of all nodes: it must be from 1 to {}", most),
+                  most, cluster.port));
     }
     Result<void> space =
         check_space(cluster, cluster.members().size(), cluster.fresh ? dev_disk_bytes(cluster.nodes) : restart_bytes);

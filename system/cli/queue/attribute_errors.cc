@@ -2,11 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 
+#include "system/base/assert.h"
 #include "system/base/duration_text.h"
 #include "system/base/quantity.h"
+#include "system/metadata/validate.h"
 
 namespace quern::cli {
 
@@ -31,6 +34,12 @@ constexpr AttributeWords attribute_words[] = {
     {"receive_wait_ms", "receive-wait", typed_duration},
     {"partitions", "partitions", count_text},
 };
+
+const metadata::AttributeInfo& info_of_attribute(std::string_view name) {
+    const auto found = std::ranges::find(metadata::attribute_table(), name, &metadata::AttributeInfo::name);
+    QUERN_ASSERT(found != metadata::attribute_table().end());
+    return *found;
+}
 
 // Takes `word` and the number after it from the front of `text`.
 std::optional<int64_t> take_number(std::string_view& text, std::string_view word) {
@@ -58,6 +67,13 @@ void reword_difference(std::string& detail, const AttributeWords& attribute) {
 
 }  // namespace
 
+std::string attribute_range(std::string_view name) {
+    const auto* words = std::ranges::find(attribute_words, name, &AttributeWords::name);
+    QUERN_ASSERT(words != std::end(attribute_words));
+    const metadata::AttributeInfo& info = info_of_attribute(name);
+    return words->text(info.minimum) + ".." + words->text(info.maximum);
+}
+
 Error in_typed_units(Error error) {
     if (error.code == ErrorCode::invalid_attribute && error.detail == "the request names an unknown attribute") {
         error.detail = "one of these options needs a higher feature level; see `quern upgrade check`";
@@ -67,9 +83,12 @@ Error in_typed_units(Error error) {
         if (error.code == ErrorCode::queue_already_exists) reword_difference(error.detail, attribute);
         if (error.code != ErrorCode::invalid_attribute || error.limit < 0 || error.actual < 0) continue;
         if (!error.detail.starts_with(fmt::format("{} is too ", attribute.name))) continue;
-        error.detail =
-            fmt::format("--{} is at {} {}, but is {}", attribute.option, error.actual > error.limit ? "most" : "least",
-                        attribute.text(error.limit), attribute.text(error.actual));
+        // A cluster of another release may have another limit.
+        const metadata::AttributeInfo& info = info_of_attribute(attribute.name);
+        const bool is_high = error.actual > error.limit;
+        error.detail = fmt::format("--{} must be from {} to {}, not {}", attribute.option,
+                                   attribute.text(is_high ? info.minimum : error.limit),
+                                   attribute.text(is_high ? error.limit : info.maximum), attribute.text(error.actual));
         error.limit = error.actual = -1;
     }
     return error;

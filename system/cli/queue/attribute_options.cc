@@ -1,5 +1,6 @@
 #include "system/cli/queue/attribute_options.h"
 
+#include "system/cli/queue/attribute_errors.h"
 #include "system/cli/typed_options.h"
 #include "system/metadata/late_deletes.h"
 #include "system/metadata/validate.h"
@@ -12,49 +13,127 @@ int64_t choice(const std::string& given, std::string_view second) {
     return given.empty() ? -1 : given == second ? 1 : 0;
 }
 
+// Returns names for CLI11, with `shown` in both spellings: "--max-bytes,--queue-bytes-max,--queue_bytes_max".
+std::string with_shown_name(const std::string& option, const std::string& shown) {
+    std::string dashed = "--" + shown;
+    std::ranges::replace(dashed, '_', '-');
+    return (option.empty() || option == dashed ? "" : option + ",") + dashed + ",--" + shown;
+}
+
+// Makes `alias` a hidden option that reads another form of the value of `option`.
+CLI::Option* stands_for(CLI::Option* alias, CLI::Option* option) {
+    alias->excludes(option);
+    option->remove_excludes(alias);  // or --help would show it
+    return alias;
+}
+
+// Adds a duration, and an alias such as --delay_ms in which a number alone means milliseconds.
+CLI::Option* add_timing(CLI::App* command, const std::string& name, int64_t& milliseconds,
+                        const std::string& description) {
+    const std::string shown = folded_word(name.substr(2));
+    CLI::Option* option =
+        add_duration(command, "--" + shown == name ? name : with_shown_name(name, shown), milliseconds, description);
+    takes_duration(
+        stands_for(command->add_option(with_shown_name("", shown + "_ms"), milliseconds, alias_description), option),
+        1);
+    return option;
+}
+
+std::string none_as_zero(const std::string& text) { return folded_word(text) == "none" ? "0" : text; }
+
+// The cluster checks the upper limit.
+CLI::Option* takes_count_from(CLI::Option* option, uint64_t least) {
+    return rewrite_option(option->type_name(count_range(least, INT64_MAX)), [least](const std::string& text) {
+        return plain_digits(parse_count(text, least, INT64_MAX));
+    });
+}
+
+Result<std::string> paused_bits(const std::string& text) {
+    constexpr std::pair<std::string_view, int> words[] = {{"none", 0},
+                                                          {"sends", sends_paused},
+                                                          {"receives", receives_paused},
+                                                          {"both", sends_paused | receives_paused},
+                                                          {"sends and receives", sends_paused | receives_paused}};
+    for (const auto& [word, bits] : words) {
+        if (folded_word(text) == word || text == std::to_string(bits)) return std::to_string(bits);
+    }
+    return fail(ErrorCode::invalid_argument, "must be none, sends, receives or both");
+}
+
+Result<std::string> scope_of_switch(const std::string& text) {
+    const Result<bool> on = parse_switch(text);
+    if (!on) return fail(on.error());
+    return std::string(*on ? "group" : "queue");
+}
+
 }  // namespace
 
 void AttributeOptions::add_to(CLI::App* command) {
-    add_bytes(command, "--max-message-bytes", message_bytes, "maximum message size, 1KiB to 1MiB, default 1MiB");
-    command->add_option("--max-messages", queue_messages, "maximum messages in the queue; 0: unlimited");
-    add_bytes(command, "--max-bytes", queue_bytes, "maximum bytes in the queue; 0: unlimited");
+    add_bytes(command, with_shown_name("--max-message-bytes", "message_bytes_max"), message_bytes,
+              "maximum message size, default 1MiB")
+        ->type_name(attribute_range("message_bytes_max"));
+    takes_count_from(command->add_option(with_shown_name("--max-messages", "queue_messages_max"), queue_messages,
+                                         "maximum messages in the queue; 0: unlimited"),
+                     0)
+        ->transform(none_as_zero);
+    add_bytes(command, with_shown_name("--max-bytes", "queue_bytes_max"), queue_bytes,
+              "maximum bytes in the queue; 0: unlimited")
+        ->transform(none_as_zero);
     command->add_option("--overflow", overflow, "when the queue is full: reject sends, or drop the oldest message")
         ->check(CLI::IsMember({"reject", "drop_oldest"}));
-    command->add_option("--max-leased", leased_messages, "maximum messages leased at once, default 120000")
-        ->check(CLI::PositiveNumber);
+    takes_count_from(command->add_option(with_shown_name("--max-leased", "leased_messages_max"), leased_messages,
+                                         "maximum messages leased at once, default 120000"),
+                     1)
+        ->type_name(attribute_range("leased_messages_max"));
     command
         ->add_option("--partitions", partitions,
                      "maximum partitions under load, default 1; order is kept only within each")
         ->check(CLI::Range(size_t{1}, limits::parts_max));
     command
-        ->add_option("--min-partitions", min_partitions,
+        ->add_option(with_shown_name("--min-partitions", "min_partitions"), min_partitions,
                      "partitions to create now and keep while idle, default 1; at most --partitions")
         ->check(CLI::Range(size_t{1}, limits::parts_max));
-    add_duration(command, "--visibility", visibility_ms, "lease length (visibility timeout), default 30s");
-    add_duration(command, "--delay", delay_ms, "delay before a message can be received, default 0s");
-    add_duration(command, "--retention", retention_ms, "how long a message is kept, default 4d");
-    add_duration(command, "--receive-wait", receive_wait_ms, "default long-poll time of a receive, default 0s");
+    add_timing(command, "--visibility", visibility_ms, "lease length (visibility timeout), default 30s")
+        ->type_name(attribute_range("visibility_ms"));
+    add_timing(command, "--delay", delay_ms, "delay before a message can be received, default 0s");
+    add_timing(command, "--retention", retention_ms, "how long a message is kept, default 4d")
+        ->type_name(attribute_range("retention_ms"));
+    add_timing(command, "--receive-wait", receive_wait_ms, "default long-poll time of a receive, default 0s")
+        ->type_name(attribute_range("receive_wait_ms"));
     command
-        ->add_option("--content-deduplication", content_deduplication,
+        ->add_option(with_shown_name("--content-deduplication", "content_deduplication"), content_deduplication,
                      "FIFO: use the body's hash when a message has no deduplication id")
         ->check(CLI::IsMember({"on", "off"}));
-    command->add_option("--deduplication-scope", deduplication_scope, "FIFO: scope of deduplication ids, default queue")
-        ->check(CLI::IsMember({"queue", "group"}));
-    command->add_option("--priorities", priority_levels, "number of priority levels, default 1; not for FIFO")
-        ->check(CLI::Range(1, int{limits::priority_levels_max}));
-    command->add_option("--dead-letter-queue", dead_letter_queue, "where a message goes after --max-receives");
+    CLI::Option* scope = command
+                             ->add_option("--deduplication-scope", deduplication_scope,
+                                          "FIFO: scope of deduplication ids, default queue")
+                             ->check(CLI::IsMember({"queue", "group"}));
+    rewrite_option(stands_for(command->add_option(with_shown_name("", "group_deduplication"), deduplication_scope,
+                                                  alias_description),
+                              scope),
+                   scope_of_switch);
     command
-        ->add_option("--max-receives", receives_max,
+        ->add_option(with_shown_name("--priorities", "priority_levels"), priority_levels,
+                     "number of priority levels, default 1; not for FIFO")
+        ->check(CLI::Range(1, int{limits::priority_levels_max}));
+    command->add_option(with_shown_name("--dead-letter-queue", "dead_letter_queue"), dead_letter_queue,
+                        "where a message goes after --max-receives");
+    command
+        ->add_option(with_shown_name("--max-receives", "receives_max"), receives_max,
                      "receives before a message is dead-lettered; 0: unlimited, no dead-letter queue")
         ->check(CLI::Range(0, 1000));
-    takes_list(command->add_option("--allow-sources", sources,
+    takes_list(command->add_option(with_shown_name("--allow-sources", "allowed_sources"), sources,
                                    "queues that may use it as their dead-letter queue: all, none, or up to 10 names"))
         ->allow_extra_args(false)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
     command
-        ->add_option("--late-deletes", late_deletes,
+        ->add_option(with_shown_name("--late-deletes", "late_deletes"), late_deletes,
                      "whether an old receipt deletes a redelivered message, default as the cluster; not for FIFO")
         ->check(CLI::IsMember({"accept", "ignore", "default"}));
+    rewrite_option(
+        command->add_option("--paused", paused, "what is paused, default none; see also `quern queue pause`"),
+        paused_bits)
+        ->type_name("none|sends|receives|both");
     command->add_flag("--no-policy", no_policy, "remove the queue's policy");
 }
 
@@ -74,6 +153,7 @@ wire::SetAttributesRequest AttributeOptions::given() const {
         {"group_deduplication", choice(deduplication_scope, "group")},
         {"priority_levels", priority_levels},
         {"receives_max", receives_max},
+        {"paused", paused},
     };
     wire::SetAttributesRequest set;
     for (const metadata::AttributeInfo& info : metadata::attribute_table()) {

@@ -1,4 +1,5 @@
-// The attributes and policies of a queue as options of `quern queue create` and `quern queue set`.
+// The attributes and policies of a queue as options of `quern queue create` and `quern queue set`. Each name that
+// `quern queue show` prints, as text or JSON, is an option too, and takes the value as it is printed.
 #pragma once
 
 #include "system/cli/command.h"
@@ -23,6 +24,7 @@ struct AttributeOptions {
     std::string deduplication_scope;
     int64_t priority_levels = -1;
     int64_t receives_max = -1;
+    int64_t paused = -1;
     std::string dead_letter_queue;
     std::vector<std::string> sources;
     std::string late_deletes;

@@ -6,6 +6,7 @@
 #include "system/cli/pairs.h"
 #include "system/cli/queue/attribute_errors.h"
 #include "system/cli/queue/attribute_options.h"
+#include "system/cli/queue/policy_document.h"
 #include "system/cli/queue/queue_listing.h"
 #include "system/cli/queue/queue_output.h"
 #include "system/cli/users.h"
@@ -31,9 +32,51 @@ Result<wire::Response> ask_for_attributes(const GlobalOptions& global, wire::Req
     return fail(in_typed_units(std::move(response.error())));
 }
 
+// A queue file has a key of its own for the policy, so AttributeOptions lacks this option.
+void add_policy_option(CLI::App* command, std::string& document) {
+    command->add_option("--policy", document, "the queue's IAM policy; `quern queue policy` reads one from stdin")
+        ->type_name("JSON")
+        ->check([](const std::string& text) { return std::string(text.empty() ? "must not be empty" : ""); })
+        ->excludes(command->get_option("--no-policy"));
+}
+
+// Adds the policy, if there is one. Its meaning depends on the queue's account and region.
+Result<wire::SetAttributesRequest> with_policy(wire::SetAttributesRequest given, const std::string& document,
+                                               const std::string& queue, const GlobalOptions& global) {
+    if (document.empty()) return given;
+    Result<std::unique_ptr<Session>> session = Session::open(global);
+    if (!session) return fail(std::move(session.error()));
+    const auto own =
+        (*session)->ask_for<wire::ListUsersResponse>(on_queue("", wire::ListUsersRequest{.after = "", .own = true}));
+    if (!own) return fail(own.error());
+    if (own->users.size() != 1)
+        return fail(ErrorCode::not_supported,
+                    "the cluster does not say which account is yours; use `quern queue policy`");
+    const Result<metadata::QueuePolicies> policy =
+        policies_of_document(document, metadata::resolve_queue_name(queue, own->users.front().account),
+                             {own->region, newest_level, (*session)->encrypted()});
+    if (!policy) return fail(policy.error());
+    given.policies = metadata::merge_policies(*given.policies, *policy, metadata::policy_bit);
+    given.mask |= metadata::policy_bit;
+    return given;
+}
+
+// A node of an earlier release stores statements with conditions as ones without effect.
+Result<void> check_policy_stored(const metadata::QueueRecord& queue, const wire::SetAttributesRequest& given) {
+    const std::string& document = given.policies->document;
+    if (document.empty() || queue.policies->document != document ||
+        queue.policies->statements == given.policies->statements)
+        return {};
+    return fail(Error(ErrorCode::unsupported_operation,
+                      "the policy's statements with conditions have no effect on this cluster's release; finish the "
+                      "upgrade, then set it again")
+                    .with_advice());
+}
+
 // The cluster accepts a create of an existing queue without comparing tags, or attributes given with their defaults.
 Result<void> check_created(const metadata::QueueRecord& queue, const wire::SetAttributesRequest& given,
                            const std::map<std::string, std::string>& tags) {
+    if (Result<void> stored = check_policy_stored(queue, given); !stored) return stored;
     // A node that knows these options refuses a queue that lacks them. One of an earlier release overlooks them.
     if (given.policies->has_extensions() && !queue.policies->has_extensions()) {
         return fail(
@@ -65,6 +108,7 @@ void add_queue_create(CLI::App& group, Commands& commands) {
     struct Options {
         std::string name;
         AttributeOptions attributes;
+        std::string policy;
         std::vector<std::string> tags;
     };
     auto options = std::make_shared<Options>();
@@ -78,17 +122,19 @@ void add_queue_create(CLI::App& group, Commands& commands) {
         ->add_option("name", options->name, "1 to 80 of A-Z a-z 0-9 - _; a name ending in .fifo creates a FIFO queue")
         ->required();
     options->attributes.add_to(command);
+    add_policy_option(command, options->policy);
     command->add_option("--tag", options->tags, "KEY=VALUE; may be repeated")
         ->allow_extra_args(false)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
-        const wire::SetAttributesRequest given = options->attributes.given();
-        const wire::CreateQueueRequest create{given.attributes, parse_tags(options->tags), given.policies};
+        const auto given = with_policy(options->attributes.given(), options->policy, options->name, global);
+        if (!given) return fail(given.error());
+        const wire::CreateQueueRequest create{given->attributes, parse_tags(options->tags), given->policies};
         if (!metadata::tagged_alert_after_ms(create.tags)) return fail(ErrorCode::invalid_argument, wrong_alert_time);
         Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, create));
         if (!response) return fail(std::move(response.error()));
         const metadata::QueueRecord& record = std::get<wire::QueueResponse>(response->body).record;
-        if (const Result<void> agrees = check_created(record, given, create.tags); !agrees)
+        if (const Result<void> agrees = check_created(record, *given, create.tags); !agrees)
             return fail(global.json ? agrees.error() : in_typed_units(agrees.error()));
         if (global.json) {
             print_queue_json(record, nullptr);
@@ -167,25 +213,32 @@ void add_queue_set(CLI::App& group, Commands& commands) {
     struct Options {
         std::string name;
         AttributeOptions attributes;
+        std::string policy;
     };
     auto options = std::make_shared<Options>();
-    CLI::App* command = commands.add(group, "set", "Change attributes; the others stay as they are",
-                                     "  quern queue set jobs --visibility 10m\n"
-                                     "  quern queue set jobs --max-messages 0\n");
+    CLI::App* command =
+        commands.add(group, "set", "Change attributes; the others stay as they are",
+                     "  quern queue set jobs --visibility 10m\n"
+                     "  quern queue set jobs --max-messages 0\n"
+                     "  quern queue set jobs --queue_messages_max none     as `quern queue show` prints it\n");
     command->add_option("name", options->name, "the queue")->required();
     options->attributes.add_to(command);
+    add_policy_option(command, options->policy);
     // A command that changes nothing is an error in the command line, not a success.
     command->parse_complete_callback([options] {
-        if (options->attributes.given().mask == 0 && !options->name.empty()) {
+        if (options->attributes.given().mask == 0 && options->policy.empty() && !options->name.empty()) {
             throw CLI::RequiredError("at least one attribute");
         }
     });
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
-        const wire::SetAttributesRequest set = options->attributes.given();
-        Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, set));
+        const auto set = with_policy(options->attributes.given(), options->policy, options->name, global);
+        if (!set) return fail(set.error());
+        Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, *set));
         if (!response) return fail(std::move(response.error()));
+        const metadata::QueueRecord& record = std::get<wire::QueueResponse>(response->body).record;
+        if (const Result<void> stored = check_policy_stored(record, *set); !stored) return fail(stored.error());
         if (global.json) {
-            print_queue_json(std::get<wire::QueueResponse>(response->body).record, nullptr);
+            print_queue_json(record, nullptr);
         } else {
             fmt::print("queue {} is changed\n", options->name);
         }

@@ -8,6 +8,7 @@
 #include "system/base/telemetry/log.h"
 #include "system/cli/queue/attribute_errors.h"
 #include "system/cli/queue/attribute_options.h"
+#include "system/cli/suggestion.h"
 #include "system/cli/typed_options.h"
 #include "system/metadata/problems.h"
 #include "system/metadata/validate.h"
@@ -44,11 +45,16 @@ public:
         values_.add_to(&app_);
         accept_typed_values(app_);
         for (CLI::Option* option : app_.get_options()) {
-            if (option->get_expected_min() > 0) options_[key_of_option(option->get_lnames().front())] = option;
+            if (option->get_expected_min() == 0) continue;
+            for (const std::string& name : option->get_lnames()) options_[key_of_option(name)] = option;
         }
     }
     void reset() { values_ = {}; }
     wire::SetAttributesRequest given() const { return values_.given(); }
+    std::string main_name(const std::string& key) const {
+        const auto found = options_.find(key);
+        return found == options_.end() ? key : key_of_option(main_option(*found->second).get_lnames().front());
+    }
 
     Result<void> set(const std::string& key, const toml::node& value) {
         const auto found = options_.find(key);
@@ -71,11 +77,14 @@ public:
         Result<void> valid = metadata::validate_attributes(given().attributes);
         if (valid) return valid;
         Error error = in_typed_units(valid.error());
-        error.detail = without_name(error.detail, option.get_name() + " ");
+        error.detail = without_name(error.detail, main_option(option).get_name() + " ");
         return fail(std::move(error));
     }
 
 private:
+    static const CLI::Option& main_option(const CLI::Option& option) {
+        return option.get_description() == alias_description ? **option.get_excludes().begin() : option;
+    }
     static Result<void> add(CLI::Option& option, const toml::node& value) {
         const Result<std::string> text = scalar_text(value);
         if (!text) return fail(text.error());
@@ -87,10 +96,15 @@ private:
         return text.starts_with(name) ? text.substr(name.size()) : text;
     }
     std::string unknown(const std::string& key) const {
-        if (to_lower_ascii(key).starts_with("fifo")) return "unknown key; a name that ends in .fifo makes a FIFO queue";
-        std::string text = "unknown key; the keys are name, tags, policy";
-        for (const auto& known : options_) text += ", " + known.first;
-        return text;
+        if (to_lower_ascii(key).starts_with("fifo")) return fmt::format("unknown key; {}", fifo_advice);
+        std::vector<std::string> keys{"name", "tags", "policy"};
+        std::string listed = "name, tags, policy";
+        for (const auto& known : options_) {
+            keys.push_back(known.first);
+            if (main_name(known.first) == known.first) listed += ", " + known.first;
+        }
+        const std::string meant = likely_meant(key, keys);
+        return meant.empty() ? "unknown key; the keys are " + listed : "unknown key; did you mean " + meant + "?";
     }
 
     AttributeOptions values_;
@@ -118,6 +132,8 @@ Result<void> declare_tags(const toml::node& value, DeclaredQueue& queue) {
 Result<void> declare_key(const toml::node& value, OptionTable& options, DeclaredQueue& queue) {
     DeclaredQueue::Key& key = queue.keys.back();
     if (queue.key(key.name) != &key) return wrong_declaration("is given twice");
+    const auto first = std::ranges::find(queue.keys, key.main_name, &DeclaredQueue::Key::main_name);
+    if (&*first != &key) return wrong_declaration("is given twice, also as " + first->name);
     if (key.name == "name") return {};
     if (key.name == "tags") return declare_tags(value, queue);
     if (key.name == "policy") {
@@ -156,7 +172,7 @@ Result<DeclaredQueue> declare_queue(const toml::node& item, const QueuesFile& fi
     std::ranges::stable_sort(entries, {}, [](const auto& entry) { return entry.second->source().begin.line; });
     options.reset();
     for (const auto& [key, value] : entries) {
-        queue.keys.push_back({key, value->source().begin.line});
+        queue.keys.push_back({key, value->source().begin.line, 0, options.main_name(key)});
         if (Result<void> done = declare_key(*value, options, queue); !done)
             return fail(file.locate(queue, key, std::move(done.error())));
     }
@@ -170,14 +186,16 @@ Result<DeclaredQueue> declare_queue(const toml::node& item, const QueuesFile& fi
 }  // namespace
 
 const DeclaredQueue::Key* DeclaredQueue::key(std::string_view wanted) const {
-    const auto found = std::ranges::find(keys, wanted, &Key::name);
+    auto found = std::ranges::find(keys, wanted, &Key::name);
+    if (found == keys.end()) found = std::ranges::find(keys, wanted, &Key::main_name);
     return found == keys.end() ? nullptr : &*found;
 }
 
 Error QueuesFile::locate(const DeclaredQueue& queue, std::string_view key, Error error) const {
     const DeclaredQueue::Key* given = queue.key(key);
-    error.detail = fmt::format("{}:{}: queue {}: {}{}{}", name, given != nullptr ? given->line : queue.line,
-                               printable(queue.name), printable(key), key.empty() ? "" : ": ", error.detail);
+    error.detail =
+        fmt::format("{}:{}: queue {}: {}{}{}", name, given != nullptr ? given->line : queue.line, printable(queue.name),
+                    printable(given != nullptr ? given->name : key), key.empty() ? "" : ": ", error.detail);
     // The usual advice on these codes is about options.
     error.advises =
         error.advises || error.code == ErrorCode::invalid_argument || error.code == ErrorCode::invalid_attribute;

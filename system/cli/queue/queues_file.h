@@ -15,7 +15,8 @@ struct DeclaredQueue {
     struct Key {
         std::string name;  // with underscores
         uint32_t line = 0;
-        uint32_t mask = 0;  // the attributes that it sets
+        uint32_t mask = 0;        // the attributes that it sets
+        std::string main_name{};  // differs from `name` if that is an alias
     };
     std::string name;
     uint32_t line = 0;
@@ -24,7 +25,7 @@ struct DeclaredQueue {
     std::optional<std::string> policy;
     std::map<std::string, std::string> tags;
 
-    // Returns null if the file does not give that key.
+    // Finds a key by its name, or else by its main name. Returns null if the file does not give it.
     const Key* key(std::string_view wanted) const;
 };
 

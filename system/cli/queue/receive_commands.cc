@@ -3,6 +3,7 @@
 
 #include "system/cli/command.h"
 #include "system/cli/output.h"
+#include "system/cli/queue/attribute_errors.h"
 #include "system/cli/queue/counted_delete.h"
 #include "system/cli/queue/queue_output.h"
 #include "system/cli/queue/receiver.h"
@@ -25,7 +26,8 @@ void add_receive(CLI::App& app, Commands& commands) {
         ->capture_default_str();
     add_duration(command, "--wait", options->wait_ms,
                  "how long to wait for the first message; default: the queue's setting (20s with --follow)");
-    add_duration(command, "--visibility", options->visibility_ms, "lease length; default: the queue's setting");
+    add_duration(command, "--visibility", options->visibility_ms, "lease length; default: the queue's setting")
+        ->type_name(attribute_range("visibility_ms"));
     CLI::Option* remove = command->add_flag("--delete", options->remove, "delete each message after printing it");
     CLI::Option* exec = command
                             ->add_option("--exec", options->command,
@@ -175,7 +177,9 @@ void add_visibility(CLI::App& app, Commands& commands) {
                                      "  quern visibility jobs RECEIPT 0      return it to the queue now\n");
     command->add_option("queue", options->queue, "the queue")->required();
     command->add_option("receipt", options->receipt, "as `quern receive` printed it")->required();
-    add_duration(command, "duration", options->visibility_ms, "0 to 12h")->required();
+    add_duration(command, "duration", options->visibility_ms, "how much longer the lease lasts")
+        ->type_name(attribute_range("visibility_ms"))
+        ->required();
     command->add_option("--error", options->error,
                         "why the message could not be handled; kept if it becomes a dead letter");
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {

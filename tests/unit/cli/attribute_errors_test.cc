@@ -14,13 +14,13 @@ std::string limit_text(const QueueAttributes& attributes) {
 TEST(AttributeErrors, limits_are_in_the_units_of_the_options) {
     QueueAttributes attributes;
     attributes.visibility_ms = 86'400'000;
-    EXPECT_EQ(limit_text(attributes), "invalid_attribute: --visibility is at most 12h, but is 24h");
+    EXPECT_EQ(limit_text(attributes), "invalid_attribute: --visibility must be from 0s to 12h, not 24h");
     attributes = {};
     attributes.retention_ms = 1500;
-    EXPECT_EQ(limit_text(attributes), "invalid_attribute: --retention is at least 1m, but is 1500ms");
+    EXPECT_EQ(limit_text(attributes), "invalid_attribute: --retention must be from 1m to 14d, not 1500ms");
     attributes = {};
     attributes.message_bytes_max = 2 << 20;
-    EXPECT_EQ(limit_text(attributes), "invalid_attribute: --max-message-bytes is at most 1MiB, but is 2MiB");
+    EXPECT_EQ(limit_text(attributes), "invalid_attribute: --max-message-bytes must be from 1KiB to 1MiB, not 2MiB");
 }
 
 TEST(AttributeErrors, differences_are_in_the_units_of_the_options) {

@@ -40,7 +40,10 @@ content_deduplication = true
 
 TEST(QueuesFile, an_error_names_file_line_and_key) {
     const std::pair<std::string, std::string> cases[] = {
-        {"visibility = \"24h\"", "visibility: is at most 12h, but is 24h"},
+        {"visibility = \"24h\"", "visibility: must be from 0s to 12h, not 24h"},
+        {"visibility_ms = 86400000", "visibility_ms: must be from 0s to 12h, not 24h"},
+        {"receives_max = 3", "receives_max: needs dead_letter_queue"},
+        {"paused = 4", "paused: '4' must be none, sends, receives or both"},
         {"visibility = \"soon\"", "visibility: 'soon' must be a duration"},
         {"visibility = 1.5", "visibility: must be a quoted string"},
         {"visibility = [1]", "visibility: must be a quoted string"},
@@ -48,7 +51,8 @@ TEST(QueuesFile, an_error_names_file_line_and_key) {
         {"max_messages = \"\"", "max_messages: must not be empty"},
         {"allow_sources = []", "allow_sources: must not be empty"},
         {"overflow = \"wait\"", "overflow: wait not in"},
-        {"VisibilityTimeout = 5", "VisibilityTimeout: unknown key; the keys are name, tags, policy, allow_sources"},
+        {"VisibilityTimeout = 5", "VisibilityTimeout: unknown key; did you mean visibility?"},
+        {"colour = 5", "colour: unknown key; the keys are name, tags, policy, allow_sources, content_deduplication"},
         {"fifo = true", "fifo: unknown key; a name that ends in .fifo"},
         {"content_deduplication = true", "content_deduplication: only a FIFO queue"},
         {"dead_letter_queue = \"dead\"", "dead_letter_queue: needs max_receives"},
@@ -75,6 +79,10 @@ TEST(QueuesFile, another_layout_is_refused) {
         {"[[queues]]\nname = \"a\"\n[[queues]]\nname = \"a\"", "q.toml:4: queue a: name: is declared twice"},
         {"queues = [{name = \"a\", max_bytes = 1, max-bytes = 2}]", "q.toml:1: queue a: max_bytes: is given twice"},
         {"queues = [{name = \"000000000000:a\"}]", "q.toml:1: queue 000000000000:a: name: "},
+        {"[[queues]]\nname = \"a\"\ndelay = 1\ndelay_ms = 2",
+         "q.toml:4: queue a: delay_ms: is given twice, also as delay"},
+        {"[[queues]]\nname = \"a\"\nmax_bytes = 1\nqueue_bytes_max = 2",
+         "q.toml:4: queue a: queue_bytes_max: is given twice"},
         {"queues = []", "accepted"},
     };
     for (const auto& [text, begin] : cases) EXPECT_TRUE(error_of_file(text).starts_with(begin)) << error_of_file(text);
