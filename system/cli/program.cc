@@ -1,5 +1,5 @@
-// quern, the command line tool. Its exit status is 0 when all is well, 2 for a wrong command line, and 1 for
-// everything else.
+#include "system/cli/program.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -203,5 +203,3 @@ int run_and_flush(int argc, char** argv) {
 }
 
 }  // namespace quern::cli
-
-int main(int argc, char** argv) { return quern::cli::run_and_flush(argc, argv); }

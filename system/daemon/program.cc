@@ -1,5 +1,5 @@
-// quernd, one node of a Quern cluster, or the parent of several. Its exit status is 0 after an orderly stop, 2 for a
-// wrong command line or configuration, 3 if its node was removed from the cluster, and 1 for everything else.
+#include "system/daemon/program.h"
+
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -356,5 +356,3 @@ int run(int argc, char** argv) {
 }
 
 }  // namespace quern::daemon
-
-int main(int argc, char** argv) { return quern::daemon::run(argc, argv); }
