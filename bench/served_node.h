@@ -10,8 +10,10 @@
 #include <future>
 #include <thread>
 
+#include "system/balancer/balancer.h"
 #include "system/node/node.h"
 #include "system/os/os_env.h"
+#include "system/replica/service/queue_service.h"
 
 namespace quern::bench {
 

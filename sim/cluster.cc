@@ -1,4 +1,7 @@
 #include "sim/cluster.h"
+#include "system/balancer/balancer.h"
+#include "system/replica/group/group_replica.h"
+#include "system/replica/host/registry/cluster_view.h"
 
 #include <fmt/format.h>
 

@@ -15,6 +15,7 @@
 #include "sim/world/world.h"
 #include "system/base/tuning.h"
 #include "system/node/node.h"
+#include "system/replica/observer.h"
 
 namespace quern::sim {
 

@@ -1,4 +1,6 @@
 #include "harness/audit/audited_cluster.h"
+#include "system/balancer/balancer.h"
+#include "system/replica/service/queue_service.h"
 
 namespace quern::harness {
 

@@ -7,6 +7,7 @@
 #include "harness/audit/turn_steps.h"
 #include "harness/invariants/durable_bodies.h"
 #include "system/base/checksum.h"
+#include "system/replica/group/group_replica.h"
 
 namespace quern::harness {
 

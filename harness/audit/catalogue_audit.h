@@ -4,6 +4,8 @@
 #include <string>
 
 #include "sim/cluster.h"
+#include "system/metadata/cache.h"
+#include "system/queue/group_state.h"
 
 namespace quern::harness {
 

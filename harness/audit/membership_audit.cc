@@ -1,4 +1,5 @@
 #include "harness/audit/membership_audit.h"
+#include "system/replica/group/group_replica.h"
 
 #include <algorithm>
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "harness/audit/audited_cluster.h"
+#include "system/metadata/catalogue.h"
 
 namespace quern::harness {
 

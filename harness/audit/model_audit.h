@@ -7,6 +7,7 @@
 
 #include "harness/audit/audited_cluster.h"
 #include "harness/model/effects.h"
+#include "system/replica/service/queue_service.h"
 
 namespace quern::harness {
 

@@ -6,6 +6,7 @@
 
 #include "harness/audit/catalogue_audit.h"
 #include "harness/plan/concerns.h"
+#include "system/replica/service/queue_service.h"
 
 namespace quern::harness {
 

@@ -7,6 +7,7 @@
 
 #include "harness/audit/leader_audit.h"
 #include "harness/audit/promise_audit.h"
+#include "system/balancer/balancer.h"
 
 namespace quern::harness {
 

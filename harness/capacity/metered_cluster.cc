@@ -1,4 +1,5 @@
 #include "harness/capacity/metered_cluster.h"
+#include "system/replica/group/group_replica.h"
 
 #include <fmt/format.h>
 

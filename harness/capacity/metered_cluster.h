@@ -9,6 +9,7 @@
 #include "harness/capacity/capacity.h"
 #include "harness/capacity/work_meter.h"
 #include "system/client/client.h"
+#include "system/metadata/catalogue.h"
 
 namespace quern::harness::capacity {
 

@@ -3,6 +3,7 @@
 
 #include "harness/capacity/capacity.h"
 #include "harness/capacity/queue_loads.h"
+#include "system/replica/group/group_replica.h"
 
 namespace quern::harness::capacity {
 

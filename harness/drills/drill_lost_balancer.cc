@@ -1,6 +1,7 @@
 // Drill 17 judges how the client library gets past balancers that are of no use (L25). In other runs a call may take
 // any time once there is a fault. The times are written out, so that a wrong constant in the product shows.
 #include "harness/drills/drill_guest.h"
+#include "system/replica/host/peer_requests.h"
 
 namespace quern::harness {
 

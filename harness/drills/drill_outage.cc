@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "harness/drills/drill_guest.h"
+#include "system/replica/host/peer_requests.h"
 
 namespace quern::harness {
 

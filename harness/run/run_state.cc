@@ -1,4 +1,5 @@
 #include "harness/run/run_state.h"
+#include "system/replica/service/queue_service.h"
 
 #include <fmt/format.h>
 

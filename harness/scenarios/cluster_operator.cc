@@ -6,6 +6,7 @@
 
 #include "harness/plan/concerns.h"
 #include "harness/testbed/footprint.h"
+#include "system/replica/host/membership/membership.h"
 
 namespace quern::harness {
 

@@ -4,6 +4,7 @@
 
 #include "harness/plan/concerns.h"
 #include "harness/workload/queues.h"
+#include "system/replica/host/registry/catalogue_calls.h"
 
 namespace quern::harness {
 

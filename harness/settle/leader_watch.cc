@@ -5,6 +5,7 @@
 #include <set>
 
 #include "harness/invariants/liveness_rules.h"
+#include "system/replica/transfer/copy_state.h"
 
 namespace quern::harness {
 

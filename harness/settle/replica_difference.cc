@@ -1,4 +1,6 @@
 #include "harness/settle/replica_difference.h"
+#include "system/replica/host/registry/cluster_view.h"
+#include "system/replica/service/queue_service.h"
 
 #include <algorithm>
 #include <array>

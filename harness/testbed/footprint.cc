@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/world/disk_damage.h"
+#include "system/replica/service/queue_service.h"
 
 namespace quern::harness {
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sim/cluster.h"
+#include "system/metadata/catalogue.h"
 
 namespace quern::harness {
 

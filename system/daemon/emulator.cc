@@ -4,6 +4,7 @@
 
 #include <csignal>
 
+#include "system/balancer/balancer.h"
 #include "system/base/emulator_id.h"
 #include "system/daemon/child_data.h"
 

@@ -27,6 +27,7 @@
 #include "system/daemon/reload.h"
 #include "system/daemon/reset_admin.h"
 #include "system/daemon/supervision.h"
+#include "system/http/port.h"
 #include "system/os/append_file.h"
 #include "system/os/audit_file.h"
 #include "system/os/freed_memory.h"

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "system/node/node.h"
+#include "system/replica/host/membership/contacts.h"
 
 namespace quern::node {
 

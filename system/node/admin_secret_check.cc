@@ -4,6 +4,7 @@
 
 #include "system/base/secret_text.h"
 #include "system/node/admin_reset.h"
+#include "system/replica/host/registry/catalogue_calls.h"
 
 namespace quern::node {
 

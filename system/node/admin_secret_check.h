@@ -5,6 +5,7 @@
 #include <string>
 
 #include "system/node/node.h"
+#include "system/wire/peer_messages.h"
 
 namespace quern::node {
 

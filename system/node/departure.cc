@@ -1,4 +1,5 @@
 #include "system/node/departure.h"
+#include "system/replica/host/monitor/reporter.h"
 
 #include <fmt/format.h>
 

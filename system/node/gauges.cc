@@ -1,7 +1,10 @@
 #include "system/node/gauges.h"
 
+#include "system/balancer/balancer.h"
 #include "system/base/version.h"
+#include "system/http/port.h"
 #include "system/node/node.h"
+#include "system/replica/host/monitor/reporter.h"
 
 namespace quern::node {
 

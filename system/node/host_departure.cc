@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "system/node/departure.h"
+#include "system/replica/group/group_replica.h"
 
 namespace quern::node {
 

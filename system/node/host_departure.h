@@ -5,6 +5,7 @@
 #include <string>
 
 #include "system/replica/host/host.h"
+#include "system/replica/host/registry/cluster_view.h"
 
 namespace quern::node {
 

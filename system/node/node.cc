@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "system/balancer/balancer.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/console/door.h"
@@ -11,7 +12,11 @@
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
 #include "system/node/admin_reset.h"
+#include "system/node/node_pages.h"
 #include "system/node/waiting_port.h"
+#include "system/replica/host/membership/joiner.h"
+#include "system/replica/host/monitor/reporter.h"
+#include "system/replica/host/peer_requests.h"
 
 namespace quern::node {
 

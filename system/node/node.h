@@ -8,23 +8,36 @@
 #include <string>
 #include <vector>
 
-#include "system/balancer/balancer.h"
 #include "system/base/address_range.h"
 #include "system/base/client_limits.h"
+#include "system/base/telemetry/audit_log.h"
 #include "system/io/env.h"
-#include "system/node/node_pages.h"
 #include "system/replica/host/host.h"
-#include "system/replica/host/membership/joiner.h"
+#include "system/replica/host/registry/options.h"
 
-namespace quern::door {
+namespace quern {
+class SpanLog;
+namespace balancer {
+class Balancer;
+}
+namespace console {
 class Door;
 }
-namespace quern::console {
+namespace door {
 class Door;
 }
+namespace http {
+class Pages;
+class Port;
+}  // namespace http
+namespace replica {
+class Joiner;
+}
+}  // namespace quern
 
 namespace quern::node {
 
+class NodePages;
 class WaitingPort;
 using replica::Founding;
 

@@ -5,6 +5,7 @@
 #include "system/node/gauges.h"
 #include "system/node/host_departure.h"
 #include "system/node/node.h"
+#include "system/replica/host/monitor/reporter.h"
 
 namespace quern::node {
 

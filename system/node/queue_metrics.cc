@@ -5,6 +5,7 @@
 #include "system/http/fields.h"
 #include "system/io/neighbourhood.h"
 #include "system/queue/counter_table.h"
+#include "system/replica/host/monitor/reporter.h"
 
 namespace quern::node {
 

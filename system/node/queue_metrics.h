@@ -10,6 +10,7 @@
 
 #include "system/http/port.h"
 #include "system/replica/host/host.h"
+#include "system/wire/peer_messages.h"
 
 namespace quern::node {
 

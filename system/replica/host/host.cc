@@ -2,7 +2,19 @@
 
 #include <algorithm>
 
+#include "system/base/open_work.h"
 #include "system/base/tuning.h"
+#include "system/replica/host/leadership.h"
+#include "system/replica/host/membership/membership.h"
+#include "system/replica/host/peer_port.h"
+#include "system/replica/host/peer_service.h"
+#include "system/replica/host/registry/courier_calls.h"
+#include "system/replica/host/registry/hosted_groups.h"
+#include "system/replica/host/registry/options.h"
+#include "system/replica/host/registry/turn.h"
+#include "system/replica/host/scrubber.h"
+#include "system/replica/host/space_reclaimer.h"
+#include "system/replica/transfer/snapshot_exchange.h"
 
 namespace quern::replica {
 
@@ -23,7 +35,66 @@ PeerLinks::Options link_options(const HostOptions& options) {
 
 }  // namespace
 
-ReplicaHost::ReplicaHost(Env& env, HostOptions options, Callback<void(const Error&)> fatal)
+class ReplicaHost::Impl final : private GroupHost, private PeerLinksHandler {
+public:
+    Impl(Env& env, HostOptions options, Callback<void(const Error&)> fatal);
+    ~Impl() override;
+
+    void start(Callback<void(Result<void>)> ready);
+    const ClusterView& view() const { return membership_.view(); }
+    void opened(std::unique_ptr<storage::NodeStorage> storage, Callback<void(Result<void>)> ready);
+    void every_ping();
+    Room own_room() const;
+
+    // GroupHost
+    Env& env() override { return env_; }
+    NodeId self() const override { return options_.self; }
+    ReplicaObserver* observer() override { return options_.observer; }
+    storage::NodeStorage& storage() override { return *storage_; }
+    Outbox& outbox() override { return links_.outbox(); }
+    void mark_dirty(GroupReplica& group) override { turn_.mark_dirty(group); }
+    void call_couriers() override { couriers_.call_soon(); }
+    void send_snapshot(GroupReplica& group, NodeId peer) override { snapshots_.send(group, peer); }
+    std::vector<NodeId> peer_nodes() const override { return links_.nodes(); }
+    void ask_peer(NodeId peer, const wire::RepairRequest& request,
+                  Callback<void(Result<wire::RepairReply>)> done) override;
+    void storage_failed(const Error& error) override;
+    void status_changed(GroupReplica& group) override;
+    void probe_links() override { links_.probe(); }
+    uint32_t level() const override { return view().level(); }
+    bool disk_full(NodeId node) const override { return room(node).disk_bytes == 0; }
+    Room room(NodeId node) const override;
+    // PeerLinksHandler
+    void on_link_changed(NodeId peer, raft::LinkChange change) override;
+    void on_link_made(const std::string& address) override;
+    void on_pong() override;
+    void on_peer_met(NodeId peer) override { membership_.on_peer_met(peer); }
+    void on_stranger(const link::Link& link) override { membership_.on_stranger(link); }
+    void on_expelled(const Error& reason) override { storage_failed(was_expelled(options_.self, reason)); }
+    bool heard_from(NodeId peer, Instant since) const override { return port_.heard_from(peer, since); }
+    MemoryUse own_memory() const override { return groups_.message_room().use(); }
+
+    Env& env_;
+    const HostOptions options_;
+    Callback<void(const Error&)> fatal_;
+    PeerLinks links_;
+    std::unique_ptr<storage::NodeStorage> storage_;
+    HostedGroups groups_;
+    Turn turn_;
+    Leadership leadership_;
+    SnapshotExchange snapshots_;
+    Membership membership_;
+    SpaceReclaimer reclaimer_;
+    Scrubber scrubber_;
+    Reporter reporter_;
+    CourierCalls couriers_;
+    PeerService requests_;
+    PeerPort port_;
+    OwnedTimer ping_timer_;
+    LifeGuard guard_;
+};
+
+ReplicaHost::Impl::Impl(Env& env, HostOptions options, Callback<void(const Error&)> fatal)
     : env_(env),
       options_(std::move(options)),
       fatal_(std::move(fatal)),
@@ -43,12 +114,12 @@ ReplicaHost::ReplicaHost(Env& env, HostOptions options, Callback<void(const Erro
              .on_ended = [this](NodeId node) { links_.session_ended(node); }}),
       ping_timer_(env.timers) {}
 
-ReplicaHost::~ReplicaHost() {
+ReplicaHost::Impl::~Impl() {
     // Sessions cancel their requests in the groups and on the links, so they go first.
     port_.clear();
 }
 
-void ReplicaHost::start(Callback<void(Result<void>)> ready) {
+void ReplicaHost::Impl::start(Callback<void(Result<void>)> ready) {
     storage::NodeStorage::open(
         env_, options_.storage,
         guard_.wrap([this, ready = std::move(ready)](Result<std::unique_ptr<storage::NodeStorage>> storage) mutable {
@@ -57,7 +128,7 @@ void ReplicaHost::start(Callback<void(Result<void>)> ready) {
         }));
 }
 
-void ReplicaHost::opened(std::unique_ptr<storage::NodeStorage> storage, Callback<void(Result<void>)> ready) {
+void ReplicaHost::Impl::opened(std::unique_ptr<storage::NodeStorage> storage, Callback<void(Result<void>)> ready) {
     storage_ = std::move(storage);
     turn_.set_log([this](std::vector<storage::GroupChange> changes, Callback<void(Result<void>)> durable) {
         storage_->write(std::move(changes), std::move(durable));
@@ -80,7 +151,7 @@ void ReplicaHost::opened(std::unique_ptr<storage::NodeStorage> storage, Callback
     }));
 }
 
-void ReplicaHost::every_ping() {
+void ReplicaHost::Impl::every_ping() {
     const Instant now = env_.clock.now();
     links_.ping();
     membership_.every_ping();
@@ -97,28 +168,28 @@ void ReplicaHost::every_ping() {
     leadership_.expect_answers(now);
 }
 
-void ReplicaHost::on_pong() {
+void ReplicaHost::Impl::on_pong() {
     membership_.on_pong();
     leadership_.move_to_best_connected();  // a link that comes and goes may be down again at the next ping
 }
 
-void ReplicaHost::on_link_made(const std::string& address) {
+void ReplicaHost::Impl::on_link_made(const std::string& address) {
     port_.know(address);
     // The next ping goes out at once, since a starting cluster waits for agreement on the time.
     if (ping_timer_.pending()) ping_timer_.start(env_.clock.now(), [this] { every_ping(); });
 }
 
-void ReplicaHost::on_link_changed(NodeId peer, raft::LinkChange change) {
+void ReplicaHost::Impl::on_link_changed(NodeId peer, raft::LinkChange change) {
     for (const auto& [id, group] : groups_.replicas()) group->link_changed(peer, change);
 }
 
-void ReplicaHost::status_changed(GroupReplica& group) {
+void ReplicaHost::Impl::status_changed(GroupReplica& group) {
     port_.status_changed(group.group(), group.status());
     membership_.status_changed(group.group());
 }
 
-void ReplicaHost::ask_peer(NodeId peer, const wire::RepairRequest& request,
-                           Callback<void(Result<wire::RepairReply>)> done) {
+void ReplicaHost::Impl::ask_peer(NodeId peer, const wire::RepairRequest& request,
+                                 Callback<void(Result<wire::RepairReply>)> done) {
     link::Link* link = links_.connected(peer);
     if (link == nullptr) {
         return env_.loop.post(guard_.wrap(
@@ -131,7 +202,7 @@ void ReplicaHost::ask_peer(NodeId peer, const wire::RepairRequest& request,
                   }));
 }
 
-void ReplicaHost::storage_failed(const Error& error) {
+void ReplicaHost::Impl::storage_failed(const Error& error) {
     if (turn_.stopped()) return;
     turn_.stop();
     membership_.stop();
@@ -139,30 +210,80 @@ void ReplicaHost::storage_failed(const Error& error) {
     env_.loop.post(guard_.wrap([this, error] { fatal_(error); }));
 }
 
-void ReplicaHost::keys_changed(bool fewer) {
-    links_.keys_changed(fewer);
-    if (!fewer) return;
-    port_.end_sessions(Error(ErrorCode::connection_closed, "one of the cluster's secrets was retired: log in again"));
-}
+Room ReplicaHost::Impl::room(NodeId node) const { return node == options_.self ? own_room() : links_.room(node); }
 
-bool ReplicaHost::healthy() const {
-    if (storage_ == nullptr || turn_.stopped() || view().groups().empty()) return false;
-    return std::ranges::all_of(view().groups(), [this](const auto& entry) {
-        const auto& [id, record] = entry;
-        if (!metadata::has(record.replicas, self()) || !metadata::has(record.wanted(), self())) return true;
-        const GroupReplica* replica = groups_.replica(id);
-        return replica != nullptr && replica->status().leader;
-    });
-}
-
-Room ReplicaHost::room(NodeId node) const { return node == options_.self ? own_room() : links_.room(node); }
-
-Room ReplicaHost::own_room() const {
+Room ReplicaHost::Impl::own_room() const {
     Room own{.messages = own_memory().room()};
     const storage::SpaceState space = storage_->space();
     if (space != storage::SpaceState::ok)
         own.disk_bytes = space == storage::SpaceState::hard ? 0 : storage_->room_bytes();
     return own;
+}
+
+ReplicaHost::ReplicaHost(Env& env, HostOptions options, Callback<void(const Error&)> fatal)
+    : impl_(std::make_unique<Impl>(env, std::move(options), std::move(fatal))) {}
+ReplicaHost::~ReplicaHost() = default;
+
+void ReplicaHost::start(Callback<void(Result<void>)> ready) { impl_->start(std::move(ready)); }
+PeerRequests& ReplicaHost::requests() { return impl_->requests_; }
+void ReplicaHost::watch_leading(Callback<void(const wire::Leading&)> told) {
+    impl_->port_.watch_leading(std::move(told));
+}
+void ReplicaHost::drain() { impl_->leadership_.leave_all(); }
+bool ReplicaHost::failed() const { return impl_->turn_.stopped(); }
+const Endpoint& ReplicaHost::peer_endpoint() const { return impl_->port_.local(); }
+RecentUsers& ReplicaHost::recent_users() { return impl_->groups_.recent_users(); }
+Env& ReplicaHost::env() { return impl_->env_; }
+NodeId ReplicaHost::self() const { return impl_->options_.self; }
+uint64_t ReplicaHost::messages() const { return impl_->groups_.message_room().held(); }
+const HostedGroups::Replicas& ReplicaHost::groups() const { return impl_->groups_.replicas(); }
+const metadata::Catalogue& ReplicaHost::catalogue() const { return impl_->groups_.catalogue(); }
+const ClusterView& ReplicaHost::view() const { return impl_->membership_.view(); }
+const Membership& ReplicaHost::membership() const { return impl_->membership_; }
+Reporter& ReplicaHost::reporter() { return impl_->reporter_; }
+const Reporter& ReplicaHost::reporter() const { return impl_->reporter_; }
+CatalogueCalls& ReplicaHost::catalogue_calls() { return impl_->membership_.calls(); }
+const queue::GroupState* ReplicaHost::led_state(GroupId group) const { return impl_->groups_.led_state(group); }
+const ConsumerBook& ReplicaHost::consumers() { return impl_->groups_.traffic().consumers; }
+bool ReplicaHost::is_connected() const { return impl_->links_.all_up(); }
+bool ReplicaHost::is_ready(NodeId peer) const { return impl_->links_.is_ready(peer); }
+const QueueService* ReplicaHost::data(GroupId group) const { return impl_->groups_.data(group); }
+CopyState ReplicaHost::copy_state(GroupId group, NodeId peer) const {
+    return impl_->snapshots_.copy_state(group, peer);
+}
+const storage::NodeStorage* ReplicaHost::node_storage() const { return impl_->storage_.get(); }
+
+void ReplicaHost::keys_changed(bool fewer) {
+    impl_->links_.keys_changed(fewer);
+    if (!fewer) return;
+    impl_->port_.end_sessions(
+        Error(ErrorCode::connection_closed, "one of the cluster's secrets was retired: log in again"));
+}
+
+bool ReplicaHost::healthy() const {
+    if (impl_->storage_ == nullptr || impl_->turn_.stopped() || view().groups().empty()) return false;
+    return std::ranges::all_of(view().groups(), [this](const auto& entry) {
+        const auto& [id, record] = entry;
+        if (!metadata::has(record.replicas, self()) || !metadata::has(record.wanted(), self())) return true;
+        const GroupReplica* replica = impl_->groups_.replica(id);
+        return replica != nullptr && replica->status().leader;
+    });
+}
+
+void ReplicaHost::check_invariants() const {
+    if (impl_->storage_ != nullptr) impl_->storage_->check_invariants();
+    impl_->links_.check_invariants();
+    catalogue().check_invariants();
+}
+
+void ReplicaHost::list_work(OpenWork& work) const {
+    if (impl_->storage_ != nullptr) impl_->storage_->list_work(work);
+    impl_->links_.list_work(work);
+    impl_->groups_.list_work(work);
+    impl_->turn_.list_work(work);
+    impl_->snapshots_.list_work(work);
+    impl_->requests_.list_work(work);
+    impl_->port_.list_work(work);
 }
 
 }  // namespace quern::replica

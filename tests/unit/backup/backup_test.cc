@@ -1,5 +1,7 @@
 // Backups of simulated clusters. Runs with `backups 1` do the same under random faults.
 #include "system/balancer/telemetry/audit_line.h"
+#include "system/queue/group_state.h"
+#include "system/storage/node_storage.h"
 #include "tests/unit/backup/place.h"
 
 namespace quern::backup {

@@ -1,4 +1,6 @@
 // Backups, reservations and last errors at moments that drawn faults seldom hit.
+#include "system/queue/group_state.h"
+#include "system/replica/group/group_replica.h"
 #include "tests/unit/backup/place.h"
 
 namespace quern::backup {

@@ -1,6 +1,7 @@
 // A simulated cluster whose nodes have doors, and clients that sign their requests as an SDK does.
 #pragma once
 
+#include "system/balancer/balancer.h"
 #include "system/http/date.h"
 #include "system/http/request_parser.h"
 #include "system/sqs/signature.h"

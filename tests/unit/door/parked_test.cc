@@ -1,5 +1,6 @@
 // What 10,000 receivers cost that wait for a message. The heap is that of the whole simulated world, so it includes the
 // balancer, the leader, and the little that the test's own clients keep.
+#include "system/replica/group/group_replica.h"
 #include "tests/heap.h"
 #include "tests/unit/door/door_site.h"
 

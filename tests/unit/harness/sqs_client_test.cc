@@ -11,6 +11,7 @@
 #include "harness/workload/sqs/encoding.h"
 #include "harness/workload/sqs/sqs_call.h"
 #include "sim/cluster.h"
+#include "system/metadata/catalogue.h"
 #include "system/metadata/validate.h"
 
 namespace quern::harness {

@@ -1,6 +1,7 @@
 // The admin port behind a proxy.
 #include <deque>
 
+#include "system/balancer/balancer.h"
 #include "tests/unit/node/http_visitor.h"
 #include "tests/unit/node/site.h"
 

@@ -1,5 +1,7 @@
 // Balancers announce themselves, so that clients find them and the planner counts them.
 #include "system/client/client.h"
+#include "system/node/node_pages.h"
+#include "system/replica/host/peer_requests.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

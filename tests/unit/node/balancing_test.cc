@@ -1,4 +1,5 @@
 // Whole nodes report their loads, and the planner spreads leaders and says how many nodes it wants.
+#include "system/replica/host/membership/membership.h"
 #include "tests/unit/node/site.h"
 
 namespace quern::sim::site {

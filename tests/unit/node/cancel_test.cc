@@ -1,4 +1,6 @@
 // Tests that a receive takes no message once nobody waits for it, wherever it was when that became known.
+#include "system/replica/host/peer_requests.h"
+#include "system/replica/service/queue_service.h"
 #include "tests/unit/node/cluster_fixture.h"
 #include "tests/unit/node/quiet_observer.h"
 

@@ -1,5 +1,6 @@
 // Tests a whole cluster in the simulator, from the outside.
 #include "system/client/client.h"
+#include "system/replica/service/queue_service.h"
 #include "tests/unit/node/cluster_fixture.h"
 #include "tests/unit/node/quiet_observer.h"
 

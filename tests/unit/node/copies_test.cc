@@ -1,6 +1,7 @@
 // How many copies of groups a node sends at a time, and what happens when one does not get on.
 #include <algorithm>
 
+#include "system/replica/group/group_replica.h"
 #include "tests/unit/node/site.h"
 
 namespace quern::sim::site {

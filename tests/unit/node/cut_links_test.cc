@@ -1,5 +1,6 @@
 // Cuts single links between nodes for an hour, one way or both, and heals them again. That causes no elections: at
 // most the leader transfers leadership to the node that still reaches both others.
+#include "system/replica/group/group_replica.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

@@ -3,6 +3,7 @@
 
 #include "sim/world/inode.h"
 #include "sim/world/platter.h"
+#include "system/replica/group/group_replica.h"
 #include "tests/unit/node/direct_client.h"
 
 namespace quern::sim {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "system/link/node_name.h"
+#include "system/replica/group/group_replica.h"
 #include "system/wire/peer_messages.h"
 #include "tests/unit/node/cluster_fixture.h"
 

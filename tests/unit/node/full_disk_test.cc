@@ -4,6 +4,8 @@
 
 #include <set>
 
+#include "system/replica/group/group_replica.h"
+#include "system/replica/service/message_room.h"
 #include "system/storage/superblock_file.h"
 #include "tests/unit/node/cluster_fixture.h"
 #include "tests/unit/node/http_visitor.h"

@@ -1,4 +1,5 @@
 // What a group holds while nobody uses it.
+#include "system/replica/group/group_replica.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

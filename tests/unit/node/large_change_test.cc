@@ -1,4 +1,5 @@
 // Tests changes of the catalogue that are larger than a log entry may be, or too many.
+#include "system/replica/host/peer_requests.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

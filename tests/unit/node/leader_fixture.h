@@ -4,6 +4,8 @@
 
 #include <map>
 
+#include "system/replica/host/peer_requests.h"
+#include "system/replica/service/queue_service.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

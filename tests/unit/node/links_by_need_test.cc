@@ -1,4 +1,5 @@
 // In a large cluster, nodes and balancers keep only the links that they need.
+#include "system/replica/host/registry/cluster_view.h"
 #include "tests/unit/node/site.h"
 
 namespace quern::sim::site {

@@ -1,4 +1,5 @@
 // A balancer dies. All requests of its clients at a leader end with its link.
+#include "system/replica/service/queue_service.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

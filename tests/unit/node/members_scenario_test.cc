@@ -1,6 +1,7 @@
 // Whole nodes drain, die and join while clients go on (docs/testing/scenarios.md).
 #include <set>
 
+#include "system/replica/service/queue_service.h"
 #include "tests/unit/node/site.h"
 
 namespace quern::sim::site {

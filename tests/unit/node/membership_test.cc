@@ -1,4 +1,5 @@
 // Whole nodes join, drain, leave and are replaced.
+#include "system/replica/group/group_replica.h"
 #include "tests/unit/node/site.h"
 
 namespace quern::sim::site {

@@ -1,4 +1,5 @@
 // Queues move and groups end while a balancer or a replica is dead (docs/testing/scenarios.md).
+#include "system/replica/service/queue_service.h"
 #include "tests/unit/node/site.h"
 
 namespace quern::sim::site {

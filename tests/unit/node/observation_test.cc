@@ -2,6 +2,7 @@
 #include <regex>
 
 #include "system/metadata/authorise.h"
+#include "system/replica/host/monitor/reporter.h"
 #include "tests/unit/node/http_visitor.h"
 #include "tests/unit/node/site.h"
 

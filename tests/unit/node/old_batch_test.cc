@@ -1,4 +1,5 @@
 // Dead letters do not expire on their way, so a batch must also move after the cluster was off for weeks.
+#include "system/replica/service/queue_service.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

@@ -1,6 +1,7 @@
 // How long followers wait for a leader whose machine stands still. It depends on how long answers took before.
 #include <algorithm>
 
+#include "system/replica/group/group_replica.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

@@ -1,4 +1,5 @@
 // The contents of a long queue go to its new group while the queue is still open.
+#include "system/replica/service/queue_service.h"
 #include "tests/unit/node/site.h"
 
 namespace quern::sim::site {

@@ -1,4 +1,5 @@
 // Queues move between the groups of whole nodes: by command, and because the planner makes and ends groups.
+#include "system/replica/service/queue_service.h"
 #include "tests/unit/node/site.h"
 
 namespace quern::sim::site {

@@ -1,4 +1,6 @@
 // A queue that nobody empties takes memory and disk space, but must leave some to all others.
+#include "system/replica/host/peer_requests.h"
+#include "system/replica/service/message_room.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

@@ -1,6 +1,7 @@
 // Replaces the cluster's secret while the cluster works (base/cluster_keys.h says how).
 #include "system/base/secret_fingerprints.h"
 #include "system/link/node_name.h"
+#include "system/replica/host/peer_requests.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 
+#include "system/node/node_pages.h"
 #include "tests/unit/node/direct_client.h"
 
 namespace quern::sim::site {

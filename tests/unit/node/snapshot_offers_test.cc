@@ -1,6 +1,8 @@
 // Offers snapshots to a replica at bad moments. The test makes the offers in the name of the replica's leader.
 #include <algorithm>
 
+#include "system/replica/host/peer_requests.h"
+#include "system/replica/service/queue_service.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "system/replica/group/group_replica.h"
 #include "tests/unit/node/direct_client.h"
 
 namespace quern::sim {

@@ -2,6 +2,7 @@
 // heartbeat.
 #include <algorithm>
 
+#include "system/replica/group/group_replica.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

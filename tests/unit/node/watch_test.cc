@@ -1,4 +1,5 @@
 // Tests what the metadata group tells a new balancer.
+#include "system/replica/host/peer_requests.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace quern::sim {

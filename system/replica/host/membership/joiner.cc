@@ -6,6 +6,7 @@
 
 #include "system/base/tuning.h"
 #include "system/replica/host/membership/known_nodes.h"
+#include "system/storage/node_storage.h"
 #include "system/storage/superblock_file.h"
 
 namespace quern::replica {

@@ -10,10 +10,11 @@
 #include "system/base/table_sizes.h"
 #include "system/io/network.h"
 #include "system/metadata/types.h"
-#include "system/replica/observer.h"
-#include "system/storage/node_storage.h"
+#include "system/storage/types.h"
 
 namespace quern::replica {
+
+class ReplicaObserver;
 
 // Default for how much memory a node uses for the messages in its queues, without their bodies.
 constexpr uint64_t message_memory_default = 4ull << 30;
