@@ -1,12 +1,11 @@
-# The simulator once more, its nodes and clients built with the planted bugs (system/base/planted/planted_bug.h). Their modules
-# are compiled again, and these objects come before the modules' libraries.
-set(simulated_modules base raft queue metadata storage wire link replica/peers replica/group replica/service
-                    replica/transfer replica/host balancer client sqs door node backup)
+# The simulator once more, its nodes and clients built with the planted bugs (system/base/planted/planted_bug.h). Their
+# libraries are compiled again, and these objects come before the originals.
+set(simulated_libraries base raft queue metadata wire client storage replica sqs node backup)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/system/base/planted/planted_bugs.h)
-foreach(module ${simulated_modules})
+foreach(library ${simulated_libraries})
     # The files that have a bug count their steps, so that the length of a turn can be checked (harness/audit/turn_steps.h).
     # Hostile clients use the others, too, for checksums and encoding. A new bug changes the list, so cmake looks again.
-    quern_sources(plain system/${module})
+    get_target_property(plain quern_${library} QUERN_SOURCES)
     set(counted "")
     foreach(source ${plain})
         file(STRINGS ${source} bugs REGEX "PLANTED\\(" LIMIT_COUNT 1)
@@ -19,7 +18,7 @@ foreach(module ${simulated_modules})
         if(NOT ${part})
             continue()
         endif()
-        string(REPLACE "/" "_" target quern_planted_${module}_${part})
+        set(target quern_planted_${library}_${part})
         add_library(${target} OBJECT EXCLUDE_FROM_ALL)
         quern_precompiled(${target} product)
         quern_unity(${target} ${${part}})
@@ -42,12 +41,8 @@ add_custom_target(hunt_planted_bugs USES_TERMINAL
                   COMMAND quern-sim-planted hunt --jobs 1 --shrink 15 --into ${PROJECT_SOURCE_DIR}/docs/testing/mutation.md)
 
 # The server once more, with the same objects.
-quern_sources(daemon system/daemon)
 quern_sources(switch harness/chaos/planted)
-add_executable(quernd-planted ${planted_objects} audit/turn_steps.cc ${adjustable_clock})
-quern_unity(quernd-planted ${daemon} ${switch})
-quern_precompiled(quernd-planted product)
-target_compile_options(quernd-planted PRIVATE ${tools_options})
-target_compile_definitions(quernd-planted PRIVATE QUERN_PLANTED_BUGS QUERN_CLOCK_OFFSET)
-target_link_libraries(quernd-planted PRIVATE quern_node quern_client quern_os quern_commit)
+add_executable(quernd-planted ${planted_objects} audit/turn_steps.cc ${switch})
+target_compile_definitions(quernd-planted PRIVATE QUERN_PLANTED_BUGS)
+target_link_libraries(quernd-planted PRIVATE ${test_daemon})
 quern_allocator(quernd-planted)

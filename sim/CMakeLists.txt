@@ -1,4 +1,3 @@
-# The simulated world, the faults in it, and a cluster of real nodes on top.
-quern_module(simworld sim/world DEPS io)
-quern_module(simfaults sim/faults DEPS simworld)
-quern_module(sim sim EXCEPT world faults DEPS simfaults node client)
+# The simulated world with its faults, and a cluster of real nodes on top.
+quern_library(simworld sim/world sim/faults DEPS io)
+quern_library(sim sim EXCEPT world faults DEPS simworld node)

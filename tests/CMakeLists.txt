@@ -23,84 +23,86 @@ function(quern_tests_need)
     add_dependencies(test_programs ${ARGN})
 endfunction()
 
-# The program test_NAME, of every .cc below the folder; each of its tests becomes the ctest test NAME.SUITE.TEST. FULL_ONLY
-# is a filter of GoogleTest that picks tests for the full tier.
+# The program test_NAME, of every .cc below the folder; each of its tests becomes the ctest test NAME.SUITE.TEST. With FULL
+# the default tier leaves the program out. FULL_ONLY is a filter of GoogleTest for single tests that it leaves out.
 function(quern_tests name path)
-    cmake_parse_arguments(ARG "" "TIMEOUT;FULL_ONLY" "MODULES;LIBS;SOURCES;EXCEPT" ${ARGN})
-    quern_sources(sources ${path} ${ARG_EXCEPT})
-    quern_join_tests(sources ${name} ${sources})
-    list(TRANSFORM ARG_SOURCES PREPEND ${PROJECT_SOURCE_DIR}/)
-    list(TRANSFORM ARG_MODULES PREPEND quern_)
-    add_executable(test_${name} ${sources})
-    add_dependencies(test_${name} joined_${name})
-    quern_unity(test_${name} ${ARG_SOURCES})
-    target_link_libraries(test_${name} PRIVATE ${ARG_MODULES} ${ARG_LIBS} quern_test_paths GTest::gtest_main)
+    cmake_parse_arguments(ARG "FULL" "TIMEOUT" "FULL_ONLY;DEPS;EXCEPT;ALONE" ${ARGN})
+    add_executable(test_${name})
+    quern_sources(sources ${path} EXCEPT ${ARG_EXCEPT} ${ARG_ALONE})
+    quern_add_unbatched(test_${name} batch ${sources})
+    if(batch)
+        quern_join(test_${name} ${name} ${batch})
+    endif()
+    list(TRANSFORM ARG_ALONE PREPEND ${PROJECT_SOURCE_DIR}/${path}/)
+    target_sources(test_${name} PRIVATE ${ARG_ALONE})
+    list(TRANSFORM ARG_DEPS PREPEND quern_)
+    target_link_libraries(test_${name} PRIVATE ${ARG_DEPS} quern_test_paths rapidcheck GTest::gtest_main)
     quern_precompiled(test_${name} tests)
+    if(ARG_FULL AND NOT QUERN_FULL_TESTS)
+        set_target_properties(test_${name} PROPERTIES EXCLUDE_FROM_ALL ON)  # `./quern test NAME` builds it by name
+        return()
+    endif()
     if(NOT ARG_TIMEOUT)
         set(ARG_TIMEOUT 600)  # only to end a hang: a busy machine is several times slower
     endif()
     if(ARG_FULL_ONLY AND NOT QUERN_FULL_TESTS)
-        set(filter TEST_FILTER -${ARG_FULL_ONLY})
+        list(JOIN ARG_FULL_ONLY ":" left_out)
+        set(filter TEST_FILTER -${left_out})
     endif()
     gtest_discover_tests(test_${name} TEST_PREFIX "${name}." ${filter} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
                          PROPERTIES TIMEOUT ${ARG_TIMEOUT})
 endfunction()
 
-foreach(module base raft metadata wire)
-    quern_tests(${module} tests/unit/${module} MODULES ${module} LIBS rapidcheck)
-endforeach()
-target_include_directories(test_wire SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/generated)
-# As SOURCES, the contract property's files are compiled as one unit.
-file(GLOB contract_sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} unit/queue/contract/*.cc)
-quern_tests(queue tests/unit/queue EXCEPT contract MODULES queue LIBS rapidcheck SOURCES ${contract_sources})
-quern_tests(io tests/unit/io MODULES io simworld LIBS rapidcheck)
-quern_tests(http tests/unit/http MODULES http simworld)
-quern_tests(sqs tests/unit/sqs MODULES sqs)
-quern_tests(door tests/unit/door MODULES door sim)
-quern_tests(link tests/unit/link MODULES link simworld LIBS rapidcheck)
-quern_tests(storage tests/unit/storage MODULES storage simworld LIBS rapidcheck)
-quern_tests(sim tests/unit/sim MODULES simfaults LIBS rapidcheck)
-quern_tests(os tests/unit/os MODULES os LIBS rapidcheck)
-quern_tests(conformance tests/conformance MODULES os simworld)
-quern_tests(replica tests/unit/replica MODULES replica simworld LIBS rapidcheck)
-quern_tests(balancer tests/unit/balancer MODULES balancer simworld)
-quern_tests(client tests/unit/client MODULES client simworld)
-quern_tests(sdk tests/unit/sdk MODULES sdk simworld)
-target_compile_definitions(test_sdk PRIVATE QUERN_OWN_SOURCES)
-quern_tests(cli tests/unit/cli MODULES sqs cli_job json os simworld
-            SOURCES system/cli/queue/attribute_errors.cc system/cli/cluster/cluster_output.cc
-                    system/cli/cluster/host_nodes.cc system/cli/queue/line_file.cc
-                    system/cli/queue/line_report.cc system/cli/queue/line_splitter.cc
-                    system/cli/command.cc system/cli/queue/attribute_options.cc system/cli/queue/policy_document.cc
-                    system/cli/queue/queues_apply.cc system/cli/queue/queues_file.cc system/cli/queue/queues_plan.cc
-                    system/cli/output.cc system/cli/queue/queue_owners.cc
-                    system/cli/pairs.cc system/cli/queue/queue_reference.cc)
-quern_tests(daemon tests/unit/daemon MODULES node os
-            SOURCES system/daemon/child_data.cc system/daemon/config_file.cc
-                    system/daemon/cores.cc system/daemon/memory_limits.cc system/daemon/config_reader.cc
-                    system/daemon/encryption.cc system/daemon/exit_status.cc system/daemon/emulator.cc
-                    system/daemon/disk_size.cc system/daemon/relative_paths.cc
-                    system/daemon/settings.cc system/daemon/proxy_settings.cc)
-quern_tests(node tests/unit/node MODULES node client sim)
-quern_tests(backup tests/unit/backup MODULES sim backup s3 cli_job)
-quern_tests(disk tests/unit/disk MODULES salvage SOURCES tests/unit/storage/mem_disk.cc tests/unit/storage/mem_world.cc)
-quern_tests(consumer tests/unit/consumer MODULES consumer LIBS rapidcheck FULL_ONLY TimelinePage.a_browser_*)
-quern_tests(gateway tests/unit/gateway MODULES gateway)
-quern_tests(capacity tests/unit/capacity MODULES capacity)
-quern_tests(drawn tests/unit/drawn MODULES drawn)
-quern_tests(stopped tests/unit/stopped MODULES stopped simworld)
-quern_tests(chaos tests/unit/chaos MODULES chaos)
-# Plans are checked by what is in memory, as quern-sim counts it.
-quern_tests(harness tests/unit/harness MODULES shrink explain LIBS rapidcheck SOURCES harness/main/fast_malloc.cc
-            FULL_ONLY View.a_browser_*)
-set_source_files_properties(../harness/main/fast_malloc.cc PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>
-                            SKIP_PRECOMPILE_HEADERS ON)
+# A disk in memory, for the tests of several modules.
+add_library(quern_memory_disk STATIC EXCLUDE_FROM_ALL)
+quern_unity(quern_memory_disk ${CMAKE_CURRENT_SOURCE_DIR}/unit/storage/mem_disk.cc
+            ${CMAKE_CURRENT_SOURCE_DIR}/unit/storage/mem_world.cc)
+quern_precompiled(quern_memory_disk tools)
+target_link_libraries(quern_memory_disk PUBLIC quern_storage)
 
-# Its neighbours include the installed header, in which some names of the inner ones have other meanings.
-set_source_files_properties(integration/tls_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-quern_tests(integration tests/integration EXCEPT chaos MODULES sdk os simworld wire)
+# The product.
+quern_tests(base tests/unit/base DEPS base)
+quern_tests(raft tests/unit/raft DEPS raft)
+quern_tests(queue tests/unit/queue DEPS queue)
+quern_tests(metadata tests/unit/metadata DEPS metadata)
+quern_tests(wire tests/unit/wire DEPS wire)
+target_include_directories(test_wire SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/generated)
+quern_tests(io tests/unit/io DEPS simworld)
+quern_tests(http tests/unit/http DEPS http simworld)
+quern_tests(sqs tests/unit/sqs DEPS sqs)
+quern_tests(door tests/unit/door DEPS sim)
+quern_tests(link tests/unit/link DEPS client simworld)
+quern_tests(storage tests/unit/storage EXCEPT mem_disk.cc mem_world.cc DEPS memory_disk simworld)
+quern_tests(os tests/unit/os DEPS os)
+quern_tests(conformance tests/conformance DEPS os simworld)
+quern_tests(replica tests/unit/replica DEPS replica simworld)
+quern_tests(balancer tests/unit/balancer DEPS node simworld)
+quern_tests(client tests/unit/client DEPS client simworld)
+quern_tests(sdk tests/unit/sdk DEPS sdk simworld)
+target_compile_definitions(test_sdk PRIVATE QUERN_OWN_SOURCES)
+quern_tests(cli tests/unit/cli DEPS cli simworld)
+quern_tests(daemon tests/unit/daemon DEPS daemon)
+quern_tests(node tests/unit/node DEPS sim)
+quern_tests(backup tests/unit/backup DEPS sim cli)
+quern_tests(disk tests/unit/disk DEPS disk memory_disk)
+
+# The neighbours of tls_test.cc include the installed header, in which some inner names have other meanings.
+quern_tests(integration tests/integration EXCEPT chaos ALONE tls_test.cc DEPS sdk simworld)
 target_compile_definitions(test_integration PRIVATE QUERN_PROGRAM="$<TARGET_FILE:quern>")
 add_dependencies(test_integration quern quernd)
+
+# Simulated runs are checked by what is in memory, as quern-sim counts it.
+quern_tests(seeds tests/seeds DEPS run fast_malloc)
+
+# The developer tools.
+quern_tests(sim tests/unit/sim FULL DEPS simworld)
+quern_tests(harness tests/unit/harness FULL DEPS campaign fast_malloc)
+quern_tests(consumer tests/unit/consumer FULL DEPS campaign)
+foreach(module gateway capacity drawn)
+    quern_tests(${module} tests/unit/${module} FULL DEPS sim_tools)
+endforeach()
+quern_tests(stopped tests/unit/stopped FULL DEPS chaos)
+quern_tests(chaos tests/unit/chaos FULL DEPS chaos)
 
 if(QUERN_FULL_TESTS)  # `./quern lint` runs them, too
     quern_tests(tidy tests/tidy)
@@ -123,14 +125,13 @@ include(consumers/consumers.cmake)
 include(determinism/determinism.cmake)
 include(fuzz/fuzz.cmake)
 include(histories/histories.cmake)
-include(launcher/launcher.cmake)
 include(operation/operation.cmake)
-include(testing/testing.cmake)
 if(QUERN_FULL_TESTS)
+    include(launcher/launcher.cmake)
+    include(testing/testing.cmake)
     include(install/install.cmake)
     include(integration/chaos/chaos.cmake)
     include(integration/chaos/clock/clock.cmake)
-    include(integration/sanitized.cmake)
     include(models/models.cmake)
     include(seeds/planted_bugs.cmake)
     include(shrinking/shrinking.cmake)

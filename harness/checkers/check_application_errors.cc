@@ -73,7 +73,7 @@ void object_to_first_entry(const QueueTimeline& queue, const Operation& op, Obje
 }
 
 // Says whether some queue names `op`'s queue as its dead-letter queue, or whether dead letters may have come before.
-Truth is_dead_letter_queue(const AttributeTimeline& timeline, const Operation& op) {
+Truth receives_dead_letters(const AttributeTimeline& timeline, const Operation& op) {
     Truth found = Truth::no;
     for (const auto& [name, source] : timeline.queues()) {
         if (!source.dead_letter_queue().may_be(op.queue, {0, op.returned_ns})) continue;
@@ -94,7 +94,7 @@ void object_to_redrive(const AttributeTimeline& timeline, const Operation& op, O
                    "the queue is partitioned");
     // The gateway goes on without its own checks if the user may not look at the queues.
     const Truth looks = !op.is_sqs() ? Truth::no : op.user.empty() ? Truth::yes : Truth::maybe;
-    objections.add(ErrorCode::invalid_argument, looks & !is_dead_letter_queue(timeline, op),
+    objections.add(ErrorCode::invalid_argument, looks & !receives_dead_letters(timeline, op),
                    "the queue has never been a dead-letter queue");
     if (destination.empty()) return;
     objections.add(ErrorCode::invalid_argument,

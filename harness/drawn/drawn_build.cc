@@ -66,16 +66,11 @@ std::vector<DrawnBug> draw_from(const Sources& sources, const DrawOptions& optio
     return draw_bugs(std::move(possible), options.count, options.seed);
 }
 
-// A room without a bug gets an empty file, so that the program takes it from its library.
+// Modules without a mutant are copied too: their libraries also hold the originals of other modules.
 void write_rooms(const std::string& build_folder, const Sources& sources, const std::vector<DrawnBug>& bugs) {
     for (const auto& [room, files] : sources) {
-        std::string copy;
-        for (const DrawnBug& bug : bugs) {
-            if (bug.room == room) copy = "#include \"harness/drawn/drawn_switch.h\"\n";
-        }
-        for (const auto& [file, text] : files) {
-            if (!copy.empty()) copy += with_switches(file, text, bugs);
-        }
+        std::string copy = "#include \"harness/drawn/drawn_switch.h\"\n";
+        for (const auto& [file, text] : files) copy += with_switches(file, text, bugs);
         std::string name = room;
         std::replace(name.begin(), name.end(), '/', '_');
         write_if_other(fmt::format("{}/drawn/{}.cc", build_folder, name), copy);

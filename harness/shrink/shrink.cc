@@ -11,7 +11,7 @@ namespace quern::harness {
 
 namespace {
 
-constexpr int64_t second_ns = 1'000'000'000;
+constexpr int64_t one_second_ns = 1'000'000'000;
 // How often details are made simpler. Each time a whole element may have become needless.
 constexpr int rounds_max = 4;
 
@@ -28,7 +28,7 @@ const Violation* chosen(const SeedReport& report, const std::string& wanted) {
 Shrinker::Shrinker(const RunPlan& plan, ShrinkOptions options)
     : options_(std::move(options)),
       started_ns_(monotonic_ns()),
-      trials_({std::max<uint32_t>(1, options_.jobs), INT64_MAX, 120 * second_ns}),
+      trials_({std::max<uint32_t>(1, options_.jobs), INT64_MAX, 120 * one_second_ns}),
       best_(plan) {}
 
 void Shrinker::say(const std::string& what) {
@@ -43,8 +43,8 @@ bool Shrinker::find_target() {
     std::vector<PlannedOperation> written;
     const auto report = trials_.run_one(best_, "", &written);
     const int64_t took = monotonic_ns() - started_ns_;
-    trials_.set_one_max(5 * took + 2 * second_ns);
-    trials_.set_deadline(started_ns_ + options_.seconds * second_ns);
+    trials_.set_one_max(5 * took + 2 * one_second_ns);
+    trials_.set_deadline(started_ns_ + options_.seconds * one_second_ns);
     if (!report) return false;
     const Violation* violation = chosen(*report, options_.invariant);
     if (violation == nullptr) return false;

@@ -1,10 +1,8 @@
 # quern::testing: one archive with the client, the simulated cluster and every module that they need, and the headers
 # <quern/testing.h> and <quern/testing_gtest.h>.
-quern_module(testing harness/testing DEPS consumer test_cluster client)
+# As a TOOL it has no link-time optimisation, which would treat the C library's functions that it defines as built-in.
+quern_library(testing harness/testing DEPS campaign TOOL)
 target_compile_definitions(quern_testing PRIVATE QUERN_OWN_SOURCES)
-# It defines functions of the C library, which link-time optimisation would treat as built-in. A run spends its time in
-# the cluster, so -O1 is enough here.
-target_compile_options(quern_testing PRIVATE $<$<CONFIG:Release>:-O1> -fno-lto)
 
 set(testing_modules "")
 set(unvisited quern_testing)
@@ -21,6 +19,7 @@ endwhile()
 list(TRANSFORM testing_modules REPLACE ".+" "$<TARGET_OBJECTS:\\0>")
 
 add_library(quern_testing_archive STATIC ${testing_modules})
+set_target_properties(quern_testing_archive PROPERTIES EXCLUDE_FROM_ALL ${QUERN_FAST_BUILD})
 add_library(quern::testing ALIAS quern_testing_archive)
 set_target_properties(quern_testing_archive PROPERTIES LINKER_LANGUAGE CXX EXPORT_NAME testing OUTPUT_NAME quern_testing
                       ARCHIVE_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/archive)

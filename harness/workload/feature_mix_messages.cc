@@ -8,7 +8,7 @@ namespace quern::harness {
 
 namespace {
 
-constexpr size_t sqs_entries_max = 10;
+constexpr size_t sqs_batch_max = 10;
 constexpr int64_t sqs_wait_ms_max = 20'000;
 constexpr int64_t beyond_retention_ms = 62'000;
 
@@ -41,12 +41,12 @@ void FeatureMix::add_batch_limits(PlannedOperation& planned) {
     if (lot == 0 && planned.protocol == Protocol::native) {
         planned.bodies.clear();
     } else if (lot < 6) {
-        planned.bodies.assign(sqs_entries_max, {unique_message_bytes});
+        planned.bodies.assign(sqs_batch_max, {unique_message_bytes});
     } else if (lot < 10 && plan_.body_bytes_max > 100'000) {
         planned.bodies.assign(1, {one_of<uint32_t>({262'144, 262'145, limits::message_bytes_max})});
     }
-    if (planned.protocol != Protocol::native && planned.bodies.size() > sqs_entries_max)
-        planned.bodies.resize(sqs_entries_max);
+    if (planned.protocol != Protocol::native && planned.bodies.size() > sqs_batch_max)
+        planned.bodies.resize(sqs_batch_max);
 }
 
 void FeatureMix::add_to_fifo_message(const PlannedOperation& planned, bool by_content, PlannedBody& body) {
@@ -85,7 +85,7 @@ void FeatureMix::add_to_receive(PlannedOperation& planned) {
         planned.visibility_ms = plan_.chaos_ms - planned.at_ns / 1'000'000;
     }
     if (planned.protocol == Protocol::native) return;
-    planned.messages_max = std::min<uint32_t>(planned.messages_max, sqs_entries_max);
+    planned.messages_max = std::min<uint32_t>(planned.messages_max, sqs_batch_max);
     planned.visibility_ms = whole_seconds_ms(planned.visibility_ms);
     if (planned.wait_ms > 0) planned.wait_ms = std::min(planned.wait_ms - planned.wait_ms % 1000, sqs_wait_ms_max);
 }

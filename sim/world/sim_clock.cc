@@ -5,7 +5,7 @@
 namespace quern::sim {
 
 namespace {
-constexpr int64_t billion = 1'000'000'000;
+constexpr int64_t ns_per_second = 1'000'000'000;
 constexpr int64_t drift_ppb_max = 500'000'000;
 using Wide = __int128;
 }  // namespace
@@ -23,15 +23,15 @@ void SimClock::boot(Instant start) {
 Instant SimClock::at(SimTime time) const {
     const int64_t passed = time.ns - base_time_.ns;
     if (options_.drift_ppb == 0) return {base_.ns + passed};
-    return {base_.ns + static_cast<int64_t>(Wide{passed} * (billion + options_.drift_ppb) / billion)};
+    return {base_.ns + static_cast<int64_t>(Wide{passed} * (ns_per_second + options_.drift_ppb) / ns_per_second)};
 }
 
 SimTime SimClock::when(Instant deadline) const {
     if (deadline == Instant::never()) return SimTime::never();
     const int64_t wait = deadline.ns - base_.ns;
     if (wait <= 0) return base_time_;
-    const int64_t rate = billion + options_.drift_ppb;
-    const Wide needed = options_.drift_ppb == 0 ? Wide{wait} : (Wide{wait} * billion + rate - 1) / rate;
+    const int64_t rate = ns_per_second + options_.drift_ppb;
+    const Wide needed = options_.drift_ppb == 0 ? Wide{wait} : (Wide{wait} * ns_per_second + rate - 1) / rate;
     if (needed > Wide{INT64_MAX - base_time_.ns}) return SimTime::never();
     return {base_time_.ns + static_cast<int64_t>(needed)};
 }

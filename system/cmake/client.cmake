@@ -2,7 +2,7 @@
 # which includes the standard library alone.
 include(GNUInstallDirs)
 
-foreach(module sdk client os link wire queue metadata raft io base)
+foreach(module sdk client os wire queue metadata raft io base)
     list(APPEND client_objects $<TARGET_OBJECTS:quern_${module}>)
 endforeach()
 add_library(quern_client_archive STATIC ${client_objects})

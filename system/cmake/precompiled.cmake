@@ -5,9 +5,6 @@ set(product_headers
     <optional> <set> <span> <string> <string_view> <utility> <variant> <vector>
     <fmt/format.h> <tl/expected.hpp>)
 
-# Command lines, and other code that only people wait for, are compiled for a quick build.
-set(tools_options $<$<CONFIG:Release>:$<IF:$<BOOL:${QUERN_FAST_BUILD}>,-Og,-O1>>)
-
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
     add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # else ccache has no hits
 endif()
@@ -37,3 +34,4 @@ function(quern_precompiled target kind)
 endfunction()
 
 quern_define_precompiled(product)
+quern_define_precompiled(tools OPTIONS $<$<AND:$<CONFIG:Release>,$<BOOL:${QUERN_FAST_BUILD}>>:-Og>)

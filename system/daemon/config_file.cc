@@ -12,6 +12,7 @@
 #include "system/daemon/encryption.h"
 #include "system/daemon/memory_limits.h"
 #include "system/daemon/proxy_settings.h"
+#include "system/daemon/test_fields.h"
 #include "system/os/secret_file.h"
 #include "system/os/toml.h"
 
@@ -70,21 +71,6 @@ ClusterId parse_cluster(ConfigReader& reader) {
                     std::from_chars(text.data() + 16, text.data() + 32, id.low, 16).ptr == text.data() + 32;
     if (!ok && !text.empty()) reader.complain("cluster", "must be 32 hexadecimal digits");
     return id;
-}
-
-// Reads fields that only test programs have, as they have the clock's offset (os/clock_offset.h). They make storage
-// so small that snapshots are written and sent, and log segments removed, within seconds.
-void read_test_fields([[maybe_unused]] ConfigReader& reader, [[maybe_unused]] node::Config& config) {
-#ifdef QUERN_CLOCK_OFFSET
-    const auto usual_entries = static_cast<int64_t>(config.snapshot_entries);
-    const auto usual_kib = static_cast<int64_t>(config.storage.segment_bytes / 1024);
-    config.snapshot_entries = static_cast<size_t>(reader.number("test_snapshot_entries", 1, 1'000'000, usual_entries));
-    const int64_t segment_kib = reader.number("test_segment_kib", 64, 1 << 20, usual_kib);
-    config.storage.segment_bytes = static_cast<uint64_t>(segment_kib) * 1024;
-    // With a lower one the program plays an earlier version.
-    config.level_max = config.first_level =
-        static_cast<uint32_t>(reader.number("test_level", 1, config.level_max, config.level_max));
-#endif
 }
 
 // Reads who and where the node is, and whom it asks.

@@ -1,6 +1,6 @@
 // Runs a fuzz target without a fuzzer: every file of a corpus, then deterministic mutations of them.
 //
-//     replay_NAME FOLDER|FILE [MUTATIONS]
+//     fuzz-replay TARGET FOLDER|FILE [MUTATIONS]
 //
 // A failing input is written to the working directory; run it again by naming it instead of the folder.
 #include <algorithm>
@@ -14,8 +14,12 @@
 #include <vector>
 
 #include "system/base/prng.h"
+#include "tests/fuzz/replay.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
+std::map<std::string, quern::fuzz::Target>& quern::fuzz::targets() {
+    static std::map<std::string, Target> all;
+    return all;
+}
 
 namespace {
 
@@ -24,6 +28,7 @@ using Bytes = std::vector<uint8_t>;
 constexpr size_t input_bytes_max = 16 * 1024;
 constexpr const char* failed_input = "failed_input.bin";
 
+quern::fuzz::Target target;
 Bytes current;
 
 void keep_input(int signal) {
@@ -40,7 +45,7 @@ void run(Bytes input) {
     current = std::move(input);
     // Each input gets a block of its own size, so that a sanitizer sees reads beyond its end.
     const Bytes exact(current);
-    LLVMFuzzerTestOneInput(exact.data(), exact.size());
+    target(exact.data(), exact.size());
 }
 
 Bytes read(const std::filesystem::path& path) {
@@ -86,23 +91,30 @@ void mutate(Bytes& bytes, const Bytes& other, quern::Prng& prng) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    if (argc < 2) return 2;
+    const auto& targets = quern::fuzz::targets();
+    if (argc < 3 || !targets.contains(argv[1])) {
+        std::fprintf(stderr, "usage: fuzz-replay TARGET FOLDER|FILE [MUTATIONS]\ntargets:");
+        for (const auto& [name, function] : targets) std::fprintf(stderr, " %s", name.c_str());
+        std::fprintf(stderr, "\n");
+        return 2;
+    }
+    target = targets.at(argv[1]);
     for (const int signal : {SIGABRT, SIGSEGV, SIGBUS, SIGFPE}) std::signal(signal, keep_input);
     std::vector<std::filesystem::path> files;
-    if (std::filesystem::is_directory(argv[1])) {
-        for (const auto& entry : std::filesystem::directory_iterator(argv[1])) files.push_back(entry.path());
+    if (std::filesystem::is_directory(argv[2])) {
+        for (const auto& entry : std::filesystem::directory_iterator(argv[2])) files.push_back(entry.path());
         std::sort(files.begin(), files.end());
     } else {
-        files.emplace_back(argv[1]);
+        files.emplace_back(argv[2]);
     }
     std::vector<Bytes> corpus;
     for (const auto& file : files) corpus.push_back(read(file));
     if (corpus.empty()) {
-        std::fprintf(stderr, "no input in %s\n", argv[1]);
+        std::fprintf(stderr, "no input in %s\n", argv[2]);
         return 2;
     }
     for (const Bytes& input : corpus) run(input);
-    const unsigned long mutations = argc > 2 ? std::strtoul(argv[2], nullptr, 10) : 0;
+    const unsigned long mutations = argc > 3 ? std::strtoul(argv[3], nullptr, 10) : 0;
     quern::Prng prng(1);
     for (unsigned long i = 0; i < mutations; ++i) {
         Bytes input = corpus[prng.below(corpus.size())];

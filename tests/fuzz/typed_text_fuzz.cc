@@ -12,8 +12,9 @@
 #include "system/cli/queue/queue_reference.h"
 #include "system/io/endpoint_text.h"
 
-namespace quern {
 namespace {
+
+using namespace quern;
 
 void require_of_text(bool holds) {
     if (!holds) std::abort();
@@ -47,7 +48,6 @@ void check_saved_text(const std::string& text) {
 }
 
 }  // namespace
-}  // namespace quern
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     using namespace quern;

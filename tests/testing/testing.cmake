@@ -1,5 +1,5 @@
 # quern::testing through its installed headers. tests/install/testing has the long tests.
-quern_tests(testing tests/testing LIBS quern::testing)
+quern_tests(testing tests/testing DEPS testing_archive)
 
 # Never built: it gives the linter the flags of those sources.
 quern_sources(sources tests/install/testing)

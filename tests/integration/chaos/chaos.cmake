@@ -1,6 +1,6 @@
 # Real nodes under faults: what each fault does, short rounds, rounds with planted bugs, and twenty rounds of 30 s.
 quern_tests_need(quernd-planted)
-quern_tests(chaos_links tests/integration/chaos EXCEPT clock MODULES chaos TIMEOUT 120)
+quern_tests(chaos_links tests/integration/chaos EXCEPT clock DEPS chaos TIMEOUT 120)
 target_compile_definitions(test_chaos_links PRIVATE QUERN_CHAOS_PROGRAM="$<TARGET_FILE:quern-chaos>")
 add_dependencies(test_chaos_links quern-chaos)
 

@@ -1,14 +1,9 @@
-// Tests whole runs: a small campaign, one seed twice, and every seed that once found something.
+// Tests whole runs: a small campaign, and one seed twice.
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
-#include <filesystem>
-#include <fstream>
-#include <sstream>
 
 #include "harness/run/runner.h"
-#include "tests/paths.h"
 
 namespace quern::harness {
 namespace {
@@ -54,32 +49,6 @@ TEST(Probes, fail_where_the_heal_leaves_no_majority) {
         "weight_send 0\nprobes 1\nchaos_ms 1000\nsettle_ms 5000\nfault 1 kill at=0.5 for=9 a=s1,s2,s3\ncore_size ";
     EXPECT_EQ(words(run(*RunPlan::parse(plan + "2"))), "");
     EXPECT_NE(words(run(*RunPlan::parse(plan + "1"))).find("L15"), std::string::npos);
-}
-
-// The files `tests/seeds/*.txt` have a seed in each line, followed by its story. They are run in parts, side by side.
-constexpr size_t seed_parts = 8;
-struct Seeds : testing::TestWithParam<size_t> {};
-INSTANTIATE_TEST_SUITE_P(Part, Seeds, testing::Range(size_t{0}, seed_parts));
-
-TEST_P(Seeds, that_once_failed_pass) {
-    const auto folder = std::filesystem::path(tests::source_folder()) / "tests/seeds";
-    std::vector<std::filesystem::path> files;
-    for (const auto& entry : std::filesystem::directory_iterator(folder)) {
-        if (entry.path().extension() == ".txt") files.push_back(entry.path());
-    }
-    std::sort(files.begin(), files.end());
-    ASSERT_FALSE(files.empty());
-    size_t number = 0;
-    for (const auto& path : files) {
-        std::ifstream file(path);
-        for (std::string line; std::getline(file, line);) {
-            if (line.empty() || line[0] == '#' || number++ % seed_parts != GetParam()) continue;
-            const uint64_t seed = std::strtoull(line.c_str(), nullptr, 10);
-            ASSERT_GT(seed, 0u) << path << ": " << line;
-            const RunResult result = run(make_plan(seed, true));
-            EXPECT_EQ(result.violation_count, 0u) << line << "\n" << words(result);
-        }
-    }
 }
 
 // All kinds of operations happen, with and without faults, and nothing is violated.

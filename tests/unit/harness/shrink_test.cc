@@ -1,18 +1,14 @@
-// Tests shrinking, and runs every small plan that once failed.
+// Tests shrinking.
 #include "harness/shrink/shrink.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
-#include <sstream>
 
 #include "harness/campaign/trial.h"
 #include "harness/checkers/checkers.h"
 #include "harness/plan/switches.h"
 #include "harness/run/runner.h"
-#include "tests/paths.h"
 
 namespace quern::harness {
 namespace {
@@ -101,33 +97,6 @@ TEST(Shrink, a_plan_that_violates_nothing_is_left_alone) { EXPECT_FALSE(shrink(s
 TEST(Trials, a_crash_is_known_by_its_place) {
     EXPECT_EQ(crash_name("words\n../system/raft/log.cc:12: assertion failed: x > y\nmore"), "crash log.cc:12");
     EXPECT_EQ(crash_name("Segmentation fault"), "crash");
-}
-
-// The files `tests/seeds/plans/*.plan` are shrunk plans of runs that showed a fault of the product. They are run in
-// parts, side by side.
-constexpr size_t parts = 16;
-struct Plans : testing::TestWithParam<size_t> {};
-INSTANTIATE_TEST_SUITE_P(Part, Plans, testing::Range(size_t{0}, parts));
-
-TEST_P(Plans, that_once_failed_pass) {
-    const std::filesystem::path folder = std::string(tests::source_folder()) + "/tests/seeds/plans";
-    if (!std::filesystem::exists(folder)) GTEST_SKIP() << "there are none";
-    std::vector<std::filesystem::path> files;
-    for (const auto& entry : std::filesystem::directory_iterator(folder)) {
-        if (entry.path().extension() == ".plan") files.push_back(entry.path());
-    }
-    std::sort(files.begin(), files.end());
-    for (size_t i = GetParam(); i < files.size(); i += parts) {
-        const std::filesystem::path& path = files[i];
-        std::ifstream file(path);
-        std::stringstream text;
-        text << file.rdbuf();
-        const auto plan = RunPlan::parse(text.str());
-        ASSERT_TRUE(plan.has_value()) << path << ": " << plan.error().to_string();
-        const RunResult result = run(*plan);
-        EXPECT_EQ(result.violation_count, 0u) << path << "\n"
-                                              << result.violations[0].invariant << " " << result.violations[0].text;
-    }
 }
 
 }  // namespace
