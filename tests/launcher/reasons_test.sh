@@ -12,6 +12,7 @@ add_test(script sh -c "echo 'skipped: no valgrind here'; exit 77")
 set_tests_properties(script PROPERTIES SKIP_RETURN_CODE 77)
 add_test(gtest printf "/a_test.cc:3: Skipped\\nno packet filter\\n\\n[  SKIPPED ] A.b (0 ms)\\n")
 set_tests_properties(gtest PROPERTIES SKIP_REGULAR_EXPRESSION "\\[  SKIPPED \\]")
+add_test(unittest sh -c "echo 'OK (skipped=1)'")
 add_test(partly sh -c "echo 'skipped: power_loss: no FUSE'; echo the rest was good")
 EOF
 expect() { grep -qxF -- "$1" <<<"$told" || { printf 'missing: %s\n%s\n' "$1" "$told" && exit 1; }; }
@@ -19,8 +20,9 @@ expect() { grep -qxF -- "$1" <<<"$told" || { printf 'missing: %s\n%s\n' "$1" "$t
 told=$("$run_tests" "$folder")
 expect 'skipped: script: no valgrind here'
 expect 'skipped: gtest: no packet filter'
+expect 'skipped: unittest: some of its cases'
 expect 'skipped: partly: power_loss: no FUSE'
-[ "$(grep -c '^skipped: ' <<<"$told")" = 3 ]
+[ "$(grep -c '^skipped: ' <<<"$told")" = 4 ]
 summary=$(sed -n '/tests passed/,$p' <<<"$told")
 [[ $summary == "100% tests passed, 0 tests failed out of 4"* ]]
 [[ $summary != *"skipped: "* ]]

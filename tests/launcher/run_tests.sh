@@ -5,7 +5,7 @@
 #
 #     tests/launcher/run_tests.sh BUILD [ARGUMENTS OF CTEST...]
 #
-# A reason is a line "skipped: …" that a test prints, or what GTEST_SKIP was given.
+# A reason is a line "skipped: …" that a test prints, or what GTEST_SKIP was given. Python's unittest gives none.
 set -uo pipefail
 
 build=${1:?the folder that was built}
@@ -38,6 +38,7 @@ with_reasons() {
     awk '
         / Testing: / { name = $3; next }
         sub(/^skipped: /, "") || reason { print "skipped: " name ": " $0 }
+        /^OK \(skipped=/ { print "skipped: " name ": some of its cases" }
         { reason = /: Skipped$/ }
     ' "$build/Testing/Temporary/LastTest.log" | sort -u
     last_words_of_failed_tests

@@ -7,7 +7,8 @@ folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
 mkdir -p tools checkout/tests/{launcher,lint,unit/raft} checkout/build/dev/bin
-cp "$root/quern" checkout
+cp "$root/quern" "$root/CMakePresets.json" checkout
+echo 'import sys; print("stages", *sys.argv[1:])' >checkout/tests/launcher/full_tier.py
 echo 'print("flake8")' >checkout/tests/lint/lint.py
 for tool in tools/{apt-get,cmake,dpkg-query,ninja} checkout/tests/launcher/run_tests.sh \
     checkout/build/dev/bin/{quern,quern-sim,quern-sim-planted,test_raft}; do
@@ -84,15 +85,19 @@ did '^test_raft .*--gtest_filter=A$'
 if run test rafts; then fail "an unknown module is accepted"; fi
 grep -q 'those with unit tests are: raft$' said || fail "$(cat said)"
 
-run test --full
-did '^cmake .*--preset release -DBUILD_TESTING=ON'
-did '^apt-get install .*chromium'
-did '^run_tests.sh .*/build/release .*-j2$'
+[ "$(run test --full)" = "stages" ] || fail "the full tier does not run in stages"
 did_not '^apt-get install .*debootstrap'
+[ "$(run test --full clang --again)" = "stages clang --again" ] || fail "the stage is not passed on"
+[ "$(run test --slow)" = "stages slow" ] || fail "--slow is not a stage"
+did '^apt-get install .*debootstrap'
+run build --preset asan test_os
+did '^cmake .*--preset asan -DBUILD_TESTING=ON'
+did '^apt-get install .*chromium'
+did '^ninja .*/build/asan -j [0-9]+ test_os$'
 
 run test -R clients --full
 did '^run_tests.sh .*/build/release .* -R clients$'
-for mistake in 'test --full raft' 'test -j4 raft' 'test --ful' 'test -full' 'test raft --full' 'package --imgae' \
+for mistake in 'test --full raft -j4' 'test --again' 'build --preset none' 'test -j4 raft' 'test --ful' 'test -full' 'test raft --full' 'package --imgae' \
     'build quernd'; do
     read -ra words <<<"$mistake"
     if run "${words[@]}"; then fail "$mistake is accepted"; fi
