@@ -124,6 +124,7 @@ TEST(WordRules, each_rule_fails_where_it_holds) {
         {"sim/a.h", "std::unordered_set<int> m_;"},
         {"system/queue/a.h", "double x;"},
         {"system/metadata/a.h", "float x;"},
+        {"system/replica/a.h", "friend class B;"},
         {"system/io/a.cc", "assert(x);"},
         {"tests/unit/a.cc", "std::this_thread::sleep_for(x);"},
         {"system/client/a.cc", "usleep(1);"},
@@ -193,38 +194,6 @@ TEST(FunctionLengths, initialisers_are_part_of_their_constructor) {
     EXPECT_EQ(functions("A::A(int x)\n    : a_{x}, b_(x) {\n    f();\n}\n"), (Functions{{"A::A", 4}}));
     EXPECT_EQ(functions("const int table[] = {\n    1,\n    2,\n};\nvoid f() {\n}\n"), (Functions{{"f", 2}}));
     EXPECT_EQ(functions("#define X(a) \\\n    do {   \\\n    } while (false)\nvoid f() {\n}\n"), (Functions{{"f", 2}}));
-}
-
-TEST(ClassShapes, count_what_a_class_hides) {
-    const std::vector<ClassShape> classes = measure_classes(R"(
-class Shop final : public House {
-public:
-    explicit Shop(int size) : size_(size) {}
-    int size() const { return size_; }
-
-private:
-    struct Shelf {
-        int goods_ = 0;
-        void fill();
-    };
-    void open();
-    std::map<int, int> count(int from,
-                             int to) const;
-    friend class Town;
-
-    int size_;
-    std::vector<Shelf> shelves_{};
-    Callback<void(int)> sold_;  // called once
-};
-struct Plain {
-    int value = 0;
-};
-)");
-    ASSERT_EQ(classes.size(), 2u);
-    EXPECT_EQ(classes[0].name, "Shop");
-    EXPECT_EQ(classes[0].private_functions, 2u);
-    EXPECT_TRUE(classes[0].has_friend);
-    EXPECT_EQ(classes[1].private_functions, 0u);
 }
 
 }  // namespace

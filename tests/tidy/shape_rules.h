@@ -23,12 +23,4 @@ struct FunctionLength {
 // parentheses.
 std::vector<FunctionLength> measure_functions(std::string_view text);
 
-struct ClassShape {
-    std::string name;
-    size_t private_functions = 0;
-    bool has_friend = false;
-};
-// Measures classes at namespace level in clang-formatted code.
-std::vector<ClassShape> measure_classes(std::string_view text);
-
 }  // namespace quern::tidy

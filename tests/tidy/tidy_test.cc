@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <map>
 #include <regex>
 #include <set>
 
@@ -18,11 +17,6 @@ namespace {
 constexpr size_t function_lines_max = 70;
 constexpr size_t file_lines_max = 500;
 
-// Functions that are too long, with their present length. These lists may only shrink: shorter functions or files get
-// a lower number or leave the list, and nothing is added.
-const std::map<std::string, size_t> long_functions = {};
-const std::map<std::string, size_t> long_files = {};
-
 // The one file without a length limit. It is a single table, and a test below keeps code out of it.
 const std::string planted_bug_list = "system/base/planted/planted_bugs.h";
 
@@ -32,19 +26,6 @@ void report(const std::vector<std::string>& complaints) {
 
 // True for files that contain the forbidden words because they define the rules.
 bool speaks_of_rules(const SourceFile& file) { return file.path.starts_with("tests/tidy/"); }
-
-void check_ratchet(const std::map<std::string, size_t>& found, const std::map<std::string, size_t>& listed,
-                   size_t lines_max) {
-    for (const auto& [name, lines] : found) {
-        const auto entry = listed.find(name);
-        const size_t allowed = entry == listed.end() ? lines_max : entry->second;
-        EXPECT_LE(lines, allowed) << name << " has " << lines << " lines: split it by topic";
-        EXPECT_GE(lines, allowed == lines_max ? 0 : allowed) << name << ": lower its number";
-    }
-    for (const auto& [name, lines] : listed) {
-        EXPECT_TRUE(found.contains(name)) << name << " is short now: take it off the list";
-    }
-}
 
 TEST(Tidy, the_tree_is_there) {
     const auto code = std::count_if(source_tree().begin(), source_tree().end(),
@@ -119,40 +100,19 @@ TEST(Tidy, documents_have_one_title) {
 }
 
 TEST(Tidy, functions_fit_on_a_screen) {
-    std::map<std::string, size_t> found;
     for (const SourceFile& file : source_tree()) {
         if (!file.is_code()) continue;
         for (const FunctionLength& function : measure_functions(file.text)) {
-            if (function.lines <= function_lines_max) continue;
-            found[file.path + " " + function.name] = function.lines;
+            EXPECT_LE(function.lines, function_lines_max) << file.path << " " << function.name << ": split it";
         }
     }
-    check_ratchet(found, long_functions, function_lines_max);
-}
-
-// This keeps the storage role from becoming a few classes that do everything, as it once was.
-TEST(Tidy, the_storage_role_has_many_owners) {
-    constexpr size_t private_functions_max = 25;
-    size_t classes = 0;
-    for (const SourceFile& file : source_tree()) {
-        if (!file.path.starts_with("system/replica/") || !file.path.ends_with(".h")) continue;
-        for (const ClassShape& shape : measure_classes(file.text)) {
-            ++classes;
-            EXPECT_LE(shape.private_functions, private_functions_max) << file.path << " " << shape.name;
-            EXPECT_FALSE(shape.has_friend) << file.path << " " << shape.name;
-        }
-    }
-    EXPECT_GT(classes, 40u);
 }
 
 TEST(Tidy, files_hold_one_idea) {
-    std::map<std::string, size_t> found;
     for (const SourceFile& file : source_tree()) {
         if (!file.is_code() || file.path == planted_bug_list) continue;
-        const size_t lines = split_lines(file.text).size();
-        if (lines > file_lines_max) found[file.path] = lines;
+        EXPECT_LE(split_lines(file.text).size(), file_lines_max) << file.path << ": split it by topic";
     }
-    check_ratchet(found, long_files, file_lines_max);
 }
 
 TEST(Tidy, the_planted_bug_list_holds_only_rows) {

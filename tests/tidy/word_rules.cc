@@ -53,6 +53,7 @@ const std::vector<WordRule>& rules() {
          {"float", "double"},
          {"system/raft/", "system/queue/", "system/metadata/"},
          {}},
+        {"no friend classes in the storage role", {"friend"}, {"system/replica/"}, {}},
         {"assertions stay on: QUERN_ASSERT", {"assert("}, {}, {}},
         {"nobody sleeps",
          {"sleep_for", "sleep_until", "usleep(", "nanosleep(", "sleep("},
