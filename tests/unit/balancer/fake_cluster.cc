@@ -186,6 +186,7 @@ std::optional<wire::QueryReply> FakeCluster::answer_query(NodeId node, const wir
     wire::QueryReply reply;
     reply.cluster = catalogue.cluster();
     reply.time = now;
+    reply.level = catalogue.settings().level;
     reply.leader = leaders.at(metadata_group);
     if (std::holds_alternative<wire::GroupStatus>(query)) {
         wire::GroupStatusAnswer answer;

@@ -46,8 +46,12 @@ TEST_F(Policies, all_wait_for_their_level) {
     EXPECT_EQ(error_of(run(ranked)), ErrorCode::ok);
 }
 
-TEST_F(Policies, a_dead_letter_queue_exists_is_of_the_same_kind_and_allows_its_source) {
-    found(ordered_level);
+class PolicyRules : public Policies, public testing::WithParamInterface<uint32_t> {};
+INSTANTIATE_TEST_SUITE_P(Level, PolicyRules, testing::Values(ordered_level, newest_level),
+                         testing::PrintToStringParamName());
+
+TEST_P(PolicyRules, a_dead_letter_queue_exists_is_of_the_same_kind_and_allows_its_source) {
+    found(GetParam());
     ASSERT_EQ(make("dead", {.sources = Sources::listed, .listed_sources = {"a", "a.fifo"}}), ErrorCode::ok);
     EXPECT_EQ(make("a", {"absent"}), ErrorCode::not_found);
     EXPECT_EQ(make("a.fifo", {"dead"}), ErrorCode::invalid_argument);
@@ -55,8 +59,8 @@ TEST_F(Policies, a_dead_letter_queue_exists_is_of_the_same_kind_and_allows_its_s
     EXPECT_EQ(make("a", {"dead"}), ErrorCode::ok);
 }
 
-TEST_F(Policies, a_chain_has_no_circle_and_sixteen_steps_at_most) {
-    found(ordered_level);
+TEST_P(PolicyRules, a_chain_has_no_circle_and_sixteen_steps_at_most) {
+    found(GetParam());
     ASSERT_EQ(make("0"), ErrorCode::ok);
     for (int i = 1; i <= 16; ++i) ASSERT_EQ(make(std::to_string(i), {std::to_string(i - 1)}), ErrorCode::ok) << i;
     EXPECT_EQ(make("17", {"16"}), ErrorCode::invalid_argument);
@@ -65,8 +69,8 @@ TEST_F(Policies, a_chain_has_no_circle_and_sixteen_steps_at_most) {
     EXPECT_EQ(chain("0", "3"), ErrorCode::invalid_argument);
 }
 
-TEST_F(Policies, a_change_may_name_the_version_that_it_expects) {
-    found(ordered_level);
+TEST_P(PolicyRules, a_change_may_name_the_version_that_it_expects) {
+    found(GetParam());
     const CatalogueVersion version = queue_of(run(make_queue("a"))).version;
     ASSERT_EQ(make("b"), ErrorCode::ok);
     ASSERT_EQ(make("c"), ErrorCode::ok);
