@@ -28,7 +28,7 @@ struct Bench {
         entry();
         apply(EnsureQueue{attributes, {}});
     }
-    void entry() { group.begin_entry(group.index().next(), ClusterTime{now++}); }
+    void entry() { group.begin_entry(group.index().next(), ClusterTime{now++}, newest_level); }
     Reply apply(decltype(Command::operation) operation, Token token = {}) {
         Command command{queue_id, version, UserId{1}, token, std::move(operation)};
         return group.apply(command, reinterpret_cast<const uint8_t*>(body.data()));
@@ -171,7 +171,6 @@ BENCHMARK(queue_idle_memory)->Unit(benchmark::kMillisecond)->Iterations(1);
 // Sends one message per command, each as a call of an SDK, into a full table: of sessions (0), or of SDK calls (1).
 void queue_sdk_calls_send(benchmark::State& state) {
     Bench b;
-    b.group.begin_entry(b.group.index().next(), {}, lossless_level);
     Prng random(1);
     uint64_t count = 0;
     const auto send = [&] {

@@ -84,13 +84,13 @@ std::vector<queue::Command> sends(size_t count) {
 
 void wire_encode_commands(benchmark::State& state) {
     const auto commands = sends(static_cast<size_t>(state.range(0)));
-    for (auto _ : state) benchmark::DoNotOptimize(encode_commands(ClusterTime{1}, commands));
+    for (auto _ : state) benchmark::DoNotOptimize(encode_commands(ClusterTime{1}, commands, same_level));
     state.SetItemsProcessed(state.iterations() * state.range(0));
 }
 BENCHMARK(wire_encode_commands)->Arg(1)->Arg(64)->Arg(1024);
 
 void wire_decode_commands(benchmark::State& state) {
-    const Buffer payload = encode_commands(ClusterTime{1}, sends(static_cast<size_t>(state.range(0))));
+    const Buffer payload = encode_commands(ClusterTime{1}, sends(static_cast<size_t>(state.range(0))), same_level);
     CommandBatch batch;
     for (auto _ : state) {
         if (!decode_commands(payload, batch)) std::abort();

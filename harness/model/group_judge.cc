@@ -39,7 +39,7 @@ void GroupJudge::raise_level(uint32_t level) {
 
 void GroupJudge::begin(LogIndex index, ClusterTime time, int64_t now_ns, uint32_t level) {
     // A node that is still starting reports only entries with commands. The others have no time, but end what is due.
-    while (index_ && index_.next() < index) begin(index_.next(), time_, now_ns);
+    while (index_ && index_.next() < index) begin(index_.next(), time_, now_ns, same_level);
     // The entry before has no end() then, nor if the node that applied it died.
     for (const QueueId id : touched_) {
         if (queues_.contains(id)) effects_.journal.add_state(id, queues_.at(id), now_ns_);

@@ -23,7 +23,7 @@ public:
 
     // Begins an entry. `time` is the cluster time that the state machine made of the entry's stamp, `now_ns` the time
     // for verdicts. `level` is the feature level that the entry raises the group to, if any.
-    void begin(LogIndex index, ClusterTime time, int64_t now_ns, uint32_t level = 0);
+    void begin(LogIndex index, ClusterTime time, int64_t now_ns, uint32_t level);
     void command(const queue::Command& command, const queue::Reply& reply);
     // Ends the entry. `counters_of` returns the state machine's counters of a queue.
     void end(const std::function<queue::Counters(QueueId)>& counters_of);

@@ -74,7 +74,7 @@ private:
     queue::Reply apply(size_t which, const Step& operation) {
         Group& group = group_of(which);
         const Queue& queue = queues_[which];
-        const Buffer payload = wire::encode_commands(now_, {{queue.id, queue.version, {}, {}, operation}});
+        const Buffer payload = wire::encode_commands(now_, {{queue.id, queue.version, {}, {}, operation}}, same_level);
         group.log.push_back(payload);
         wire::CommandBatch batch;
         QUERN_ASSERT(wire::decode_commands(payload, batch).has_value());
@@ -183,7 +183,7 @@ private:
     // --- couriers, whose steps may be lost, or come again at any later time
 
     queue::Reply take_step(size_t which, const Step& step) {
-        sent_.push_back({which, queues_[which].id, wire::encode_commands({}, {{{}, {}, {}, {}, step}})});
+        sent_.push_back({which, queues_[which].id, wire::encode_commands({}, {{{}, {}, {}, {}, step}}, same_level)});
         return apply(which, step);
     }
 

@@ -15,4 +15,7 @@ constexpr uint32_t upkeep_level = 6;    // backups, restores, reservations to st
 constexpr uint32_t lossless_level = 7;  // transfers, retention and size limits keep each other's guarantees
 constexpr uint32_t newest_level = lossless_level;
 
+// What a data group's log entry carries unless it raises the group's level.
+constexpr uint32_t same_level = 0;
+
 }  // namespace quern

@@ -82,7 +82,7 @@ bool Check::apply_log(const GroupLog& log, queue::GroupState& state) {
         const Position& at = *log.at(index);
         if (at.damaged()) return false;
         if (at.kind() != static_cast<uint8_t>(raft::EntryKind::command)) {
-            state.begin_entry(index, {});
+            state.begin_entry(index, {}, same_level);
             continue;
         }
         const Result<Buffer> payload =

@@ -49,8 +49,8 @@ public:
     // --- applying -------------------------------------------------------------------------------
     // Starts entry `index` (the previous one + 1; noop and configuration entries count too) at
     // max(time(), stamped), and sweeps. `stamped` 0 leaves time as it is. A `level` above level() takes effect
-    // first, so every replica changes its rules at the same entry.
-    void begin_entry(LogIndex index, ClusterTime stamped, uint32_t level = 0);
+    // first, so every replica changes its rules at the same entry. Until then a new group applies the oldest rules.
+    void begin_entry(LogIndex index, ClusterTime stamped, uint32_t level);
     // Applies the entry's next command. Repetition is looked up before anything else; what is remembered
     // for a token is every reply but needs_attributes, stale_catalogue, queue_moving and an empty receive,
     // which may all be asked again with the same token (session_table.h says what is forgotten when). The

@@ -16,7 +16,7 @@ struct CommandBatch {
     std::vector<queue::Command> commands;  // their spans refer to the payload
     uint32_t level = 0;                    // see GroupState::begin_entry
 };
-Buffer encode_commands(ClusterTime time, const std::vector<queue::Command>& commands, uint32_t level = 0);
+Buffer encode_commands(ClusterTime time, const std::vector<queue::Command>& commands, uint32_t level);
 // Verifies and decodes `payload`; corrupt if it is not a batch. Reuses the capacity of `batch`.
 Result<void> decode_commands(const Buffer& payload, CommandBatch& batch);
 // Returns a bound on what encode_commands will add for this command, so that a batch can be closed in time. A

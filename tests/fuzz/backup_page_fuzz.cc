@@ -3,6 +3,7 @@
 
 #include "system/queue/backup_page.h"
 #include "system/queue/group_state.h"
+#include "tests/levels.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     using namespace quern;
@@ -12,7 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     for (const queue::SavedMessage& message : *messages) queue::append_saved(message, again);
     if (again != as_text({data, size})) std::abort();
     for (const auto& [fifo, level] :
-         {std::pair(false, 0u), {true, 0u}, {false, lossless_level}, {true, lossless_level}}) {
+         {std::pair(false, old_level), {true, old_level}, {false, newest_level}, {true, newest_level}}) {
         queue::EnsureQueue ensure;
         const bool is_batch = !messages->empty() && messages->front().target;
         ensure.attributes.paused = is_batch ? 0 : sends_paused | receives_paused;

@@ -31,10 +31,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     CommandBatch batch;
     if (decode_commands(payload, batch)) {
         check_spans(batch, payload);
-        const Buffer again = encode_commands(batch.time, batch.commands);
+        const Buffer again = encode_commands(batch.time, batch.commands, batch.level);
         CommandBatch second;
         if (!decode_commands(again, second)) std::abort();
-        if (encode_commands(second.time, second.commands).text() != again.text()) std::abort();
+        if (encode_commands(second.time, second.commands, second.level).text() != again.text()) std::abort();
     }
     if (const auto catalogue = decode_metadata_commands(payload)) {
         const Buffer again = encode_metadata_commands(catalogue->time, catalogue->commands);

@@ -78,12 +78,13 @@ void add_commands(Corpus& corpus, Prng& prng) {
     Arena arena;
     for (size_t i = 1; i <= 4; ++i) {
         const auto commands = wire::samples::commands(prng, i * 2, arena);
-        corpus.add("command_batch", wire::encode_commands(ClusterTime{1000}, commands).text());
+        corpus.add("command_batch", wire::encode_commands(ClusterTime{1000}, commands, same_level).text());
     }
     std::vector<metadata::Command> all;
     for (size_t i = 0; i < wire::samples::metadata_command_count; ++i)
         all.push_back(wire::samples::metadata_command(prng, i));
     corpus.add("command_batch", wire::encode_metadata_commands(ClusterTime{1000}, all).text());
+    corpus.add("command_batch", wire::encode_commands(ClusterTime{1000}, {queue::Command{}}, newest_level).text());
 }
 
 void add_frames(Corpus& corpus, Prng& prng) {
@@ -110,8 +111,8 @@ void add_frames(Corpus& corpus, Prng& prng) {
     corpus.add("frame", "\xff" + all);
 }
 
-void add_states(Corpus& corpus) {
-    queue::test::GroupFixture fixture;
+void add_group_states(Corpus& corpus, uint32_t level) {
+    queue::test::GroupFixture fixture(level);
     for (int i = 0; i < 3; ++i) {
         std::string bytes;
         const auto frozen = fixture.group.freeze();
@@ -124,6 +125,10 @@ void add_states(Corpus& corpus) {
     (void)fixture.apply(queue::test::orders, queue::SealQueue{});
     const std::string contents(fixture.counters().live_bytes, 'x');
     corpus.add("queue_image", std::string(fixture.group.image_of(queue::test::orders)->head.text()) + contents);
+}
+
+void add_states(Corpus& corpus) {
+    for (const uint32_t level : tested_levels) add_group_states(corpus, level);
     metadata::Catalogue catalogue;
     catalogue.begin_entry(LogIndex(1), ClusterTime{10});
     catalogue.apply({{}, UserId(1), metadata::make_bootstrap()});

@@ -80,7 +80,7 @@ void Courier::tell(const Known& queue, const Step& step, Answered answered) {
     request.header.answer = wire::ForwardHeader::Answer::peeked_messages;
     request.header.home = record.home;
     request.header.courier = number_;
-    request.request = wire::encode_commands({}, {queue::Command{{}, {}, {}, {}, step}});
+    request.request = wire::encode_commands({}, {queue::Command{{}, {}, {}, {}, step}}, same_level);
     if (&queue == &source_) hurried_ = false;
     forward(queue, request, answered);
 }

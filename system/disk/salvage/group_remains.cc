@@ -76,7 +76,7 @@ bool GroupRemains::start_from(const std::vector<Buffer>& chunks) {
 
 bool GroupRemains::apply(LogIndex index, const Buffer& payload) {
     if (payload.empty()) {
-        if (exact_) exact_->begin_entry(index, {});
+        if (exact_) exact_->begin_entry(index, {}, same_level);
         return true;
     }
     if (!wire::decode_commands(payload, batch_) || batch_.level > newest_level) return false;

@@ -83,7 +83,7 @@ void QueueService::apply(const raft::Entry& entry) {
     if (entry.kind == raft::EntryKind::command) {
         replies = apply_commands(entry);
     } else {
-        state_.begin_entry(entry.index, ClusterTime{});
+        state_.begin_entry(entry.index, ClusterTime{}, same_level);
     }
     for (const BodyRef& body : state_.take_dead_bodies()) replica_->drop_body(body);
     space_.count_messages();

@@ -5,8 +5,8 @@ namespace quern::disk {
 namespace {
 
 // The entries of group 1: the queue, five sends, a receive of three, and the deletes of the first and the third.
-Script five_jobs() {
-    Script script;
+Script five_jobs(uint32_t level) {
+    Script script(level);
     script.create("jobs");
     for (const char* body : {"job-1", "job-2", "job-3", "job-4", "job-5"}) script.send("jobs", body);
     script.apply("jobs", queue::Receive{3});
@@ -16,8 +16,8 @@ Script five_jobs() {
 }
 const Bodies live_jobs{"job-2", "job-4", "job-5"};
 
-TEST(SalvageDamage, an_intact_disk_gives_the_live_messages_and_stays_unchanged) {
-    Stopped node(five_jobs());
+TEST_AT_EACH_LEVEL(SalvageDamage, an_intact_disk_gives_the_live_messages_and_stays_unchanged) {
+    Stopped node(five_jobs(level));
     const uint64_t changes = node.world.disk.changes;
     Salvaged result({&node});
     EXPECT_EQ(result.queues["jobs"], live_jobs);
@@ -27,8 +27,8 @@ TEST(SalvageDamage, an_intact_disk_gives_the_live_messages_and_stays_unchanged) 
     EXPECT_EQ(node.world.disk.changes, changes);
 }
 
-TEST(SalvageDamage, a_skipped_send_does_not_make_a_later_delete_hit_another_message) {
-    Stopped node(five_jobs());
+TEST_AT_EACH_LEVEL(SalvageDamage, a_skipped_send_does_not_make_a_later_delete_hit_another_message) {
+    Stopped node(five_jobs(level));
     node.spoil("wal", "job-2");
     Salvaged result({&node});
     EXPECT_EQ(result.queues["jobs"], (Bodies{"job-3", "job-4", "job-5"}));
@@ -37,8 +37,8 @@ TEST(SalvageDamage, a_skipped_send_does_not_make_a_later_delete_hit_another_mess
         << result.said;
 }
 
-TEST(SalvageDamage, whichever_entry_is_damaged_only_its_own_messages_vanish) {
-    const Script script = five_jobs();
+TEST_AT_EACH_LEVEL(SalvageDamage, whichever_entry_is_damaged_only_its_own_messages_vanish) {
+    const Script script = five_jobs(level);
     for (const auto& [group, log] : script.logs) {
         for (const Buffer& payload : log) {
             Stopped node(script);
@@ -53,8 +53,8 @@ TEST(SalvageDamage, whichever_entry_is_damaged_only_its_own_messages_vanish) {
     }
 }
 
-TEST(SalvageDamage, what_is_damaged_on_one_disk_is_taken_from_another) {
-    const Script script = five_jobs();
+TEST_AT_EACH_LEVEL(SalvageDamage, what_is_damaged_on_one_disk_is_taken_from_another) {
+    const Script script = five_jobs(level);
     Stopped one(script, 1);
     Stopped two(script, {{0, 2}, {1, 4}}, 2);
     one.spoil("wal", "job-2");
@@ -66,12 +66,12 @@ TEST(SalvageDamage, what_is_damaged_on_one_disk_is_taken_from_another) {
     }
 }
 
-TEST(SalvageDamage, a_later_term_beats_a_longer_log_and_replaced_entries_are_not_borrowed) {
-    Script winner;
+TEST_AT_EACH_LEVEL(SalvageDamage, a_later_term_beats_a_longer_log_and_replaced_entries_are_not_borrowed) {
+    Script winner(level);
     winner.create("jobs");
     winner.send("jobs", "elected");
     winner.send("jobs", "kept");
-    Stopped deposed(five_jobs(), 1);
+    Stopped deposed(five_jobs(level), 1);
     Stopped elected(winner, {{0, 2}, {1, 1}}, 2);
     for (const uint64_t index : {2u, 3u}) elected.append(1, index, 2, winner.logs[1][index - 1]);
     EXPECT_EQ(Salvaged({&deposed, &elected}).all, (Bodies{"elected", "kept"}));
@@ -79,8 +79,8 @@ TEST(SalvageDamage, a_later_term_beats_a_longer_log_and_replaced_entries_are_not
     EXPECT_EQ(Salvaged({&deposed, &elected}).all, Bodies{"kept"});
 }
 
-TEST(SalvageDamage, a_damaged_body_comes_from_the_wal_or_another_disk_or_is_named) {
-    const Script script = five_jobs();
+TEST_AT_EACH_LEVEL(SalvageDamage, a_damaged_body_comes_from_the_wal_or_another_disk_or_is_named) {
+    const Script script = five_jobs(level);
     Stopped one(script, 1);
     Stopped behind(script, {{1, 5}}, 2);
     one.snapshot(1, 8);
@@ -94,8 +94,8 @@ TEST(SalvageDamage, a_damaged_body_comes_from_the_wal_or_another_disk_or_is_name
     EXPECT_TRUE(!alone.complete && alone.says("-0000000000000004 of queue jobs")) << alone.said;
 }
 
-TEST(SalvageDamage, a_damaged_snapshot_is_replaced_by_the_log_that_it_covers) {
-    Stopped node(five_jobs());
+TEST_AT_EACH_LEVEL(SalvageDamage, a_damaged_snapshot_is_replaced_by_the_log_that_it_covers) {
+    Stopped node(five_jobs(level));
     node.snapshot(1, 8);
     node.spoil("snapshots", "QWC1");
     Salvaged result({&node});
@@ -103,8 +103,8 @@ TEST(SalvageDamage, a_damaged_snapshot_is_replaced_by_the_log_that_it_covers) {
     EXPECT_TRUE(result.complete && result.says(".snap is damaged")) << result.said;
 }
 
-TEST(SalvageDamage, without_snapshot_and_log_the_stored_bodies_go_into_a_queue_of_their_own) {
-    Script script = five_jobs();
+TEST_AT_EACH_LEVEL(SalvageDamage, without_snapshot_and_log_the_stored_bodies_go_into_a_queue_of_their_own) {
+    Script script = five_jobs(level);
     script.send("jobs", "job-6");
     Stopped node(script);
     node.snapshot(1, 9);
@@ -116,8 +116,8 @@ TEST(SalvageDamage, without_snapshot_and_log_the_stored_bodies_go_into_a_queue_o
     EXPECT_FALSE(result.complete);
 }
 
-TEST(SalvageDamage, the_superblock_is_not_needed_and_a_snapshot_outlasts_the_wal) {
-    Stopped node(five_jobs());
+TEST_AT_EACH_LEVEL(SalvageDamage, the_superblock_is_not_needed_and_a_snapshot_outlasts_the_wal) {
+    Stopped node(five_jobs(level));
     node.snapshot(1, 9);
     node.lose("superblock");
     Salvaged result({&node});
@@ -131,8 +131,8 @@ TEST(SalvageDamage, the_superblock_is_not_needed_and_a_snapshot_outlasts_the_wal
     EXPECT_FALSE(Salvaged({&node}).manifest);
 }
 
-TEST(SalvageDamage, a_torn_tail_is_no_damage) {
-    Script script = five_jobs();
+TEST_AT_EACH_LEVEL(SalvageDamage, a_torn_tail_is_no_damage) {
+    Script script = five_jobs(level);
     const std::string torn(2000, 't');
     script.send("jobs", torn);
     Stopped node(script);
@@ -143,8 +143,8 @@ TEST(SalvageDamage, a_torn_tail_is_no_damage) {
     EXPECT_TRUE(result.complete && result.says("unfinished write")) << result.said;
 }
 
-TEST(SalvageDamage, a_truncated_log_is_damage_unless_the_intact_disks_must_have_everything) {
-    const Script script = five_jobs();
+TEST_AT_EACH_LEVEL(SalvageDamage, a_truncated_log_is_damage_unless_the_intact_disks_must_have_everything) {
+    const Script script = five_jobs(level);
     Stopped truncated(script, 1);
     std::vector<uint8_t>& bytes = truncated.world.disk.inode("wal/0000000001.seg").bytes;
     bytes.resize(as_text(bytes).find("job-4") / storage::block_bytes * storage::block_bytes);
@@ -165,8 +165,8 @@ TEST(SalvageDamage, a_truncated_log_is_damage_unless_the_intact_disks_must_have_
     EXPECT_TRUE(result.complete && result.says("note: node1: the last WAL segment was cut short")) << result.said;
 }
 
-TEST(SalvageDamage, a_missing_last_segment_is_pointed_out) {
-    Script script = five_jobs();
+TEST_AT_EACH_LEVEL(SalvageDamage, a_missing_last_segment_is_pointed_out) {
+    Script script = five_jobs(level);
     for (int i = 0; i < 3; ++i) script.send("jobs", std::string(100'000, 'x'));
     Stopped node(script);
     EXPECT_FALSE(Salvaged({&node}).says("the end of the log"));
@@ -175,8 +175,8 @@ TEST(SalvageDamage, a_missing_last_segment_is_pointed_out) {
     EXPECT_TRUE(result.says("the end of the log of node1, if wal/0000000002.seg has been lost")) << result.said;
 }
 
-TEST(SalvageDamage, an_unreadable_block_costs_at_most_its_own_entry) {
-    const Script script = five_jobs();
+TEST_AT_EACH_LEVEL(SalvageDamage, an_unreadable_block_costs_at_most_its_own_entry) {
+    const Script script = five_jobs(level);
     for (uint64_t block = 0; block < 16; ++block) {
         Stopped node(script);
         node.world.disk.unreadable.emplace("wal/0000000001.seg", block);
@@ -187,8 +187,8 @@ TEST(SalvageDamage, an_unreadable_block_costs_at_most_its_own_entry) {
     }
 }
 
-TEST(SalvageDamage, after_a_damaged_catalogue_entry_no_message_goes_into_the_wrong_queue) {
-    Script script;
+TEST_AT_EACH_LEVEL(SalvageDamage, after_a_damaged_catalogue_entry_no_message_goes_into_the_wrong_queue) {
+    Script script(level);
     for (const std::string name : {"before", "damaged", "after"}) {
         script.create(name);
         script.send(name, "for " + name);
@@ -205,8 +205,8 @@ TEST(SalvageDamage, after_a_damaged_catalogue_entry_no_message_goes_into_the_wro
     EXPECT_EQ(result.manifest->users, 2u);
 }
 
-TEST(SalvageDamage, disks_of_different_clusters_are_refused) {
-    const Script script = five_jobs();
+TEST_AT_EACH_LEVEL(SalvageDamage, disks_of_different_clusters_are_refused) {
+    const Script script = five_jobs(level);
     Stopped one(script, 1);
     Stopped founded_again(script, {{0, 1}}, 2);
     EXPECT_TRUE(founded_again.world.commit(*founded_again.node, {test::create_group(1)}));

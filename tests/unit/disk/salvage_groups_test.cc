@@ -17,8 +17,8 @@ void for_all_lengths(const Lengths& least, const Lengths& most, const std::funct
     }
 }
 
-TEST(SalvageGroups, a_dead_letter_is_saved_once_however_far_source_and_target_have_come) {
-    Script script;
+TEST_AT_EACH_LEVEL(SalvageGroups, a_dead_letter_is_saved_once_however_far_source_and_target_have_come) {
+    Script script(level);
     script.create("dead");
     script.create("jobs", {.receives_max = 1, .visibility_ms = 0}, "dead");
     script.send("jobs", "poison");
@@ -45,8 +45,8 @@ TEST(SalvageGroups, a_dead_letter_is_saved_once_however_far_source_and_target_ha
     });
 }
 
-TEST(SalvageGroups, the_rest_of_a_partly_admitted_batch_stays_in_its_source) {
-    Script script;
+TEST_AT_EACH_LEVEL(SalvageGroups, the_rest_of_a_partly_admitted_batch_stays_in_its_source) {
+    Script script(level);
     script.create("dead", {.queue_messages_max = 1});
     script.create("jobs", {.receives_max = 1, .visibility_ms = 0}, "dead");
     const Bodies bodies{"admitted", "left behind"};
@@ -92,8 +92,8 @@ Lengths move_jobs(Script& script) {
     return before;
 }
 
-TEST(SalvageGroups, a_moving_queue_is_saved_once_however_far_each_group_has_come) {
-    Script script;
+TEST_AT_EACH_LEVEL(SalvageGroups, a_moving_queue_is_saved_once_however_far_each_group_has_come) {
+    Script script(level);
     const Lengths before = move_jobs(script);
     for_all_lengths(before, script.lengths(), [&](const Lengths& lengths) {
         Stopped node(script, lengths);
@@ -104,8 +104,8 @@ TEST(SalvageGroups, a_moving_queue_is_saved_once_however_far_each_group_has_come
     });
 }
 
-TEST(SalvageGroups, a_precopy_of_all_messages_does_not_stand_in_for_the_queue) {
-    Script script;
+TEST_AT_EACH_LEVEL(SalvageGroups, a_precopy_of_all_messages_does_not_stand_in_for_the_queue) {
+    Script script(level);
     script.create("jobs");
     script.send("jobs", "ahead");
     const QueueId id = script.record("jobs").id;
@@ -117,8 +117,8 @@ TEST(SalvageGroups, a_precopy_of_all_messages_does_not_stand_in_for_the_queue) {
     EXPECT_EQ(Salvaged({&node}).all, Bodies{"ahead"});
 }
 
-TEST(SalvageGroups, a_move_survives_any_damaged_entry_of_the_new_group) {
-    Script script;
+TEST_AT_EACH_LEVEL(SalvageGroups, a_move_survives_any_damaged_entry_of_the_new_group) {
+    Script script(level);
     move_jobs(script);
     const std::vector<Buffer> log = script.logs[2];
     for (size_t i = 0; i + 1 < log.size(); ++i) {
@@ -132,8 +132,8 @@ TEST(SalvageGroups, a_move_survives_any_damaged_entry_of_the_new_group) {
     EXPECT_EQ(Salvaged({&new_group_alone}).queues["jobs"], (Bodies{"ahead", "with the image", "afterwards"}));
 }
 
-TEST(SalvageGroups, the_queues_of_a_missing_group_are_named) {
-    Script script;
+TEST_AT_EACH_LEVEL(SalvageGroups, the_queues_of_a_missing_group_are_named) {
+    Script script(level);
     for (const char* name : {"here", "elsewhere"}) {
         script.create(name);
         script.send(name, name);
@@ -146,8 +146,8 @@ TEST(SalvageGroups, the_queues_of_a_missing_group_are_named) {
         << result.said;
 }
 
-TEST(SalvageGroups, messages_are_saved_if_the_catalogue_is_behind_or_missing) {
-    Script script;
+TEST_AT_EACH_LEVEL(SalvageGroups, messages_are_saved_if_the_catalogue_is_behind_or_missing) {
+    Script script(level);
     script.create("orders.fifo", {.content_deduplication = 1, .visibility_ms = 5000});
     std::string content = "paid";
     queue::SendEntry entry{{}, 4, -1, queue::append_label({.group = "order-7"}, content)};
@@ -165,8 +165,8 @@ TEST(SalvageGroups, messages_are_saved_if_the_catalogue_is_behind_or_missing) {
     }
 }
 
-TEST(SalvageGroups, a_retention_that_only_the_group_knows_counts) {
-    Script script;
+TEST_AT_EACH_LEVEL(SalvageGroups, a_retention_that_only_the_group_knows_counts) {
+    Script script(level);
     script.create("jobs", {.retention_ms = 60'000});
     script.change(metadata::SetQueueAttributes{
         script.record("jobs").name, {.retention_ms = 600'000}, metadata::attribute_bit("retention_ms")});
@@ -175,8 +175,8 @@ TEST(SalvageGroups, a_retention_that_only_the_group_knows_counts) {
     EXPECT_EQ(Salvaged({&node}).record("jobs")->attributes.retention_ms, 600'000);
 }
 
-TEST(SalvageGroups, a_deleted_queue_is_gone_only_when_its_group_has_dropped_it) {
-    Script script;
+TEST_AT_EACH_LEVEL(SalvageGroups, a_deleted_queue_is_gone_only_when_its_group_has_dropped_it) {
+    Script script(level);
     script.create("jobs");
     script.send("jobs", "doomed");
     const QueueId id = script.record("jobs").id;
@@ -190,8 +190,8 @@ TEST(SalvageGroups, a_deleted_queue_is_gone_only_when_its_group_has_dropped_it) 
     EXPECT_EQ(Salvaged({&dropped}).manifest->queues, 0u);
 }
 
-TEST(SalvageGroups, the_partitions_of_a_queue_are_saved_together_and_a_missing_one_is_named) {
-    Script script;
+TEST_AT_EACH_LEVEL(SalvageGroups, the_partitions_of_a_queue_are_saved_together_and_a_missing_one_is_named) {
+    Script script(level);
     script.create("jobs", {.partitions = 2});
     script.change(metadata::AddPart{script.record("jobs").id, GroupId(2), script.record("jobs").parts.version});
     const metadata::QueueRecord part = *script.catalogue.find_queue(script.record("jobs").parts.all.back().id);

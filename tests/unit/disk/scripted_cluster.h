@@ -9,6 +9,7 @@
 #include "system/queue/label.h"
 #include "system/replica/group/local_snapshot.h"
 #include "system/wire/command_codec.h"
+#include "tests/unit/each_level.h"
 #include "tests/unit/storage/mem_world.h"
 
 namespace quern::disk {
@@ -19,8 +20,9 @@ using QueueOperation = decltype(queue::Command::operation);
 
 // Three nodes, and the data groups 1 and 2. Queues go to these in turn.
 struct Script {
-    Script() {
+    explicit Script(uint32_t group_level) : level(group_level) {
         metadata::Bootstrap first;
+        first.level = level == old_level ? upkeep_level : level;
         first.cluster = {1, 2};
         first.seed = {5, 6};
         first.data_groups = 2;
@@ -39,8 +41,9 @@ struct Script {
         return *catalogue.find_queue({metadata::default_account, name});
     }
     void apply(uint32_t group, QueueId id, CatalogueVersion version, QueueOperation operation) {
+        const uint32_t raised = level > states[group].level() ? level : same_level;
         const Buffer& payload = logs[group].emplace_back(
-            wire::encode_commands(now = now.plus_ms(1), {{id, version, UserId(1), {}, std::move(operation)}}));
+            wire::encode_commands(now = now.plus_ms(1), {{id, version, UserId(1), {}, std::move(operation)}}, raised));
         EXPECT_FALSE(std::holds_alternative<Error>(run(states[group], payload).result));
     }
     void apply(const std::string& name, QueueOperation operation) {
@@ -49,7 +52,7 @@ struct Script {
     static queue::Reply run(queue::GroupState& state, const Buffer& payload) {
         wire::CommandBatch batch;
         EXPECT_TRUE(wire::decode_commands(payload, batch));
-        state.begin_entry(state.index().next(), batch.time);
+        state.begin_entry(state.index().next(), batch.time, batch.level);
         return state.apply(batch.commands.at(0), payload.data());
     }
 
@@ -79,6 +82,7 @@ struct Script {
         return all;
     }
 
+    uint32_t level;  // of the data groups
     ClusterTime now{1'800'000'000'000};
     std::map<uint32_t, std::vector<Buffer>> logs;
     metadata::Catalogue catalogue;

@@ -25,7 +25,7 @@ public:
     }
     void log(int64_t at, uint64_t queue, decltype(queue::Command::operation) operation, const queue::Reply& reply) {
         queue::Command command{QueueId(queue), version, UserId(1), token, std::move(operation)};
-        judge_.begin(judge_.index().next(), ClusterTime{at}, at * 1'000'000);
+        judge_.begin(judge_.index().next(), ClusterTime{at}, at * 1'000'000, newest_level);
         judge_.command(command, reply);
         judge_.end([this](QueueId id) { return judge_.queues().at(id).counters(); });
     }

@@ -3,6 +3,7 @@
 
 #include "harness/model/group_judge.h"
 #include "system/base/checksum.h"
+#include "tests/unit/each_level.h"
 
 namespace quern::harness {
 namespace {
@@ -10,7 +11,7 @@ namespace {
 constexpr QueueId orders{7};
 constexpr UserId user{1};
 
-class JudgeTest : public testing::Test {
+class JudgeTest : public testing::TestWithParam<uint32_t> {
 protected:
     void SetUp() override {
         queue::Command command = on(queue::EnsureQueue{});
@@ -30,7 +31,7 @@ protected:
         command.operation = std::move(operation);
         return command;
     }
-    void at(int64_t ms) { judge_.begin(LogIndex(++index_), ClusterTime{ms}, 0); }
+    void at(int64_t ms) { judge_.begin(LogIndex(++index_), ClusterTime{ms}, 0, GetParam()); }
 
     queue::Reply send(std::string_view body, uint64_t seq, ErrorCode error = ErrorCode::ok, Token token = {},
                       bool repeated = false) {
@@ -82,8 +83,9 @@ protected:
     GroupJudge judge_{GroupId(1), effects_, verdict_};
     uint64_t index_ = 0;
 };
+INSTANTIATE_AT_EACH_LEVEL(JudgeTest);
 
-TEST_F(JudgeTest, an_orderly_log_passes) {
+TEST_P(JudgeTest, an_orderly_log_passes) {
     send("a", 1);
     send("bb", 2);
     at(2'000);
@@ -101,17 +103,18 @@ TEST_F(JudgeTest, an_orderly_log_passes) {
     counters.sent = 2;
     counters.received = 3;
     counters.deleted = 2;
+    counters.late_deletes_ignored = GetParam() == old_level ? 0 : 1;
     judge_.end([&](QueueId) { return counters; });
     EXPECT_TRUE(verdict_.good()) << words();
 }
 
-TEST_F(JudgeTest, wrong_counters) {
+TEST_P(JudgeTest, wrong_counters) {
     send("a", 1);
     judge_.end([](QueueId) { return queue::Counters{}; });
     EXPECT_TRUE(verdict_.names("Q14"));
 }
 
-TEST_F(JudgeTest, a_leased_message_is_handed_out) {
+TEST_P(JudgeTest, a_leased_message_is_handed_out) {
     send("a", 1);
     at(2'000);
     receive({delivery(1, 1, 2'000, 1)});
@@ -120,7 +123,7 @@ TEST_F(JudgeTest, a_leased_message_is_handed_out) {
     EXPECT_TRUE(verdict_.names("Q4"));
 }
 
-TEST_F(JudgeTest, a_deleted_message_is_handed_out) {
+TEST_P(JudgeTest, a_deleted_message_is_handed_out) {
     send("a", 1);
     at(2'000);
     receive({delivery(1, 1, 2'000, 1)});
@@ -130,13 +133,13 @@ TEST_F(JudgeTest, a_deleted_message_is_handed_out) {
     EXPECT_TRUE(verdict_.names("Q3"));
 }
 
-TEST_F(JudgeTest, a_message_from_nowhere) {
+TEST_P(JudgeTest, a_message_from_nowhere) {
     at(2'000);
     receive({delivery(9, 1, 2'000, 1)});
     EXPECT_TRUE(verdict_.names("Q2"));
 }
 
-TEST_F(JudgeTest, a_receive_count_that_stands_still) {
+TEST_P(JudgeTest, a_receive_count_that_stands_still) {
     send("a", 1);
     at(2'000);
     receive({delivery(1, 1, 2'000, 1)});
@@ -147,14 +150,14 @@ TEST_F(JudgeTest, a_receive_count_that_stands_still) {
     EXPECT_TRUE(verdict_.names("Q6"));
 }
 
-TEST_F(JudgeTest, nothing_found_where_something_was_ready) {
+TEST_P(JudgeTest, nothing_found_where_something_was_ready) {
     send("a", 1);
     at(2'000);
     receive({});
     EXPECT_TRUE(verdict_.names("L5"));
 }
 
-TEST_F(JudgeTest, a_stale_receipt_that_works) {
+TEST_P(JudgeTest, a_stale_receipt_that_works) {
     send("a", 1);
     at(2'000);
     receive({delivery(1, 1, 2'000, 1)});
@@ -163,7 +166,7 @@ TEST_F(JudgeTest, a_stale_receipt_that_works) {
     EXPECT_TRUE(verdict_.names("Q5"));
 }
 
-TEST_F(JudgeTest, a_full_queue_that_takes_more) {
+TEST_P(JudgeTest, a_full_queue_that_takes_more) {
     for (uint64_t seq = 1; seq <= 3; ++seq) send("a", seq);
     send("a", 0, ErrorCode::queue_full);
     EXPECT_TRUE(verdict_.good()) << words();
@@ -171,7 +174,7 @@ TEST_F(JudgeTest, a_full_queue_that_takes_more) {
     EXPECT_TRUE(verdict_.names("S1"));
 }
 
-TEST_F(JudgeTest, a_request_that_is_applied_twice) {
+TEST_P(JudgeTest, a_request_that_is_applied_twice) {
     const Token token{SessionId(3), 1, 0, ClusterTime::never()};
     send("a", 1, ErrorCode::ok, token);
     send("a", 1, ErrorCode::ok, token, true);
@@ -181,7 +184,7 @@ TEST_F(JudgeTest, a_request_that_is_applied_twice) {
 }
 
 // A queue was deleted and created again, perhaps in another group, and the request was repeated there.
-TEST_F(JudgeTest, a_request_that_comes_to_another_queue_after_it_took_effect) {
+TEST_P(JudgeTest, a_request_that_comes_to_another_queue_after_it_took_effect) {
     const Token token{SessionId(4), 1, 0, ClusterTime::never()};
     send("a", 1, ErrorCode::ok, token);
     EXPECT_TRUE(verdict_.good()) << words();
@@ -189,7 +192,7 @@ TEST_F(JudgeTest, a_request_that_comes_to_another_queue_after_it_took_effect) {
     queue::Command command = on(queue::Purge{});
     command.queue = QueueId(8);
     command.token = token;
-    other.begin(LogIndex(1), ClusterTime{3'000}, 0);
+    other.begin(LogIndex(1), ClusterTime{3'000}, 0, GetParam());
     effects_.created = [](QueueId) { return ClusterTime{500}; };  // two queues of a name, one about to go
     other.command(command, {Error(ErrorCode::needs_attributes)});
     EXPECT_TRUE(verdict_.good()) << words();
@@ -198,14 +201,14 @@ TEST_F(JudgeTest, a_request_that_comes_to_another_queue_after_it_took_effect) {
     EXPECT_TRUE(verdict_.names("Q10"));
 }
 
-TEST_F(JudgeTest, a_request_that_takes_effect_on_two_queues) {
+TEST_P(JudgeTest, a_request_that_takes_effect_on_two_queues) {
     const Token token{SessionId(4), 1, 0, ClusterTime::never()};
     send("a", 1, ErrorCode::ok, token);
     effects_.created = [](QueueId) { return ClusterTime{500}; };
     GroupJudge other{GroupId(2), effects_, verdict_};
     queue::Command ensure = on(queue::EnsureQueue{});
     ensure.queue = QueueId(8);
-    other.begin(LogIndex(1), ClusterTime{3'000}, 0);
+    other.begin(LogIndex(1), ClusterTime{3'000}, 0, GetParam());
     other.command(ensure, {queue::Done{}});
     queue::Command command = on(queue::Purge{});
     command.queue = QueueId(8);
@@ -217,7 +220,7 @@ TEST_F(JudgeTest, a_request_that_takes_effect_on_two_queues) {
     EXPECT_TRUE(verdict_.names("Q10"));
 }
 
-TEST_F(JudgeTest, a_repetition_of_nothing_and_one_with_another_answer) {
+TEST_P(JudgeTest, a_repetition_of_nothing_and_one_with_another_answer) {
     const Token token{SessionId(3), 1, 0, ClusterTime::never()};
     send("a", 1, ErrorCode::ok, token, true);
     EXPECT_EQ(verdict_.count(), 1u);
@@ -227,19 +230,19 @@ TEST_F(JudgeTest, a_repetition_of_nothing_and_one_with_another_answer) {
     EXPECT_EQ(verdict_.count(), 2u);
 }
 
-TEST_F(JudgeTest, time_that_goes_back) {
+TEST_P(JudgeTest, time_that_goes_back) {
     at(2'000);
     at(1'999);
     EXPECT_TRUE(verdict_.names("Q15"));
 }
 
-TEST_F(JudgeTest, a_dropped_queue_that_comes_back) {
+TEST_P(JudgeTest, a_dropped_queue_that_comes_back) {
     judge_.command(on(queue::DropQueue{}), {queue::Done{}});
     judge_.command(on(queue::EnsureQueue{}), {queue::Done{}});
     EXPECT_TRUE(verdict_.names("Q18"));
 }
 
-TEST_F(JudgeTest, only_a_further_partition_may_be_dropped_as_a_copy_while_it_is_open) {
+TEST_P(JudgeTest, only_a_further_partition_may_be_dropped_as_a_copy_while_it_is_open) {
     effects_.journal.name_of = [](QueueId) { return std::optional(JournalName{"orders", orders}); };
     queue::Command command = on(queue::EnsureQueue{});
     command.queue = QueueId(9);
@@ -252,7 +255,7 @@ TEST_F(JudgeTest, only_a_further_partition_may_be_dropped_as_a_copy_while_it_is_
     EXPECT_TRUE(verdict_.names("Q26"));
 }
 
-TEST_F(JudgeTest, a_refused_entry_that_is_in_the_log) {
+TEST_P(JudgeTest, a_refused_entry_that_is_in_the_log) {
     constexpr std::string_view body = "long enough to be unique";
     Operation op;
     op.outcome = OpOutcome::ok;
@@ -268,20 +271,20 @@ TEST_F(JudgeTest, a_refused_entry_that_is_in_the_log) {
     EXPECT_TRUE(verdict_.names("Q13"));
 }
 
-TEST_F(JudgeTest, a_purge_that_miscounts) {
+TEST_P(JudgeTest, a_purge_that_miscounts) {
     send("a", 1);
     judge_.command(on(queue::Purge{}), {queue::PurgeReply{2}});
     EXPECT_TRUE(verdict_.names("Q17"));
 }
 
-TEST_F(JudgeTest, an_early_refusal_as_too_late) {
+TEST_P(JudgeTest, an_early_refusal_as_too_late) {
     queue::Command command = on(queue::Purge{});
     command.token = {SessionId(3), 1, 0, ClusterTime{5'000}};
     judge_.command(command, {Error(ErrorCode::deadline_exceeded)});
     EXPECT_TRUE(verdict_.names("Q13"));
 }
 
-TEST_F(JudgeTest, answers_that_the_log_does_not_bear_out) {
+TEST_P(JudgeTest, answers_that_the_log_does_not_bear_out) {
     send("a", 1);
     at(2'000);
     receive({delivery(1, 1, 2'000, 1)});

@@ -38,7 +38,7 @@ protected:
     // Applies the operation to the newest queue, and takes the outputs as a driver does.
     template <typename Reply>
     Reply apply(decltype(queue::Command::operation) operation) {
-        group_.begin_entry(group_.index().next(), ClusterTime{1'000'000});
+        group_.begin_entry(group_.index().next(), ClusterTime{1'000'000}, newest_level);
         const queue::Reply reply =
             group_.apply({record_.id, record_.version, UserId(1), {}, std::move(operation)}, body_.data());
         group_.take_dead_bodies();

@@ -21,8 +21,8 @@ struct Labelled : GroupFixture {
 };
 
 // S98. SQS looks at the first 120,000 messages only.
-TEST(Lanes, a_backlog_of_200000_in_one_group_holds_up_no_other) {
-    Labelled f({.fifo = true});
+TEST_AT_EACH_LEVEL(Lanes, a_backlog_of_200000_in_one_group_holds_up_no_other) {
+    Labelled f(level, {.fifo = true});
     for (int i = 0; i < 200'000; ++i) f.send_to({"long", std::to_string(i)});
     EXPECT_EQ(seqs(f.receive()), std::vector<uint64_t>{1});
     EXPECT_FALSE(f.group.has_ready(orders));
@@ -31,8 +31,8 @@ TEST(Lanes, a_backlog_of_200000_in_one_group_holds_up_no_other) {
     EXPECT_EQ(seqs(f.receive(10)), std::vector<uint64_t>{200'001});
 }
 
-TEST(Lanes, ids_count_for_their_owner_until_they_are_freed_without_any_command) {
-    Labelled f({.fifo = true});
+TEST_AT_EACH_LEVEL(Lanes, ids_count_for_their_owner_until_they_are_freed_without_any_command) {
+    Labelled f(level, {.fifo = true});
     for (int i = 0; i < 1500; ++i) f.send_to({"g", std::to_string(i)});
     EXPECT_EQ(f.group.usage(UserId{}).messages, 3 * 1500u + 1);
     for (int round = 0; round < 2; ++round) {
@@ -50,8 +50,8 @@ TEST(Lanes, ids_count_for_their_owner_until_they_are_freed_without_any_command) 
     EXPECT_EQ(f.group.next_deadline(), ClusterTime::never());
 }
 
-TEST(Deduplication, an_id_counts_in_its_group_after_it_has_ended_in_another) {
-    Labelled f({.fifo = true, .group_deduplication = 1});
+TEST_AT_EACH_LEVEL(Deduplication, an_id_counts_in_its_group_after_it_has_ended_in_another) {
+    Labelled f(level, {.fifo = true, .group_deduplication = 1});
     f.send_to({"a", "id"});
     f.now += 200'000;
     const MessageSeq first = f.send_to({"b", "id"}).seq;
@@ -60,16 +60,16 @@ TEST(Deduplication, an_id_counts_in_its_group_after_it_has_ended_in_another) {
     EXPECT_GT(f.send_to({"a", "id"}).seq, first);
 }
 
-TEST(DeadLetters, are_ready_at_once_in_a_queue_that_delays_sends) {
-    Labelled f({.delay_ms = 5000});
+TEST_AT_EACH_LEVEL(DeadLetters, are_ready_at_once_in_a_queue_that_delays_sends) {
+    Labelled f(level, {.delay_ms = 5000});
     const SendEntry entry{.content = f.content(1), .body_bytes = 1};
     f.apply(orders, AdmitTransfer{QueueId{8}, 1, ClusterTime{f.now}, "source", {MessageSeq{1}}, {entry}});
     EXPECT_EQ(f.receive().size(), 1u);
 }
 
 // S94.
-TEST(DeadLetters, one_receive_passes_over_a_bounded_number_and_says_so) {
-    GroupFixture f({.receives_max = 1});
+TEST_AT_EACH_LEVEL(DeadLetters, one_receive_passes_over_a_bounded_number_and_says_so) {
+    GroupFixture f(level, {.receives_max = 1});
     f.send_many(257);
     ASSERT_EQ(f.receive(257, 0).size(), 257u);
     f.send();
@@ -80,8 +80,8 @@ TEST(DeadLetters, one_receive_passes_over_a_bounded_number_and_says_so) {
     EXPECT_EQ(seqs(f.receive()), std::vector<uint64_t>{258});
 }
 
-TEST(Redrives, that_go_round_a_long_group_still_take_the_dead_letters_of_one_source_at_a_time) {
-    Labelled f({.fifo = true});
+TEST_AT_EACH_LEVEL(Redrives, that_go_round_a_long_group_still_take_the_dead_letters_of_one_source_at_a_time) {
+    Labelled f(level, {.fifo = true});
     for (size_t i = 0; i <= limits::batch_entries_max; ++i) f.send_to({"long", std::to_string(i)});
     ASSERT_EQ(f.receive().size(), 1u);
     const QueueId first{8};
@@ -95,8 +95,8 @@ TEST(Redrives, that_go_round_a_long_group_still_take_the_dead_letters_of_one_sou
     EXPECT_EQ(seqs(f.group.batch(orders)), std::vector<uint64_t>{limits::batch_entries_max + 2});
 }
 
-TEST(Redrives, go_round_a_group_that_has_only_newer_messages) {
-    Labelled f({.fifo = true});
+TEST_AT_EACH_LEVEL(Redrives, go_round_a_group_that_has_only_newer_messages) {
+    Labelled f(level, {.fifo = true});
     for (size_t i = 0; i <= limits::batch_entries_max; ++i) f.send_to({"long", std::to_string(i)});
     ASSERT_EQ(f.receive().size(), 1u);
     f.send_to({"old", "old"});
@@ -108,23 +108,23 @@ TEST(Redrives, go_round_a_group_that_has_only_newer_messages) {
     EXPECT_EQ(seqs(f.group.batch(orders)), std::vector<uint64_t>{limits::batch_entries_max + 2});
 }
 
-TEST(DeadLetters, are_refused_beforehand_by_a_queue_that_would_have_to_drop) {
-    Labelled f({.queue_bytes_max = 2048, .overflow = Overflow::drop_oldest});
+TEST_AT_EACH_LEVEL(DeadLetters, are_refused_beforehand_by_a_queue_that_would_have_to_drop) {
+    Labelled f(level, {.queue_bytes_max = 2048, .overflow = Overflow::drop_oldest});
     f.send_to({}, 1500);
     EXPECT_EQ(f.group.obstacle(orders, 548), ErrorCode::ok);
     EXPECT_EQ(f.group.obstacle(orders, 549), ErrorCode::queue_full);
 }
 
-TEST(Lanes, end_with_the_last_message_that_has_a_label) {
-    Labelled f;
+TEST_AT_EACH_LEVEL(Lanes, end_with_the_last_message_that_has_a_label) {
+    Labelled f(level);
     f.send_to({"tenant"});
     for (int i = 0; i < 10; ++i) f.send_to({});
     f.apply(orders, Delete{{f.receipt(f.receive().at(0))}});
     EXPECT_EQ(f.group.usage(orders).messages, 10u);
 }
 
-TEST(Labels, do_not_count_for_the_size_of_a_message_and_have_their_limits) {
-    Labelled f({.message_bytes_max = 1024, .priority_levels = 32});
+TEST_AT_EACH_LEVEL(Labels, do_not_count_for_the_size_of_a_message_and_have_their_limits) {
+    Labelled f(level, {.message_bytes_max = 1024, .priority_levels = 32});
     const std::string longest(128, 'g');
     EXPECT_EQ(f.send_to({longest, {}, 31}, 1024).error, ErrorCode::ok);
     EXPECT_EQ(f.send_to({longest}, 1025).actual, 1025);

@@ -7,7 +7,7 @@
 #include <cstdlib>
 #include <set>
 
-#include "system/base/feature_level.h"
+#include "tests/levels.h"
 #include "tests/unit/queue/contract/run.h"
 
 namespace quern::queue::contract {
@@ -61,10 +61,10 @@ TEST(QueueContract, holds_for_all_features_together) {
     Coverage coverage;
     std::optional<Counterexample> found;
     if (std::getenv("RC_PARAMS") != nullptr) {
-        found = find_counterexample(lossless_level, rc::detail::configuration().testParams, coverage);
+        found = find_counterexample(newest_level, rc::detail::configuration().testParams, coverage);
     }
     for (uint64_t round = 0; !found && round < (coverage.gaps().empty() ? rounds_min : rounds_max); ++round) {
-        found = find_counterexample(lossless_level, {default_seed + round, plans_per_round}, coverage);
+        found = find_counterexample(newest_level, {default_seed + round, plans_per_round}, coverage);
     }
     ASSERT_FALSE(found) << found->trace << found->violation.text;
     std::cout << coverage.report();
@@ -79,7 +79,8 @@ TEST(QueueContract, finds_each_fault_of_the_old_rules) {
                               Rule::fifo_batch_has_no_gaps};
     Coverage unused;
     for (uint64_t seed = 0; seed < 10'000 && !missing.empty(); ++seed) {
-        if (const auto violation = run_plan(generate_plan(seed, 100), 0, unused)) missing.erase(violation->rule);
+        if (const auto violation = run_plan(generate_plan(seed, 100), old_level, unused))
+            missing.erase(violation->rule);
     }
     EXPECT_EQ(missing, std::set<Rule>{});
 }
@@ -87,7 +88,7 @@ TEST(QueueContract, finds_each_fault_of_the_old_rules) {
 TEST(QueueContract, shrinks_a_fault_of_the_old_rules_to_a_few_steps) {
     Coverage unused;
     const std::optional<Counterexample> found =
-        find_counterexample(0, {default_seed, 10'000}, unused, Rule::leaving_messages_do_not_expire);
+        find_counterexample(old_level, {default_seed, 10'000}, unused, Rule::leaving_messages_do_not_expire);
     ASSERT_TRUE(found);
     EXPECT_LE(found->plan.steps.size(), 10u) << found->trace << found->violation.text;
 }

@@ -6,8 +6,8 @@ namespace {
 
 using Ids = std::vector<uint64_t>;
 
-TEST(Purge, takes_ready_delayed_and_leased_messages_at_once) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Purge, takes_ready_delayed_and_leased_messages_at_once) {
+    GroupFixture f(level);
     f.send();
     f.send(10, 5000);
     f.send();
@@ -26,8 +26,8 @@ TEST(Purge, takes_ready_delayed_and_leased_messages_at_once) {
     EXPECT_EQ(seqs(f.receive(10)), (Ids{4}));
 }
 
-TEST(Purge, frees_in_slices_and_reports_every_body_once) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Purge, frees_in_slices_and_reports_every_body_once) {
+    GroupFixture f(level);
     f.send_many(2500);
     f.apply(orders, Purge{});
     EXPECT_TRUE(f.group.take_dead_bodies().empty());
@@ -47,8 +47,8 @@ TEST(Purge, frees_in_slices_and_reports_every_body_once) {
     EXPECT_EQ(f.group.next_deadline(), ClusterTime::never());
 }
 
-TEST(Purge, twice_counts_only_what_was_sent_between) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Purge, twice_counts_only_what_was_sent_between) {
+    GroupFixture f(level);
     f.send_many(5);
     f.apply(orders, Purge{});
     f.send_many(2);
@@ -58,8 +58,8 @@ TEST(Purge, twice_counts_only_what_was_sent_between) {
     EXPECT_EQ(f.group.take_dead_bodies().size(), 7u);
 }
 
-TEST(DropQueue, ends_the_queue_and_raises_the_floor) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(DropQueue, ends_the_queue_and_raises_the_floor) {
+    GroupFixture f(level);
     f.send_many(3);
     f.group.take_ready_queues();
     f.send();
@@ -76,8 +76,8 @@ TEST(DropQueue, ends_the_queue_and_raises_the_floor) {
     EXPECT_EQ(f.group.take_dead_bodies().size(), 4u);
 }
 
-TEST(DropQueue, an_older_record_does_not_bring_it_back) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(DropQueue, an_older_record_does_not_bring_it_back) {
+    GroupFixture f(level);
     f.version = CatalogueVersion{40};
     f.apply(orders, DropQueue{});
     f.version = CatalogueVersion{39};
@@ -90,8 +90,8 @@ TEST(DropQueue, an_older_record_does_not_bring_it_back) {
     EXPECT_EQ(error_of(f.ensure(QueueId{9}, {})), ErrorCode::ok);
 }
 
-TEST(DropQueue, floor_is_the_highest_version_seen) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(DropQueue, floor_is_the_highest_version_seen) {
+    GroupFixture f(level);
     f.version = CatalogueVersion{40};
     f.apply(QueueId{1}, DropQueue{});
     f.version = CatalogueVersion{30};
@@ -99,8 +99,8 @@ TEST(DropQueue, floor_is_the_highest_version_seen) {
     EXPECT_EQ(f.group.catalogue_floor().value, 40u);
 }
 
-TEST(DropQueue, receipts_of_one_incarnation_are_invalid_for_another) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(DropQueue, receipts_of_one_incarnation_are_invalid_for_another) {
+    GroupFixture f(level);
     f.send();
     const Delivery d = f.receive().at(0);
     f.version = CatalogueVersion{40};
@@ -114,8 +114,8 @@ TEST(DropQueue, receipts_of_one_incarnation_are_invalid_for_another) {
     EXPECT_EQ(f.group.counters(again).ready, 1u);
 }
 
-TEST(EnsureQueue, only_a_newer_record_changes_attributes) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(EnsureQueue, only_a_newer_record_changes_attributes) {
+    GroupFixture f(level);
     Attributes a;
     a.visibility_ms = 1;
     f.ensure(orders, a);  // the version that the group has already
@@ -129,8 +129,8 @@ TEST(EnsureQueue, only_a_newer_record_changes_attributes) {
     EXPECT_EQ(f.group.record_version(orders), f.version);
 }
 
-TEST(EnsureQueue, each_receive_uses_the_attributes_of_its_place_in_the_log) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(EnsureQueue, each_receive_uses_the_attributes_of_its_place_in_the_log) {
+    GroupFixture f(level);
     f.send_many(2);
     EXPECT_EQ(f.receive().at(0).leased_until.ms, f.now + 30'000);
     Attributes a;
@@ -139,8 +139,8 @@ TEST(EnsureQueue, each_receive_uses_the_attributes_of_its_place_in_the_log) {
     EXPECT_EQ(f.receive().at(0).leased_until.ms, f.now + 7);
 }
 
-TEST(EnsureQueue, nonsense_attributes_are_refused) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(EnsureQueue, nonsense_attributes_are_refused) {
+    GroupFixture f(level);
     std::vector<Attributes> bad(6);
     bad[0].visibility_ms = -1;
     bad[1].visibility_ms = 43'200'001;
@@ -155,8 +155,8 @@ TEST(EnsureQueue, nonsense_attributes_are_refused) {
     EXPECT_EQ(*f.group.attributes(orders), Attributes{});
 }
 
-TEST(RecordVersion, commands_of_another_version_are_refused) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(RecordVersion, commands_of_another_version_are_refused) {
+    GroupFixture f(level);
     f.version = f.version.next();
     EXPECT_EQ(error_of(f.receive_reply()), ErrorCode::needs_attributes);
     f.version = CatalogueVersion{f.version.value - 2};
@@ -164,8 +164,8 @@ TEST(RecordVersion, commands_of_another_version_are_refused) {
     EXPECT_EQ(error_of(f.apply(QueueId{99}, Receive{})), ErrorCode::needs_attributes);
 }
 
-TEST(Wakeups, name_each_queue_once_when_messages_become_ready) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Wakeups, name_each_queue_once_when_messages_become_ready) {
+    GroupFixture f(level);
     const QueueId other{3};
     f.ensure(other, {});
     f.send_many(3);
@@ -181,8 +181,8 @@ TEST(Wakeups, name_each_queue_once_when_messages_become_ready) {
     EXPECT_EQ(f.group.take_ready_queues(), (std::vector{orders}));
 }
 
-TEST(DueSweep, a_lease_that_is_over_but_not_swept_counts_as_over) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(DueSweep, a_lease_that_is_over_but_not_swept_counts_as_over) {
+    GroupFixture f(level);
     f.send_many(1001);
     f.receive(1000, 1000);
     const Token token{SessionId{7}, 1, 0, ClusterTime{f.now + 60'000}};
@@ -205,8 +205,8 @@ TEST(DueSweep, a_lease_that_is_over_but_not_swept_counts_as_over) {
     EXPECT_EQ(f.counters().deleted, 1u);
 }
 
-TEST(DueSweep, is_sliced_and_queues_take_turns) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(DueSweep, is_sliced_and_queues_take_turns) {
+    GroupFixture f(level);
     f.send_many(1500);
     const QueueId other{3};
     f.ensure(other, {});

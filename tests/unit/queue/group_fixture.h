@@ -7,6 +7,7 @@
 #include <string>
 
 #include "system/queue/group_state.h"
+#include "tests/unit/each_level.h"
 
 namespace quern::queue::test {
 
@@ -14,12 +15,13 @@ constexpr QueueId orders{7};
 constexpr UserId alice{3};
 
 struct GroupFixture {
-    explicit GroupFixture(Attributes attributes = {}, int64_t start_ms = 1'000'000) : now(start_ms) {
+    explicit GroupFixture(uint32_t feature_level, Attributes attributes = {}, int64_t start_ms = 1'000'000)
+        : level(feature_level), now(start_ms) {
         ensure(orders, attributes);
     }
 
-    // Begins the next entry, with the time `now`.
-    void entry() { group.begin_entry(group.index().next(), ClusterTime{now}); }
+    // Begins the next entry, with the time `now` and the feature level `level`.
+    void entry() { group.begin_entry(group.index().next(), ClusterTime{now}, level); }
     Reply apply(QueueId queue, decltype(Command::operation) operation, Token token = {}) {
         entry();
         Command command;
@@ -81,6 +83,7 @@ struct GroupFixture {
 
     GroupState group;
     CatalogueVersion version{5};
+    uint32_t level;
     int64_t now;
     std::string contents = std::string(2 * limits::message_bytes_max, 'x');
 };

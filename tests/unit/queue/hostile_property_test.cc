@@ -12,7 +12,7 @@ namespace {
 
 class Twins {
 public:
-    Twins() {
+    explicit Twins(uint32_t level) : level_(level) {
         Command ensure;
         ensure.queue = orders;
         ensure.record_version = version;
@@ -67,13 +67,14 @@ private:
         const auto* payload = reinterpret_cast<const uint8_t*>(contents_.data());
         std::array<std::string, 2> replies;
         for (GroupState* group : {&group_, &twin_}) {
-            group->begin_entry(group->index().next(), ClusterTime{now_});
+            group->begin_entry(group->index().next(), ClusterTime{now_}, level_);
             replies[group == &twin_] = describe(group->apply(command, payload));
         }
         RC_ASSERT(replies[0] == replies[1]);
     }
 
     static constexpr CatalogueVersion version{5};
+    uint32_t level_;
     GroupState group_;
     GroupState twin_;  // restored now and then
     int64_t now_ = 1'000'000;
@@ -81,9 +82,9 @@ private:
     std::string contents_ = std::string(64, 'x');
 };
 
-TEST(HostileTokens, a_group_reads_back_what_it_accepted) {
-    EXPECT_TRUE(rc::check([](const std::vector<uint64_t>& steps) {
-        Twins twins;
+TEST_AT_EACH_LEVEL(HostileTokens, a_group_reads_back_what_it_accepted) {
+    EXPECT_TRUE(rc::check([level](const std::vector<uint64_t>& steps) {
+        Twins twins(level);
         for (const uint64_t bits : steps) {
             twins.step(bits);
             if (bits >> 62 == 0) twins.restore();
@@ -92,8 +93,8 @@ TEST(HostileTokens, a_group_reads_back_what_it_accepted) {
     }));
 }
 
-TEST(HostileTokens, more_sessions_than_there_is_room_for_are_read_back) {
-    Twins twins;
+TEST_AT_EACH_LEVEL(HostileTokens, more_sessions_than_there_is_room_for_are_read_back) {
+    Twins twins(level);
     twins.crowd(UserId{2}, limits::sessions_max - 100);
     twins.crowd(UserId{3}, 2000);
     twins.restore();

@@ -39,8 +39,8 @@ struct Failing : GroupFixture {
     uint64_t batches = 0;
 };
 
-TEST(LastError, the_last_one_survives_a_snapshot_and_goes_with_its_dead_letter) {
-    Failing f({.receives_max = 2});
+TEST_AT_EACH_LEVEL(LastError, the_last_one_survives_a_snapshot_and_goes_with_its_dead_letter) {
+    Failing f(level, {.receives_max = 2});
     f.send_many(3);
     for (const Delivery& message : f.receive(3)) f.report(message, 0, message.seq.value == 1 ? "" : "first");
     for (const Delivery& message : f.receive(3)) f.report(message, 0, message.seq.value == 2 ? "second" : "");
@@ -50,8 +50,8 @@ TEST(LastError, the_last_one_survives_a_snapshot_and_goes_with_its_dead_letter) 
     EXPECT_EQ(f.group.errors_of_batch(orders), (std::vector<std::string>{"", "second", "first"}));
 }
 
-TEST(LastError, needs_a_lease_that_stands_and_may_leave_it_as_it_is) {
-    Failing f;
+TEST_AT_EACH_LEVEL(LastError, needs_a_lease_that_stands_and_may_leave_it_as_it_is) {
+    Failing f(level);
     f.send();
     const Delivery message = f.receive(1, 1000).at(0);
     EXPECT_EQ(f.report(message, lease_as_it_is, std::string(limits::last_error_bytes_max, 'e')), ErrorCode::ok);
@@ -66,8 +66,8 @@ TEST(LastError, needs_a_lease_that_stands_and_may_leave_it_as_it_is) {
     EXPECT_EQ(f.receive().size(), 1u);
 }
 
-TEST(LastError, is_charged_to_the_owner_until_its_message_goes) {
-    Failing f;
+TEST_AT_EACH_LEVEL(LastError, is_charged_to_the_owner_until_its_message_goes) {
+    Failing f(level);
     f.send_many(2);
     const std::vector<Delivery> messages = f.receive(2);
     for (const Delivery& message : messages) f.report(message, lease_as_it_is, "why");
@@ -78,8 +78,8 @@ TEST(LastError, is_charged_to_the_owner_until_its_message_goes) {
     EXPECT_EQ(f.group.usage(orders).messages, 0u);
 }
 
-TEST(ChosenRedrive, takes_those_of_its_source_and_error_from_behind_many_others) {
-    Failing f;
+TEST_AT_EACH_LEVEL(ChosenRedrive, takes_those_of_its_source_and_error_from_behind_many_others) {
+    Failing f(level);
     f.send();
     for (int i = 0; i < 3; ++i) f.admit(QueueId{8}, "a", "other", 1000);
     f.admit(QueueId{8}, "a", "chosen");
@@ -94,8 +94,8 @@ TEST(ChosenRedrive, takes_those_of_its_source_and_error_from_behind_many_others)
     EXPECT_TRUE(f.group.transfer_work(orders).redrive_has_message);
 }
 
-TEST(ChosenRedrive, is_refused_in_a_fifo_queue) {
-    Failing f({.fifo = true});
+TEST_AT_EACH_LEVEL(ChosenRedrive, is_refused_in_a_fifo_queue) {
+    Failing f(level, {.fifo = true});
     EXPECT_EQ(error_of(f.apply(orders, StartRedrive{"", 0, {"a"}})), ErrorCode::invalid_argument);
 }
 

@@ -9,8 +9,8 @@ protected:
     static constexpr int64_t lease_ms = 1000;
     static constexpr QueueId dead_letter_queue{8};
 
-    void start(const Attributes& attributes = {}, uint32_t level = lossless_level) {
-        f.group.begin_entry(f.group.index().next(), {}, level);
+    void start(const Attributes& attributes = {}, uint32_t level = newest_level) {
+        f.level = level;
         f.version = f.version.next();
         f.apply(orders, DropQueue{});
         f.set_attributes(attributes);
@@ -32,7 +32,7 @@ protected:
     }
     uint64_t ignored() const { return f.counters().late_deletes_ignored; }
 
-    GroupFixture f;
+    GroupFixture f{old_level};  // until start()
 };
 
 TEST_F(LateReceipts, only_a_delete_that_leaves_its_message_in_the_queue_is_counted) {
@@ -132,7 +132,7 @@ TEST_F(LateReceipts, a_fifo_queue_refuses_them_all) {
 }
 
 TEST_F(LateReceipts, a_group_below_the_lossless_level_keeps_the_released_rules) {
-    start({}, 0);
+    start({}, old_level);
     const Receipt slow = receive_and_outlast();
     EXPECT_EQ(renew(slow, lease_ms), ErrorCode::receipt_stale);
     receive();

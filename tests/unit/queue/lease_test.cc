@@ -6,16 +6,16 @@ namespace {
 
 using Ids = std::vector<uint64_t>;
 
-TEST(Lease, oldest_ready_messages_are_handed_out_first) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Lease, oldest_ready_messages_are_handed_out_first) {
+    GroupFixture f(level);
     for (int i = 0; i < 5; ++i) f.send();
     EXPECT_EQ(seqs(f.receive(2)), (Ids{1, 2}));
     EXPECT_EQ(seqs(f.receive(10)), (Ids{3, 4, 5}));
     EXPECT_TRUE(f.receive(10).empty());
 }
 
-TEST(Lease, delivery_tells_content_times_and_count) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Lease, delivery_tells_content_times_and_count) {
+    GroupFixture f(level);
     Reply sent = f.apply(orders, Send{{SendEntry{f.content(30, 100), 20, -1}}});
     const LogIndex index = f.group.index();
     f.now += 50;
@@ -33,8 +33,8 @@ TEST(Lease, delivery_tells_content_times_and_count) {
     EXPECT_EQ(again.epoch, d.epoch.next());
 }
 
-TEST(Lease, ends_at_its_time_and_not_before) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Lease, ends_at_its_time_and_not_before) {
+    GroupFixture f(level);
     f.send();
     const Delivery d = f.receive(1, 1000).at(0);
     f.now = d.leased_until.ms - 1;
@@ -43,16 +43,16 @@ TEST(Lease, ends_at_its_time_and_not_before) {
     EXPECT_EQ(seqs(f.receive()), (Ids{1}));
 }
 
-TEST(Lease, returned_message_goes_before_fresh_ones) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Lease, returned_message_goes_before_fresh_ones) {
+    GroupFixture f(level);
     for (int i = 0; i < 3; ++i) f.send();
     const auto first = f.receive(2, 1000);
     f.now += 1000;
     EXPECT_EQ(seqs(f.receive(3)), (Ids{1, 2, 3}));
 }
 
-TEST(Lease, time_never_goes_back) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Lease, time_never_goes_back) {
+    GroupFixture f(level);
     f.send();
     f.now += 3'600'000;
     const Delivery d = f.receive(1, 30'000).at(0);
@@ -64,9 +64,9 @@ TEST(Lease, time_never_goes_back) {
     EXPECT_EQ(f.receive().size(), 1u);
 }
 
-TEST(Lease, delete_at_before_and_after_the_end_works_until_redelivery) {
+TEST_AT_EACH_LEVEL(Lease, delete_at_before_and_after_the_end_works_until_redelivery) {
     for (const int64_t offset : {-1, 0, 1}) {
-        GroupFixture f;
+        GroupFixture f(level);
         f.send();
         const Delivery d = f.receive(1, 1000).at(0);
         f.now = d.leased_until.ms + offset;
@@ -76,8 +76,8 @@ TEST(Lease, delete_at_before_and_after_the_end_works_until_redelivery) {
     }
 }
 
-TEST(Lease, stale_receipt_deletes_nothing_and_succeeds) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Lease, stale_receipt_deletes_nothing_and_succeeds) {
+    GroupFixture f(level);
     f.send();
     const Delivery old = f.receive(1, 1000).at(0);
     f.now += 1000;
@@ -91,8 +91,8 @@ TEST(Lease, stale_receipt_deletes_nothing_and_succeeds) {
     EXPECT_EQ(f.counters().deleted, 1u);
 }
 
-TEST(Lease, foreign_receipts_are_invalid) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Lease, foreign_receipts_are_invalid) {
+    GroupFixture f(level);
     f.send();
     const Delivery d = f.receive().at(0);
     for (Receipt r : {Receipt{QueueId{8}, d.seq, d.epoch}, Receipt{orders, MessageSeq{2}, d.epoch},
@@ -103,8 +103,8 @@ TEST(Lease, foreign_receipts_are_invalid) {
     EXPECT_EQ(f.counters().leased, 1u);
 }
 
-TEST(Lease, visibility_range_is_checked) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Lease, visibility_range_is_checked) {
+    GroupFixture f(level);
     f.send();
     EXPECT_EQ(error_of(f.receive_reply(1, -2)), ErrorCode::invalid_argument);
     EXPECT_EQ(error_of(f.receive_reply(1, 43'200'001)), ErrorCode::invalid_argument);
@@ -114,8 +114,8 @@ TEST(Lease, visibility_range_is_checked) {
     EXPECT_EQ(f.counters().leased, 1u);
 }
 
-TEST(Lease, of_no_time_leaves_the_message_ready_with_its_count_raised) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Lease, of_no_time_leaves_the_message_ready_with_its_count_raised) {
+    GroupFixture f(level);
     f.send();
     const Delivery first = f.receive(10, 0).at(0);
     EXPECT_EQ(f.counters().ready, 1u);
@@ -128,8 +128,8 @@ TEST(Lease, of_no_time_leaves_the_message_ready_with_its_count_raised) {
     EXPECT_EQ(f.counters().deleted, 1u);
 }
 
-TEST(ChangeVisibility, extends_shortens_and_releases) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(ChangeVisibility, extends_shortens_and_releases) {
+    GroupFixture f(level);
     f.send();
     Delivery d = f.receive(1, 1000).at(0);
     f.now += 999;
@@ -147,8 +147,8 @@ TEST(ChangeVisibility, extends_shortens_and_releases) {
     EXPECT_EQ(f.receive(1).at(0).receive_count, 4u);
 }
 
-TEST(ChangeVisibility, only_a_lease_that_stands_can_be_changed) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(ChangeVisibility, only_a_lease_that_stands_can_be_changed) {
+    GroupFixture f(level);
     f.send();
     const Delivery d = f.receive(1, 1000).at(0);
     f.now += 1000;
@@ -157,9 +157,9 @@ TEST(ChangeVisibility, only_a_lease_that_stands_can_be_changed) {
     EXPECT_EQ(f.change(f.receipt(d), 5000), ErrorCode::receipt_stale);
 }
 
-TEST(ChangeVisibility, total_is_at_most_twelve_hours_from_the_receive) {
+TEST_AT_EACH_LEVEL(ChangeVisibility, total_is_at_most_twelve_hours_from_the_receive) {
     constexpr int64_t twelve_hours = 43'200'000;
-    GroupFixture f;
+    GroupFixture f(level);
     f.send();
     const Delivery d = f.receive(1, 60'000).at(0);
     f.now += 10;
@@ -169,10 +169,10 @@ TEST(ChangeVisibility, total_is_at_most_twelve_hours_from_the_receive) {
     EXPECT_EQ(f.change(f.receipt(d), twelve_hours - 10), ErrorCode::ok);
 }
 
-TEST(LeasedLimit, is_an_error_only_when_nothing_can_be_handed_out) {
+TEST_AT_EACH_LEVEL(LeasedLimit, is_an_error_only_when_nothing_can_be_handed_out) {
     Attributes a;
     a.leased_messages_max = 3;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     for (int i = 0; i < 5; ++i) f.send();
     const auto two = f.receive(2);
     EXPECT_EQ(f.receive(10).size(), 1u);
@@ -185,8 +185,8 @@ TEST(LeasedLimit, is_an_error_only_when_nothing_can_be_handed_out) {
     EXPECT_EQ(seqs(f.receive(10)), (Ids{4}));
 }
 
-TEST(Receive, bytes_bound_the_batch_but_one_message_always_fits) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Receive, bytes_bound_the_batch_but_one_message_always_fits) {
+    GroupFixture f(level);
     f.send(100);
     f.send(100);
     f.send(100);

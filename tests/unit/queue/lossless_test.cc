@@ -8,11 +8,10 @@ namespace {
 constexpr QueueId other_queue{8};
 constexpr int64_t one_minute_ms = 60'000;
 
-class QueueRules : public testing::TestWithParam<bool> {
+class QueueRules : public testing::TestWithParam<uint32_t> {
 protected:
-    static bool lossless() { return GetParam(); }
+    static bool lossless() { return GetParam() >= lossless_level; }
     void start(const Attributes& attributes) {
-        if (lossless()) f.group.begin_entry(f.group.index().next(), {}, lossless_level);
         f.version = f.version.next();
         f.apply(orders, DropQueue{});
         f.set_attributes(attributes);
@@ -44,14 +43,13 @@ protected:
         return std::get<SendReply>(f.apply(orders, std::move(batch)).result).results;
     }
 
-    GroupFixture f;
+    GroupFixture f{GetParam()};
     uint64_t batches = 0;
     uint64_t ids = 0;
 };
 using Live = std::vector<uint64_t>;
 
-INSTANTIATE_TEST_SUITE_P(Level, QueueRules, testing::Bool(),
-                         [](const auto& one) { return one.param ? "lossless" : "released"; });
+INSTANTIATE_AT_EACH_LEVEL(QueueRules);
 
 TEST_P(QueueRules, a_transfer_waits_for_room_in_a_queue_that_drops) {
     start({.queue_messages_max = 3, .overflow = Overflow::drop_oldest});

@@ -21,7 +21,7 @@ std::string joined(const std::vector<Buffer>& chunks) {
 
 class History {
 public:
-    explicit History(bool lossless) : model_(lossless), level_(lossless ? lossless_level : 0) {}
+    explicit History(bool lossless) : model_(lossless), level_(lossless ? newest_level : old_level) {}
 
     void step(const Step& s) {
         advance(s[3]);

@@ -14,7 +14,7 @@ ErrorCode at(GroupFixture& f, uint64_t version, decltype(Command::operation) ope
     return error_of(reply);
 }
 
-struct Relocation : testing::Test {
+struct Relocation : testing::TestWithParam<uint32_t> {
     Relocation() {
         b.group = GroupState();
         for (size_t i = 0; i < 1000; ++i) a.contents[i] = b.contents[i] = static_cast<char>('a' + i % 26);
@@ -52,12 +52,13 @@ struct Relocation : testing::Test {
     }
 
     static constexpr size_t image_offset = 4096;
-    GroupFixture a;
-    GroupFixture b;
+    GroupFixture a{GetParam()};
+    GroupFixture b{GetParam()};
 };
+INSTANTIATE_AT_EACH_LEVEL(Relocation);
 
-TEST_F(Relocation, the_count_of_ignored_late_deletes_moves_with_the_queue) {
-    a.group.begin_entry(a.group.index().next(), {}, lossless_level);
+TEST_P(Relocation, the_count_of_ignored_late_deletes_moves_with_the_queue) {
+    a.level = newest_level;  // the move raises the other group's level, too
     a.send();
     const Delivery first = a.receive(1, 0).at(0);
     a.receive();
@@ -68,7 +69,7 @@ TEST_F(Relocation, the_count_of_ignored_late_deletes_moves_with_the_queue) {
     EXPECT_EQ(b.counters().late_deletes_ignored, 2u);
 }
 
-TEST_F(Relocation, messages_leases_delays_and_counts_arrive_as_they_were) {
+TEST_P(Relocation, messages_leases_delays_and_counts_arrive_as_they_were) {
     a.send(3);
     a.send(0);
     a.send(7, 5000);
@@ -90,7 +91,7 @@ TEST_F(Relocation, messages_leases_delays_and_counts_arrive_as_they_were) {
     EXPECT_EQ(a.group.take_dead_bodies().size(), 4u);
 }
 
-TEST_F(Relocation, an_image_takes_over_the_bodies_of_its_precopy_and_frees_the_others) {
+TEST_P(Relocation, an_image_takes_over_the_bodies_of_its_precopy_and_frees_the_others) {
     a.send(3);
     a.send(0);
     a.send(7);
@@ -113,7 +114,7 @@ TEST_F(Relocation, an_image_takes_over_the_bodies_of_its_precopy_and_frees_the_o
     EXPECT_EQ(b.group.take_dead_bodies(), (std::vector<BodyRef>{{ahead, end_of(precopy) - 10, 3}}));
 }
 
-TEST_F(Relocation, an_image_is_refused_without_the_precopy_that_it_needs) {
+TEST_P(Relocation, an_image_is_refused_without_the_precopy_that_it_needs) {
     a.send(3);
     const std::string early = precopy_of(a);
     a.send(4);
@@ -128,12 +129,12 @@ TEST_F(Relocation, an_image_is_refused_without_the_precopy_that_it_needs) {
     EXPECT_EQ(b.group.closed_by(orders), CatalogueVersion(10));
 }
 
-TEST_F(Relocation, an_image_whose_contents_do_not_fit_its_messages_or_its_precopy_is_refused) {
-    GroupFixture empty;
+TEST_P(Relocation, an_image_whose_contents_do_not_fit_its_messages_or_its_precopy_is_refused) {
+    GroupFixture empty(GetParam());
     ASSERT_EQ(at(empty, 10, SealQueue{}), ok);
     EXPECT_EQ(adopt(b, image_of(empty) + "x", 10), ErrorCode::corrupt);
 
-    GroupFixture other;
+    GroupFixture other(GetParam());
     other.send(4);
     a.send(3);
     const std::string precopy = precopy_of(a);
@@ -147,7 +148,7 @@ TEST_F(Relocation, an_image_whose_contents_do_not_fit_its_messages_or_its_precop
     EXPECT_EQ(adopt(b, image_of(a, 2), 10), ok);
 }
 
-TEST_F(Relocation, a_precopy_counts_for_the_owner_of_its_queue) {
+TEST_P(Relocation, a_precopy_counts_for_the_owner_of_its_queue) {
     a.version = a.version.next();
     ASSERT_EQ(error_of(a.apply(orders, EnsureQueue{{}, {}, alice})), ok);
     a.send(3);
@@ -155,7 +156,7 @@ TEST_F(Relocation, a_precopy_counts_for_the_owner_of_its_queue) {
     EXPECT_EQ(b.group.usage(alice), (Usage{1, 3}));
 }
 
-TEST_F(Relocation, a_precopy_outlasts_earlier_decisions_replaces_no_image_and_goes_if_the_queue_stays) {
+TEST_P(Relocation, a_precopy_outlasts_earlier_decisions_replaces_no_image_and_goes_if_the_queue_stays) {
     a.send(3);
     const std::string precopy = precopy_of(a);
     EXPECT_EQ(adopt(b, precopy, 1), ErrorCode::stale_catalogue);  // it would count as open
@@ -176,7 +177,7 @@ TEST_F(Relocation, a_precopy_outlasts_earlier_decisions_replaces_no_image_and_go
     EXPECT_EQ(b.receive(10).size(), 2u);
 }
 
-TEST_F(Relocation, only_an_open_queue_that_may_move_has_a_precopy) {
+TEST_P(Relocation, only_an_open_queue_that_may_move_has_a_precopy) {
     a.send_many(limits::moved_messages_max + 1, 1);
     EXPECT_FALSE(a.group.precopy_of(orders, first_move));
     a.remove(a.receipt(a.receive().at(0)));
@@ -187,7 +188,7 @@ TEST_F(Relocation, only_an_open_queue_that_may_move_has_a_precopy) {
     EXPECT_FALSE(b.group.precopy_of(orders, first_move));
 }
 
-TEST_F(Relocation, a_move_that_was_given_up_gets_no_precopy_and_the_next_move_gets_one) {
+TEST_P(Relocation, a_move_that_was_given_up_gets_no_precopy_and_the_next_move_gets_one) {
     a.send(3);
     ASSERT_EQ(at(a, 11, EnsureQueue{}), ok);  // a change of the record does not end the move
     const std::string in_time = precopy_of(a);
@@ -200,7 +201,7 @@ TEST_F(Relocation, a_move_that_was_given_up_gets_no_precopy_and_the_next_move_ge
     EXPECT_EQ(b.group.queue_count(), 0u);
 }
 
-TEST_F(Relocation, a_closed_queue_answers_nobody_and_time_does_not_pass_in_it) {
+TEST_P(Relocation, a_closed_queue_answers_nobody_and_time_does_not_pass_in_it) {
     ASSERT_EQ(error_of(send(a, token(1))), ok);
     a.receive(1, 100);
     (void)a.group.take_dropped_queues();
@@ -221,7 +222,7 @@ TEST_F(Relocation, a_closed_queue_answers_nobody_and_time_does_not_pass_in_it) {
     EXPECT_TRUE(a.group.has_queue(orders));
 }
 
-TEST_F(Relocation, a_token_counts_once_in_both_groups) {
+TEST_P(Relocation, a_token_counts_once_in_both_groups) {
     ASSERT_EQ(error_of(send(a, token(1))), ok);
     ASSERT_EQ(error_of(send(a, token(2, 2))), ok);
     move(a, b, 10);
@@ -235,7 +236,7 @@ TEST_F(Relocation, a_token_counts_once_in_both_groups) {
     EXPECT_EQ(error_of(send(a, third)), ErrorCode::needs_attributes);
 }
 
-TEST_F(Relocation, a_session_that_the_old_group_has_forgotten_is_not_applied_again) {
+TEST_P(Relocation, a_session_that_the_old_group_has_forgotten_is_not_applied_again) {
     GroupBounds one_session;
     one_session.sessions.sessions_max = 1;
     a.group = GroupState(one_session);
@@ -253,7 +254,7 @@ TEST_F(Relocation, a_session_that_the_old_group_has_forgotten_is_not_applied_aga
     EXPECT_TRUE(b.apply(QueueId(8), Purge{}, token(1)).repeated);
 }
 
-TEST_F(Relocation, a_session_that_was_forgotten_and_came_back_keeps_its_floor) {
+TEST_P(Relocation, a_session_that_was_forgotten_and_came_back_keeps_its_floor) {
     GroupBounds one_session;
     one_session.sessions.sessions_max = 1;
     a.group = GroupState(one_session);
@@ -266,7 +267,7 @@ TEST_F(Relocation, a_session_that_was_forgotten_and_came_back_keeps_its_floor) {
     EXPECT_EQ(error_of(send(b, first)), ErrorCode::session_expired);
 }
 
-TEST_F(Relocation, expired_sessions_take_no_places_in_the_new_group) {
+TEST_P(Relocation, expired_sessions_take_no_places_in_the_new_group) {
     GroupBounds one_session;
     one_session.sessions.sessions_max = 1;
     b.group = GroupState(one_session);
@@ -282,7 +283,7 @@ TEST_F(Relocation, expired_sessions_take_no_places_in_the_new_group) {
     EXPECT_EQ(error_of(send(b, expired)), ErrorCode::session_expired);
 }
 
-TEST_F(Relocation, a_queue_is_unused_once_it_is_empty_and_its_tokens_have_expired) {
+TEST_P(Relocation, a_queue_is_unused_once_it_is_empty_and_its_tokens_have_expired) {
     const auto unused = [this](uint64_t version) {
         EXPECT_EQ(at(a, version, SealQueue{}), ok);
         const bool is = a.group.image_of(orders).value().unused;
@@ -298,7 +299,7 @@ TEST_F(Relocation, a_queue_is_unused_once_it_is_empty_and_its_tokens_have_expire
     EXPECT_TRUE(unused(30));
 }
 
-TEST_F(Relocation, late_commands_of_an_earlier_move_change_nothing) {
+TEST_P(Relocation, late_commands_of_an_earlier_move_change_nothing) {
     a.send();
     ASSERT_EQ(at(a, 10, SealQueue{}), ok);
     const std::string image = image_of(a);
@@ -315,7 +316,7 @@ TEST_F(Relocation, late_commands_of_an_earlier_move_change_nothing) {
     EXPECT_EQ(a.receive(10).size(), 2u);
 }
 
-TEST_F(Relocation, a_group_adopts_only_once_its_time_has_reached_that_of_the_queue) {
+TEST_P(Relocation, a_group_adopts_only_once_its_time_has_reached_that_of_the_queue) {
     a.now += 1;
     ASSERT_EQ(at(a, 10, SealQueue{}), ok);
     EXPECT_EQ(adopt(b, image_of(a), 10), ErrorCode::overloaded);
@@ -325,13 +326,13 @@ TEST_F(Relocation, a_group_adopts_only_once_its_time_has_reached_that_of_the_que
     EXPECT_EQ(b.group.closed_by(orders), CatalogueVersion(10));
 }
 
-TEST_F(Relocation, a_queue_beyond_either_limit_stays_open) {
+TEST_P(Relocation, a_queue_beyond_either_limit_stays_open) {
     a.send_many(limits::moved_messages_max + 1, 1);
     EXPECT_EQ(at(a, 10, SealQueue{}), ErrorCode::over_limit);
     a.remove(a.receipt(a.receive().at(0)));
     EXPECT_EQ(at(a, 10, SealQueue{}), ok);
 
-    GroupFixture large;
+    GroupFixture large(GetParam());
     large.send(1);
     large.send_many(limits::moved_bytes_max / 4096, 4096);
     EXPECT_EQ(at(large, 10, SealQueue{}), ErrorCode::over_limit);
@@ -340,7 +341,7 @@ TEST_F(Relocation, a_queue_beyond_either_limit_stays_open) {
     EXPECT_TRUE(large.group.image_of(orders).has_value());
 }
 
-TEST_F(Relocation, too_many_remembered_replies_make_no_image) {
+TEST_P(Relocation, too_many_remembered_replies_make_no_image) {
     const ChangeVisibility invalid{std::vector<VisibilityChange>(limits::batch_entries_max)};
     for (uint64_t n = 0; n < limits::queue_image_bytes_max / limits::batch_entries_max; ++n) {
         a.entry();
@@ -350,7 +351,7 @@ TEST_F(Relocation, too_many_remembered_replies_make_no_image) {
     EXPECT_EQ(a.group.image_of(orders).error().code, ErrorCode::over_limit);
 }
 
-TEST_F(Relocation, a_damaged_image_is_refused_or_valid) {
+TEST_P(Relocation, a_damaged_image_is_refused_or_valid) {
     ASSERT_EQ(error_of(send(a, token(1))), ok);
     ASSERT_EQ(at(a, 10, SealQueue{}), ok);
     const std::string image = image_of(a);
@@ -364,7 +365,7 @@ TEST_F(Relocation, a_damaged_image_is_refused_or_valid) {
     }
 }
 
-TEST_F(Relocation, a_snapshot_keeps_closed_copies_homes_and_that_a_copy_was_dropped) {
+TEST_P(Relocation, a_snapshot_keeps_closed_copies_homes_and_that_a_copy_was_dropped) {
     a.send();
     move(a, b, 10);
     ASSERT_EQ(at(b, 20, SealQueue{}), ok);

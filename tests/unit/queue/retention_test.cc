@@ -10,8 +10,8 @@ Attributes retention(int64_t ms) {
     return a;
 }
 
-TEST(Retention, message_is_gone_at_its_age_and_not_before) {
-    GroupFixture f(retention(60'000));
+TEST_AT_EACH_LEVEL(Retention, message_is_gone_at_its_age_and_not_before) {
+    GroupFixture f(level, retention(60'000));
     f.send();
     f.send();
     f.now += 59'999;
@@ -24,21 +24,24 @@ TEST(Retention, message_is_gone_at_its_age_and_not_before) {
     EXPECT_EQ(f.group.next_deadline(), ClusterTime::never());
 }
 
-TEST(Retention, leased_and_delayed_messages_expire_as_well) {
-    GroupFixture f(retention(60'000));
+TEST_AT_EACH_LEVEL(Retention, leased_and_delayed_messages_expire_as_well) {
+    GroupFixture f(level, retention(60'000));
     f.send();
-    f.send(10, 120'000);
+    EXPECT_EQ(f.send(10, 120'000).error, level == old_level ? ErrorCode::ok : ErrorCode::invalid_argument);
+    f.apply(orders, Send{.entries = {{f.content(10), 10, 120'000}}, .may_expire_unseen = true});  // as over SQS
+    const uint64_t delayed = level == old_level ? 2 : 1;
+    EXPECT_EQ(f.counters().delayed, delayed);
     const Delivery d = f.receive(1, 3'600'000).at(0);
     f.now += 60'000;
     EXPECT_EQ(f.change(f.receipt(d), 1000), ErrorCode::receipt_stale);
     EXPECT_EQ(f.remove(f.receipt(d)), ErrorCode::ok);
-    EXPECT_EQ(f.counters().expired, 2u);
+    EXPECT_EQ(f.counters().expired, 1 + delayed);
     EXPECT_EQ(f.counters().deleted, 0u);
     EXPECT_EQ(f.counters().live(), 0u);
 }
 
-TEST(Retention, lowering_it_takes_old_and_new_messages) {
-    GroupFixture f(retention(1'000'000));
+TEST_AT_EACH_LEVEL(Retention, lowering_it_takes_old_and_new_messages) {
+    GroupFixture f(level, retention(1'000'000));
     f.send();
     const Delivery d = f.receive(1, 900'000).at(0);
     f.now += 100'000;
@@ -52,8 +55,8 @@ TEST(Retention, lowering_it_takes_old_and_new_messages) {
     EXPECT_EQ(f.group.next_deadline().ms, f.now + 60'000);
 }
 
-TEST(Retention, raising_it_keeps_what_is_there) {
-    GroupFixture f(retention(60'000));
+TEST_AT_EACH_LEVEL(Retention, raising_it_keeps_what_is_there) {
+    GroupFixture f(level, retention(60'000));
     f.send();
     f.now += 59'999;
     f.set_attributes(retention(120'000));
@@ -63,8 +66,8 @@ TEST(Retention, raising_it_keeps_what_is_there) {
     EXPECT_TRUE(f.receive(1, 0).empty());
 }
 
-TEST(Retention, sweep_is_sliced_and_what_waits_is_out_of_sight) {
-    GroupFixture f(retention(60'000));
+TEST_AT_EACH_LEVEL(Retention, sweep_is_sliced_and_what_waits_is_out_of_sight) {
+    GroupFixture f(level, retention(60'000));
     f.send_many(2500);
     f.now += 60'000;
     f.send();
@@ -82,10 +85,10 @@ TEST(Retention, sweep_is_sliced_and_what_waits_is_out_of_sight) {
     EXPECT_GT(f.group.next_deadline().ms, f.now);
 }
 
-TEST(Retention, expired_messages_do_not_fill_a_queue) {
+TEST_AT_EACH_LEVEL(Retention, expired_messages_do_not_fill_a_queue) {
     Attributes a = retention(60'000);
     a.queue_messages_max = 1500;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     f.send_many(1500);
     EXPECT_EQ(f.send().error, ErrorCode::queue_full);
     f.now += 60'000;
@@ -97,8 +100,8 @@ TEST(Retention, expired_messages_do_not_fill_a_queue) {
     f.group.check_invariants();
 }
 
-TEST(Retention, one_old_message_keeps_little_memory) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Retention, one_old_message_keeps_little_memory) {
+    GroupFixture f(level);
     f.send();
     const Delivery stuck = f.receive(1, 43'200'000).at(0);
     const uint64_t before = f.group.memory_bytes();

@@ -7,11 +7,12 @@ namespace {
 
 constexpr int64_t two_minutes_ms = 120'000;
 
-// A group at lossless_level that does not check its invariants after every command, since it gets very many.
+// A group that does not check its invariants after every command, since it gets very many.
 struct SdkGroup : GroupFixture {
-    explicit SdkGroup(const GroupBounds& bounds = {}, uint32_t level = lossless_level, bool has_queue = true) {
+    explicit SdkGroup(const GroupBounds& bounds = {}, uint32_t feature_level = newest_level, bool has_queue = true)
+        : GroupFixture(feature_level) {
         group = GroupState(bounds);
-        group.begin_entry(LogIndex{1}, ClusterTime{now}, level);
+        entry();
         if (has_queue) ensure(orders, {});
     }
     // Each attempt has a new expiry.
@@ -72,7 +73,7 @@ struct SdkGroup : GroupFixture {
     }
 };
 
-SdkGroup empty_group(const GroupBounds& bounds = {}) { return SdkGroup(bounds, lossless_level, false); }
+SdkGroup empty_group(const GroupBounds& bounds = {}) { return SdkGroup(bounds, newest_level, false); }
 MessageSeq first_number(const Reply& reply) { return std::get<SendReply>(reply.result).results.at(0).seq; }
 
 TEST(SdkCalls, four_minutes_at_a_thousand_calls_a_second_survive_a_snapshot_and_a_move) {
@@ -229,19 +230,19 @@ TEST(SdkCalls, a_repeated_purge_tells_the_record_version_of_its_first_attempt) {
 }
 
 TEST(SdkCalls, below_the_level_a_call_is_a_session_and_stays_one) {
-    SdkGroup flagged({}, 0);
-    SdkGroup plain({}, 0);
+    SdkGroup flagged({}, old_level);
+    SdkGroup plain({}, old_level);
     Token token = flagged.attempt(1);
     flagged.call(token, flagged.messages());
     token.sdk_call = false;
     plain.call(token, plain.messages());
     EXPECT_EQ(flagged.group.state_hash(), plain.group.state_hash());
-    plain.group.begin_entry(plain.group.index().next(), {}, lossless_level);
+    plain.level = newest_level;
     EXPECT_TRUE(plain.call(plain.attempt(1), plain.messages()).repeated);
 }
 
 TEST(SdkCalls, a_trace_header_does_not_count_toward_the_maximum_message_size) {
-    for (const uint32_t level : {uint32_t{0}, lossless_level}) {
+    for (const uint32_t level : tested_levels) {
         SdkGroup f({}, level);
         f.set_attributes({.message_bytes_max = 1024});
         const auto result = [&f](uint32_t body_bytes, const std::string& attributes) {
@@ -251,7 +252,7 @@ TEST(SdkCalls, a_trace_header_does_not_count_toward_the_maximum_message_size) {
         };
         const std::string own("\1\0\0\1\0\0kv", 8);
         const std::string trace("\4\15\0\6\0\0AWSTraceHeaderRoot=1", 26);
-        EXPECT_EQ(result(1016, own + trace), level == 0 ? ErrorCode::message_too_large : ErrorCode::ok);
+        EXPECT_EQ(result(1016, own + trace), level == old_level ? ErrorCode::message_too_large : ErrorCode::ok);
         EXPECT_EQ(result(1017, own + trace), ErrorCode::message_too_large);
         EXPECT_EQ(result(1016, trace + own), ErrorCode::message_too_large);
     }

@@ -7,10 +7,10 @@ namespace {
 
 using Ids = std::vector<uint64_t>;
 
-TEST(Send, message_size_is_bounded_by_the_attribute) {
+TEST_AT_EACH_LEVEL(Send, message_size_is_bounded_by_the_attribute) {
     Attributes a;
     a.message_bytes_max = 2000;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     EXPECT_EQ(f.send(2000).error, ErrorCode::ok);
     const SendResult refused = f.send(2001);
     EXPECT_EQ(refused.error, ErrorCode::message_too_large);
@@ -20,10 +20,10 @@ TEST(Send, message_size_is_bounded_by_the_attribute) {
     EXPECT_EQ(f.counters().sent, 2u);
 }
 
-TEST(Send, entries_of_a_batch_are_judged_one_by_one) {
+TEST_AT_EACH_LEVEL(Send, entries_of_a_batch_are_judged_one_by_one) {
     Attributes a;
     a.message_bytes_max = 1024;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     Send batch;
     for (const auto& [size, body] : {std::pair{10u, 10u}, {1025u, 0u}, {5u, 6u}, {7u, 0u}}) {
         batch.entries.push_back({f.content(size), body, -1});
@@ -45,8 +45,8 @@ TEST(Send, entries_of_a_batch_are_judged_one_by_one) {
     }
 }
 
-TEST(Send, batches_are_bounded) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Send, batches_are_bounded) {
+    GroupFixture f(level);
     EXPECT_EQ(error_of(f.apply(orders, Send{})), ErrorCode::batch_empty);
     Send batch;
     batch.entries.assign(1000, SendEntry{f.content(1), 1, -1});
@@ -63,10 +63,10 @@ TEST(Send, batches_are_bounded) {
     EXPECT_EQ(error_of(f.apply(orders, many)), ErrorCode::batch_too_large);
 }
 
-TEST(Send, delay_ends_at_its_time) {
+TEST_AT_EACH_LEVEL(Send, delay_ends_at_its_time) {
     Attributes a;
     a.delay_ms = 500;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     f.send();
     f.send(10, 0);
     f.send(10, 1000);
@@ -80,10 +80,10 @@ TEST(Send, delay_ends_at_its_time) {
     EXPECT_EQ(seqs(f.receive(10, 0)), (Ids{1, 2, 3}));
 }
 
-TEST(FullQueue, count_is_exact_and_never_overshot) {
+TEST_AT_EACH_LEVEL(FullQueue, count_is_exact_and_never_overshot) {
     Attributes a;
     a.queue_messages_max = 3;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     for (int i = 0; i < 3; ++i) EXPECT_EQ(f.send().error, ErrorCode::ok);
     const SendResult refused = f.send();
     EXPECT_EQ(refused.error, ErrorCode::queue_full);
@@ -95,12 +95,12 @@ TEST(FullQueue, count_is_exact_and_never_overshot) {
     EXPECT_EQ(f.send().seq.value, 4u);
 }
 
-TEST(FullQueue, a_refusal_is_known_beforehand_if_nothing_would_change) {
+TEST_AT_EACH_LEVEL(FullQueue, a_refusal_is_known_beforehand_if_nothing_would_change) {
     Attributes a;
     a.queue_bytes_max = 100;
     a.message_bytes_max = 1024;
     a.retention_ms = 60'000;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     const auto refused = [&f](std::vector<size_t> sizes, int64_t later_ms = 0) {
         Send batch;
         for (const size_t size : sizes) batch.entries.push_back({f.content(size), 0, -1});
@@ -120,10 +120,10 @@ TEST(FullQueue, a_refusal_is_known_beforehand_if_nothing_would_change) {
     EXPECT_FALSE(f.group.refusal(QueueId(99), Send{}, ClusterTime{f.now}).has_value());
 }
 
-TEST(FullQueue, bytes_are_exact_and_never_overshot) {
+TEST_AT_EACH_LEVEL(FullQueue, bytes_are_exact_and_never_overshot) {
     Attributes a;
     a.queue_bytes_max = 100;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     EXPECT_EQ(f.send(60).error, ErrorCode::ok);
     const SendResult refused = f.send(41);
     EXPECT_EQ(refused.error, ErrorCode::queue_full);
@@ -133,33 +133,35 @@ TEST(FullQueue, bytes_are_exact_and_never_overshot) {
     EXPECT_EQ(f.counters().live_bytes, 100u);
 }
 
-TEST(DropOldest, drops_ready_then_delayed_and_never_leased_messages) {
+TEST_AT_EACH_LEVEL(DropOldest, drops_the_oldest_messages_but_never_leased_ones) {
     Attributes a;
     a.queue_messages_max = 4;
     a.overflow = Overflow::drop_oldest;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     f.send();
     f.send(10, 60'000);
     f.send();
     f.send();
     EXPECT_EQ(seqs(f.receive(1)), (Ids{1}));
     f.send();
-    f.send();  // messages 3 and 4 are gone now
+    f.send();
+    // Messages 2 and 3 are gone now. The old rule drops ready messages before delayed ones, so 3 and 4.
+    const bool is_old = level == old_level;
     EXPECT_EQ(f.counters().dropped, 2u);
-    EXPECT_EQ(f.counters().delayed, 1u);
-    EXPECT_EQ(seqs(f.receive(2)), (Ids{5, 6}));
-    EXPECT_EQ(f.send().seq.value, 7u);  // it replaces the delayed message
+    EXPECT_EQ(f.counters().delayed, is_old ? 1u : 0u);
+    EXPECT_EQ(seqs(f.receive(2)), (is_old ? Ids{5, 6} : Ids{4, 5}));
+    EXPECT_EQ(f.send().seq.value, 7u);  // it replaces the only message that is not leased
     EXPECT_EQ(f.counters().delayed, 0u);
     EXPECT_EQ(seqs(f.receive(1)), (Ids{7}));
     EXPECT_EQ(f.send().error, ErrorCode::queue_full);
     EXPECT_EQ(f.counters().dropped, 3u);
 }
 
-TEST(DropOldest, a_refused_send_drops_nothing) {
+TEST_AT_EACH_LEVEL(DropOldest, a_refused_send_drops_nothing) {
     Attributes a;
     a.queue_bytes_max = 100;
     a.overflow = Overflow::drop_oldest;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     f.send(50);
     f.receive(1);
     f.send(40);
@@ -171,11 +173,11 @@ TEST(DropOldest, a_refused_send_drops_nothing) {
 }
 
 // Each message of an entry may replace only a few others, and there is a limit for the whole entry.
-TEST(DropOldest, one_large_message_does_not_make_a_million_small_ones_go_at_once) {
+TEST_AT_EACH_LEVEL(DropOldest, one_large_message_does_not_make_a_million_small_ones_go_at_once) {
     Attributes a;
     a.queue_bytes_max = 1000;
     a.overflow = Overflow::drop_oldest;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     ASSERT_EQ(GroupBounds{}.removals_per_entry_max, 32'768u) << "docs/concepts/guarantees.md names this number";
     ASSERT_EQ(GroupBounds{}.removals_per_message_min, 4u) << "logs that were written already depend on it";
     f.send_many(2 * GroupBounds{}.removals_per_entry_max + 1000, 0);
@@ -188,11 +190,11 @@ TEST(DropOldest, one_large_message_does_not_make_a_million_small_ones_go_at_once
     EXPECT_EQ(f.counters().live(), 1u);
 }
 
-TEST(DropOldest, another_queue_finds_room_in_an_entry_that_has_removed_much) {
+TEST_AT_EACH_LEVEL(DropOldest, another_queue_finds_room_in_an_entry_that_has_removed_much) {
     Attributes a;
     a.queue_bytes_max = 1000;
     a.overflow = Overflow::drop_oldest;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     f.ensure(QueueId{8}, a);
     f.send_many(2 * GroupBounds{}.removals_per_entry_max, 0);
     f.send(1000);
@@ -206,11 +208,11 @@ TEST(DropOldest, another_queue_finds_room_in_an_entry_that_has_removed_much) {
     EXPECT_EQ(send(QueueId{8}, 1000), ErrorCode::ok);
 }
 
-TEST(DropOldest, all_messages_of_an_entry_together_make_no_more_go_than_one) {
+TEST_AT_EACH_LEVEL(DropOldest, all_messages_of_an_entry_together_make_no_more_go_than_one) {
     Attributes a;
     a.queue_bytes_max = 1000;
     a.overflow = Overflow::drop_oldest;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     f.send_many(4 * GroupBounds{}.removals_per_entry_max, 0);
     f.send(1000);
     f.entry();
@@ -221,10 +223,10 @@ TEST(DropOldest, all_messages_of_an_entry_together_make_no_more_go_than_one) {
     EXPECT_LE(f.counters().dropped, GroupBounds{}.removals_per_entry_max + 2 * GroupBounds{}.removals_per_message_min);
 }
 
-TEST(DropOldest, lowering_the_maximum_trims_in_slices) {
+TEST_AT_EACH_LEVEL(DropOldest, lowering_the_maximum_trims_in_slices) {
     Attributes a;
     a.overflow = Overflow::drop_oldest;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     f.send_many(2600);
     a.queue_messages_max = 100;
     f.set_attributes(a);
@@ -241,10 +243,10 @@ TEST(DropOldest, lowering_the_maximum_trims_in_slices) {
     EXPECT_EQ(f.counters().ready, 100u);
 }
 
-TEST(DropOldest, trimming_waits_for_leased_messages_without_work_left) {
+TEST_AT_EACH_LEVEL(DropOldest, trimming_waits_for_leased_messages_without_work_left) {
     Attributes a;
     a.overflow = Overflow::drop_oldest;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     f.send_many(5);
     f.receive(5, 1000);
     a.queue_messages_max = 2;

@@ -12,8 +12,8 @@ Token token(const GroupFixture& f, uint64_t seq, uint64_t acked_below = 0) {
 
 const Error& error_in(const Reply& reply) { return std::get<Error>(reply.result); }
 
-TEST(Token, repeated_send_stores_once_and_gives_the_first_reply) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, repeated_send_stores_once_and_gives_the_first_reply) {
+    GroupFixture f(level);
     const Token t = token(f, 1);
     EXPECT_EQ(f.send(10, -1, t).seq.value, 1u);
     EXPECT_EQ(f.send(10, -1, t).seq.value, 1u);
@@ -21,8 +21,8 @@ TEST(Token, repeated_send_stores_once_and_gives_the_first_reply) {
     EXPECT_EQ(f.send(10, -1, token(f, 2)).seq.value, 2u);
 }
 
-TEST(Token, repeated_receive_gives_what_is_still_leased_under_the_same_epoch) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, repeated_receive_gives_what_is_still_leased_under_the_same_epoch) {
+    GroupFixture f(level);
     f.send_many(4);
     const Token t = token(f, 1);
     const auto first = std::get<ReceiveReply>(f.receive_reply(4, 1000, t).result).deliveries;
@@ -42,8 +42,8 @@ TEST(Token, repeated_receive_gives_what_is_still_leased_under_the_same_epoch) {
     EXPECT_EQ(seqs(std::get<ReceiveReply>(f.receive_reply(4, 1000, t).result).deliveries), (std::vector<uint64_t>{3}));
 }
 
-TEST(Token, repeated_delete_and_change_and_purge_take_effect_once) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, repeated_delete_and_change_and_purge_take_effect_once) {
+    GroupFixture f(level);
     f.send_many(3);
     const auto d = f.receive(2, 1000);
     const Delete one{{f.receipt(d[0])}};
@@ -63,10 +63,10 @@ TEST(Token, repeated_delete_and_change_and_purge_take_effect_once) {
     EXPECT_EQ(f.counters().ready, 1u);
 }
 
-TEST(Token, a_refusal_is_a_result_too) {
+TEST_AT_EACH_LEVEL(Token, a_refusal_is_a_result_too) {
     Attributes a;
     a.leased_messages_max = 1;
-    GroupFixture f(a);
+    GroupFixture f(level, a);
     f.send_many(2);
     const Delivery d = f.receive().at(0);
     const Token t = token(f, 1);
@@ -79,8 +79,8 @@ TEST(Token, a_refusal_is_a_result_too) {
     EXPECT_EQ(error_in(again).detail, "too many leased messages");
 }
 
-TEST(Token, of_a_receive_that_found_nothing_may_ask_again) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, of_a_receive_that_found_nothing_may_ask_again) {
+    GroupFixture f(level);
     const Token t = token(f, 1);
     EXPECT_TRUE(std::get<ReceiveReply>(f.receive_reply(1, -1, t).result).deliveries.empty());
     f.send();
@@ -89,8 +89,8 @@ TEST(Token, of_a_receive_that_found_nothing_may_ask_again) {
     EXPECT_EQ(std::get<ReceiveReply>(reply.result).deliveries.size(), 1u);
 }
 
-TEST(Token, routing_errors_are_not_results) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, routing_errors_are_not_results) {
+    GroupFixture f(level);
     f.send();
     f.version = f.version.next();
     const Token t = token(f, 1);
@@ -104,8 +104,8 @@ TEST(Token, routing_errors_are_not_results) {
     EXPECT_EQ(std::get<ReceiveReply>(reply.result).deliveries.size(), 1u);
 }
 
-TEST(Token, applied_after_its_expiry_is_refused_unless_its_result_is_known) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, applied_after_its_expiry_is_refused_unless_its_result_is_known) {
+    GroupFixture f(level);
     const Token in_time = token(f, 1);
     const Token late = token(f, 2);
     f.now += far;
@@ -118,8 +118,8 @@ TEST(Token, applied_after_its_expiry_is_refused_unless_its_result_is_known) {
     EXPECT_EQ(f.counters().sent, 1u);
 }
 
-TEST(Token, below_acknowledged_ones_is_expired_with_outcome_unknown) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, below_acknowledged_ones_is_expired_with_outcome_unknown) {
+    GroupFixture f(level);
     f.send(10, -1, token(f, 1));
     f.send(10, -1, token(f, 2, 2));
     const Reply again = f.receive_reply(1, -1, token(f, 1));
@@ -128,16 +128,16 @@ TEST(Token, below_acknowledged_ones_is_expired_with_outcome_unknown) {
     EXPECT_EQ(f.send(10, -1, token(f, 2)).seq.value, 2u);
 }
 
-TEST(Token, out_of_order_within_the_window_is_fine) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, out_of_order_within_the_window_is_fine) {
+    GroupFixture f(level);
     EXPECT_EQ(f.send(10, -1, token(f, 9)).seq.value, 1u);
     EXPECT_EQ(f.send(10, -1, token(f, 3)).seq.value, 2u);
     EXPECT_EQ(f.send(10, -1, token(f, 9)).seq.value, 1u);
     EXPECT_EQ(f.send(10, -1, token(f, 3)).seq.value, 2u);
 }
 
-TEST(Token, window_forgets_the_lowest_and_never_applies_them_again) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, window_forgets_the_lowest_and_never_applies_them_again) {
+    GroupFixture f(level);
     for (uint64_t i = 1; i <= limits::session_inflight_max; ++i) f.send(1, -1, token(f, i));
     EXPECT_EQ(f.send(1, -1, token(f, 1)).seq.value, 1u);
     f.send(1, -1, token(f, limits::session_inflight_max + 1));
@@ -145,8 +145,8 @@ TEST(Token, window_forgets_the_lowest_and_never_applies_them_again) {
     EXPECT_EQ(f.send(1, -1, token(f, 2)).seq.value, 2u);
 }
 
-TEST(Token, used_for_another_request_is_refused) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, used_for_another_request_is_refused) {
+    GroupFixture f(level);
     f.send(10, -1, token(f, 1));
     EXPECT_EQ(error_of(f.receive_reply(1, -1, token(f, 1))), ErrorCode::invalid_argument);
     f.ensure(QueueId{8}, {});
@@ -158,8 +158,8 @@ TEST(Token, used_for_another_request_is_refused) {
 }
 
 // The leader would read results from such a reply that are not there.
-TEST(Token, used_for_another_number_of_entries_is_refused) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, used_for_another_number_of_entries_is_refused) {
+    GroupFixture f(level);
     f.send_many(3);
     const auto d = f.receive(3);
     f.apply(orders, Delete{{f.receipt(d[0])}}, token(f, 1));
@@ -170,8 +170,8 @@ TEST(Token, used_for_another_number_of_entries_is_refused) {
     EXPECT_EQ(f.counters().deleted, 1u);
 }
 
-TEST(Token, used_for_other_contents_is_refused) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, used_for_other_contents_is_refused) {
+    GroupFixture f(level);
     f.contents[20] = 'y';
     const auto send = [&f](size_t offset, int64_t delay_ms) {
         return Send{{SendEntry{f.content(10, offset), 10, delay_ms}}};
@@ -183,8 +183,8 @@ TEST(Token, used_for_other_contents_is_refused) {
     EXPECT_EQ(f.counters().sent, 1u);
 }
 
-TEST(Token, used_for_other_receipts_or_spans_is_refused) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, used_for_other_receipts_or_spans_is_refused) {
+    GroupFixture f(level);
     f.send_many(2);
     const auto d = f.receive(2);
     f.apply(orders, Delete{{f.receipt(d[0])}}, token(f, 1));
@@ -195,8 +195,8 @@ TEST(Token, used_for_other_receipts_or_spans_is_refused) {
     EXPECT_EQ(f.counters().leased, 1u);
 }
 
-TEST(Token, that_acknowledges_itself_is_refused) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Token, that_acknowledges_itself_is_refused) {
+    GroupFixture f(level);
     const Reply reply = f.receive_reply(1, -1, token(f, 1, 2));
     EXPECT_EQ(error_of(reply), ErrorCode::invalid_argument);
     EXPECT_EQ(error_in(reply).outcome, Outcome::unknown);
@@ -204,8 +204,8 @@ TEST(Token, that_acknowledges_itself_is_refused) {
     EXPECT_EQ(f.send(10, -1, token(f, 1)).seq.value, 1u);
 }
 
-TEST(Session, belongs_to_its_user) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Session, belongs_to_its_user) {
+    GroupFixture f(level);
     f.send(10, -1, token(f, 1));
     Command stranger;
     stranger.queue = orders;
@@ -219,8 +219,8 @@ TEST(Session, belongs_to_its_user) {
     EXPECT_EQ(std::get<ReceiveReply>(reply.result).deliveries.size(), 1u);
 }
 
-TEST(Session, idle_one_ends_and_its_tokens_are_never_applied_again) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Session, idle_one_ends_and_its_tokens_are_never_applied_again) {
+    GroupFixture f(level);
     Token t = token(f, 1);
     t.expires = ClusterTime{f.now + limits::request_horizon_ms_max};
     f.send(10, -1, t);
@@ -235,16 +235,16 @@ TEST(Session, idle_one_ends_and_its_tokens_are_never_applied_again) {
 }
 
 // A token that expired in a million years once kept every new session out of the group.
-TEST(Session, no_token_keeps_others_out_for_longer_than_the_horizon) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Session, no_token_keeps_others_out_for_longer_than_the_horizon) {
+    GroupFixture f(level);
     f.send(10, -1, {SessionId{1}, 1, 0, ClusterTime{INT64_MAX - 1}});
     f.now += limits::session_idle_ms_max;
     f.tick();
     EXPECT_EQ(f.send(10, -1, token(f, 1)).seq.value, 2u);
 }
 
-TEST(Session, survives_snapshots) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Session, survives_snapshots) {
+    GroupFixture f(level);
     const Token t = token(f, 1);
     f.send(10, -1, t);
     f.group = GroupState::restore(snapshot(f.group)).value();

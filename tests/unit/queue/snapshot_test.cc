@@ -17,7 +17,7 @@ std::string bytes_of(const std::vector<Buffer>& chunks) {
 
 // A group with a bit of everything: two queues, all three states of messages, sessions, a retired table.
 struct Varied : GroupFixture {
-    Varied() {
+    explicit Varied(uint32_t feature_level) : GroupFixture(feature_level) {
         send_many(300);
         apply(orders, Purge{}, {SessionId{4}, 1, 0, ClusterTime{now + 5}});
         send_many(200);
@@ -34,8 +34,8 @@ struct Varied : GroupFixture {
     }
 };
 
-TEST(Snapshot, restores_an_equal_state) {
-    Varied f;
+TEST_AT_EACH_LEVEL(Snapshot, restores_an_equal_state) {
+    Varied f(level);
     const GroupState restored = GroupState::restore(snapshot(f.group)).value();
     restored.check_invariants();
     EXPECT_EQ(restored.state_hash(), f.group.state_hash());
@@ -47,16 +47,16 @@ TEST(Snapshot, restores_an_equal_state) {
     EXPECT_EQ(restored.queues(), f.group.queues());
 }
 
-TEST(Snapshot, bytes_do_not_depend_on_slicing) {
-    Varied f;
+TEST_AT_EACH_LEVEL(Snapshot, bytes_do_not_depend_on_slicing) {
+    Varied f(level);
     const std::string whole = bytes_of(snapshot(f.group, 1 << 20));
     for (const size_t slice : {1u, 100u, 5000u}) {
         EXPECT_EQ(bytes_of(snapshot(f.group, slice)), whole);
     }
 }
 
-TEST(Snapshot, restores_from_chunks_cut_anywhere) {
-    Varied f;
+TEST_AT_EACH_LEVEL(Snapshot, restores_from_chunks_cut_anywhere) {
+    Varied f(level);
     const std::string whole = bytes_of(snapshot(f.group));
     for (const size_t slice : {1u, 3u, 7u, 1000u}) {
         std::vector<Buffer> chunks;
@@ -69,8 +69,8 @@ TEST(Snapshot, restores_from_chunks_cut_anywhere) {
     }
 }
 
-TEST(Snapshot, frozen_state_stays_while_the_group_goes_on) {
-    Varied f;
+TEST_AT_EACH_LEVEL(Snapshot, frozen_state_stays_while_the_group_goes_on) {
+    Varied f(level);
     const std::string then = bytes_of(snapshot(f.group));
     auto frozen = f.group.freeze();
     std::string late = std::string(frozen->next_chunk(100).text());
@@ -86,8 +86,8 @@ TEST(Snapshot, frozen_state_stays_while_the_group_goes_on) {
     EXPECT_EQ(late, then);
 }
 
-TEST(Snapshot, bodies_are_those_of_live_messages_in_order) {
-    Varied f;
+TEST_AT_EACH_LEVEL(Snapshot, bodies_are_those_of_live_messages_in_order) {
+    Varied f(level);
     auto frozen = f.group.freeze();
     std::vector<BodyRef> bodies;
     for (auto part = frozen->next_bodies(7); !part.empty(); part = frozen->next_bodies(7)) {
@@ -104,8 +104,8 @@ TEST(Snapshot, bodies_are_those_of_live_messages_in_order) {
     EXPECT_EQ(bodies.size(), 201u);
 }
 
-TEST(Purge, frees_a_page_in_each_entry_however_little_an_entry_may_do) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Purge, frees_a_page_in_each_entry_however_little_an_entry_may_do) {
+    GroupFixture f(level);
     f.send_many(3);
     f.apply(orders, Purge{});
     f.group = GroupState::restore(snapshot(f.group), {.swept_per_entry_max = 2}).value();
@@ -113,8 +113,8 @@ TEST(Purge, frees_a_page_in_each_entry_however_little_an_entry_may_do) {
     EXPECT_EQ(f.group.take_dead_bodies().size(), 3u);
 }
 
-TEST(Snapshot, purged_bodies_that_wait_are_reported_after_a_restore_as_well) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Snapshot, purged_bodies_that_wait_are_reported_after_a_restore_as_well) {
+    GroupFixture f(level);
     f.send_many(2500);
     f.apply(orders, Purge{});
     f.tick();
@@ -128,8 +128,8 @@ TEST(Snapshot, purged_bodies_that_wait_are_reported_after_a_restore_as_well) {
     EXPECT_EQ(before + after, 2500u);
 }
 
-TEST(Snapshot, cut_off_or_extended_bytes_are_corrupt) {
-    Varied f;
+TEST_AT_EACH_LEVEL(Snapshot, cut_off_or_extended_bytes_are_corrupt) {
+    Varied f(level);
     const std::string whole = bytes_of(snapshot(f.group));
     for (size_t size = 0; size < whole.size(); size += size < 2000 ? 1 : 97) {
         const auto cut = GroupState::restore({Buffer::copy_of(std::string_view(whole).substr(0, size))});
@@ -142,8 +142,8 @@ TEST(Snapshot, cut_off_or_extended_bytes_are_corrupt) {
 }
 
 // Checksums of storage protect the bytes. Still, damage must never crash this code or give an invalid state.
-TEST(Snapshot, damaged_bytes_give_an_error_or_a_valid_state) {
-    Varied f;
+TEST_AT_EACH_LEVEL(Snapshot, damaged_bytes_give_an_error_or_a_valid_state) {
+    Varied f(level);
     const std::string whole = bytes_of(snapshot(f.group));
     Prng random(1);
     int refused = 0;
@@ -161,8 +161,8 @@ TEST(Snapshot, damaged_bytes_give_an_error_or_a_valid_state) {
     EXPECT_GT(refused, 100);
 }
 
-TEST(Snapshot, of_version_1_is_read_with_its_replies) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Snapshot, of_version_1_is_read_with_its_replies) {
+    GroupFixture f(level);
     f.group = GroupState::restore({Buffer::copy_of(tests::golden("group_state_v1.hex"))}).value();
     f.group.check_invariants();
     EXPECT_EQ(f.counters().sent, 2u);
@@ -184,14 +184,14 @@ TEST(Snapshot, of_version_2_is_read_and_its_queues_are_nobodys) {
     EXPECT_EQ(GroupState::restore(snapshot(group)).value().state_hash(), group.state_hash());
 }
 
-TEST(Snapshot, of_version_2_has_queues_that_get_an_owner_once_they_are_changed) {
+TEST_AT_EACH_LEVEL(Snapshot, of_version_2_has_queues_that_get_an_owner_once_they_are_changed) {
     GroupState group = GroupState::restore({Buffer::copy_of(tests::golden("group_state_v2.hex"))}).value();
     constexpr UserId ann{8};
     Command command;
     command.queue = orders;
     command.record_version = CatalogueVersion{group.record_version(orders).value + 1};
     command.operation = EnsureQueue{{}, group.catalogue_floor(), ann};
-    group.begin_entry(group.index().next(), group.time());
+    group.begin_entry(group.index().next(), group.time(), level);
     group.apply(command, nullptr);
     group.check_invariants();
     EXPECT_EQ(group.usage(ann).messages, 5u);
@@ -199,7 +199,7 @@ TEST(Snapshot, of_version_2_has_queues_that_get_an_owner_once_they_are_changed) 
 }
 
 // Version 1 did not enforce all bounds. Once no replica could start from such a snapshot.
-TEST(Snapshot, of_version_1_with_too_many_sessions_and_a_floor_far_ahead_is_read) {
+TEST_AT_EACH_LEVEL(Snapshot, of_version_1_with_too_many_sessions_and_a_floor_far_ahead_is_read) {
     std::string bytes;
     uint64_t items = 0;
     const auto item = [&](ItemKind kind, std::initializer_list<uint64_t> words, bool versioned = false) {
@@ -221,32 +221,41 @@ TEST(Snapshot, of_version_1_with_too_many_sessions_and_a_floor_far_ahead_is_read
     restored->check_invariants();
     EXPECT_EQ(GroupState::restore(snapshot(*restored)).value().state_hash(), restored->state_hash());
 
-    GroupFixture f;
+    GroupFixture f(level);
     f.group = std::move(*restored);
     f.ensure(orders, {});
     f.now += limits::request_horizon_ms_max;
     EXPECT_EQ(f.send(10, -1, {SessionId{1u << 20}, 1, 0, ClusterTime{f.now + 1000}}).seq.value, 1u);
 }
 
-TEST(Snapshot, empty_group_has_golden_bytes) {
+TEST_AT_EACH_LEVEL(Snapshot, empty_group_has_golden_bytes) {
     GroupState group;
-    group.begin_entry(LogIndex{1}, ClusterTime{0x0102});
+    group.begin_entry(LogIndex{1}, ClusterTime{0x0102}, level);
     std::string hex;
     for (const char c : bytes_of(snapshot(group))) {
         constexpr std::string_view digits = "0123456789abcdef";
         hex += digits[static_cast<uint8_t>(c) >> 4];
         hex += digits[static_cast<uint8_t>(c) & 15];
     }
-    EXPECT_EQ(hex,
-              "012c000000"        // group, 44 bytes
-              "03000000"          // version
-              "0100000000000000"  // index
-              "0201000000000000"  // time
-              "0000000000000000"  // catalogue floor
-              "08d931bd438f7a71"  // rolling hash
-              "0000000000000000"  // forgotten expiry
-              "0708000000"
-              "0200000000000000");  // the end; 2 items, this one included
+    const std::string head =
+        "012c000000"         // group, 44 bytes
+        "03000000"           // version
+        "0100000000000000"   // index
+        "0201000000000000"   // time
+        "0000000000000000";  // catalogue floor
+    const std::string old_rest =
+        "08d931bd438f7a71"  // rolling hash
+        "0000000000000000"  // forgotten expiry
+        "0708000000"
+        "0200000000000000";  // the end; 2 items, this one included
+    const std::string newest_rest =
+        "498e79f93390b0f3"  // rolling hash
+        "0000000000000000"  // forgotten expiry
+        "0c04000000"
+        "07000000"  // feature level
+        "0708000000"
+        "0300000000000000";  // the end; 3 items
+    EXPECT_EQ(hex, head + (level == old_level ? old_rest : newest_rest));
 }
 
 TEST(StoredReply, comes_back) {

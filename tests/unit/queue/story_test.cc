@@ -14,6 +14,8 @@ namespace {
 
 class Story {
 public:
+    explicit Story(uint32_t level) : level_(level) {}
+
     std::string play(const std::string& line) {
         std::istringstream in(line);
         words_.clear();
@@ -58,7 +60,7 @@ private:
         return std::string(as_text(bytes_of(one.content).first(one.body_bytes)));
     }
     Reply apply(const Known& known, decltype(Command::operation) operation) {
-        group_.begin_entry(group_.index().next(), now_);
+        group_.begin_entry(group_.index().next(), now_, level_);
         const Reply reply =
             group_.apply({known.id, known.version, alice, {}, std::move(operation)}, as_bytes(contents_).data());
         group_.check_invariants();
@@ -181,6 +183,7 @@ private:
         return text;
     }
 
+    uint32_t level_;
     GroupState group_;
     ClusterTime now_{1'000'000};
     std::string contents_ = [] {  // it never moves
@@ -194,19 +197,28 @@ private:
     std::map<std::string, std::string> options_;
 };
 
-TEST(QueueTranscripts, each_goes_as_it_is_written) {
+// Returns the result that this line gives for the level.
+std::string expected_result(const std::string& line, uint32_t level) {
+    constexpr std::string_view old_mark = " | old: ";
+    const size_t arrow = line.find(" => ");
+    if (arrow == std::string::npos) return "ok";
+    const std::string results = line.substr(arrow + 4);
+    const size_t old = results.find(old_mark);
+    if (old == std::string::npos) return results;
+    return level == old_level ? results.substr(old + old_mark.size()) : results.substr(0, old);
+}
+
+TEST_AT_EACH_LEVEL(QueueTranscripts, each_goes_as_it_is_written) {
     size_t lines = 0;
     for (const auto& file :
          std::filesystem::directory_iterator(std::string(tests::source_folder()) + "/tests/transcripts/queue")) {
         if (file.path().extension() != ".txt") continue;
         std::ifstream in(file.path());
-        Story story;
+        Story story(level);
         size_t number = 0;
         for (std::string line; ++number, std::getline(in, line);) {
             if (line.empty() || line.starts_with('#')) continue;
-            const size_t arrow = line.find(" => ");
-            const std::string expected = arrow == std::string::npos ? "ok" : line.substr(arrow + 4);
-            EXPECT_EQ(story.play(line.substr(0, arrow)), expected)
+            EXPECT_EQ(story.play(line.substr(0, line.find(" => "))), expected_result(line, level))
                 << file.path().filename() << ':' << number << ": " << line;
             ++lines;
         }

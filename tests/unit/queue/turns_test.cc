@@ -7,8 +7,8 @@ namespace {
 constexpr QueueId crowded{5};
 constexpr QueueId quiet{9};
 
-struct Turns : testing::Test, GroupFixture {
-    Turns() {
+struct Turns : testing::TestWithParam<uint32_t>, GroupFixture {
+    Turns() : GroupFixture(GetParam()) {
         for (const QueueId queue : {crowded, quiet}) ensure(queue, {});
     }
     void send_delayed(QueueId queue, size_t count, int64_t delay_ms) {
@@ -19,8 +19,9 @@ struct Turns : testing::Test, GroupFixture {
         }
     }
 };
+INSTANTIATE_AT_EACH_LEVEL(Turns);
 
-TEST_F(Turns, of_a_queue_do_not_wait_until_millions_of_another_are_ready) {
+TEST_P(Turns, of_a_queue_do_not_wait_until_millions_of_another_are_ready) {
     send_delayed(crowded, 20'000, 1000);
     send_delayed(quiet, 1, 1001);
     now += 1002;
@@ -34,7 +35,7 @@ TEST_F(Turns, of_a_queue_do_not_wait_until_millions_of_another_are_ready) {
     EXPECT_EQ(group.counters(quiet).ready, 2u);
 }
 
-TEST_F(Turns, are_the_same_after_a_restore) {
+TEST_P(Turns, are_the_same_after_a_restore) {
     for (const QueueId queue : {crowded, quiet}) send_delayed(queue, 3000, 1000);
     now += 1000;
     tick();
@@ -45,14 +46,14 @@ TEST_F(Turns, are_the_same_after_a_restore) {
     while (group.counters(quiet).ready + group.counters(crowded).ready < 6000) {
         now += 1;
         tick();
-        restored.begin_entry(group.index(), ClusterTime{now});
+        restored.begin_entry(group.index(), ClusterTime{now}, level);
         ASSERT_EQ(restored.counters(quiet), group.counters(quiet));
         ASSERT_EQ(restored.state_hash(), group.state_hash());
     }
 }
 
-TEST(Purged, messages_count_for_their_user_until_they_are_freed) {
-    GroupFixture f;
+TEST_AT_EACH_LEVEL(Purged, messages_count_for_their_user_until_they_are_freed) {
+    GroupFixture f(level);
     constexpr UserId ann{8};
     f.apply(crowded, EnsureQueue{{}, {}, ann});
     Send send;

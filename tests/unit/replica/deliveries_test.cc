@@ -28,7 +28,7 @@ struct DeliveriesTest : testing::Test {
         command.queue = orders;
         command.record_version = CatalogueVersion(1);
         command.operation = std::move(operation);
-        state.begin_entry(state.index().next(), ClusterTime{1'000'000});
+        state.begin_entry(state.index().next(), ClusterTime{1'000'000}, newest_level);
         return state.apply(command, nullptr);
     }
     void remove(const queue::Delivery& delivery) {

@@ -35,7 +35,7 @@ public:
     }
 
     queue::Reply apply(const queue::Command& command) {
-        state_.begin_entry(state_.index().next(), time);
+        state_.begin_entry(state_.index().next(), time, newest_level);
         return state_.apply(command, nullptr);
     }
     void send(QueueId queue, size_t count) {

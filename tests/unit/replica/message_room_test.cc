@@ -46,7 +46,7 @@ TEST(MessageRoom, adds_up_what_a_user_holds_in_all_groups) {
     std::vector<queue::GroupState> groups(2);
     for (queue::GroupState& group : groups) {
         room.join(group);
-        group.begin_entry(LogIndex{1}, ClusterTime{1000});
+        group.begin_entry(LogIndex{1}, ClusterTime{1000}, newest_level);
         queue::Command command;
         command.queue = QueueId{5};
         command.record_version = CatalogueVersion{1};

@@ -47,7 +47,10 @@ struct CommandMachine final : StateMachine, GroupService {
     LogIndex index() const override { return state.index(); }
     uint64_t rolling_hash() const override { return state.rolling_hash(); }
 
-    void flush() override { proposals.flush(); }
+    void flush() override {
+        proposals.announce_level(state.level() < newest_level ? newest_level : same_level);
+        proposals.flush();
+    }
     void status_changed(const raft::Status& status) override {
         if (!hears_of_leaders) return;
         const bool lost = proposals.leading() && !status.leader_ready;

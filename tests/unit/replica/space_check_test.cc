@@ -28,7 +28,7 @@ struct SpaceCheckTest : NodeParts {
         command.queue = queue;
         command.record_version = CatalogueVersion(1);
         command.operation = std::move(operation);
-        state.begin_entry(state.index().next(), ClusterTime{1'000'000});
+        state.begin_entry(state.index().next(), ClusterTime{1'000'000}, newest_level);
         state.apply(command, nullptr);
         check->count_messages();
     }

@@ -30,9 +30,9 @@ std::vector<Buffer> orderly_payloads() {
     entry.body_bytes = static_cast<uint32_t>(entry.content.size());
     queue::Receive receive;
     receive.messages_max = 1;
-    return {wire::encode_commands(ClusterTime{1'000}, {on_orders(ensure)}),
-            wire::encode_commands(ClusterTime{2'000}, {on_orders(queue::Send{{entry}})}),
-            wire::encode_commands(ClusterTime{3'000}, {on_orders(receive)})};
+    return {wire::encode_commands(ClusterTime{1'000}, {on_orders(ensure)}, newest_level),
+            wire::encode_commands(ClusterTime{2'000}, {on_orders(queue::Send{{entry}})}, newest_level),
+            wire::encode_commands(ClusterTime{3'000}, {on_orders(receive)}, newest_level)};
 }
 
 Operation answered(OpKind kind, uint64_t index) {

@@ -15,7 +15,7 @@ Buffer queue_made(uint32_t number) {
     command.queue = QueueId(number);
     command.record_version = CatalogueVersion(number);
     command.operation = queue::EnsureQueue{};
-    return wire::encode_commands(ClusterTime{number * 1'000}, {command});
+    return wire::encode_commands(ClusterTime{number * 1'000}, {command}, newest_level);
 }
 
 class SnapshotsOfThree : public StoppedNodes {

@@ -54,7 +54,7 @@ std::vector<Sample> all_samples(uint64_t seed) {
                           [](const Frame& f) { return decode_query_reply(f).has_value(); }});
     }
     Frame batch;
-    batch.body = encode_commands(ClusterTime{5}, samples::commands(prng, 6, arena));
+    batch.body = encode_commands(ClusterTime{5}, samples::commands(prng, 6, arena), same_level);
     result.push_back({batch, decodes_commands});
     Frame catalogue;
     std::vector<metadata::Command> commands;
@@ -138,7 +138,7 @@ TEST(Damage, attachments_must_add_up) {
     EXPECT_FALSE(decode_request(Buffer::copy_of(whole.substr(0, whole.size() - 1)), head));
     EXPECT_FALSE(decode_request(Buffer::copy_of(whole), static_cast<uint32_t>(whole.size() + 1)));
 
-    const Buffer payload = encode_commands(ClusterTime{1}, samples::commands(prng, 3, arena));
+    const Buffer payload = encode_commands(ClusterTime{1}, samples::commands(prng, 3, arena), same_level);
     CommandBatch batch;
     EXPECT_TRUE(decode_commands(payload, batch));
     const std::string longer = std::string(payload.text()) + std::string(8, '\0');

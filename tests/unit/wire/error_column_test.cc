@@ -18,7 +18,7 @@ TEST(ErrorColumn, each_error_comes_back_at_its_own_change_and_within_the_estimat
         commands.emplace_back().operation = std::move(change);
         estimate += encoded_bytes_estimate(commands.back());
     }
-    const Buffer entry = encode_commands({1}, commands);
+    const Buffer entry = encode_commands({1}, commands, same_level);
     EXPECT_LE(entry.size(), estimate);
     CommandBatch batch;
     ASSERT_TRUE(decode_commands(entry, batch));
@@ -43,7 +43,7 @@ TEST(ErrorColumn, the_choice_of_no_error_differs_from_that_of_any) {
         std::vector<queue::Command> commands(1);
         commands[0].operation = queue::StartRedrive{"", 0, choice};
         CommandBatch batch;
-        ASSERT_TRUE(decode_commands(encode_commands({1}, commands), batch));
+        ASSERT_TRUE(decode_commands(encode_commands({1}, commands, same_level), batch));
         EXPECT_EQ(std::get<queue::StartRedrive>(batch.commands.at(0).operation).choice, choice);
     }
 }

@@ -42,7 +42,7 @@ TEST(Golden, frame) {
 }
 
 TEST(Golden, command_batch) {
-    const Buffer payload = encode_commands(ClusterTime{1'700'000'000'000}, commands());
+    const Buffer payload = encode_commands(ClusterTime{1'700'000'000'000}, commands(), same_level);
     EXPECT_EQ(to_hex(payload.text()), to_hex(golden("command_batch_v1.hex")));
 }
 

@@ -133,7 +133,7 @@ TEST(RoundTrip, command_batches) {
         samples::Arena arena;
         const auto commands = samples::commands(prng, prng.below(12), arena);
         const ClusterTime time{samples::signed_number(prng)};
-        const Buffer payload = encode_commands(time, commands);
+        const Buffer payload = encode_commands(time, commands, same_level);
         EXPECT_EQ(payload.size() % 8, 0u);
         const auto result = decode_commands(payload, decoded);
         ASSERT_TRUE(result) << result.error().to_string();
@@ -146,7 +146,7 @@ TEST(RoundTrip, command_batches) {
             estimate += encoded_bytes_estimate(commands[i]);
         }
         EXPECT_LE(payload.size(), estimate);
-        EXPECT_EQ(encode_commands(decoded.time, decoded.commands).text(), payload.text());
+        EXPECT_EQ(encode_commands(decoded.time, decoded.commands, same_level).text(), payload.text());
     }
 }
 
@@ -163,7 +163,7 @@ TEST(RoundTrip, a_batch_keeps_its_level_and_the_sends_that_may_expire_unseen) {
     ASSERT_TRUE(decode_commands(encode_commands({}, commands, lossless_level), batch));
     EXPECT_EQ(batch.level, lossless_level);
     EXPECT_EQ(flags(), (std::vector<bool>{false, true, false}));
-    ASSERT_TRUE(decode_commands(encode_commands({}, std::vector<queue::Command>(3)), batch));
+    ASSERT_TRUE(decode_commands(encode_commands({}, std::vector<queue::Command>(3), same_level), batch));
     EXPECT_EQ(batch.level, 0u);
     EXPECT_EQ(flags(), std::vector<bool>(3));
     EXPECT_FALSE(decode_commands(encode_commands({}, commands, newest_level + 1), batch));
@@ -177,7 +177,7 @@ TEST(RoundTrip, a_batch_keeps_which_commands_take_late_receipts) {
         commands[1].operation = queue::ChangeVisibility{{}, !first};
         commands[2].operation = queue::Delete{{}, !first};
         commands[3].operation = queue::ChangeVisibility{{}, first};
-        ASSERT_TRUE(decode_commands(encode_commands({}, commands), batch));
+        ASSERT_TRUE(decode_commands(encode_commands({}, commands, same_level), batch));
         EXPECT_EQ(std::get<queue::Delete>(batch.commands[0].operation).accepts_late, first);
         EXPECT_EQ(std::get<queue::ChangeVisibility>(batch.commands[1].operation).renews_expired, !first);
         EXPECT_EQ(std::get<queue::Delete>(batch.commands[2].operation).accepts_late, !first);
@@ -189,7 +189,7 @@ TEST(RoundTrip, command_contents_lie_in_the_payload) {
     const Buffer content = Buffer::copy_of("hello");
     queue::Command command;
     command.operation = queue::Send{{{content.span(), 5, -1}, {content.span(), 3, 7}}};
-    const Buffer payload = encode_commands(ClusterTime{1}, {command});
+    const Buffer payload = encode_commands(ClusterTime{1}, {command}, same_level);
     CommandBatch batch;
     ASSERT_TRUE(decode_commands(payload, batch));
     const auto& entries = std::get<queue::Send>(batch.commands.at(0).operation).entries;
