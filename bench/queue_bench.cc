@@ -5,10 +5,10 @@
 #include <string>
 
 #include "system/base/prng.h"
-#include "system/queue/group_image.h"
 #include "system/queue/group_state.h"
 #include "system/queue/label.h"
 #include "system/queue/sdk_calls.h"
+#include "system/queue/snapshot/group_image.h"
 #include "system/queue/stored_reply.h"
 #include "tests/heap.h"
 

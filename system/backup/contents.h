@@ -5,7 +5,7 @@
 
 #include "system/backup/create.h"
 #include "system/metadata/catalogue.h"
-#include "system/queue/backup_page.h"
+#include "system/queue/snapshot/backup_page.h"
 
 namespace quern::backup {
 

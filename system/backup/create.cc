@@ -7,8 +7,8 @@
 #include "system/backup/cut.h"
 #include "system/backup/prune_markers.h"
 #include "system/metadata/catalogue.h"
-#include "system/queue/backup_page.h"
 #include "system/queue/receipt.h"
+#include "system/queue/snapshot/backup_page.h"
 
 namespace quern::backup {
 

@@ -1,6 +1,6 @@
 // The messages of one queue of a backup are sent to a queue of a running cluster, as after a purge by mistake.
 //
-// They go as pages that the target admits like the batches of a redrive (queue/queue_restore.cc). That needs an
+// They go as pages that the target admits like the batches of a redrive (queue/snapshot/queue_restore.cc). That needs an
 // administrator and lossless_level. Otherwise they go as ordinary sends, to which the rules for senders apply.
 #include <fmt/format.h>
 

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "system/base/number_text.h"
-#include "system/queue/queue_state.h"
+#include "system/queue/messages/queue_state.h"
 
 namespace quern::queue {
 

@@ -3,11 +3,11 @@
 
 #include <map>
 
-#include "system/queue/chores.h"
-#include "system/queue/group_image.h"
 #include "system/queue/sdk_calls.h"
+#include "system/queue/snapshot/group_image.h"
 #include "system/queue/stored_reply.h"
 #include "system/queue/totals.h"
+#include "system/queue/transfer/chores.h"
 
 namespace quern::queue {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "system/base/planted/planted_bug.h"
-#include "system/queue/group_cut.h"
 #include "system/queue/group_impl.h"
+#include "system/queue/snapshot/group_cut.h"
 
 namespace quern::queue {
 

@@ -17,7 +17,7 @@
 #include "system/base/session/session_image.h"
 #include "system/base/state_bounds.h"
 #include "system/queue/command.h"
-#include "system/queue/queue_image.h"
+#include "system/queue/transfer/queue_image.h"
 
 namespace quern::queue {
 

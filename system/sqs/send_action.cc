@@ -86,7 +86,7 @@ private:
     }
 
     // Tracers add their header to every request, so it is dropped if the message would then exceed 1 MiB. It does
-    // not count toward a queue's lower limit (queue/trace_header.h).
+    // not count toward a queue's lower limit (queue/messages/trace_header.h).
     void add_trace(Message& message) {
         std::string bytes;
         if (!caller_.trace.empty() && caller_.trace.size() <= trace_bytes_max && is_text(caller_.trace))

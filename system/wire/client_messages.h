@@ -175,7 +175,7 @@ struct RestoreQueueRequest {
 };
 // The queue is named by its id, and may be of any account.
 struct RestoreMessagesRequest {
-    Buffer page;  // queue/backup_page.h
+    Buffer page;  // queue/snapshot/backup_page.h
 };
 // Goes to the leader of one group. not_found: the leader does not have this cut, so the backup must begin anew.
 struct CutRequest {
@@ -365,7 +365,7 @@ struct ClusterStatusResponse {
 struct OkResponse {};
 // For the balancer that moves a queue. No client gets it.
 struct QueueImageResponse {
-    Buffer image;              // queue/queue_image.h
+    Buffer image;              // queue/transfer/queue_image.h
     bool unused = false;       // see QueueImageParts
     MessageSeq precopy_end{};  // likewise
 };

@@ -1,8 +1,8 @@
 // Fuzzes a page of a backup. What is accepted has one encoding only, and whatever a queue makes of it is a sound state.
 #include <cstdlib>
 
-#include "system/queue/backup_page.h"
 #include "system/queue/group_state.h"
+#include "system/queue/snapshot/backup_page.h"
 #include "tests/levels.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

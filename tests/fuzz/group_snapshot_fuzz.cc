@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "system/queue/group_image.h"
+#include "system/queue/snapshot/group_image.h"
 #include "tests/levels.h"
 
 namespace {

@@ -3,7 +3,7 @@
 #include <cstdlib>
 
 #include "system/queue/label.h"
-#include "system/queue/trace_header.h"
+#include "system/queue/messages/trace_header.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     using namespace quern;

@@ -83,7 +83,7 @@ const std::vector<Room>& system_rooms() {
          {"CLI/", "nlohmann/", "posix"}},
         {"system/backup",
          {"system/base"},
-         {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/client/client.h", "system/queue/backup_page.h",
+         {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/client/client.h", "system/queue/snapshot/backup_page.h",
           "system/metadata/catalogue.h", "system/metadata/restored_ids.h", "system/metadata/secret_box.h"},
          {"nlohmann/"}},
         {"system/s3",

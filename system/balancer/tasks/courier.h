@@ -1,6 +1,6 @@
-// Takes the dead letters of one queue to its dead-letter queue, and carries out its redrive (queue/transfers.cc). It goes
-// by what the queue's leader shows it, and each step may be repeated. So any balancer may do any step, and none remembers
-// anything that a crash could lose.
+// Takes the dead letters of one queue to its dead-letter queue, and carries out its redrive
+// (queue/transfer/transfers.cc). It goes by what the queue's leader shows it, and each step may be repeated. So any
+// balancer may do any step, and none remembers anything that a crash could lose.
 //
 //   read the record → ask for work → find the target by its name → begin → admit at the target → end → the next work
 //

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "system/backup/manifest.h"
-#include "system/queue/backup_page.h"
+#include "system/queue/snapshot/backup_page.h"
 
 namespace quern::disk {
 

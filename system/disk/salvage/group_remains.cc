@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
-#include "system/queue/decoded_queue_image.h"
 #include "system/queue/label.h"
+#include "system/queue/transfer/decoded_queue_image.h"
 
 namespace quern::disk {
 

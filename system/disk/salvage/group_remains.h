@@ -8,7 +8,7 @@
 #include <set>
 
 #include "system/disk/salvage/group_history.h"
-#include "system/queue/group_cut.h"
+#include "system/queue/snapshot/group_cut.h"
 #include "system/wire/command_codec.h"
 
 namespace quern::disk {

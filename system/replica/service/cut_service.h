@@ -5,7 +5,7 @@
 //   none ─HoldCut{begin}→ ahead ─a later entry→ reached ─HoldCut{end}, or the hold on its bodies ends→ none
 #pragma once
 
-#include "system/queue/group_cut.h"
+#include "system/queue/snapshot/group_cut.h"
 #include "system/replica/service/answers.h"
 #include "system/replica/service/proposals.h"
 

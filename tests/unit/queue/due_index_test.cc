@@ -1,4 +1,4 @@
-#include "system/queue/due_index.h"
+#include "system/queue/messages/due_index.h"
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "system/base/prng.h"
-#include "system/queue/message_table.h"
+#include "system/queue/messages/message_table.h"
 
 namespace quern::queue::test {
 namespace {

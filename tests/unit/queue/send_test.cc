@@ -1,5 +1,5 @@
 // Tests sends: sizes, delays, full queues (scenarios S108, S111).
-#include "system/queue/queue_state.h"
+#include "system/queue/messages/queue_state.h"
 #include "tests/unit/queue/group_fixture.h"
 
 namespace quern::queue::test {

@@ -1,7 +1,7 @@
 // Tests snapshots: canonical bytes, slicing, isolation, damage.
 #include "system/base/prng.h"
 #include "system/queue/encoding.h"
-#include "system/queue/group_image.h"
+#include "system/queue/snapshot/group_image.h"
 #include "system/queue/stored_reply.h"
 #include "tests/golden.h"
 #include "tests/unit/queue/group_fixture.h"

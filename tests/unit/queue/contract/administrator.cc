@@ -1,6 +1,6 @@
 #include "tests/unit/queue/contract/administrator.h"
 
-#include "system/queue/group_cut.h"
+#include "system/queue/snapshot/group_cut.h"
 
 namespace quern::queue::contract {
 

@@ -8,9 +8,9 @@
 
 #include <map>
 
-#include "system/queue/backup_page.h"
 #include "system/queue/group_state.h"
 #include "system/queue/label.h"
+#include "system/queue/snapshot/backup_page.h"
 #include "tests/unit/queue/contract/coverage.h"
 #include "tests/unit/queue/contract/violation.h"
 
