@@ -87,7 +87,9 @@ quern_tests(backup tests/unit/backup DEPS sim cli)
 quern_tests(disk tests/unit/disk DEPS disk memory_disk)
 
 # The neighbours of tls_test.cc include the installed header, in which some inner names have other meanings.
-quern_tests(integration tests/integration EXCEPT chaos ALONE tls_test.cc DEPS sdk simworld)
+quern_tests(integration tests/integration EXCEPT chaos ALONE tls_test.cc DEPS sdk simworld
+            FULL_ONLY Cores.a_* Cores.are_raised_* Cores.children_share_* Elastic.a_* Elastic.dev_* Elastic.what_*
+                      Sdk.threads_share_* Users.the_development_key_*)
 target_compile_definitions(test_integration PRIVATE QUERN_PROGRAM="$<TARGET_FILE:quern>")
 add_dependencies(test_integration quern quernd)
 
@@ -124,9 +126,9 @@ include(compatibility/compatibility.cmake)
 include(consumers/consumers.cmake)
 include(determinism/determinism.cmake)
 include(fuzz/fuzz.cmake)
-include(histories/histories.cmake)
 include(operation/operation.cmake)
 if(QUERN_FULL_TESTS)
+    include(histories/histories.cmake)
     include(launcher/launcher.cmake)
     include(testing/testing.cmake)
     include(install/install.cmake)

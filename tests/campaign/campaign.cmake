@@ -2,6 +2,10 @@
 quern_tests_need(quern-sim)
 add_test(NAME sim.default_campaign COMMAND quern-sim run --seeds 1..30 --no-canary)
 add_test(NAME backups.seeds_are_silent COMMAND quern-sim backups --count 10)
+if(NOT QUERN_FULL_TESTS)
+    return()
+endif()
+
 add_test(NAME campaign.a_shard_without_canary_voids_it
          COMMAND sh -c "$<TARGET_FILE:quern-sim> run --seeds 1..2 --no-canary --out lone.jsonl && $<TARGET_FILE:quern-sim> merge lone.jsonl")
 set_tests_properties(campaign.a_shard_without_canary_voids_it PROPERTIES PASS_REGULAR_EXPRESSION "VOID")
@@ -11,10 +15,6 @@ foreach(class Summary Plans Failures)
 endforeach()
 add_test(NAME campaign.capacity COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_LIST_DIR}/capacity_test.py Capacity)
 set_tests_properties(campaign.capacity PROPERTIES TIMEOUT 600 ENVIRONMENT QUERN_SIM=$<TARGET_FILE:quern-sim>)
-if(NOT QUERN_FULL_TESTS)
-    return()
-endif()
-
 add_test(NAME sim.hostile_clients
          COMMAND quern-sim run --seeds 1..40 --hostile 100 --no-canary)
 # Beyond 16 nodes links are made by need, so most nodes must have fewer than 19.
