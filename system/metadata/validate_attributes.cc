@@ -3,8 +3,6 @@
 #include "system/base/assert.h"
 #include "system/base/client_limits.h"
 
-#include <fmt/format.h>
-
 #include <limits>
 
 namespace quern::metadata {
@@ -102,19 +100,16 @@ Result<void> validate_attributes(const QueueAttributes& attributes) {
         const int64_t actual = attribute_value(attributes, info);
         if (actual >= info.minimum && actual <= info.maximum) continue;
         const bool low = actual < info.minimum;
-        // The command line of every release recognises this error by "NAME is too ".
-        return fail(Error(ErrorCode::invalid_attribute,
-                          fmt::format("{} is too {}: it must be from {} to {}", info.name, low ? "low" : "high",
-                                      info.minimum, info.maximum),
+        return fail(Error(ErrorCode::invalid_attribute, std::string(info.name) + (low ? " is too low" : " is too high"),
                           low ? info.minimum : info.maximum, actual));
     }
     if (attributes.partitions > 1 && has_size_limit(attributes)) {
         return fail(ErrorCode::invalid_attribute,
-                    "a queue with a size limit cannot be partitioned; set partitions to 1, or both size limits to 0");
+                    "a queue with a size limit has one part, so set partitions to 1, or both size limits to 0");
     }
     if (attributes.partitions > attributes.leased_messages_max) {
         return fail(ErrorCode::invalid_attribute,
-                    "partitions share the limit of leased messages, so it must be at least their number");
+                    "the parts share the limit of leased messages, so it must be at least partitions");
     }
     return {};
 }

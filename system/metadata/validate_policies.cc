@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include "system/base/limits.h"
 #include "system/metadata/conditions.h"
 #include "system/metadata/validate.h"
@@ -82,10 +80,9 @@ Result<void> validate_policies(const QueuePolicies& policies) {
     if (policies.encryption.kms_key.size() > kms_key_bytes_max) {
         return too_many("the KMS key's name has too many bytes", kms_key_bytes_max, policies.encryption.kms_key.size());
     }
-    if (policies.min_partitions == 0 || policies.min_partitions > limits::parts_max) {
-        return fail(Error(ErrorCode::invalid_attribute,
-                          fmt::format("min_partitions must be from 1 to {}", limits::parts_max),
-                          policies.min_partitions == 0 ? 1 : int64_t{limits::parts_max}, policies.min_partitions));
+    if (policies.min_partitions == 0) return too_many("min_partitions is too low", 1, 0);
+    if (policies.min_partitions > limits::parts_max) {
+        return too_many("min_partitions is too high", limits::parts_max, policies.min_partitions);
     }
     return validate_statements(policies.statements);
 }
@@ -105,13 +102,13 @@ Result<void> validate_kind(std::string_view name, const QueueAttributes& attribu
         wrong = "a queue is a FIFO queue by its name, which ends in .fifo";
     } else if (!fifo && (attributes.content_deduplication != 0 || attributes.group_deduplication != 0)) {
         wrong = "only a FIFO queue deduplicates; its name ends in .fifo";
-    } else if (fifo && (attributes.partitions != 1 || policies.min_partitions > 1)) {
-        wrong = "FIFO queues cannot be partitioned";
-    } else if (fifo && attributes.priority_levels != 1) {
-        wrong = "FIFO queues cannot have priorities";
+    } else if (fifo && (attributes.partitions != 1 || attributes.priority_levels != 1)) {
+        wrong = "a FIFO queue has one part, and no priorities";
     } else if (policies.min_partitions > attributes.partitions) {
-        wrong = has_size_limit(attributes) ? "a queue with a size limit cannot be partitioned"
-                                           : "min_partitions cannot exceed partitions, the maximum; set both together";
+        wrong = fifo ? "a FIFO queue cannot be partitioned"
+                : has_size_limit(attributes)
+                    ? "a queue with a size limit cannot be partitioned"
+                    : "min_partitions cannot exceed partitions, the maximum; set both together";
     } else if (fifo && policies.late_deletes != LateDeletes::as_cluster) {
         wrong = "late deletes are a setting of standard queues; a FIFO queue always refuses them";
     } else if (policies.throughput_per_group && attributes.group_deduplication == 0) {

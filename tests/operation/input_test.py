@@ -227,7 +227,7 @@ class Messages(Running):
         queue = self.queue(suffix=".fifo")
         for option in "--partitions", "--min-partitions":
             self.says(1, "FIFO queues cannot be partitioned", f"queue set {queue} {option} 4")
-        self.says(1, "FIFO queues cannot have priorities", f"queue set {queue} --priorities 4")
+        self.says(1, "or have priorities", f"queue set {queue} --priorities 4")
 
     def test_what_show_prints_is_accepted_as_options_and_as_keys(self):
         dead = self.queue(suffix="-dead")

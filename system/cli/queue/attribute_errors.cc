@@ -35,6 +35,15 @@ constexpr AttributeWords attribute_words[] = {
     {"partitions", "partitions", count_text},
 };
 
+// The catalogue stores its errors for retries, so their texts are replicated state and cannot change.
+constexpr std::pair<std::string_view, std::string_view> rewordings[] = {
+    {"a FIFO queue has one part, and no priorities", "FIFO queues cannot be partitioned or have priorities"},
+    {"a FIFO queue cannot be partitioned", "FIFO queues cannot be partitioned"},
+    {"has one part", "cannot be partitioned"},
+    {"its other parts", "its other partitions"},
+    {"the parts share", "partitions share"},
+};
+
 const metadata::AttributeInfo& info_of_attribute(std::string_view name) {
     const auto found = std::ranges::find(metadata::attribute_table(), name, &metadata::AttributeInfo::name);
     QUERN_ASSERT(found != metadata::attribute_table().end());
@@ -78,6 +87,10 @@ Error in_typed_units(Error error) {
     if (error.code == ErrorCode::invalid_attribute && error.detail == "the request names an unknown attribute") {
         error.detail = "one of these options needs a higher feature level; see `quern upgrade check`";
         return std::move(error).with_advice();
+    }
+    for (const auto& [stored, shown] : rewordings) {
+        const size_t at = error.code == ErrorCode::invalid_attribute ? error.detail.find(stored) : std::string::npos;
+        if (at != std::string::npos) error.detail.replace(at, stored.size(), shown);
     }
     for (const AttributeWords& attribute : attribute_words) {
         if (error.code == ErrorCode::queue_already_exists) reword_difference(error.detail, attribute);

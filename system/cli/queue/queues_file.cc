@@ -152,7 +152,7 @@ Result<void> declare_key(const toml::node& value, OptionTable& options, Declared
     attributes.receives_max = 0;
     policies.dead_letter_queue.clear();
     policies.min_partitions = 1;
-    return metadata::validate_kind(queue.name, attributes, policies);
+    return metadata::validate_kind(queue.name, attributes, policies).map_error(in_typed_units);
 }
 
 Result<DeclaredQueue> declare_queue(const toml::node& item, const QueuesFile& file, OptionTable& options) {

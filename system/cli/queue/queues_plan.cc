@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "system/cli/queue/attribute_errors.h"
 #include "system/cli/queue/policy_document.h"
 #include "system/metadata/validate.h"
 
@@ -68,7 +69,8 @@ Result<void> check_merged_queue(const PlannedQueue& plan, const metadata::QueueR
     Result<void> valid = metadata::validate_attributes(attributes);
     if (valid) valid = metadata::validate_kind(record.name.name, attributes, policies);
     if (valid) valid = metadata::validate_tags(tags);
-    if (!valid) valid.error().detail = "together with what the queue already has: " + valid.error().detail;
+    if (!valid)
+        valid.error().detail = "together with what the queue already has: " + in_typed_units(valid.error()).detail;
     return valid;
 }
 
@@ -123,7 +125,7 @@ Result<std::vector<PlannedQueue>> plan_queues(const QueuesFile& file, const Exis
         } else if (Result<void> valid =
                        metadata::validate_kind(queue.name, plan.given.attributes, *plan.given.policies);
                    !valid) {
-            return fail(file.locate(queue, "min_partitions", std::move(valid.error())));
+            return fail(file.locate(queue, "min_partitions", in_typed_units(valid.error())));
         }
         by_chain_length.emplace(chain.size(), std::move(plan));
     }

@@ -283,7 +283,7 @@ CatalogueState::Result CatalogueState::run(const SetQueueAttributes& command, Us
     if (record.parts.all.size() > 1 && has_size_limit(record.attributes)) {
         return Error(
             ErrorCode::invalid_attribute,
-            "a queue with a size limit cannot be partitioned; set partitions to 1, and wait until only one is left");
+            "a queue with a size limit has one part; set partitions to 1, and wait until its other parts have ended");
     }
     if (record.attributes == existing->attributes && record.policies == existing->policies) return *existing;
     const size_t before = record_bytes(*existing);

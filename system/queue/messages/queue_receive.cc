@@ -1,7 +1,6 @@
 // Leases: handing out, deleting, extending.
 #include <algorithm>
 
-#include "system/base/duration_text.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/queue/group_state.h"
 #include "system/queue/label.h"
@@ -11,14 +10,12 @@ namespace quern::queue {
 
 Result<void> check_receive(const Receive& command) {
     if (command.messages_max < 1 || command.messages_max > limits::receive_entries_max) {
-        return fail(Error(ErrorCode::invalid_argument,
-                          "the number of messages must be from 1 to " + std::to_string(limits::receive_entries_max),
-                          limits::receive_entries_max, command.messages_max));
+        return fail(Error(ErrorCode::invalid_argument, "number of messages out of range", limits::receive_entries_max,
+                          command.messages_max));
     }
     if (command.visibility_ms < -1 || (command.visibility_ms > visibility_ms_max && !PLANTED(lease_without_end))) {
-        return fail(Error(ErrorCode::invalid_argument,
-                          "the visibility timeout must be from 0s to " + typed_duration(visibility_ms_max),
-                          visibility_ms_max, command.visibility_ms));
+        return fail(Error(ErrorCode::invalid_argument, "visibility timeout out of range", visibility_ms_max,
+                          command.visibility_ms));
     }
     return {};
 }

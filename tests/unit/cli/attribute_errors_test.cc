@@ -23,6 +23,14 @@ TEST(AttributeErrors, limits_are_in_the_units_of_the_options) {
     EXPECT_EQ(limit_text(attributes), "invalid_attribute: --max-message-bytes must be from 1KiB to 1MiB, not 2MiB");
 }
 
+TEST(AttributeErrors, texts_that_the_catalogue_stores_are_reworded_only_for_display) {
+    QueueAttributes attributes;
+    attributes.partitions = 4;
+    const Error stored = metadata::validate_kind("q.fifo", attributes, {}).error();
+    EXPECT_EQ(stored.detail, "a FIFO queue has one part, and no priorities");
+    EXPECT_EQ(in_typed_units(stored).detail, "FIFO queues cannot be partitioned or have priorities");
+}
+
 TEST(AttributeErrors, differences_are_in_the_units_of_the_options) {
     QueueAttributes asked;
     asked.visibility_ms = 600'000;
