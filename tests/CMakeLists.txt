@@ -24,7 +24,8 @@ function(quern_tests_need)
 endfunction()
 
 # The program test_NAME, of every .cc below the folder; each of its tests becomes the ctest test NAME.SUITE.TEST. With FULL
-# the default tier leaves the program out. FULL_ONLY is a filter of GoogleTest for single tests that it leaves out.
+# the default tier leaves the program out. FULL_ONLY is a filter of GoogleTest for single tests that it leaves out,
+# except under sanitizers.
 function(quern_tests name path)
     cmake_parse_arguments(ARG "FULL" "TIMEOUT" "FULL_ONLY;DEPS;EXCEPT;ALONE" ${ARGN})
     add_executable(test_${name})
@@ -45,7 +46,7 @@ function(quern_tests name path)
     if(NOT ARG_TIMEOUT)
         set(ARG_TIMEOUT 600)  # only to end a hang: a busy machine is several times slower
     endif()
-    if(ARG_FULL_ONLY AND NOT QUERN_FULL_TESTS)
+    if(ARG_FULL_ONLY AND NOT QUERN_FULL_TESTS AND NOT QUERN_SANITIZE)
         list(JOIN ARG_FULL_ONLY ":" left_out)
         set(filter TEST_FILTER -${left_out})
     endif()

@@ -57,6 +57,7 @@ if(QUERN_SANITIZE)
     if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
         # Among the checks that sanitizers insert, g++ loses track of what is initialised.
         add_compile_options(-Wno-maybe-uninitialized)
+        add_link_options(-static-libasan -static-libubsan)  # with the shared ones, UBSan ignores log_path
         if(QUERN_SANITIZE MATCHES "thread")
             add_compile_options(-Wno-tsan)  # Asio's fences, which it does not know, come with locks
         endif()

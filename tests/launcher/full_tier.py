@@ -4,6 +4,7 @@
 Exit status: 0 if none of the chosen stages failed, 1 if one did, 2 for wrong usage, 130 after an interruption.
 """
 import argparse
+import contextlib
 import fcntl
 import os
 import re
@@ -13,71 +14,100 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
+from typing import Any, Iterable, Iterator
 
-from stage_record import FAILED, PASSED, SKIPPED, StageRecord, tree_hash
+from stage_record import BROKEN, FAILED, PASSED, SKIPPED, StageRecord, change_times, tree_hash
 from stages import FULL_TIER, STAGES, Step
 
 HERE = Path(__file__).resolve().parent
 LISTED = re.compile(r"^ *Test +#(\d+): (.*)$", re.M)
 OUTPUT = re.compile(r"(\d+): ?(.*)")  # a test's own line in ctest's verbose output
-RESULT = re.compile(r" *\d+/\d+ Test +#(\d+): .*?(?:   (Passed)|\*\*\*(Skipped)|\*\*\*).*sec$")
-NOISE = re.compile(r"test \d+$|$| +Start +\d+: ")
-# A test may skip a part of itself and still exit with 0. The second form is that of Python's unittest.
+RESULT = re.compile(r" *\d+/\d+ Test +#(\d+): (.*?) \.{3,}(?: +(Passed)|\*+(Skipped))?.*sec$")
+NOISE = re.compile(r"test \d+$|$| +Start +\d+: |UpdateCTest|Constructing a|Done constr|Updating test|Added |Checking ")
+# A test may skip a part of itself and still exit with 0. The forms are those that run_tests.sh knows.
 SKIP = re.compile(r"skipped: (.*)|OK \((skipped=\d+)")
 
 
-def run_tests(build: Path, step: Step, numbers: dict[str, str], record: StageRecord, reports: Path) -> bool:
-    """Runs the tests, given by ctest's number and the record's name. Returns False if ctest failed."""
-    # A server's report must fail the stage even if no test looks at that server's exit status.
-    env = os.environ | {f"{name}_OPTIONS": f"log_path={reports}/{name.lower()}:print_stacktrace=1"
-                        for name in ("ASAN", "UBSAN", "TSAN")} if step.preset in ("asan", "tsan") else None
+def list_tests(build: Path, *options: str) -> dict[str, str]:
+    """Maps names to ctest's numbers."""
+    listing = subprocess.run(["ctest", "--test-dir", build, "-N", *options], stdout=subprocess.PIPE, text=True)
+    return {name: number for number, name in LISTED.findall(listing.stdout)} if listing.returncode == 0 else {}
+
+
+def label(step: Step, test: str) -> str:
+    return test if step.preset == "release" else f"{test} ({step.preset})"
+
+
+def follow(ctest_output: Iterable[str], step: Step, record: StageRecord) -> None:
+    """Records each result as it comes, and prints what ctest would print without -V."""
     reasons: dict[str, str] = {}
+    previous: dict[str, str] = {}
+    for line in map(str.rstrip, ctest_output):
+        if output := OUTPUT.match(line):
+            number, text = output.groups()
+            if skip := SKIP.match(text):
+                reasons[number] = skip[1] or skip[2]
+            elif previous.get(number, "").endswith(": Skipped"):  # GoogleTest gives the reason on the next line
+                reasons[number] = text
+            previous[number] = text
+            continue
+        if result := RESULT.match(line):
+            number, name, passed, skipped = result.groups()
+            outcome = SKIPPED if skipped or passed and number in reasons else PASSED if passed else FAILED
+            record.add(label(step, name), outcome, reasons.get(number, "") if outcome == SKIPPED else "")
+        if not NOISE.match(line):
+            print(line, flush=True)
+
+
+@contextlib.contextmanager
+def started(command: list[str | Path], **options: Any) -> Iterator["subprocess.Popen[str]"]:
+    """An interruption ends the command and all that it started."""
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, text=True, errors="replace", start_new_session=True,
+                          **options) as process:
+        try:
+            yield process
+            process.wait()
+        except BaseException:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGTERM)
+            raise
+
+
+def run_tests(build: Path, step: Step, tests: list[str], record: StageRecord, reports: Path) -> None:
+    # A server's report must fail the stage even if no test looks at that server's exit status.
+    env = os.environ | {f"{name}_OPTIONS": f'log_path="{reports}/{name.lower()}":print_stacktrace=1'
+                        for name in ("ASAN", "UBSAN", "TSAN")} if step.preset in ("asan", "tsan") else None
+    numbers = list_tests(build, *step.configuration)  # a selection would renumber them
     with tempfile.NamedTemporaryFile("w") as chosen:
-        print("0,0,0," + ",".join(numbers), file=chosen, flush=True)
-        configuration = step.selection[:2] if step.selection[:1] == ("-C",) else ()
-        with subprocess.Popen([HERE / "run_tests.sh", build, "-V", "--output-on-failure", "-j2", "-I", chosen.name,
-                               *configuration], env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              text=True, errors="replace", start_new_session=True) as ctest:
-            try:
-                for line in map(str.rstrip, ctest.stdout or ()):
-                    if output := OUTPUT.match(line):
-                        if skip := SKIP.match(output[2]):
-                            reasons[output[1]] = skip[1] or skip[2]
-                        continue
-                    if (result := RESULT.match(line)) and result[1] in numbers:
-                        skipped = result[3] or result[2] and result[1] in reasons
-                        outcome = SKIPPED if skipped else PASSED if result[2] else FAILED
-                        record.add(numbers[result[1]], outcome, reasons.get(result[1], ""))
-                    if not NOISE.match(line):
-                        print(line, flush=True)
-            except KeyboardInterrupt:
-                os.killpg(ctest.pid, signal.SIGTERM)
-                raise
-    return ctest.returncode == 0
+        print("0,0,0," + ",".join(numbers[test] for test in tests), file=chosen, flush=True)
+        with started([HERE / "run_tests.sh", build, "-V", "--output-on-failure", "-j2", "-I", chosen.name,
+                      *step.configuration], env=env, stdout=subprocess.PIPE) as ctest:
+            follow(ctest.stdout or (), step, record)
+    for test in tests:
+        if label(step, test) not in record.results:
+            record.add(label(step, test), FAILED, "no result")
+    if ctest.returncode and not record.tests(FAILED):
+        record.add(label(step, "ctest"), BROKEN, f"it exited with {ctest.returncode}")
 
 
 def run_step(root: Path, step: Step, record: StageRecord, reports: Path) -> None:
     build = root / "build" / step.preset
-    if status := subprocess.run([root / "quern", "build", "--preset", step.preset, *step.targets]).returncode:
-        if status == 130:
-            raise KeyboardInterrupt
-        return record.add(f"{step.preset}: the build", FAILED)
-    listing = subprocess.run(["ctest", "--test-dir", build, "-N", *step.selection], capture_output=True, text=True)
-    tests = {number: f"{step.preset}: {name}" for number, name in LISTED.findall(listing.stdout)}
-    if listing.returncode or not tests:
-        print(listing.stderr, end="", file=sys.stderr)
-        return record.add(f"{step.preset}: finding the tests", FAILED)
-    left = {number: test for number, test in tests.items() if test not in record.results}
-    if left and not run_tests(build, step, left, record, reports) and not record.tests(FAILED):
-        record.add(f"{step.preset}: ctest", FAILED)
-    for test in left.values():
-        if test not in record.results:
-            record.add(test, FAILED, "no result")
+    with started([root / "quern", "build", "--preset", step.preset, *step.targets]) as builder:
+        pass
+    if builder.returncode:
+        return record.add(f"build/{step.preset}", BROKEN, "it does not build")
+    if step.selection is None:
+        return
+    tests = list_tests(build, *step.configuration, *step.selection)
+    if not tests:
+        return record.add(f"build/{step.preset}", BROKEN, "ctest finds no tests")
+    if left := [test for test in tests if label(step, test) not in record.results]:
+        run_tests(build, step, left, record, reports)
 
 
-def run_stage(root: Path, steps: list[Step], record: StageRecord, again: bool) -> None:
+def run_stage(root: Path, steps: list[Step], record: StageRecord, times: set[tuple[Path, int]]) -> None:
     reports = record.file.with_suffix(".reports")
-    record.begin(again)
+    record.begin()
     if not record.results:
         shutil.rmtree(reports, ignore_errors=True)
     reports.mkdir(exist_ok=True)
@@ -86,24 +116,25 @@ def run_stage(root: Path, steps: list[Step], record: StageRecord, again: bool) -
             run_step(root, step, record, reports)
         for report in sorted(reports.iterdir()):
             print(*report.read_text(errors="replace").splitlines()[:60], sep="\n")
-            record.add(f"sanitizer report {report}", FAILED)
+            record.add(str(report), BROKEN, "a sanitizer's report")
         record.finish()
     finally:
-        if tree_hash(root) != record.tree:
+        if changed := sorted({str(path) for path, _ in change_times(root) ^ times}):
             record.forget()
-            sys.exit("quern: the source tree changed while the tests ran, so this stage's results do not count")
+            sys.exit(f"quern: this stage's results do not count, since sources changed: {' '.join(changed[:5])}")
 
 
 def print_table(records: dict[str, StageRecord]) -> None:
     print()
     for name, record in records.items():
-        for result in SKIPPED, FAILED:
+        for result in SKIPPED, FAILED, BROKEN:
             for test in record.tests(result):
                 print(f"{name}: {result}: {test}: {record.results[test][1]}".removesuffix(": "))
     row = "{:<14}{:<16}{:>8}{:>8}{:>9}".format
     print("\n" + row("stage", "result", PASSED, FAILED, SKIPPED))
     for name, record in records.items():
-        print(row(name, record.verdict(), *(len(record.tests(result)) for result in (PASSED, FAILED, SKIPPED))))
+        print(row(name, record.verdict(), len(record.tests(PASSED)), len(record.tests(FAILED, BROKEN)),
+                  len(record.tests(SKIPPED))))
 
 
 def main(argv: list[str], root: Path = HERE.parents[1]) -> int:
@@ -116,26 +147,29 @@ def main(argv: list[str], root: Path = HERE.parents[1]) -> int:
         parser.error(f"no stage is called {unknown[0]}; choose from {', '.join(STAGES)}")
     folder = root / "build" / "stages"
     folder.mkdir(parents=True, exist_ok=True)
-    tree = tree_hash(root)
+    times, tree = change_times(root), tree_hash(root)
     records = {name: StageRecord(folder / name, tree) for name in STAGES}
-    chosen = [] if options.status else options.stages or FULL_TIER
+    chosen = options.stages or FULL_TIER
+    to_run = [] if options.status else chosen
     with (folder / ".lock").open("w") as lock:
         try:
-            if chosen:
+            if to_run:
                 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             sys.exit("quern: the full tier is already running in this checkout; see ./quern test --full --status")
         try:
-            for name in chosen:
-                if options.again or records[name].verdict() != PASSED:
+            for name in to_run if options.again else ():
+                records[name].forget()
+            for name in to_run:
+                if records[name].verdict() != PASSED:
                     print(f"quern: stage {name}", flush=True)
-                    run_stage(root, STAGES[name], records[name], options.again)
+                    run_stage(root, STAGES[name], records[name], times)
         except KeyboardInterrupt:
-            print("quern: interrupted; the same command continues from here")
+            print(f"quern: interrupted; run it again{' without --again' if options.again else ''} to continue")
             return 130
         finally:
             print_table(records)
-    return int(any(records[name].tests(FAILED) for name in chosen))
+    return int(any(records[name].tests(FAILED, BROKEN) for name in chosen))
 
 
 if __name__ == "__main__":

@@ -5,21 +5,30 @@ import os
 from pathlib import Path
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
-NOT_SOURCE = {".git", ".cache", ".mypy_cache", ".pytest_cache", "__pycache__", "node_modules"}
-NOT_SOURCE_AT_TOP = NOT_SOURCE | {"build", "quern-data", "quern-scenarios", "compile_commands.json"}
+BROKEN = "broken"  # a failure of the stage that is not a test's, such as that of a build
+SOURCES = ("CMakeLists.txt CMakePresets.json LICENSE README.md quern .ci .clang-format .clang-tidy .flake8 "
+           "bench docs harness proto sim system tests").split()
+CACHES = {".cache", ".mypy_cache", ".pytest_cache", "__pycache__", "node_modules"}
+
+
+def source_files(root: Path) -> list[Path]:
+    """All of them, committed or not, without git. Other files at the top, such as a log of this run, do not count."""
+    paths = [path for name in SOURCES for path in (root / name, *(root / name).rglob("*"))]
+    return sorted(path for path in paths
+                  if path.is_file() and path.suffix != ".swp" and CACHES.isdisjoint(path.relative_to(root).parts))
 
 
 def tree_hash(root: Path) -> str:
-    """Covers the names, contents and executable bits of all source files, committed or not. It needs no git."""
     digest = hashlib.sha256()
-    for folder, folders, files in os.walk(root):
-        left_out = NOT_SOURCE_AT_TOP if Path(folder) == root else NOT_SOURCE
-        folders[:] = sorted(set(folders) - left_out)
-        for path in (Path(folder, name) for name in sorted(set(files) - left_out)):
-            if path.is_file() and path.suffix != ".swp":
-                digest.update(b"%s\0%d" % (os.fsencode(path.relative_to(root)), path.stat().st_mode & 0o100))
-                digest.update(hashlib.sha256(path.read_bytes()).digest())
+    for path in source_files(root):
+        digest.update(b"%s\0%d" % (os.fsencode(path.relative_to(root)), path.stat().st_mode & 0o100))
+        digest.update(hashlib.sha256(path.read_bytes()).digest())
     return digest.hexdigest()
+
+
+def change_times(root: Path) -> set[tuple[Path, int]]:
+    """Unlike the hash, these also show an edit that was undone."""
+    return {(path.relative_to(root), path.stat().st_mtime_ns) for path in source_files(root)}
 
 
 class StageRecord:
@@ -37,15 +46,15 @@ class StageRecord:
             if not self.finished:
                 self.results[entry[0]] = entry[1], entry[2]
 
-    def tests(self, result: str) -> list[str]:
-        return [test for test, (outcome, _) in self.results.items() if outcome == result]
+    def tests(self, *outcomes: str) -> list[str]:
+        return [test for test, (outcome, _) in self.results.items() if outcome in outcomes]
 
-    def begin(self, again: bool) -> None:
+    def begin(self) -> None:
         """Keeps what need not run again. A stage that failed runs whole, so that retries cannot hide a flaky test."""
-        kept = {} if again or self.finished and self.tests(FAILED) else self.results
+        kept = {} if self.finished and self.tests(FAILED, BROKEN) else self.results
         self.forget()
         for test, (result, reason) in kept.items():
-            if result != SKIPPED:
+            if result in (PASSED, FAILED):
                 self.add(test, result, reason)
 
     def forget(self) -> None:
@@ -65,7 +74,7 @@ class StageRecord:
             print(json.dumps(entry), file=file)
 
     def verdict(self) -> str:
-        if self.tests(FAILED):
+        if self.tests(FAILED, BROKEN):
             return "FAILED"
         if not self.finished:
             return "interrupted" if self.results else "not run"

@@ -4,8 +4,9 @@ from typing import NamedTuple
 
 class Step(NamedTuple):
     preset: str  # of CMakePresets.json
-    selection: tuple[str, ...] = ()  # options of ctest; none: every test of the preset
-    targets: tuple[str, ...] = ()  # none: everything
+    selection: tuple[str, ...] | None = ()  # options of ctest; empty: every test of the preset; None: only build
+    targets: tuple[str, ...] = ()  # empty: everything
+    configuration: tuple[str, ...] = ()  # options of ctest that add tests
 
 
 # Tests of the release build that belong to another stage than `release`, by their names.
@@ -32,6 +33,7 @@ STAGES = {
     "packages": [named("packages")],
     "upgrades": [named("upgrades")],
     "planted-bugs": [named("planted-bugs")],
-    "slow": [Step("release", ("-C", "slow", "-L", "slow"))],
+    "slow": [Step("release", ("-L", "slow"), configuration=("-C", "slow")),
+             Step("debug", None, ("all", "headers"))],  # each file compiles alone
 }
 FULL_TIER = [name for name in STAGES if name != "slow"]

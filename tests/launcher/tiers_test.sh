@@ -7,7 +7,7 @@ folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
 mkdir -p tools checkout/tests/{launcher,lint,unit/raft} checkout/build/dev/bin
-cp "$root/quern" "$root/CMakePresets.json" checkout
+cp -r "$root/quern" "$root/.ci" "$root/CMakePresets.json" checkout
 echo 'import sys; print("stages", *sys.argv[1:])' >checkout/tests/launcher/full_tier.py
 echo 'print("flake8")' >checkout/tests/lint/lint.py
 for tool in tools/{apt-get,cmake,dpkg-query,ninja} checkout/tests/launcher/run_tests.sh \
@@ -70,13 +70,22 @@ did_not '^apt-get install .*(chromium|prometheus|awscli|valgrind|libclang-rt)'
 
 run lint >linted
 did '^apt-get install .*flake8'
-did '^ninja .*/build/lint -j [0-9]+ lint_inputs test_tidy$'
+did '^ninja .*/build/lint -j [0-9]+ lint_inputs$'
 did '^run_tests.sh .*/build/lint .* -R .tidy'
 grep -q flake8 linted || fail "the linters did not run"
 cp checkout/tests/lint/lint.py clean.py
 echo 'import sys; sys.exit("--packages" not in sys.argv)' >checkout/tests/lint/lint.py
 if run lint; then fail "a finding does not fail the command"; fi
+if checkout/.ci/run 2>said; then fail "a finding does not fail CI"; fi
+run lint tidy
+echo 'import sys; sys.exit(0 if "--packages" in sys.argv else 77)' >checkout/tests/lint/lint.py
+[[ $(checkout/.ci/run 2>said) == "skipped: the linters"* ]] || fail "CI does not show the skip"
 mv clean.py checkout/tests/lint/lint.py
+# shellcheck disable=SC2016
+echo '[[ $* != *"build/$FAILING "* ]]' >>checkout/tests/launcher/run_tests.sh
+if FAILING=lint run lint >linted; then fail "a broken rule does not fail the command"; fi
+if FAILING=dev run test; then fail "a failed test does not fail the command"; fi
+if FAILING=dev checkout/.ci/run >linted 2>said; then fail "a failed test does not fail CI"; fi
 
 run test raft --gtest_filter=A
 did '^ninja .* -j [0-9]+ test_raft$'
@@ -86,23 +95,25 @@ if run test rafts; then fail "an unknown module is accepted"; fi
 grep -q 'those with unit tests are: raft$' said || fail "$(cat said)"
 
 [ "$(run test --full)" = "stages" ] || fail "the full tier does not run in stages"
+did '^apt-get install .*chromium'
 did_not '^apt-get install .*debootstrap'
 [ "$(run test --full clang --again)" = "stages clang --again" ] || fail "the stage is not passed on"
 [ "$(run test --slow)" = "stages slow" ] || fail "--slow is not a stage"
 did '^apt-get install .*debootstrap'
 run build --preset asan test_os
 did '^cmake .*--preset asan -DBUILD_TESTING=ON'
-did '^apt-get install .*chromium'
+did_not '^apt-get install .*chromium'
 did '^ninja .*/build/asan -j [0-9]+ test_os$'
 
 run test -R clients --full
 did '^run_tests.sh .*/build/release .* -R clients$'
-for mistake in 'test --full raft -j4' 'test --again' 'build --preset none' 'test -j4 raft' 'test --ful' 'test -full' 'test raft --full' 'package --imgae' \
+for mistake in 'test --full raft -j4' 'test --again' 'lint --fix' 'format --dry-run' 'build --preset none' 'test -j4 raft' 'test --ful' 'test -full' 'test raft --full' 'package --imgae' \
     'build quernd'; do
     read -ra words <<<"$mistake"
     if run "${words[@]}"; then fail "$mistake is accepted"; fi
     did_not '^ninja'
 done
+[[ $(run help lint) == *"./quern lint LINTER"* ]] || fail "no help on lint"
 help=$(run test --full --help)
 [[ $help == *"./quern test --slow"* ]] || fail "no help"
 did_not '^(ninja|apt-get)'

@@ -19,7 +19,7 @@ INCLUDE = re.compile(r'^\s*#\s*include\s*["<](.+?)[">]', re.M)
 UNITY_MEMBER = re.compile(r'^#(?:include|line 1) "(.+\.cc)"', re.M)
 DIAGNOSTIC = re.compile(r"^(?:(\S.*?):\d+:\d+: )?(?:error|warning): .*\]$", re.M)
 # A macro would reach the files that follow, and their code could hide that a using-declaration is unused.
-AFFECTS_NEIGHBOURS = re.compile(r"^ *(#define |using [\w:]*::\w+[;,])", re.M)
+AFFECTS_NEIGHBOURS = re.compile(r"^ *#define |\busing [\w:]*::\w+[;,]", re.M)
 NEXT_FILE = "\n#undef QUERN_NEXT_FILE\n"  # after #undef, readability-duplicate-include forgets the earlier includes
 
 
@@ -58,7 +58,7 @@ def must_stay_alone(file: Path) -> bool:
 
 
 def piece(file: Path) -> str:
-    """What stands for the file in a unit. Tests reuse the names of their helpers, so each gets its own namespace."""
+    """What stands for the file in a unit. As in tests/join_files.cmake, each test file gets its own namespace."""
     if file.suffix == ".h":
         return f'#include "{file}"{NEXT_FILE}'
     text = file.read_text(errors="replace")

@@ -247,8 +247,13 @@ class ClangTidy(Repository):
     def test_files_whose_private_names_collide_are_still_checked(self):
         self.write({"m/a.cc": "static int one() { return 1; }\n", "m/b.cc": "static int one() { return 1; }\n"})
         self.expect(0)
-        self.write({"m/c.cc": BAD_CC})
-        self.assertRegex(self.expect(1), "m/c.cc:1:.*modernize-use-nullptr")
+        self.write({"m/0.cc": "int* first() { return 0; }\n", "m/c.cc": BAD_CC})
+        self.assertRegex(self.expect(1), "(?s)m/0.cc:1:.*modernize-use-nullptr.*m/c.cc:1:.*modernize-use-nullptr")
+
+    def test_tests_may_reuse_names(self):
+        self.write({f"m/{name}_test.cc": "namespace {\n" + BAD_CC + "}  // namespace\n" for name in "ab"})
+        self.assertEqual(re.findall(r"m/(.)_test.cc:2:.*\[(\w+)", self.expect(1)),
+                         [("a", "modernize"), ("b", "modernize")])
 
     def test_cache(self):
         def runs(status):
