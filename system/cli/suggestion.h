@@ -46,6 +46,9 @@ inline std::string likely_meant(std::string_view word, const std::vector<std::st
     }
     if (best.empty()) best = closest_word(typed, known, typed.size() / 3);
     if (best.empty()) return {};
+    for (const std::string_view negation : {"no", "un", "dont"}) {
+        if (typed.starts_with(negation) && typed.substr(negation.size()).starts_with(best)) return {};  // the opposite
+    }
     return names[static_cast<size_t>(std::ranges::find(known, best) - known.begin())];
 }
 

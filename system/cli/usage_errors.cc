@@ -20,19 +20,17 @@ std::vector<std::string> names_below(const std::string& path, const std::vector<
     return names;
 }
 
-// Prefers a similar command below `path`, unless another command has exactly this name.
+// A command of another group may do something else altogether, so only its very name is a reason to suggest it. Within
+// a group that is done only for the message commands, which people look for under `quern queue`.
 std::vector<std::string> commands_like(const std::string& word, const std::string& path,
                                        const std::vector<std::string>& all_paths) {
-    std::vector<std::string> names;
-    names.reserve(all_paths.size());
-    for (const std::string& one : all_paths) names.push_back(last_word_of(one));
-    const std::string nearby = likely_meant(word, names_below(path, all_paths));
-    const std::string anywhere = likely_meant(word, names);
-    if (!nearby.empty() && (nearby == anywhere || anywhere != word)) return {path + " " + nearby};
     std::vector<std::string> found;
     for (const std::string& one : all_paths) {
-        if (last_word_of(one) == anywhere) found.push_back(one);
+        if (path == "quern" ? last_word_of(one) == word : path == "quern queue" && one == "quern " + word)
+            found.push_back(one);
     }
+    const std::string nearby = likely_meant(word, names_below(path, all_paths));
+    if (found.empty() && !nearby.empty()) found.push_back(path + " " + nearby);
     return found;
 }
 

@@ -12,9 +12,10 @@ Error send_error(const queue::SendResult& result, std::string_view what) {
     Error error(result.error, std::string(what), result.limit, result.actual);
     if (result.error != ErrorCode::invalid_argument || result.limit < 0) return error;
     if (result.limit < limits::priority_levels_max) {
-        error.detail +=
-            fmt::format(": the queue has no such priority: it must be {}; `quern queue set --priorities` adds more",
-                        result.limit == 0 ? "0" : fmt::format("from 0 to {}", result.limit));
+        error.detail += fmt::format(
+            ": the queue has no such priority: it must be {}; standard queues get more with `quern queue set "
+            "--priorities`",
+            result.limit == 0 ? "0" : fmt::format("from 0 to {}", result.limit));
     } else {
         error.detail += fmt::format(
             ": it would expire before it is due, since its delay of {} is not shorter than the queue's retention of {}",

@@ -42,6 +42,7 @@ constexpr std::pair<std::string_view, std::string_view> rewordings[] = {
     {"has one part", "cannot be partitioned"},
     {"its other parts", "its other partitions"},
     {"the parts share", "partitions share"},
+    {"it must be at least partitions", "--max-leased must be at least --partitions"},
 };
 
 const metadata::AttributeInfo& info_of_attribute(std::string_view name) {

@@ -29,6 +29,13 @@ TEST(AttributeErrors, texts_that_the_catalogue_stores_are_reworded_only_for_disp
     const Error stored = metadata::validate_kind("q.fifo", attributes, {}).error();
     EXPECT_EQ(stored.detail, "a FIFO queue has one part, and no priorities");
     EXPECT_EQ(in_typed_units(stored).detail, "FIFO queues cannot be partitioned or have priorities");
+
+    attributes.leased_messages_max = 2;
+    EXPECT_EQ(limit_text(attributes),
+              "invalid_attribute: partitions share the limit of leased messages, so --max-leased must be at least "
+              "--partitions");
+    attributes.queue_messages_max = 10;
+    EXPECT_NE(limit_text(attributes).find("a size limit cannot be partitioned"), std::string::npos);
 }
 
 TEST(AttributeErrors, differences_are_in_the_units_of_the_options) {
