@@ -17,6 +17,7 @@ class SandboxTest(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="quern-consumers-")))
         self.environment = {"PATH": f"{BUILD}/bin:/usr/bin:{os.environ['PATH']}", "HOME": str(self.folder),
                             "LANG": "C.UTF-8"}
+        self.environment |= {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
 
     def start(self, *command, **variables):
         process = subprocess.Popen(list(map(str, command)), cwd=self.folder, env=self.environment | variables,

@@ -23,6 +23,7 @@ from node_files import certify, node_config, write_secret  # noqa: E402
 
 PROGRAMS = pathlib.Path(os.environ.get("QUERN_BUILD", SOURCE / "build/dev")) / "bin"
 CLUSTER_SECRET, ADMIN_SECRET = "5a" * 32, "the administrator of a test"  # of a ManualSite
+SANITIZERS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}  # where reports go
 
 
 def address(number):
@@ -92,7 +93,7 @@ class Node:
         with open(self.folder / "log", "a") as log:
             # The shell ends at once, so nobody has to wait for the node.
             subprocess.run(["sh", "-c", '"$@" & echo $! >"$0"', self.folder / "pid", program or PROGRAMS / "quernd", "--config", self.folder / "node.toml"],
-                           stdout=log, stderr=log, check=True, env={"QUERN_CLOCK_OFFSET_FILE": str(self.folder / "clock"), **variables})
+                           stdout=log, stderr=log, check=True, env={**SANITIZERS, "QUERN_CLOCK_OFFSET_FILE": str(self.folder / "clock"), **variables})
         until(self.has_begun, "the node runs")
 
     def has_begun(self):
@@ -133,7 +134,7 @@ class Site:
         self.folder = pathlib.Path(folder or tempfile.mkdtemp())
         self.cluster, self.background = self.folder / "quern-cluster", []
         self.nodes = [Node(self.cluster / address(number)) for number in numbers]
-        self.environment = {"PATH": f"{self.folder}/tools:{programs}:/usr/bin:/bin", "QUERN_BUILD": str(PROGRAMS.parent), "SITE": str(self.cluster)}
+        self.environment = {**SANITIZERS, "PATH": f"{self.folder}/tools:{programs}:/usr/bin:/bin", "QUERN_BUILD": str(PROGRAMS.parent), "SITE": str(self.cluster)}
         (self.folder / "tools").mkdir()
         (self.folder / "tools/ssh").write_text(f'#!/bin/sh\nexec {sys.executable} -B {__file__} "$@"\n')
         (self.folder / "tools/ssh").chmod(0o755)
