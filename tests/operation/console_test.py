@@ -1,5 +1,6 @@
 """The console in headless Chromium, against real nodes. With QUERN_PICTURES=FOLDER it keeps a picture of each page."""
 import concurrent.futures
+import contextlib
 import json
 import os
 import re
@@ -10,9 +11,10 @@ import time
 import unittest
 import urllib.parse
 
-from selenium import webdriver
-from selenium.webdriver.chrome.service import Service
-from selenium.webdriver.common.keys import Keys
+with contextlib.suppress(ImportError):  # only Pages needs a browser, and fails without one
+    from selenium import webdriver
+    from selenium.webdriver.chrome.service import Service
+    from selenium.webdriver.common.keys import Keys
 
 from site_of_nodes import PROGRAMS, SOURCE, Site, fetch, until
 
