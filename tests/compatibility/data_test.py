@@ -1,15 +1,16 @@
-"""Data directories and a backup that the real programs of earlier releases wrote, opened by today's."""
+"""Data directories and backups that the real programs of earlier releases wrote, opened by today's."""
 import json
 import signal
 import time
 import unittest
 
 import stored_data
-from releases import FIRST, PROGRAMS, RECORDED, SECOND, ReleasedSite, until
+from releases import FIRST, PROGRAMS, RECORDED, RELEASES, SECOND, THIRD, ReleasedSite, until
 
 NEWEST_LEVEL = 7
 # Looking changes these: when a key was last used, and the position in the log at which a partition was counted.
 MOVING = "last_used", "index"
+PROSE = "late_deletes_advice",
 
 
 class Recorded(unittest.TestCase):
@@ -25,7 +26,7 @@ class Recorded(unittest.TestCase):
         self.node.set_clock(self.recorded["stopped_ms"] + minutes * 60_000 - int(time.time() * 1000))
 
     def start(self):
-        self.site.start(PROGRAMS / "quernd-chaos")
+        self.site.start_alone(PROGRAMS / "quernd-chaos", sqs=True)
 
     def bodies(self, queue, *options):
         return [message.get("body") for message in self.site.messages("receive", queue, "--max", 10, *options)]
@@ -36,6 +37,7 @@ class Recorded(unittest.TestCase):
             for key, value in recorded.items():
                 if key not in MOVING:
                     self.assertIn(key, now, path)
+                if key not in MOVING + PROSE:
                     self.assert_contains(now[key], value, f"{path}/{key}")
         elif isinstance(recorded, list):
             self.assertEqual(len(now), len(recorded), f"{path}: {now}")
@@ -43,6 +45,11 @@ class Recorded(unittest.TestCase):
                 self.assert_contains(now[index], value, f"{path}/{index}")
         else:
             self.assertEqual(now, recorded, path)
+
+    def assert_policies_hold(self):
+        for place in stored_data.PLACES:
+            self.assertIn("access_denied", self.site.quern("send", f"{place}-guarded", "one", check=False).stderr)
+            self.assertEqual(self.bodies(f"{place}-guarded"), ["before the policy"])
 
 
 class Directories(Recorded):
@@ -52,7 +59,7 @@ class Directories(Recorded):
         self.assert_contains(now, {"queues": self.recorded["queues"], "users": self.recorded["users"]})
 
     def open(self, release, level):
-        """The log is replayed twice: at the release's level, and after the level has risen."""
+        """The log is replayed twice: at the release's level, and with today's entries at the newest level."""
         self.prepare(release)
         self.site.run("tar", "-C", self.node.folder, "--no-same-owner", "-xf", RECORDED / f"{release}-data.tar.xz")
         self.start()
@@ -82,12 +89,7 @@ class Directories(Recorded):
         for place in stored_data.PLACES:
             self.assertEqual(until(lambda: self.bodies(f"{place}-jobs"), "the delay is over"), ["delayed"])
 
-    def test_first_release(self):
-        self.open(FIRST, level=1)
-        self.use_basics()
-
-    def test_second_release(self):
-        self.open(SECOND, level=6)
+    def use_features(self):
         site = self.site
         self.set_clock(minutes=1)  # on a slow machine, too, the five minutes of deduplication are not over
         for place in stored_data.PLACES:
@@ -98,16 +100,50 @@ class Directories(Recorded):
             site.quern("redrive", "start", f"{place}-dead")
             until(lambda: site.counters(f"{place}-failing")["ready"] == 2, "the dead letters are back")
             self.assertEqual(self.bodies(f"{place}-failing"), ["poison 1", "poison 2"])
-        site.quern("queue", "resume", "rule-paused")
+
+    def test_first_release(self):
+        self.open(FIRST, level=1)
+        self.use_basics()
+
+    def test_second_release(self):
+        self.open(SECOND, level=6)
+        self.use_features()
+        self.site.quern("queue", "resume", "rule-paused")
         self.assertEqual(until(lambda: self.bodies("rule-paused"), "the dead letter arrives"), ["deleted late"])
         self.use_basics()
 
+    def test_third_release(self):
+        self.open(THIRD, level=7)
+        site = self.site
+        self.use_features()
+        self.assert_policies_hold()
+        settings = site.json("cluster", "plan")["settings"]
+        self.assertEqual((settings["encrypted_disks"], settings["late_deletes"]), (True, "accept"))
+        for place, kept in self.recorded["kept"].items():
+            for queue, encrypted in ("retried", "false"), ("spared", "true"):
+                shown = site.sqs("GetQueueAttributes", f"{place}-{queue}", AttributeNames=["SqsManagedSseEnabled"])
+                self.assertEqual(shown["Attributes"], {"SqsManagedSseEnabled": encrypted})
+            self.assert_contains(stored_data.call_as_sdk(site, place), kept["sdk"], place)
+            self.assertEqual(site.counters(f"{place}-retried")["sent"], 1)
+            self.assertEqual(self.bodies(f"{place}-spared"), ["after the purge"])
+            site.quern("delete", f"{place}-accept", kept["late"]["accept"])
+            self.assertEqual(site.messages("peek", f"{place}-accept"), [])
+            ignored = site.quern("delete", f"{place}-ignore", kept["late"]["ignore"], check=False)
+            self.assertIn("receipt_stale", ignored.stderr)
+            self.assertEqual(site.counters(f"{place}-ignore")["late_deletes_ignored"], 2)
+            self.assertEqual(self.bodies(f"{place}-split", "--wait", "20s"), ["in a partition"])
+        self.use_basics()  # the clock is now past the retention of the dead letters that wait
+        for place in stored_data.PLACES:
+            site.quern("queue", "resume", f"{place}-paused")
+        for place in stored_data.PLACES:
+            self.assertEqual(until(lambda: self.bodies(f"{place}-paused"), "the dead letter arrives"), ["waits"])
+
 
 class Backup(Recorded):
-    def test_second_release(self):
-        self.prepare(SECOND)
+    def restore(self, release, leased):
+        self.prepare(release)
         site = self.site
-        site.run("tar", "--no-same-owner", "-xf", RECORDED / f"{SECOND}-backup.tar.xz")
+        site.run("tar", "--no-same-owner", "-xf", RECORDED / f"{release}-backup.tar.xz")
         self.start()
         site.quern("backup", "verify", "backup")
         site.quern("backup", "restore", "backup", "--old-secret-file", "cluster.secret")
@@ -118,17 +154,24 @@ class Backup(Recorded):
             # A restored message has a new id, and a receive whose lease was open does not count.
             messages = [{key: value for key, value in one.items() if key != "id"} for one in queue["messages"]]
             for message in messages:
-                message["receive_count"] -= message.get("body") in ("leased", "a1")
+                message["receive_count"] -= message.get("body") in leased
             shown = {key: queue["shown"][key] for key in ("attributes", "tags")}
             self.assert_contains(now["queues"][name], {"shown": shown, "messages": messages}, name)
         worker = site.login(self.recorded["kept"]["log"]["user"])
         self.assertEqual(len(site.messages("peek", "log-jobs", **worker)), 5)
         self.assertEqual(self.bodies("log-urgent"), ["high", "middle", "low"])
 
+    def test_second_release(self):
+        self.restore(SECOND, leased=("leased", "a1"))
+
+    def test_third_release(self):
+        self.restore(THIRD, leased=("leased", "a1", "deleted late", "received twice", "once", "expired and renewed"))
+        self.assert_policies_hold()
+
 
 class Salvage(Recorded):
-    def test_both_releases(self):
-        for release in FIRST, SECOND:
+    def test_each_release(self):
+        for release in RELEASES:
             self.prepare(release)
             site = self.site
             site.run("tar", "--no-same-owner", "-xf", RECORDED / f"{release}-data.tar.xz")

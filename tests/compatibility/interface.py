@@ -4,8 +4,9 @@ The same code records a release and examines today's programs. Each function ret
 """
 import json
 import re
+import subprocess
 
-from releases import ADMIN_SECRET, FIRST, fetch, json_lines, until
+from releases import ADMIN_SECRET, FIRST, RECORDED, RELEASES, THIRD, fetch, json_lines, until
 
 FIRST_COMMANDS = """version
 queue create jobs --tag team=billing --visibility 1h
@@ -70,6 +71,24 @@ certificate authority --directory certificates
 certificate node 1 --cluster 6f1d0c5a9b7e4c21a3d84e0f52b96c17 --host localhost --directory certificates
 init --nodes 127.0.0.1 --directory made"""
 
+THIRD_COMMANDS = """queue apply queues.toml --dry-run
+queue apply queues.toml
+queue apply lines
+queue create wide --partitions 2 --min-partitions 2 --late-deletes accept
+queue set wide --late-deletes default
+queue show wide
+send jobs --lines lines --raw
+cluster set late_deletes=accept
+cluster set encrypted_disks=on
+cluster set balance=repair
+cluster set replication=1
+cluster set metadata_replicas=3
+cluster set level=7
+backup send backups jobs --to tasks --skip 1
+backup prune backups --keep 1 --dry-run
+backup prune backups --keep-within 30d --grace 1h
+init --nodes localhost --port 8400 --tls --name queue.example.org --directory made-with-tls"""
+
 # Their fields fill in as the node gathers statistics.
 SETTLING = "cluster status", "cluster plan", "top --once", "events", "consumers jobs"
 # These depend on the machine.
@@ -107,6 +126,19 @@ scrub_interval_ms = 604800000
 scrub_mib_per_second = 16
 core_files = false
 """
+THIRD_KEYS = """emulator = false
+sqs_region_in_urls = true
+sqs_url = "https://queue.example.org/sqs"
+trusted_proxies = ["127.0.0.0/8"]
+http_idle_timeout = "75s"
+http_tls_min_version = "1.2"
+founding_pause_ms = 1200
+"""
+PUBLIC_TLS_KEYS = """[public_tls]
+certificate = "{folder}/certificates/node-1.crt"
+key = "{folder}/certificates/node-1.key"
+ports = ["sqs", "admin", "client"]
+"""
 TLS_KEYS = """[tls]
 certificate = "{folder}/certificates/node-1.crt"
 key = "{folder}/certificates/node-1.key"
@@ -121,6 +153,15 @@ advertise = "localhost"
 unencrypted = true
 data = "{folder}/joiner"
 secret_file = "{folder}/cluster.secret"
+"""
+
+# Each event, and each action that needs no worker.
+RULES = """on receive orders/1 delivery=2 after: expire
+on receive orders after: overlap
+on send before: drop attempts=all
+on delete orders/2 before: error code=throttled scope=entry attempts=all
+on change_visibility after: fault partition a=@leader b=@followers for=2s
+on point charged orders/3: expire
 """
 
 
@@ -141,6 +182,8 @@ def accepted_keys(site, release):
     files = {"member": FIRST_KEYS + site.configuration(1)}
     if release != FIRST:
         files = {"member": SECOND_KEYS + files["member"] + TLS_KEYS, "joiner": JOINER_KEYS}
+    if release == THIRD:
+        files["member"] = THIRD_KEYS + files["member"] + PUBLIC_TLS_KEYS
     found = {}
     for name, text in files.items():
         (site.folder / "keys.toml").write_text(text.format(folder=site.folder))
@@ -167,8 +210,10 @@ def facts_of(values):
 def commands(site, release, expected):
     (site.folder / "lines").write_text("two\nthree\nfour\n")
     (site.folder / "certificates").mkdir()
+    (site.folder / "queues.toml").write_bytes((RECORDED / f"{THIRD}-queues.toml").read_bytes())
     found, receipt = {}, ""
-    for command in (FIRST_COMMANDS + ("" if release == FIRST else "\n" + SECOND_COMMANDS)).splitlines():
+    scripts = (FIRST_COMMANDS, SECOND_COMMANDS, THIRD_COMMANDS)[:RELEASES.index(release) + 1]
+    for command in "\n".join(scripts).splitlines():
         def run():
             done = site.quern("--json", *command.replace("RECEIPT", receipt).split(), check=False)
             printed = json_lines(done.stdout) + json_lines("\n".join(re.findall(r"^\{.*", done.stderr, re.M)))
@@ -205,14 +250,39 @@ def routes(site, release):
     for name, given in CONSOLE.items():
         status, body, _ = fetch(f"{url}/api/{name}", json.dumps(given).encode(), headers)
         found[f"POST /api/{name}"] = facts_of([json.loads(body)]) | {f"status {status}"}
+    if release == THIRD:
+        for path in "/health", "/ready":
+            found[f"GET {path} on the SQS port"] = {f"status {fetch(f'http://{site.nodes[0].host}:9324{path}')[0]}"}
+    return found
+
+
+def stand_ins(site):
+    """The first line and the routes of the two servers that users start in their own tests."""
+    found = {}
+    site.environment["TMPDIR"] = str(site.folder)
+    controls = [("/rules", RULES.encode()), ("/rules", None), ("/advance?by=1s", b""), ("/timeline", None),
+                ("/reset", b"")]
+    for command, requests in ("quern dev --emulator", [("/ready", None)]), ("quern-sim serve", controls):
+        server = site.begin(*command.split(), "--port", 0, "--json", "--queues", "queues.toml", stdout=subprocess.PIPE)
+        started = json.loads(server.stdout.readline())
+        found[command] = facts_of([started])
+        for path, body in requests:
+            status, text, headers = fetch(started["endpoint"] + path, body)
+            values = [json.loads(text)] if "json" in headers.get("Content-Type", "") else []
+            found[f"{command}: {'GET' if body is None else 'POST'} {path}"] = facts_of(values) | {f"status {status}"}
+        server.terminate()
+        found[command].add(f"exit {server.wait(60)}")
     return found
 
 
 def examine(site, release, expected_commands):
-    """`site` is a new cluster of one node."""
+    """`site` is a new cluster of one node; for the third release, with an SQS port."""
     found = {"flags": flags(site, "quern") | flags(site, "quernd"),
              "commands": commands(site, release, expected_commands),
              "keys": accepted_keys(site, release),
              "metrics": metrics(site, release),
              "routes": routes(site, release)}
+    if release == THIRD:
+        found["flags"] |= flags(site, "quern-sim")
+        found["stand-ins"] = stand_ins(site)
     return {kind: {name: sorted(facts) for name, facts in part.items()} for kind, part in found.items()}

@@ -5,7 +5,8 @@ import shutil
 import unittest
 
 import interface
-from releases import FIRST, PROGRAMS, RECORDED, SECOND, SOURCE, ReleasedSite, fetch, until
+import user_files
+from releases import FIRST, PROGRAMS, RECORDED, SECOND, SOURCE, THIRD, ReleasedSite, fetch, until
 
 CMAKE = shutil.which("cmake")
 VERSION = re.search(r'program_version = "(.*)"', (SOURCE / "system/base/version.h").read_text())[1]
@@ -20,7 +21,7 @@ class OneNode(unittest.TestCase):
 class Released(OneNode):
     def compare(self, release):
         recorded = json.loads((RECORDED / f"{release}-interface.json").read_text())
-        now = interface.examine(self.site.start(), release, recorded["commands"])
+        now = interface.examine(self.site.start_alone(sqs=release == THIRD), release, recorded["commands"])
         missing = [(kind, name, fact) for kind, part in recorded.items() for name, facts in part.items()
                    for fact in facts if fact not in now[kind].get(name, ())]
         self.assertEqual(missing, [])
@@ -31,17 +32,39 @@ class Released(OneNode):
     def test_second_release(self):
         self.compare(SECOND)
 
-    def test_frozen_client(self):
-        self.site.start().run(PROGRAMS / "frozen_client")
+    def test_third_release(self):
+        self.compare(THIRD)
 
-    def test_find_package_accepts_the_released_version(self):
-        (self.site.folder / "ask.cmake").write_text(
-            "set(PACKAGE_FIND_VERSION 0.1)\nset(PACKAGE_FIND_VERSION_MAJOR 0)\nset(PACKAGE_FIND_VERSION_MINOR 1)\n"
-            f"include({PROGRAMS.parent}/quern-config-version.cmake)\nmessage(${{PACKAGE_VERSION_COMPATIBLE}})\n")
-        self.assertEqual(self.site.run(CMAKE, "-P", "ask.cmake").stderr, "TRUE\n")
+    def test_queue_file(self):
+        recorded = json.loads((RECORDED / f"{THIRD}-queues.json").read_text())
+        now = user_files.apply_queues(self.site.start_alone(), THIRD)
+        self.assertEqual(list(now), list(recorded))
+        for name, queue in recorded.items():
+            known = {key: now[name]["attributes"].get(key) for key in queue["attributes"]}
+            self.assertEqual({"attributes": known, "tags": now[name]["tags"]}, queue, name)
+
+    def test_saved_scenario_finds_the_bug_and_passes_once_it_is_fixed(self):
+        user_files.install_worker(self.site)
+        replay = "quern-sim", "test", "--replay", RECORDED / f"{THIRD}-scenario.plan"
+        failed = self.site.run(*replay, check=False)
+        self.assertEqual(failed.returncode, 1, failed.stdout + failed.stderr)
+        self.assertIn('done twice: first "order" ✓', failed.stdout)
+        self.assertTrue((self.site.folder / "was-set-up").exists())
+        self.site.run(*replay, "--", *user_files.WORKER, "idempotent")
+
+    def test_frozen_client(self):
+        self.site.start_alone().run(PROGRAMS / "frozen_client")
+
+    def test_find_package_accepts_the_released_versions(self):
+        for minor in 1, 2:
+            (self.site.folder / "ask.cmake").write_text(
+                f"set(PACKAGE_FIND_VERSION 0.{minor})\nset(PACKAGE_FIND_VERSION_MAJOR 0)\n"
+                f"set(PACKAGE_FIND_VERSION_MINOR {minor})\n"
+                f"include({PROGRAMS.parent}/quern-config-version.cmake)\nmessage(${{PACKAGE_VERSION_COMPATIBLE}})\n")
+            self.assertEqual(self.site.run(CMAKE, "-P", "ask.cmake").stderr, "TRUE\n")
 
     def test_revoking_what_a_user_lacks_succeeds_and_all_includes_observe(self):
-        site = self.site.start()
+        site = self.site.start_alone()
         site.make_user("watcher", "observe", "send")
         self.assertFalse(site.json("user", "revoke", "watcher", "purge")["changed"])
         self.assertEqual(site.json("user", "revoke", "watcher", "all")["grants"], [])
@@ -56,7 +79,7 @@ class Metrics(OneNode):
         return {name: float(value) for name, value in re.findall(r"^quern_(\S+) (\S+)$", text, re.M)}
 
     def test_older_names_have_the_values_of_the_newer_ones(self):
-        self.site.start().quern("queue", "create", "jobs")
+        self.site.start_alone().quern("queue", "create", "jobs")
         self.site.quern("send", "missing", "one", check=False)
         self.site.begin("quern", "receive", "jobs", "--follow")
         until(lambda: self.scrape()["polls_parked"] == 1, "the receive waits")
@@ -70,7 +93,7 @@ class Metrics(OneNode):
         self.assertEqual(values["balancer_requests_ok"], sum(values[name] for name in values if 'result="ok"' in name))
 
     def test_a_scrape_can_ask_for_either_releases_form_of_groups(self):
-        self.site.start()
+        self.site.start_alone()
         total, roles = {"groups": 3}, {'groups{role="leader"}': 3, 'groups{role="follower"}': 0}
         for query, expected in ("", total | roles), ("?groups=total", total), ("?groups=by_role", roles):
             self.assertEqual({name: value for name, value in self.scrape(query).items()

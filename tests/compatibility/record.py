@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Writes the files in recorded/ with the real programs of a release. Never run it to make a failing test pass.
 
-    QUERN_BUILD=build/dev tests/compatibility/record.py RELEASE data|interface
+    QUERN_BUILD=build/dev tests/compatibility/record.py RELEASE data|interface|files
 """
 import json
 import re
@@ -12,7 +12,8 @@ import time
 
 import interface
 import stored_data
-from releases import FIRST, RECORDED, SOURCE, ReleasedSite, programs_of
+import user_files
+from releases import FIRST, RECORDED, SECOND, SOURCE, ReleasedSite, programs_of
 
 
 def write_json(file, value, depth):
@@ -63,19 +64,32 @@ def record_data(site, release):
 
 def record_interface(site, release):
     found = interface.examine(site, release, {})
-    manual = subprocess.run(["git", "-C", SOURCE, "show", f"{release}:docs/CONFIGURATION.md"], check=True,
+    early = release in (FIRST, SECOND)
+    page = "docs/CONFIGURATION.md" if early else "docs/reference/configuration.md"
+    manual = subprocess.run(["git", "-C", SOURCE, "show", f"{release}:{page}"], check=True,
                             capture_output=True, text=True).stdout
+    if not early:
+        manual = re.search(r"^## Keys\n(.*?)^## ", manual, re.M | re.S)[1]
     documented = {key.split(".")[-1] for key in re.findall(r"^\| `([a-z_.]+)`", manual, re.M)}
     assert documented == {key for keys in found["keys"].values() for key in keys}, "a documented key was not tried"
     write_json(RECORDED / f"{release}-interface.json", found, 2)
 
 
+def record_files(site, release):
+    write_json(RECORDED / f"{release}-queues.json", user_files.apply_queues(site, release), 1)
+    (RECORDED / f"{release}-scenario.plan").write_bytes(user_files.save_scenario(site).read_bytes())
+
+
 def main(release, what):
-    programs = programs_of(release)
+    early = release in (FIRST, SECOND)
+    programs = programs_of(release) if early or what == "data" else programs_of(release, "quern-sim")
     site = ReleasedSite(programs)
     try:
-        site.start(programs / "quernd")
-        {"data": record_data, "interface": record_interface}[what](site, release)
+        if early:
+            site.start(programs / "quernd")
+        else:
+            site.start_alone(programs / "quernd", sqs=True)
+        {"data": record_data, "interface": record_interface, "files": record_files}[what](site, release)
     finally:
         site.close()
 

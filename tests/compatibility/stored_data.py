@@ -1,8 +1,14 @@
 """What the recorded data directories hold. It is written twice: before the last snapshot, and in the log after it."""
-from releases import FIRST, until
+import json
+
+from releases import FIRST, SECOND, THIRD, until
 
 PLACES = "snapshot", "log"
 BINARY = "\x00\x01\udcff\udcfe binary"
+# The first condition holds for the tests' clients, and the second does not.
+CONDITIONS = json.dumps({"Version": "2012-10-17", "Statement": [
+    {"Effect": "Deny", "Principal": "*", "Action": action, "Condition": {operator: {"aws:SourceIp": "127.0.0.0/8"}}}
+    for action, operator in (("sqs:SendMessage", "IpAddress"), ("sqs:ReceiveMessage", "NotIpAddress"))]})
 
 
 def write_basics(site, place):
@@ -77,12 +83,70 @@ def write_level_6_rules(site):
     site.quern("delete", "rule-waiting", *make_dead_letters(site, "rule-waiting", "rule-paused", ["deleted late"]))
 
 
+def receive_twice(site, queue, body):
+    """Sends a message and leaves it leased. Returns the receipt of its first receive."""
+    site.quern("send", queue, body)
+    receipt = site.messages("receive", queue)[0]["receipt"]
+    site.quern("visibility", queue, receipt, "0s")
+    assert site.messages("receive", queue)[0]["body"] == body
+    return receipt
+
+
+def call_as_sdk(site, place):
+    """The first time this sends, receives and purges. Later the same calls are retries."""
+    sent = site.sqs("SendMessage", f"{place}-retried", f"{place} send", MessageBody="once")
+    received = site.sqs("ReceiveMessage", f"{place}-retried", f"{place} receive")
+    site.sqs("PurgeQueue", f"{place}-spared", f"{place} purge")
+    return {"sent": sent, "received": received}
+
+
+def write_level_7(site, place):
+    """Returns the receipts for late deletes, and the responses to an SDK's calls."""
+    kept = {"late": {}}
+    site.quern("cluster", "set", "encrypted_disks=on" if place == "snapshot" else "late_deletes=accept")
+    for rule in "accept", "ignore":
+        queue = f"{place}-{rule}"
+        site.quern("queue", "create", queue, "--late-deletes", rule, "--visibility", "12h")
+        site.quern("delete", queue, receive_twice(site, queue, "deleted late"), check=rule == "accept")
+        kept["late"][rule] = receive_twice(site, queue, "received twice")
+    site.quern("queue", "create", f"{place}-split", "--partitions", 4, "--min-partitions", 2)
+    until(lambda: len(site.json("queue", "show", f"{place}-split").get("parts", ())) == 2, "it has two partitions")
+    site.quern("send", f"{place}-split", "in a partition")
+    site.quern("queue", "create", f"{place}-guarded")
+    site.quern("send", f"{place}-guarded", "before the policy")
+    site.quern("queue", "policy", f"{place}-guarded", stdin=CONDITIONS)
+
+    for queue in "retried", "spared", "renewed":
+        site.quern("queue", "create", f"{place}-{queue}", "--visibility", "12h")
+    site.sqs("SetQueueAttributes", f"{place}-retried", Attributes={"SqsManagedSseEnabled": "false"})
+    site.quern("send", f"{place}-spared", "before the purge")
+    kept["sdk"] = call_as_sdk(site, place)
+    site.quern("send", f"{place}-spared", "after the purge")
+    site.quern("send", f"{place}-renewed", "expired and renewed")
+    expired, = site.sqs("ReceiveMessage", f"{place}-renewed", VisibilityTimeout=0)["Messages"]
+    site.sqs("ChangeMessageVisibility", f"{place}-renewed", ReceiptHandle=expired["ReceiptHandle"],
+             VisibilityTimeout=36_000)
+
+    # Level 6 would keep the delayed messages, and let the dead letter expire while it waits.
+    site.quern("queue", "create", f"{place}-dropping", "--max-messages", 3, "--overflow", "drop_oldest")
+    site.quern("send", f"{place}-dropping", "--lines", "-", "--delay", "1h", stdin="old 1\nold 2")
+    for number in 1, 2, 3:
+        site.quern("send", f"{place}-dropping", f"new {number}")
+    site.quern("queue", "create", f"{place}-paused")
+    site.quern("queue", "pause", f"{place}-paused")
+    make_dead_letters(site, f"{place}-waiting", f"{place}-paused", ["waits"])
+    site.quern("queue", "set", f"{place}-waiting", "--retention", "1h")
+    return kept
+
+
 def write(site, release, place):
     kept = write_basics(site, place)
     if release != FIRST:
         write_features(site, place)
-    if release != FIRST and place == "log":
+    if release == SECOND and place == "log":
         write_level_6_rules(site)
+    if release == THIRD:
+        kept |= write_level_7(site, place)
     return kept
 
 

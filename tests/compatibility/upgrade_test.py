@@ -7,7 +7,8 @@ import sys
 import threading
 import unittest
 
-from releases import FIRST, RELEASES, SECOND, SOURCE, ReleasedSite, programs_of, until
+from releases import FIRST, PROGRAMS, RECORDED, RELEASES, SECOND, SOURCE, THIRD, ReleasedSite, programs_of, until
+from stored_data import receive_twice
 
 MANUAL = (SOURCE / "docs/operating/upgrade.md").read_text()
 CHECK = re.search(r"\*\*Check the configuration.*?```sh\n(.*?)```", MANUAL, re.S)[1]
@@ -86,6 +87,8 @@ class Rolling(unittest.TestCase):
 
     def restart(self, *numbers):
         self.site.run("sh", "-ec", ROLLING_RESTART, HOSTS=" ".join(self.site.nodes[n - 1].host for n in numbers))
+        for number in numbers:  # a release may have today's version number
+            self.assertTrue((PROGRAMS / "quernd").samefile(f"/proc/{self.site.nodes[number - 1].pid()}/exe"))
 
     def upgrade(self, release, level, shown_alone, shown_beside):
         old = programs_of(release)
@@ -136,6 +139,9 @@ class Rolling(unittest.TestCase):
 
     def test_from_the_second_release(self):
         self.upgrade(SECOND, 6, "0.1.0", "0.1.0")
+
+    def test_from_the_third_release(self):
+        self.upgrade(THIRD, 7, "0.2.0", "0.2.0")
 
     def test_options_that_the_second_release_lacks_advise_the_upgrade(self):
         site = ReleasedSite()
@@ -211,8 +217,8 @@ class OldClients(unittest.TestCase):
         shown = site.run(self.program, "--json", "cluster", "status", check=False).stdout
         self.assertEqual([node["reachable"] for node in json.loads(shown)["nodes"]], [True, True, False])
 
-    def test_second_release_still_sees_everything(self):
-        site = self.begin(SECOND)
+    def assert_sees_everything(self, release):
+        site = self.begin(release)
         self.assertEqual(self.old("queue", "create", "orders.fifo")[0]["queue"], "orders.fifo")
         self.old("send", "orders.fifo", "paid", "--group", "g", "--deduplication-id", "d")
         self.assertEqual(self.old("receive", "orders.fifo")[0]["group"], "g")
@@ -223,6 +229,23 @@ class OldClients(unittest.TestCase):
         self.assertIn("whole cluster", self.refusal("user", "grant", "watcher", "all", "administer", "--prefix", "z"))
         for command in "cluster status", "top --once", "events", "disk", "upgrade check", "backup create backup":
             self.assertTrue(self.old(*command.split()), command)
+
+    def test_second_release_still_sees_everything(self):
+        self.assert_sees_everything(SECOND)
+
+    def test_third_release_still_sees_everything(self):
+        self.assert_sees_everything(THIRD)
+        site, queues = self.site, RECORDED / f"{THIRD}-queues.toml"
+        self.assertEqual(len(self.old("queue", "apply", queues)[0]["created"]), 4)
+        self.assertEqual(len(site.json("queue", "apply", queues)["unchanged"]), 4)
+        self.assertEqual(self.old("queue", "show", "images")[0]["attributes"]["late_deletes"], "accept")
+        self.old("send", "clicks", "in a partition")
+        self.assertEqual(self.old("receive", "clicks", "--wait", "20s")[0]["body"], "in a partition")
+        site.quern("queue", "create", "slow")
+        self.assertIn("receipt_stale", self.refusal("delete", "slow", receive_twice(site, "slow", "late")))
+        self.assertEqual(self.old("queue", "show", "slow")[0]["counters"]["late_deletes_ignored"], 1)
+        self.old("backup", "create", "backup")
+        site.quern("backup", "verify", "backup")
 
 
 if __name__ == "__main__":
