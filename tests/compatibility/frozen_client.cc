@@ -141,7 +141,18 @@ void use_redrives(Client& client) {
     require(!client.start_redrive("missing"), "no such queue");
 }
 
+// What release 5b1b0925 added.
+void use_later_options() {
+    const quern::QueueOptions options{
+        60s, 0s, 96h, 0, 0, false, 1, "", 0, 4096, false, false, std::nullopt, quern::LateDeletes::accept, 4, 2};
+    require(options.late_deletes != quern::LateDeletes::cluster_default &&
+                options.late_deletes != quern::LateDeletes::ignore && options.partitions == 4 &&
+                options.min_partitions == 2,
+            "the order of the later QueueOptions");
+}
+
 void use_everything() {
+    use_later_options();
     const quern::Options options{{}, "",          "",  "",   "",    "",
                                  "", "none.toml", 60s, true, false, [] {
                                      return quern::TraceContext{"", ""}; }};
