@@ -3,6 +3,8 @@
 //     fuzz-replay TARGET FOLDER|FILE [MUTATIONS]
 //
 // A failing input is written to the working directory; run it again by naming it instead of the folder.
+#include "tests/fuzz/replay.h"
+
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
@@ -14,7 +16,6 @@
 #include <vector>
 
 #include "system/base/prng.h"
-#include "tests/fuzz/replay.h"
 
 std::map<std::string, quern::fuzz::Target>& quern::fuzz::targets() {
     static std::map<std::string, Target> all;

@@ -24,14 +24,14 @@ expect 'skipped: unittest: some of its cases'
 expect 'skipped: partly: power_loss: no FUSE'
 [ "$(grep -c '^skipped: ' <<<"$told")" = 4 ]
 summary=$(sed -n '/tests passed/,$p' <<<"$told")
-[[ $summary == "100% tests passed, 0 tests failed out of 4"* ]]
+[[ $summary == "100% tests passed, 0 tests failed out of 5"* ]]
 [[ $summary != *"skipped: "* ]]
 
 [[ $told != *"failed: "* ]]
 
 echo 'add_test(bad sh -c "seq 30; false")' >>"$folder/CTestTestfile.cmake"
 ! told=$("$run_tests" "$folder" 2>&1)
-expect '80% tests passed, 1 tests failed out of 5'
+expect '83% tests passed, 1 tests failed out of 6'
 expect 'failed: bad: 30'
 [ "$(grep -c '^failed: ' <<<"$told")" = 20 ]
 

@@ -27,6 +27,14 @@ struct Room {
         "system/metadata/conditions.h", "system/metadata/condition_values.h", "system/metadata/late_deletes.h",      \
         "system/metadata/replica_count.h", "system/metadata/upkeep.h", "system/metadata/validate.h"
 
+// What node.h and host.h hand out, and only declare.
+#define QUERN_NODE_VIEWS                                                                         \
+    "system/balancer/balancer.h", "system/metadata/cache.h", "system/metadata/catalogue.h",      \
+        "system/replica/group/group_replica.h", "system/replica/host/membership/membership.h",   \
+        "system/replica/host/peer_requests.h", "system/replica/host/registry/catalogue_calls.h", \
+        "system/replica/host/registry/cluster_view.h", "system/replica/observer.h",              \
+        "system/replica/service/queue_service.h", "system/replica/transfer/copy_state.h"
+
 // Headers of the kernel, which no other room may include.
 constexpr std::string_view posix[] = {"unistd.h", "fcntl.h",  "signal.h", "pthread.h", "dirent.h", "poll.h",
                                       "sys/",     "netinet/", "arpa/",    "netdb.h",   "linux/",   "sched.h"};
@@ -72,7 +80,7 @@ const std::vector<Room>& system_rooms() {
         {"system/daemon",
          {"system/base", "system/io", "system/os", "system/node", "system/balancer"},
          {QUERN_METADATA_TYPES, "system/metadata/secret_box.h", "system/storage/superblock_file.h",
-          "system/cli/typed_options.h"},
+          "system/cli/typed_options.h", "system/http/port.h"},
          {"CLI/", "posix"}},
         {"system/cli",
          {"system/base", "system/io", "system/os", "system/wire", "system/link", "system/client", "system/json",
@@ -117,7 +125,7 @@ const std::vector<Room>& door_rooms() {
         {"system/json",
          {"system/base"},
          {QUERN_METADATA_TYPES, "system/io/network.h", "system/wire/client_messages.h",
-          "system/wire/message_attributes.h"},
+          "system/wire/message_attributes.h", "system/queue/counter_table.h"},
          {"nlohmann/"}},
         {"system/console",
          {"system/base", "system/io", "system/http", "system/json"},
@@ -165,7 +173,7 @@ const std::vector<Room>& test_bed_rooms() {
         {"sim/world", {"system/base", "system/io"}, {}, {}},
         {"sim",
          {"system/base", "system/io", "system/node"},
-         {"system/storage/types.h", "system/storage/formats.h"},
+         {QUERN_NODE_VIEWS, "system/storage/types.h", "system/storage/formats.h"},
          {}},
         // It knows a balancer only by its port.
         {"harness/hostile",
@@ -269,7 +277,7 @@ const std::vector<Room>& benchmark_rooms() {
     static const std::vector<Room> table = {
         {"harness/capacity",
          {"system/base", "sim"},
-         {"system/cli/job/load.h", "system/client/client.h", "system/replica/observer.h", "system/wire/frame.h"},
+         {QUERN_NODE_VIEWS, "system/cli/job/load.h", "system/client/client.h", "system/wire/frame.h"},
          {"nlohmann/"}},
     };
     return table;
@@ -278,15 +286,14 @@ const std::vector<Room>& benchmark_rooms() {
 // These modules see a whole simulated cluster. Each may include the layers before it.
 const std::vector<Room>& run_layers() {
     static const std::vector<Room> table = [] {
-        Room layer = {
-            {},
-            {"system/base", "sim", "harness/history", "harness/checkers", "harness/model", "harness/invariants",
-             "harness/hostile", "harness/plan", "harness/workload"},
-            {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, QUERN_RAFT_TYPES, "system/replica/observer.h",
-             "system/storage/wal/wal_parse.h", "system/queue/group_state.h", "system/wire/command_codec.h",
-             // For where queues are, and how long the product takes to recover.
-             "system/metadata/catalogue.h", "system/client/options.h", "system/replica/peers/cluster_clock.h"},
-            {"malloc.h"}};
+        Room layer = {{},
+                      {"system/base", "sim", "harness/history", "harness/checkers", "harness/model",
+                       "harness/invariants", "harness/hostile", "harness/plan", "harness/workload"},
+                      {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, QUERN_RAFT_TYPES, QUERN_NODE_VIEWS,
+                       "system/storage/wal/wal_parse.h", "system/queue/group_state.h", "system/wire/command_codec.h",
+                       // For how long the product takes to recover.
+                       "system/client/options.h", "system/replica/peers/cluster_clock.h"},
+                      {"malloc.h"}};
         std::vector<Room> layers;
         for (const char* folder : {"harness/audit", "harness/testbed", "harness/settle", "harness/scenarios",
                                    "harness/drills", "harness/backups", "harness/run"}) {
