@@ -24,6 +24,16 @@ class Backups(SiteTest):
         site.run("sh", "-c", f"seq -f %0{size}.0f {count} | quern send {queue} --lines -")
 
     @staticmethod
+    def fill_in_order(site, queue, count, size=10):
+        """One request at a time: a standard queue may store requests that are in flight together in any order."""
+        site.quern("queue", "create", queue)
+        step = min(100, 60000 // (size + 1))
+        for first in range(1, count + 1, step):
+            numbers = range(first, min(first + step, count + 1))
+            (site.folder / "batch").write_text("".join(f"{number:0{size}}\n" for number in numbers))
+            site.quern("send", queue, "--lines", "batch")
+
+    @staticmethod
     def restore(new, place, old, *words, **options):
         return new.quern("backup", "restore", place, "--old-secret-file", old.cluster / "cluster.secret", *words, **options)
 
@@ -102,7 +112,7 @@ class BadInput(Backups):
     def test_each_gets_one_sentence_and_leaves_nothing_half_done(self):
         old, new = self.site_of(1).start(), self.site_of(2).start()
         place = old.folder / "backups"
-        self.fill(old, "jobs", 3000, 200)
+        self.fill_in_order(old, "jobs", 3000, 200)
         self.refused(old.quern("backup", "verify", place, check=False), 1, "there is no such backup")
         self.refused(old.quern("backup", "create", place, "--rate", "fast", check=False), 2, "such as 100MiB/s")
         slow = old.begin("quern", "backup", "create", place, "--rate", "64KiB/s", stderr=subprocess.PIPE)
@@ -168,7 +178,7 @@ class BadInput(Backups):
 class Damage(Backups):
     def test_a_message_that_no_replica_can_read_is_named_and_left_out_only_if_that_is_asked(self):
         old, new = self.site_of(1, 2, 3).start(program=PROGRAMS / "quernd-chaos", QUERND_TEST_SNAPSHOT_ENTRIES="20"), self.site_of(4).start()
-        self.fill(old, "jobs", 1500, 20)
+        self.fill_in_order(old, "jobs", 1500, 20)
         self.fill(old, "other", 10)
         for _ in range(25):
             old.quern("send", "jobs", "0")
@@ -194,7 +204,7 @@ class S3(Backups):
     def test_there_and_back_through_hiccups(self):
         old, new = self.site_of(1).start(), self.site_of(2).start()
         bucket = self.bucket_for(old, new)
-        self.fill(old, "jobs", 2500, 1500)
+        self.fill_in_order(old, "jobs", 2500, 1500)
         self.refused(old.quern("backup", "create", "s3://b/p", check=False, AWS_SECRET_ACCESS_KEY="wrong"), 1, "403 SignatureDoesNotMatch")
         self.refused(old.quern("backup", "create", "s3://b/../c", check=False), 1, "write s3://BUCKET/PATH")
         bucket.respond_first(fault(500, "InternalError"), fault(503, "SlowDown"))
