@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include "system/cli/queue/attribute_errors.h"
 #include "system/json/answers.h"
 
 namespace quern::cli {
@@ -25,7 +26,7 @@ Result<void> print_line(const std::string& line) {
 void print_error(const Error& error, bool json) {
     if (json && print_line(json::text_of(json::of_error(error)))) return;
     std::fflush(stdout);
-    fmt::print(stderr, "quern: {}\n", error.to_string());
+    fmt::print(stderr, "quern: {}\n", in_typed_units(error).to_string());
 }
 
 void print_usage_error(const std::string& message, const std::string& help_command, bool json) {

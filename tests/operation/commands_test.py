@@ -253,14 +253,17 @@ class Counts(OneNode):
         expected = [("ready", 3), ("leased", 2), ("delayed", 1), ("live_bytes", 10), ("sent", 27), ("received", 6),
                     ("deleted", 4), ("expired", 0), ("purged", 12), ("dropped", 5), ("late_deletes_ignored", 0)]
         self.assertEqual(list(self.site.counters(queue).items()), expected)
-        self.assertEqual([tuple(line.split()) for line in self.site.quern("queue", "show", queue).stdout.splitlines()[-11:]],
+        shown = self.site.quern("queue", "show", queue).stdout.splitlines()
+        self.assertEqual([tuple(line.split()) for line in shown[-11:]],
                          [(name, str(count)) for name, count in expected])
         page = fetch(f"{self.site.nodes[0].url()}/metrics/queues?prefix={queue}")[1]
         series = re.findall(rf'^quern_queue_(\w+){{queue="{queue}",?(.*)}} (\d+)$', page, re.M)
-        self.assertEqual([name for name, _, _ in series[10:]], ["oldest_seconds", "bytes", "consumers", "late_deletes_ignored_total"])
+        self.assertEqual([name for name, _, _ in series[10:]],
+                         ["oldest_seconds", "bytes", "consumers", "late_deletes_ignored_total"])
         self.assertEqual([" ".join(one) for one in series[:10] + series[11::2]],
                          [f'messages state="{name}" {count}' for name, count in expected[:3]] +
-                         [f'messages_total event="{name}" {count}' for name, count in expected[4:7] + [("moved", 0)] + expected[7:10]] +
+                         [f'messages_total event="{name}" {count}'
+                          for name, count in expected[4:7] + [("moved", 0)] + expected[7:10]] +
                          ["bytes  10", "late_deletes_ignored_total  0"])
 
     def test_delete_counts_what_it_deleted(self):

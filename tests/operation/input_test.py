@@ -203,13 +203,15 @@ class Messages(Running):
             self.assertEqual(self.site.quern("help", *command).stdout, text)
             self.assertNotRegex(text, r"\b(U?INT|FLOAT|POSITIVE)\b|TEXT:| in \[|\.\.\w+=| alias\n")
         text = self.site.quern("queue", "set", "--help").stdout
-        for line in "partitions 1..64", "visibility 0s..12h", "max-message-bytes 1KiB..1MiB", "overflow reject|drop_oldest":
+        for line in ("partitions 1..64", "visibility 0s..12h", "max-message-bytes 1KiB..1MiB",
+                     "overflow reject|drop_oldest"):
             self.assertRegex(text, rf"\n  --{re.escape(line)}\s")
         self.assertRegex(self.site.quern("peek", "--help").stdout, r"--max 1\.\.1000 .*; default 10\n")
 
     def test_every_command_is_in_a_group(self):
         groups = dict(re.findall(r"^(.*)commands:\n((?:  .*\n)+)", self.site.quern("--help").stdout, re.M))
-        self.assertEqual(list(groups), ["Queue and message ", "Monitoring ", "Administration ", "Development ", "Reference "])
+        self.assertEqual(list(groups),
+                         ["Queue and message ", "Monitoring ", "Administration ", "Development ", "Reference "])
         self.assertCountEqual(re.findall(r"^  (\w+)", "".join(groups.values()), re.M),
                               [command[0] for command in self.commands() if len(command) == 1])
 
@@ -225,7 +227,7 @@ class Messages(Running):
             with self.subTest(line):
                 self.says(status, sentence, line)
         error = self.site.json("queue", "set", queue, "--visibility", "13h", check=False)["error"]
-        self.assertIn("must be from 0 to 43200000", error["message"])
+        self.assertIn("visibility_ms is too high", error["message"])
         self.assertEqual((error["code"], error["limit"], error["actual"]), ("invalid_attribute", 43200000, 46800000))
 
     def test_what_a_fifo_queue_cannot_do_is_named(self):
@@ -236,9 +238,9 @@ class Messages(Running):
 
     def test_what_show_prints_is_accepted_as_options_and_as_keys(self):
         dead = self.queue(suffix="-dead")
-        standard = self.queue(*f"""--max-message-bytes 2KiB --max-leased 5000 --visibility 1500ms --delay 90s --retention 2d
-            --receive-wait 7s --partitions 4 --min-partitions 2 --priorities 3 --dead-letter-queue {dead} --max-receives 5
-            --allow-sources a,b --late-deletes accept""".split())
+        standard = self.queue(*f"""--max-message-bytes 2KiB --max-leased 5000 --visibility 1500ms --delay 90s
+            --retention 2d --receive-wait 7s --partitions 4 --min-partitions 2 --priorities 3
+            --dead-letter-queue {dead} --max-receives 5 --allow-sources a,b --late-deletes accept""".split())
         self.site.quern("queue", "policy", standard, stdin=self.POLICY)
         self.site.quern("queue", "pause", standard)
         fifo = self.queue(*"""--max-messages 10k --max-bytes 1MiB --overflow drop_oldest --content-deduplication on
@@ -247,11 +249,13 @@ class Messages(Running):
             attributes = self.show(queue)["attributes"]
             rows = [re.split(" {2,}", line) for line in self.site.quern("queue", "show", queue).stdout.splitlines()]
             names = [row[0] for row in rows]
-            for form, shown in ("json", attributes), ("text", dict(rows[names.index("group") + 1:names.index("ready")])):
+            text = dict(rows[names.index("group") + 1:names.index("ready")])
+            for form, shown in ("json", attributes), ("text", text):
                 created, changed, applied = (f"{form}-{how}{suffix}" for how in ("created", "changed", "applied"))
                 self.site.quern("queue", "create", created, *(f"--{name}={value}" for name, value in shown.items()))
                 self.site.quern("queue", "create", changed)
-                self.site.quern("queue", "set", changed, *(f"--{name.replace('_', '-')}={value}" for name, value in shown.items()))
+                self.site.quern("queue", "set", changed,
+                                *(f"--{name.replace('_', '-')}={value}" for name, value in shown.items()))
                 keys = "".join(f"{name} = {json.dumps(value)}\n" for name, value in shown.items())
                 self.site.quern("queue", "apply", "-", stdin=f'[[queues]]\nname = "{applied}"\n{keys}')
                 for copy in created, changed, applied:

@@ -35,10 +35,11 @@ constexpr AttributeWords attribute_words[] = {
     {"partitions", "partitions", count_text},
 };
 
-// The catalogue stores its errors for retries, so their texts are replicated state and cannot change.
+// State machines store their errors for retries, so their texts are replicated state and cannot change.
 constexpr std::pair<std::string_view, std::string_view> rewordings[] = {
     {"a FIFO queue has one part, and no priorities", "FIFO queues cannot be partitioned or have priorities"},
     {"a FIFO queue cannot be partitioned", "FIFO queues cannot be partitioned"},
+    {"visibility timeout out of range", "the visibility timeout must be from 0s to 12h"},
     {"has one part", "cannot be partitioned"},
     {"its other parts", "its other partitions"},
     {"the parts share", "partitions share"},
@@ -90,7 +91,8 @@ Error in_typed_units(Error error) {
         return std::move(error).with_advice();
     }
     for (const auto& [stored, shown] : rewordings) {
-        const size_t at = error.code == ErrorCode::invalid_attribute ? error.detail.find(stored) : std::string::npos;
+        const bool is_invalid = error.code == ErrorCode::invalid_attribute || error.code == ErrorCode::invalid_argument;
+        const size_t at = is_invalid ? error.detail.find(stored) : std::string::npos;
         if (at != std::string::npos) error.detail.replace(at, stored.size(), shown);
     }
     for (const AttributeWords& attribute : attribute_words) {

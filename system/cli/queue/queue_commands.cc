@@ -4,7 +4,6 @@
 #include "system/cli/command.h"
 #include "system/cli/output.h"
 #include "system/cli/pairs.h"
-#include "system/cli/queue/attribute_errors.h"
 #include "system/cli/queue/attribute_options.h"
 #include "system/cli/queue/policy_document.h"
 #include "system/cli/queue/queue_listing.h"
@@ -23,13 +22,6 @@ Result<wire::Response> ask_cluster(const GlobalOptions& global, wire::Request re
     Result<std::unique_ptr<Session>> session = Session::open(global);
     if (!session) return fail(std::move(session.error()));
     return (*session)->ask(std::move(request));
-}
-
-// Asks for a change of attributes. Errors for people are in the units of the options; scripts get the cluster's own.
-Result<wire::Response> ask_for_attributes(const GlobalOptions& global, wire::Request request) {
-    Result<wire::Response> response = ask_cluster(global, std::move(request));
-    if (response || global.json) return response;
-    return fail(in_typed_units(std::move(response.error())));
 }
 
 // A queue file has a key of its own for the policy, so AttributeOptions lacks this option.
@@ -131,11 +123,11 @@ void add_queue_create(CLI::App& group, Commands& commands) {
         if (!given) return fail(given.error());
         const wire::CreateQueueRequest create{given->attributes, parse_tags(options->tags), given->policies};
         if (!metadata::tagged_alert_after_ms(create.tags)) return fail(ErrorCode::invalid_argument, wrong_alert_time);
-        Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, create));
+        Result<wire::Response> response = ask_cluster(global, on_queue(options->name, create));
         if (!response) return fail(std::move(response.error()));
         const metadata::QueueRecord& record = std::get<wire::QueueResponse>(response->body).record;
         if (const Result<void> agrees = check_created(record, *given, create.tags); !agrees)
-            return fail(global.json ? agrees.error() : in_typed_units(agrees.error()));
+            return fail(agrees.error());
         if (global.json) {
             print_queue_json(record, nullptr);
         } else if (record.attributes != create.attributes || *record.policies != *create.policies) {
@@ -233,7 +225,7 @@ void add_queue_set(CLI::App& group, Commands& commands) {
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         const auto set = with_policy(options->attributes.given(), options->policy, options->name, global);
         if (!set) return fail(set.error());
-        Result<wire::Response> response = ask_for_attributes(global, on_queue(options->name, *set));
+        Result<wire::Response> response = ask_cluster(global, on_queue(options->name, *set));
         if (!response) return fail(std::move(response.error()));
         const metadata::QueueRecord& record = std::get<wire::QueueResponse>(response->body).record;
         if (const Result<void> stored = check_policy_stored(record, *set); !stored) return fail(stored.error());
