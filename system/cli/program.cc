@@ -134,6 +134,15 @@ int complain(const CLI::App& app, const CLI::ParseError& error, const std::vecto
     return 2;
 }
 
+// Reads "quern queue help create" as "quern help queue create".
+void move_help_to_front(const CLI::App& app, int argc, char** argv) {
+    if (argc < 3 || std::string_view(argv[2]) != "help") return;
+    const auto is_that_group = [&](const CLI::App* command) {
+        return command->get_name() == argv[1] && command->get_require_subcommand_min() > 0;
+    };
+    if (!app.get_subcommands(is_that_group).empty()) std::swap(argv[1], argv[2]);
+}
+
 }  // namespace
 
 int run(int argc, char** argv) {
@@ -173,6 +182,7 @@ int run(int argc, char** argv) {
     });
     accept_typed_values(app);
     arrange_help(app);
+    move_help_to_front(app, argc, argv);
     try {
         app.parse(argc, argv);
     } catch (const CLI::ParseError& error) {

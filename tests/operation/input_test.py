@@ -203,6 +203,7 @@ class Messages(Running):
             self.assertEqual(self.site.quern("help", *command).stdout, text)
             self.assertNotRegex(text, r"\b(U?INT|FLOAT|POSITIVE)\b|TEXT:| in \[|\.\.\w+=| alias\n")
         text = self.site.quern("queue", "set", "--help").stdout
+        self.assertEqual(self.site.quern("queue", "help", "set").stdout, text)
         for line in ("partitions 1..64", "visibility 0s..12h", "max-message-bytes 1KiB..1MiB",
                      "overflow reject|drop_oldest"):
             self.assertRegex(text, rf"\n  --{re.escape(line)}\s")
@@ -226,6 +227,7 @@ class Messages(Running):
                                        (2, f"queue set {queue} --partitions 65", "from 1 to 64")):
             with self.subTest(line):
                 self.says(status, sentence, line)
+        self.assertNotIn("(limit", self.site.quern("send", queue, "x", "--priority", 3, check=False).stderr)
         error = self.site.json("queue", "set", queue, "--visibility", "13h", check=False)["error"]
         self.assertIn("visibility_ms is too high", error["message"])
         self.assertEqual((error["code"], error["limit"], error["actual"]), ("invalid_attribute", 43200000, 46800000))

@@ -152,8 +152,8 @@ void print_problems(const metadata::Observation& seen) {
 
 void print_cluster_status(const Status& status, bool json) {
     if (json) return (void)fmt::print("{}\n", json::text_of(json::of_status(status)));
-    fmt::print("cluster {} is {}: {} queues, {} users\n\n", uuid_text(status.cluster), verdict_text(status),
-               grouped(status.queues), grouped(status.users));
+    fmt::print("cluster {} is {}: {}, {}\n\n", uuid_text(status.cluster), verdict_text(status),
+               counted_text(status.queues, "queue"), counted_text(status.users, "user"));
     if (status.observation != nullptr) print_problems(*status.observation);
     print_nodes(status);
     fmt::print("\n");

@@ -95,6 +95,9 @@ Error in_typed_units(Error error) {
         const size_t at = is_invalid ? error.detail.find(stored) : std::string::npos;
         if (at != std::string::npos) error.detail.replace(at, stored.size(), shown);
     }
+    for (const std::string_view states_its_limit : {"has no such priority", "would expire before it is due"}) {
+        if (error.detail.find(states_its_limit) != std::string::npos) error.limit = error.actual = -1;
+    }
     for (const AttributeWords& attribute : attribute_words) {
         if (error.code == ErrorCode::queue_already_exists) reword_difference(error.detail, attribute);
         if (error.code != ErrorCode::invalid_attribute || error.limit < 0 || error.actual < 0) continue;

@@ -129,6 +129,8 @@ void AttributeOptions::add_to(CLI::App* command) {
     command
         ->add_option(with_shown_name("--late-deletes", "late_deletes"), late_deletes,
                      "whether an old receipt deletes a redelivered message, default as the cluster; not for FIFO")
+        ->transform(
+            [](const std::string& text) { return text.ends_with("(the cluster's default)") ? "default" : text; })
         ->check(CLI::IsMember({"accept", "ignore", "default"}));
     rewrite_option(
         command->add_option("--paused", paused, "what is paused, default none; see also `quern queue pause`"),

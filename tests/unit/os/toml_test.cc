@@ -1,6 +1,7 @@
 #include "system/os/toml.h"
 
 #include <gtest/gtest.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -26,11 +27,13 @@ TEST(Toml, a_table_is_read) {
 }
 
 TEST(Toml, a_file_that_may_not_be_read_is_not_called_missing) {
-    if (::geteuid() == 0) GTEST_SKIP() << "root may read every file";
     const std::string path = testing::TempDir() + "forbidden.toml";
     std::ofstream(path) << "a = 1\n";
     ASSERT_EQ(::chmod(path.c_str(), 0), 0);
-    EXPECT_EQ(read_toml(path).error().code, ErrorCode::permission_denied);
+    const int before = ::setfsuid(65534);  // root may read every file; for other users this changes nothing
+    const bool is_denied = !read_toml(path) && read_toml(path).error().code == ErrorCode::permission_denied;
+    ::setfsuid(static_cast<uid_t>(before));
+    EXPECT_TRUE(is_denied);
     ::unlink(path.c_str());
     EXPECT_EQ(read_toml(path).error().code, ErrorCode::not_found);
 }
