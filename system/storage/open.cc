@@ -58,10 +58,15 @@ private:
     }
     void on_cleaned(const Result<void>& done) {
         if (!done) return finish(fail(done.error()));
-        storage_->bodies_.recover(
-            [self = shared_from_this()](const Result<void>& recovered) { self->on_bodies(recovered); });
+        // The storage may keep this callback while it syncs. If the callback owned this object, which owns the storage,
+        // a simulated process that dies now would leave both behind. So a timer owns it, as disk operations do otherwise.
+        owner_ = env_.timers.start(env_.clock.now() + Duration::seconds(365 * 86'400), [self = shared_from_this()] {});
+        storage_->bodies_.recover([weak = weak_from_this()](const Result<void>& recovered) {
+            if (const auto self = weak.lock()) self->on_bodies(recovered);
+        });
     }
     void on_bodies(const Result<void>& done) {
+        env_.timers.cancel(owner_);
         if (!done) return finish(fail(done.error()));
         storage_->space_.start();
         finish(std::move(storage_));
@@ -77,6 +82,7 @@ private:
     PickedSuperblock picked_;
     RecoveredWal recovered_;
     std::unique_ptr<NodeStorage> storage_;
+    TimerId owner_;
 };
 
 void NodeStorage::format(Env& env, const Superblock& identity, Callback<void(Result<void>)> done) {
