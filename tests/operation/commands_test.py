@@ -10,7 +10,7 @@ import unittest
 import boto3
 import botocore.exceptions
 
-from site_of_nodes import Site, SiteTest, fetch, until
+from site_of_nodes import MEMORY_CAP, Site, SiteTest, fetch, until
 
 PIPES = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
 
@@ -83,7 +83,7 @@ class SendLines(OneNode):
     def test_a_huge_line_is_named_without_being_read(self):
         queue = self.queue()
         done = self.shell("echo a >h; truncate -s 400M h; printf '\\nb\\n' >>h; "
-                          f"ulimit -v 400000; quern send {queue} --lines h")
+                          f"{MEMORY_CAP}quern send {queue} --lines h")
         self.refused(done, 1, "message_too_large: line 2 was not sent")
         self.assertIn("stored: 1; not stored: 2 onwards; unknown: none", done.stderr)
         self.assertEqual(self.peek(queue), ["a"])

@@ -185,7 +185,9 @@ class Door(Fixture):
         cookie = self.sign_in(self.admin)
         shown = self.post("queue/show", cookie, queue="same")[1]
         self.assertLessEqual(self.site.json("queue", "show", "same").items(), shown.items())
-        self.assertEqual(self.post("user/list", cookie)[1]["users"], self.site.json("user", "list")["users"])
+        def without_times(listed):  # asking is a use of the key, and may be noted between the two answers
+            return [user | {"last_used": list(user.get("last_used", ()))} for user in listed["users"]]
+        self.assertEqual(without_times(self.post("user/list", cookie)[1]), without_times(self.site.json("user", "list")))
         def steady(live):
             return list(live), live["sentence"], live["problems"], [(queue["queue"], queue["ready"]) for queue in live["queue_list"]]
         until(lambda: steady(json.loads(self.live(cookie)[1])) == steady(self.site.json("top", "--once")), "both agree")

@@ -5,11 +5,10 @@ import signal
 import socket
 import unittest
 
-from site_of_nodes import Site, SiteTest, until
+from site_of_nodes import MEMORY_CAP, Site, SiteTest, until
 
 MARK = b"\xef\xbb\xbf"
 ACCOUNT = "000000000000"
-MEMORY_CAP = "ulimit -v 400000; "
 
 
 def saved_forms(line):

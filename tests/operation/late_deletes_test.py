@@ -66,7 +66,7 @@ class SlowWorkers(WithWorkers):
                          r"(?s)ignore \(the cluster's default\).*late_deletes_ignored +1\n.*--visibility")
         site.quern("queue", "set", "jobs", "--late_deletes", "ignore (the cluster's default)")
         self.assertIn("ignore (the cluster's default)", site.quern("queue", "show", "jobs").stdout)
-        self.assertRegex(site.quern("cluster", "status").stdout, r": 1 queue, 1 user\n")
+        self.assertRegex(site.quern("cluster", "status").stdout, r": 1 queue, 2 users\n")
         self.assertEqual(site.quern("explain", "jobs").stdout.count("late deletes ignored so far: 1;"), 1)
         admin = site.nodes[0].url()
         self.assertIn('quern_queue_late_deletes_ignored_total{queue="jobs"} 1\n', fetch(admin + "/metrics/queues")[1])

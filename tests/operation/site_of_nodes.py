@@ -24,6 +24,9 @@ from node_files import certify, node_config, write_secret  # noqa: E402
 PROGRAMS = pathlib.Path(os.environ.get("QUERN_BUILD", SOURCE / "build/dev")) / "bin"
 CLUSTER_SECRET, ADMIN_SECRET = "5a" * 32, "the administrator of a test"  # of a ManualSite
 SANITIZERS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}  # where reports go
+# Begins a shell command that fails beyond 400 MB. AddressSanitizer reserves terabytes, and has a limit of its own.
+MEMORY_CAP = ('export ASAN_OPTIONS="$ASAN_OPTIONS:hard_rss_limit_mb=400"; ' if PROGRAMS.parent.name.endswith("asan")
+              else "ulimit -v 400000; ")
 
 
 def address(number):

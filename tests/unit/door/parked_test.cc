@@ -17,7 +17,7 @@ struct Parked : testing::Test {
     static constexpr size_t receivers = 10'000;
 
     void SetUp() override {
-        if (!tests::heap_is_known) GTEST_SKIP();
+        if (!tests::heap_is_known) GTEST_SKIP() << "a sanitizer has replaced the heap";
         group = site.ask("q", wire::CreateQueueRequest{}).group;
     }
     // Returns the bytes that `step` leaves in the heap for each receiver.
