@@ -118,9 +118,9 @@ bool Transcript::run_network(const Words& words) {
         for (size_t i = 1; i < words.size(); ++i) for_links(words[i], false);
         if (words.size() == 1) cluster_.heal();
     } else if (what == "save") {  // takes the first message of a link out of the network and keeps it
-        const auto [from, to] = link(words.at(1));
+        const auto ends = link(words.at(1));
         const auto at = std::find_if(network.begin(), network.end(),
-                                     [&](const Message& m) { return m.from == from && m.to == to; });
+                                     [&](const Message& m) { return m.from == ends.first && m.to == ends.second; });
         if (at == network.end()) {
             print("no such message");
         } else {
