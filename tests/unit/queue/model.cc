@@ -81,7 +81,8 @@ Counters Model::Queue::counters() const {
 void Model::begin_entry(uint64_t index, int64_t stamped) {
     index_ = index;
     time_ = std::max(time_, stamped);
-    for (auto& [id, q] : queues_) {
+    for (auto& entry : queues_) {
+        auto& q = entry.second;
         q.expired += std::erase_if(q.messages, [&](const auto& m) { return gone(q, m.second); });
         trim(q, 0, 0);
         for (auto& [seq, m] : q.messages) {
