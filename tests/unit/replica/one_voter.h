@@ -98,11 +98,10 @@ private:
         std::vector<Completion> completions;
         group->collect(changes, completions);
         if (!changes.empty()) {
-            storage_->write(std::move(changes),
-                            [this, completions = std::move(completions)](Result<void> written) mutable {
-                                if (!written) return;
-                                for (Completion& completion : completions) completion.group->persisted(completion);
-                            });
+            storage_->write(std::move(changes), [completions = std::move(completions)](Result<void> written) mutable {
+                if (!written) return;
+                for (Completion& completion : completions) completion.group->persisted(completion);
+            });
         }
         const LogIndex before = machine_->index();
         group->apply_some(env_.clock.now() + Duration::milliseconds(10));

@@ -70,11 +70,11 @@ TEST(ParkedPolls, a_token_is_found_for_its_user_session_and_number) {
 
 TEST(ParkedPolls, whose_wait_ends_first_is_due_first) {
     ParkedPolls polls(10);
-    polls.add(poll({.request = 1, .deadline = Instant(300)}));
-    polls.add(poll({.request = 2, .deadline = Instant(200)}));
-    EXPECT_EQ(polls.earliest_deadline(), Instant(200));
-    EXPECT_EQ(polls.first_due(Instant(199)), 0u);
-    EXPECT_EQ(polls.first_due(Instant(200)), 2u);
+    polls.add(poll({.request = 1, .deadline = Instant{300}}));
+    polls.add(poll({.request = 2, .deadline = Instant{200}}));
+    EXPECT_EQ(polls.earliest_deadline(), Instant{200});
+    EXPECT_EQ(polls.first_due(Instant{199}), 0u);
+    EXPECT_EQ(polls.first_due(Instant{200}), 2u);
 }
 
 TEST(ParkedPolls, queues_with_polls_are_gone_through_one_by_one) {

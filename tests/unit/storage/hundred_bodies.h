@@ -76,8 +76,9 @@ public:
         for (const std::string& path : world.disk.paths()) {
             if (!path.starts_with("bodies/")) continue;
             const std::vector<uint8_t>& bytes = world.disk.inode(path).bytes;
-            const auto found = std::ranges::search(bytes, content(index));
-            if (found) return world.disk.flip(path, found.begin() - bytes.begin() + size_bytes / 2);
+            const auto wanted = content(index);
+            const auto found = std::search(bytes.begin(), bytes.end(), wanted.begin(), wanted.end());
+            if (found != bytes.end()) return world.disk.flip(path, found - bytes.begin() + size_bytes / 2);
         }
         FAIL() << "no segment has body " << index;
     }
