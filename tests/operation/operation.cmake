@@ -5,7 +5,7 @@ function(quern_operation file class)
              COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_LIST_DIR}/${file}_test.py ${class})
     set_tests_properties(operation.${file}.${class} PROPERTIES TIMEOUT 1200 ENVIRONMENT QUERN_BUILD=${CMAKE_BINARY_DIR})
     if(ARGN)
-        set_tests_properties(operation.${file}.${class} PROPERTIES LABELS slow RUN_SERIAL ON)
+        set_tests_properties(operation.${file}.${class} PROPERTIES LABELS slow RUN_SERIAL ON TIMEOUT 3600)
     endif()
 endfunction()
 

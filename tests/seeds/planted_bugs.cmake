@@ -62,5 +62,5 @@ add_test(NAME planted_bugs.quernd_has_none
 if(CMAKE_GENERATOR STREQUAL Ninja AND CMAKE_BUILD_TYPE STREQUAL Release AND NOT QUERN_SANITIZE)
     add_test(NAME drawn_bugs.most_are_caught
              COMMAND quern-sim hunt --drawn 40 --rooms raft,queue --seeds-max 24 --jobs 2 --expect 50)
-    set_tests_properties(drawn_bugs.most_are_caught PROPERTIES TIMEOUT 900 RUN_SERIAL TRUE)
+    set_tests_properties(drawn_bugs.most_are_caught PROPERTIES TIMEOUT 3600 RUN_SERIAL TRUE)  # it builds quern-sim-drawn
 endif()

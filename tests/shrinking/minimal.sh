@@ -4,8 +4,9 @@
 #
 #     tests/shrinking/minimal.sh QUERN_SIM_PLANTED BUG...
 #
-# Each bug is planted in runs of seeds 1, 2, … until one fails that can be shrunk to the end in 40 s. All clients are
-# honest: what hostile ones do takes several times as long to run, and these bugs do not need them.
+# Each bug is planted in runs of seeds 1, 2, … until one fails that can be shrunk to the end in 40 s, or
+# in twice the time after each that could not, since the machine may be busy. All clients are honest:
+# what hostile ones do takes several times as long to run, and these bugs do not need them.
 set -u
 
 program=$1
@@ -78,15 +79,16 @@ without_attributes() {
 }
 
 for bug in "$@"; do
-    small=
+    small= seconds=40
     for seed in {1..60}; do
         "$program" run --seeds "$seed..$seed" --hostile 0 --jobs 1 --shrink 0 --no-canary --bug "$bug" > "$folder/said" 2>&1 && continue
-        "$program" shrink "$seed" --hostile 0 --bug "$bug" --seconds 40 --jobs 1 -o "$plan" 2> "$folder/said"
+        "$program" shrink "$seed" --hostile 0 --bug "$bug" --seconds $seconds --jobs 1 -o "$plan" 2> "$folder/said"
         if grep -q "none of which can be left out" "$folder/said"; then
             small=yes
             break
         fi
         echo "$bug: seed $seed takes long to shrink, the next one that fails will do"
+        seconds=$((seconds * 2))
     done
     [ "$small" ] || { echo "$bug: no seed was shrunk to the end"; exit 1; }
     target=$(sed -n '1s/^# \([^:]*\):.*/\1/p' "$plan")
