@@ -57,7 +57,7 @@ void draw_storm(const PlanDraws& w, sim::PlanKnobs& knobs) {
         knobs.lasts_max = Duration::milliseconds(1'500);
     } else if (storm == 2) {
         only(knobs, {FaultKind::bit_rot, FaultKind::latent_error, FaultKind::lost_write, FaultKind::misdirected_write,
-                     FaultKind::kill, FaultKind::power_loss, FaultKind::pause});
+                     FaultKind::file_lost, FaultKind::kill, FaultKind::power_loss, FaultKind::pause});
         knobs.lasts_max = Duration::milliseconds(1'000);
         knobs.crash_rots_per_cent = 60;
         knobs.worn_disks = true;

@@ -70,6 +70,7 @@ std::optional<FaultEffect> RecoveryTimes::of(const sim::Fault& fault) const {
         case lost_write:
         case misdirected_write:
         case file_truncated:
+        case file_lost:
         case disk_lost:
         case disks_swapped:
         case kill:

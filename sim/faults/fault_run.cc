@@ -180,6 +180,7 @@ void FaultRun::begin_disk(size_t index) {
             case FaultKind::bit_rot:
             case FaultKind::latent_error:
             case FaultKind::file_truncated:
+            case FaultKind::file_lost:
             case FaultKind::lost_write:
             case FaultKind::misdirected_write:
                 damage_disk(world_, *machine, atlas_,

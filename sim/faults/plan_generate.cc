@@ -225,9 +225,10 @@ std::vector<Fault> swizzle(const Fault& base, Dice& dice, const std::vector<std:
     return parts;
 }
 
-// Sees to it that a crash with rot takes down a machine whose disk may be damaged. Others may go down as well.
+// Sees to it that a crash with rot, or the loss of a file, strikes a machine whose disk may be damaged. Others may be
+// struck as well.
 void place_rot(Fault& fault, const PlanShape& shape, uint64_t seed, const Atlas& atlas) {
-    if (!rots(fault) || atlas.scope() != AtlasScope::machines) return;
+    if ((!rots(fault) && fault.kind != FaultKind::file_lost) || atlas.scope() != AtlasScope::machines) return;
     const auto permitted = [&atlas](const std::string& name) { return atlas.permits_machine(name); };
     const auto names = by_draw(seed, fault.id, shape, true);
     const auto found = std::find_if(names.begin(), names.end(), permitted);
@@ -236,6 +237,17 @@ void place_rot(Fault& fault, const PlanShape& shape, uint64_t seed, const Atlas&
     if (std::any_of(fault.a.begin(), fault.a.end(), permitted)) return;
     fault.a.front() = *found;
     std::sort(fault.a.begin(), fault.a.end());
+}
+
+// A running node soon replaces a lost file. So half of these faults hit the log of a node that dies at that moment.
+void add_kill(Fault& loss, uint64_t seed, const PlanKnobs& knobs, FaultPlan& plan) {
+    if (knobs.forbidden[static_cast<size_t>(FaultKind::kill)] || Dice(seed, loss.id + part_stride).below(2) == 0)
+        return;
+    loss.file_class = "wal";
+    Fault& kill = plan.faults.emplace_back(loss);
+    kill.id += part_stride;
+    kill.kind = FaultKind::kill;
+    kill.file_class.clear();
 }
 
 // Makes one fault, or all parts of a pattern.
@@ -284,6 +296,7 @@ bool destroys_durable_data(FaultKind kind) {
         case FaultKind::lost_write:
         case FaultKind::misdirected_write:
         case FaultKind::file_truncated:
+        case FaultKind::file_lost:
         case FaultKind::disk_lost: return true;
         default: return false;
     }
@@ -306,7 +319,9 @@ FaultPlan generate_plan(uint64_t seed, const PlanShape& shape, const PlanKnobs& 
         for (uint32_t ordinal = 0; ordinal < count; ++ordinal) {
             for (Fault& fault : generate_faults(seed, kind, ordinal, shape, knobs)) {
                 place_rot(fault, shape, seed, atlas);
-                if (permitted(fault, atlas)) plan.faults.push_back(std::move(fault));
+                if (!permitted(fault, atlas)) continue;
+                if (kind == FaultKind::file_lost) add_kill(fault, seed, knobs, plan);
+                plan.faults.push_back(std::move(fault));
             }
         }
     }

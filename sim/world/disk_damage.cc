@@ -96,11 +96,27 @@ uint32_t truncate_file(World& world, Machine& machine, const Atlas& atlas, const
     return target.inode->cut_tail(start + bounded(mix64(random), used - start)) ? 1 : 0;
 }
 
+// Deletes a file that holds data. Only the superblock shows that the end of the log is lost, so it must be intact.
+uint32_t lose_file(World& world, Machine& machine, const Atlas& atlas, const DamageOrder& order) {
+    const Platter& platter = machine.disk().platter();
+    const InodeRef superblock = platter.find("superblock");
+    if (!atlas.permits_machine(machine.name()) || !superblock || superblock->damage_count() > 0) return 0;
+    const auto targets = targets_of(platter, order.file_class, true);
+    if (targets.empty() || targets_of(platter, "wal", true).empty()) return 0;
+    const uint64_t random = draw(world.seed(), Concern::disk_damage, order.key, 0);
+    // The newest file of a kind is the one whose loss is hardest to notice.
+    const Target& target = mix64(random) % 2 == 0 ? targets.back() : targets[bounded(random, targets.size())];
+    if (target.inode->lost()) return 0;
+    target.inode->lose();
+    return 1;
+}
+
 uint32_t lie_in_wait(World& world, Machine& machine, const Atlas& atlas, const DamageOrder& order) {
     if (!atlas.permits_machine(machine.name())) return 0;
     auto targets = targets_of(machine.disk().platter(), order.file_class, false);
-    const auto dirty =
-        std::stable_partition(targets.begin(), targets.end(), [](const Target& t) { return t.inode->dirty(); });
+    // The watermark keeps the superblock dirty, which would draw most of these faults.
+    const auto is_in_use = [](const Target& t) { return t.inode->dirty() && t.path != "superblock"; };
+    const auto dirty = std::stable_partition(targets.begin(), targets.end(), is_in_use);
     if (dirty != targets.begin()) targets.erase(dirty, targets.end());
     if (targets.empty()) return 0;
     const uint64_t random = draw(world.seed(), Concern::disk_damage, order.key, 0);
@@ -119,8 +135,10 @@ uint32_t damage_disk(World& world, Machine& machine, const Atlas& atlas, const D
     if (order.kind == FaultKind::lost_write || order.kind == FaultKind::misdirected_write) {
         return lie_in_wait(world, machine, atlas, order);
     }
-    const uint32_t struck = order.kind == FaultKind::file_truncated ? truncate_file(world, machine, atlas, order)
-                                                                    : damage_sectors(world, machine, atlas, order);
+    const auto damage = order.kind == FaultKind::file_truncated ? truncate_file
+                        : order.kind == FaultKind::file_lost    ? lose_file
+                                                                : damage_sectors;
+    const uint32_t struck = damage(world, machine, atlas, order);
     world.counters().struck(order.kind, struck);
     return struck;
 }

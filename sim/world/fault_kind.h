@@ -30,6 +30,7 @@ namespace quern::sim {
     X(lost_write)        /* a sync reports success, some sectors keep their old bytes */ \
     X(misdirected_write) /* a sector lands elsewhere in its file */                      \
     X(file_truncated)    /* a file at rest loses its tail */                             \
+    X(file_lost)         /* a file loses its name; it stays readable where it is open */ \
     X(disk_full)         /* nothing more fits, until the end */                          \
     X(disk_slow)         /* every operation takes `factor` times as long */              \
     X(disk_stuck)        /* no operation completes until the end */                      \

@@ -96,7 +96,10 @@ public:
     bool replace_sector(uint64_t sector, ByteSpan bytes);
     bool cut_tail(uint64_t size);
     bool damaged(uint64_t sector) const { return damage_.contains(sector); }
-    size_t damage_count() const { return damage_.size(); }
+    size_t damage_count() const { return damage_.size() + (lost_ ? 1 : 0); }
+    // A lost file has no name for the process. Checkers still find it.
+    void lose() { lost_ = true; }
+    bool lost() const { return lost_; }
     // These spoil the next sync, which reports success all the same: it leaves up to `sectors` of its sectors as they
     // were, or writes one sector's bytes over another.
     void lose_at_next_sync(uint32_t sectors, uint64_t random);
@@ -158,6 +161,7 @@ private:
     };
     std::vector<Cut> cuts_;  // truncations that are not yet durable
     bool resized_ = false;
+    bool lost_ = false;
     uint64_t order_ = 0;
     uint64_t synced_order_ = 0;
     uint64_t write_number_ = 0;

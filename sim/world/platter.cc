@@ -29,7 +29,7 @@ void Platter::apply(Names& names, const Change& change) {
 
 Result<InodeRef> Platter::open(const std::string& path, OpenMode mode) {
     const auto it = names_.find(path);
-    if (it != names_.end()) {
+    if (it != names_.end() && !it->second->lost()) {
         if (mode == OpenMode::create_new) return fail(ErrorCode::already_exists, path);
         return it->second;
     }
@@ -43,6 +43,7 @@ Result<InodeRef> Platter::open(const std::string& path, OpenMode mode) {
 Result<void> Platter::rename(const std::string& from, const std::string& to) {
     const auto it = names_.find(from);
     if (it == names_.end()) return fail(ErrorCode::not_found, from);
+    if (it->second->lost()) return remove(from);
     if (from == to) return {};
     Change change{++order_, folder_of(to), to, it->second, from};
     apply(names_, change);
@@ -51,8 +52,9 @@ Result<void> Platter::rename(const std::string& from, const std::string& to) {
 }
 
 Result<void> Platter::remove(const std::string& path) {
-    if (names_.erase(path) == 0) return fail(ErrorCode::not_found, path);
-    changes_.push_back({++order_, folder_of(path), path, nullptr, {}});
+    const auto removed = names_.extract(path);
+    if (removed) changes_.push_back({++order_, folder_of(path), path, nullptr, {}});
+    if (!removed || removed.mapped()->lost()) return fail(ErrorCode::not_found, path);
     return {};
 }
 
@@ -62,7 +64,7 @@ std::vector<std::string> Platter::list(const std::string& folder) const {
     for (auto it = names_.lower_bound(prefix); it != names_.end(); ++it) {
         if (it->first.compare(0, prefix.size(), prefix) != 0) break;
         const std::string name = it->first.substr(prefix.size());
-        if (name.find('/') == std::string::npos) found.push_back(name);
+        if (name.find('/') == std::string::npos && !it->second->lost()) found.push_back(name);
     }
     return found;
 }
