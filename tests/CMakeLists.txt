@@ -85,7 +85,7 @@ quern_tests(cli tests/unit/cli DEPS cli simworld)
 quern_tests(daemon tests/unit/daemon DEPS daemon)
 quern_tests(node tests/unit/node DEPS sim)
 quern_tests(backup tests/unit/backup DEPS sim cli)
-quern_tests(disk tests/unit/disk DEPS disk memory_disk)
+quern_tests(disk tests/unit/disk DEPS disk memory_disk sim)
 
 # The neighbours of tls_test.cc include the installed header, in which some inner names have other meanings.
 quern_tests(integration tests/integration EXCEPT chaos ALONE tls_test.cc DEPS sdk simworld

@@ -5,6 +5,7 @@
 
 #include "harness/drills/group_drills.h"
 #include "harness/plan/concerns.h"
+#include "harness/testbed/resting_log.h"
 #include "harness/testbed/rot.h"
 
 namespace quern::harness {
@@ -59,6 +60,7 @@ bool leave_one_copy(const GroupDrill& drill, const Buffer& content) {
         });
     };
     keeper.kill();
+    lower_watermark(keeper, {});  // or it would know that the entry is committed, and apply it at once
     if (!others_apply("a group goes on without one follower")) return false;
     for (const sim::Machine* voter : others) {
         drill.bed.cluster().host_on(*voter)->groups().at(drill.group)->take_snapshot();

@@ -19,6 +19,22 @@ void check_no_damage_found(TestBed& bed, const sim::Machine& machine) {
     }
 }
 
+// A start writes two batches before it acknowledges anything. A damaged superblock may hide the loss.
+bool has_lost_end_of_log(sim::Machine& machine) {
+    const sim::Platter& platter = machine.disk().platter();
+    const sim::InodeRef superblock = platter.find("superblock");
+    if (!superblock || superblock->damage_count() > 0) return false;
+    for (auto file = platter.files().rbegin(); file != platter.files().rend(); ++file) {
+        const auto& [path, inode] = *file;
+        if (!path.ends_with(".seg") || !path.starts_with("wal/") || inode->durable_end() == 0) continue;
+        if (!inode->lost()) return false;
+        const Result<Buffer> image = platter.durable_image(path, true);
+        const auto first = image ? storage::decode_head(image->span()) : std::nullopt;
+        return first && storage::parse_segment(*image, first->head.segment, first->head.tag).batches.size() > 2;
+    }
+    return false;
+}
+
 void check_disk_is_known(TestBed& bed, const sim::Machine& machine) {
     const auto known = [&] {
         const replica::ReplicaHost* host = bed.cluster().host_on(machine);

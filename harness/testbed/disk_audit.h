@@ -8,6 +8,8 @@ namespace quern::harness {
 
 // R22: a node that has just started has found no damage. Whatever a crash has torn was never acknowledged.
 void check_no_damage_found(TestBed& bed, const sim::Machine& machine);
+// R11: true if the newest WAL segment is lost although the node has used it, so that it must not start.
+bool has_lost_end_of_log(sim::Machine& machine);
 // R11: the catalogue of a settled cluster has the uuid of this node's disk.
 void check_disk_is_known(TestBed& bed, const sim::Machine& machine);
 // L7, R18: a node at rest has only files in its log's folder that recovery knows, and each batch of its newest segment

@@ -82,7 +82,10 @@ void FaultInjector::follow_nodes() {
         if (on) return states_.begins(state_of(activity), machine);
         states_.ends(state_of(activity), machine, bed_.now().ns);
     });
-    bed_.cluster().on_boot([this](const sim::Machine& machine, bool over) {
+    bed_.cluster().on_boot([this, must_refuse = std::set<uint32_t>()](const sim::Machine& machine, bool over) mutable {
+        if (must_refuse.erase(machine.index()) > 0 && over && !bed_.cluster().fails_to_start(machine))
+            bed_.found("R11", machine.name() + " has started although the end of its log is lost");
+        if (!over && has_lost_end_of_log(bed_.world().machine(machine.index()))) must_refuse.insert(machine.index());
         if (over && !bed_.cluster().fails_to_start(machine)) bed_.disturbances().node_started(machine);
         if (machine.name()[0] != 's') return;
         const replica::ReplicaHost* host =
@@ -100,7 +103,8 @@ void FaultInjector::follow_nodes() {
     });
 }
 
-// Now and then a node that starts finds that its disk has not stored the last batches of its log.
+// Now and then a node that starts finds that its disk has not stored the last batches of its log, nor the watermark
+// that would show this.
 void FaultInjector::lose_last_syncs(NodeId node) {
     constexpr uint64_t batches_max = 12;
     const std::vector<sim::Machine*>& storage = bed_.cluster().storage_machines();
@@ -126,6 +130,8 @@ void FaultInjector::lose_last_syncs(NodeId node) {
         ++lost;
     }
     if (lost == 0) return;
+    const storage::Head& kept = log->segment.batches[log->segment.batches.size() - 1 - lost].head;
+    lower_watermark(machine, {kept.sequence, kept.segment});
     note_damage(machine);
     bed_.disturbances().data_lost(machine);
     bed_.world().counters().struck(sim::FaultKind::lost_write, lost);

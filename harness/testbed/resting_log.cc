@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "system/storage/superblock.h"
+
 namespace quern::harness {
 
 std::optional<RestingLog> RestingLog::of(sim::Machine& machine) {
@@ -43,6 +45,16 @@ void RestingLog::flip(uint64_t bit) const {
     QUERN_ASSERT(readable);
     sector[bit / 8 % sim::sector_bytes] ^= static_cast<uint8_t>(1u << bit % 8);
     file->replace_sector(number, sector);
+}
+
+void lower_watermark(sim::Machine& machine, const storage::WalEnd& end) {
+    const sim::InodeRef file = machine.disk().platter().find("superblock");
+    const Result<Buffer> image = machine.disk().platter().durable_image("superblock", true);
+    const auto picked = image ? storage::pick_superblock(image->span()) : fail(image.error());
+    if (!file || !picked) return;
+    for (const size_t slot : {storage::durable_watermark_offset, storage::recent_watermark_offset})
+        file->write_done(file->write_begin(slot, storage::encode_watermark({end, {}}, picked->superblock.node_uuid)));
+    file->sync_done(file->sync_point());
 }
 
 }  // namespace quern::harness

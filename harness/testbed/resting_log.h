@@ -5,6 +5,7 @@
 
 #include "sim/world/machine.h"
 #include "system/storage/wal/wal_parse.h"
+#include "system/storage/watermark.h"
 
 namespace quern::harness {
 
@@ -19,5 +20,8 @@ struct RestingLog {
     // Turns one bit of the file around.
     void flip(uint64_t bit) const;
 };
+
+// Sets the watermark of a stopped node back to `end`, and removes the commits from it.
+void lower_watermark(sim::Machine& machine, const storage::WalEnd& end);
 
 }  // namespace quern::harness

@@ -33,7 +33,11 @@ struct Tuning {
     Duration low_space_look_interval = Duration::milliseconds(500);
     Duration roll_retry_interval = Duration::milliseconds(500);  // while the log has no room
     Duration wal_closing_delay = Duration::milliseconds(20);  // until an empty batch proves that the last one was whole
-    size_t wal_segments_kept = 6;                             // beyond them, groups take snapshots to free the oldest
+    Duration watermark_write_pause = Duration::milliseconds(10);
+    Duration watermark_sync_delay = Duration::seconds(1);
+    Duration file_watch_interval = Duration::seconds(5);
+    size_t files_watched_per_round = 32;  // beside the superblock and the current WAL segment
+    size_t wal_segments_kept = 6;         // beyond them, groups take snapshots to free the oldest
     size_t wal_batch_bytes_target = 4u << 20;
     size_t light_write_bytes_max = 256u << 10;  // a write with larger payloads lets others pass
     size_t read_entries_kept = 16;  // a consumer that took some messages of an entry soon comes back for the next

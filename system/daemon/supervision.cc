@@ -27,6 +27,7 @@ std::string contents_text(const DaemonConfig& config, const Supervision& supervi
 // Adds what to do with a data directory that the node cannot run from. Nothing here shows that its data is elsewhere.
 Error with_advice_on_data(Error error, const DaemonConfig& config, const Supervision& supervision) {
     if (error.code != ErrorCode::corrupt && error.code != ErrorCode::data_foreign) return error;
+    if (error.code == ErrorCode::corrupt && error.advises) return error;
     if (const Result<storage::Superblock> found = identity_in(config.data_directory); found && !found->node)
         return error;
     if (error.code == ErrorCode::data_foreign && !error.advises) {

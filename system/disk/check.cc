@@ -27,7 +27,7 @@ public:
 
 private:
     Result<WholeFile> whole_file(const std::string& path);
-    Result<GroupLogs> replay_log();
+    Result<GroupLogs> replay_log(const WalEnd& durable);
     Result<std::vector<Buffer>> snapshot_of(GroupId group, LogIndex index);
     std::optional<queue::GroupState> state_of(GroupId group, const GroupLog& log);
     bool apply_log(const GroupLog& log, queue::GroupState& state);
@@ -48,11 +48,11 @@ Result<WholeFile> Check::whole_file(const std::string& path) {
     return read;
 }
 
-Result<GroupLogs> Check::replay_log() {
+Result<GroupLogs> Check::replay_log(const WalEnd& durable) {
     const Result<std::vector<uint64_t>> numbers = files_.segments();
     if (!numbers) return fail(numbers.error());
     PayloadCache cache(0);
-    WalReplay replay(node_uuid_, cache);
+    WalReplay replay(node_uuid_, cache, durable);
     for (const uint64_t number : *numbers) {
         Result<WholeFile> file = whole_file(segment_path(number));
         if (!file) return fail(file.error());
@@ -160,8 +160,9 @@ Result<Findings> Check::run() {
     node_uuid_ = picked->superblock.node_uuid;
     ++found_.files;
     if (picked->degraded) found_.damage.emplace_back("some copies of the superblock are damaged");
+    if (picked->contradicted) return fail(contradiction_error(*picked->contradicted));
     if (!picked->wal_began) return found_;
-    const Result<GroupLogs> logs = replay_log();
+    const Result<GroupLogs> logs = replay_log(picked->watermark.end);
     if (!logs) return fail(logs.error());
     const Result<std::vector<std::string>> names = files_.list(body_folder);
     if (!names) return fail(names.error());

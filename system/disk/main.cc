@@ -52,7 +52,7 @@ int check(const std::string& directory) {
                     [&os](Callback<bool()> done) { (*os)->run_until(std::move(done), Instant::never()); });
     const Result<Findings> found = check_directory(files);
     if (!found) {
-        const bool is_lost = found.error().code == ErrorCode::corrupt;
+        const bool is_lost = found.error().code == ErrorCode::corrupt && !found.error().advises;
         return complain(
             found.error().detail +
             (is_lost

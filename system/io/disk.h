@@ -84,6 +84,7 @@ public:
     // Lists the names of the files (not folders) in a folder, sorted; empty if the folder does not exist.
     virtual void list(const std::string& folder, Callback<void(Result<std::vector<std::string>>)> done) = 0;
     virtual void sync_directory(const std::string& folder, Callback<void(Result<void>)> done) = 0;
+    // Errors: not_found if the data directory itself has been deleted, moved or replaced; io_failed.
     virtual void space(Callback<void(Result<DiskSpace>)> done) = 0;
 };
 

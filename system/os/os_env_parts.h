@@ -20,7 +20,7 @@ struct OsEnv::Parts {
           clock(options.wall_uncertainty),
           timers(loop, clock),
           network(loop, clock, timers, *log, options.connect_limit, options.nodes_port),
-          disk(loop, directory.descriptor()) {}
+          disk(loop, directory) {}
 
     DataDirectory directory;
     std::unique_ptr<ProcessLog> log;

@@ -233,6 +233,9 @@ public:
     Role role() const { return role_; }  // of status(), as what follows
     Term term() const { return hard_.term; }
     bool recovering() const { return recovering_; }
+    // True once a leader has called another entry committed than the one that is committed here. Only servers that
+    // have forgotten what they acknowledged can elect such a leader. The caller must give this server no more input.
+    bool contradicted() const { return contradicted_; }
     std::vector<PeerStatus> peers() const;  // sorted by id; leader only, else empty
     // The latest configuration in the log, committed or not.
     const Configuration& configuration() const { return configurations_.latest(); }
@@ -280,6 +283,7 @@ private:
 
     // --- replication.cc: the follower's side ---
     void on_append_request(Message& message);
+    bool contradicts_commit(const Message& request) const;
     void on_heartbeat_request(const Message& message);
     void append_after(LogIndex previous, std::vector<Entry>& entries, size_t from);
     void truncate(LogIndex from);
@@ -399,6 +403,7 @@ private:
 
     // Recovery from a damaged log (durability.cc).
     bool recovering_ = false;
+    bool contradicted_ = false;
     LogIndex damaged_from_;  // as Status::damaged_from
     LogIndex lost_last_;
     Term lost_last_term_;  // 0: not known

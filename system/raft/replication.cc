@@ -25,9 +25,22 @@ bool is_sane(const Message& request) {
 }
 }  // namespace
 
+// Only positions that both sides call committed count: a deposed leader may have other entries beyond its commit index.
+bool Raft::contradicts_commit(const Message& request) const {
+    const auto differs = [&](LogIndex index, Term term) {
+        if (index > std::min(commit_, request.commit)) return false;
+        return index < log_.base() ? term > log_.base_term() : term != log_.term_at(index);
+    };
+    if (request.index > commit_) return false;
+    return differs(request.index, request.log_term) ||
+           std::ranges::any_of(request.entries, [&](const Entry& entry) { return differs(entry.index, entry.term); });
+}
+
 void Raft::on_append_request(Message& request) {
     if (is_leader() || !is_sane(request)) return;
     become_follower(hard_.term, request.from);
+    contradicted_ = contradicted_ || contradicts_commit(request);
+    if (contradicted_) return;
 
     // What is at or below our commit index is as the leader has it; only the rest is news.
     LogIndex previous = request.index;

@@ -16,6 +16,8 @@ NodeStorage::NodeStorage(Env& env, const Options& options, const Superblock& sup
       bodies_(env, superblock.node_uuid, options.body_segment_bytes, groups_, reader_, *this),
       body_reads_(env, options.body_read_bytes, groups_, reader_, bodies_),
       space_(env, options.soft_free_bytes, options.hard_free_bytes),
+      watermark_(env, superblock.node_uuid, [this](const Error& error) { writer_.fail_for_good(error); }),
+      file_watch_(env, *this),
       taken_soon_bytes_(options.segment_bytes + options.body_segment_bytes) {}
 
 void NodeStorage::recover(RecoveredWal recovered) {
@@ -107,7 +109,13 @@ void NodeStorage::on_durable(Result<void> done, std::vector<Marker> markers, Cal
     durable(std::move(done));
 }
 
-void NodeStorage::on_batch_durable() {
+void NodeStorage::on_segment_begun(const WalEnd& end, Callback<void(Result<void>)> done) {
+    watermark_.store(end, std::move(done));
+}
+
+void NodeStorage::on_batch_durable(const WalEnd& end) {
+    watermark_.note_end(end);
+    file_watch_.note_batch(end.segment, end.sequence, writer_.segments().current().batch_offset_bytes);
     reader_.on_batch_durable();
     space_.log_grown(wal_bytes());
     writer_.segments().keep_old(space() == SpaceState::ok);

@@ -24,22 +24,32 @@
 #include "system/io/env.h"
 #include "system/storage/bodies/body_reads.h"
 #include "system/storage/bodies/body_store.h"
+#include "system/storage/file_watch.h"
 #include "system/storage/log_reader.h"
 #include "system/storage/snapshot_file.h"
 #include "system/storage/space_watch.h"
 #include "system/storage/types.h"
 #include "system/storage/wal/wal_recovery.h"
+#include "system/storage/watermark_writer.h"
 
 namespace quern::storage {
 
-class NodeStorage final : private WalWriter::Listener, private BodyStore::Listener {
+class NodeStorage final : private WalWriter::Listener, private BodyStore::Listener, private FileWatch::Owner {
 public:
+    // Does for a lost file what needs the groups. Each call is repeated until the loss is made up for.
+    class LossHandler {
+    public:
+        virtual ~LossHandler() = default;
+        virtual void replace_snapshot(GroupId group) = 0;
+        virtual void compact_log(GroupId group) = 0;
+        virtual void fetch_missing_bodies(GroupId group) = 0;
+        // The loss cannot be repaired. Must not destroy the caller.
+        virtual void stop(const Error& error) = 0;
+    };
+
     // Makes a new data directory for `identity` (format_version is filled in); already_exists if
     // there is a superblock.
     static void format(Env& env, const Superblock& identity, Callback<void(Result<void>)> done);
-    // Reads the superblock alone. not_found: not formatted. corrupt: no quorum of good copies.
-    // data_version_unknown: written by another format version.
-    static void read_superblock(Env& env, Callback<void(Result<Superblock>)> done);
     // Changes these two fields of the superblock, durably. superblock() shows them after the next open().
     static void set_identity(Env& env, NodeId node, bool founder, Callback<void(Result<void>)> done);
     // Recovers: picks the superblock, reads all WAL segments, tells a torn tail that was never
@@ -54,6 +64,14 @@ public:
     // (holds_writes()).
     void write(std::vector<GroupChange> changes, Callback<void(Result<void>)> durable);
     bool failed() const { return writer_.failed(); }
+
+    // Begins to look for files that are lost while the node runs. `handler` outlives this object's work.
+    void watch_files(LossHandler& handler);
+    // Remembers soon, also for the next start, that this entry is committed.
+    void note_committed(const CommittedEntry& entry) { watermark_.note_committed(entry); }
+    CommittedEntry committed(GroupId group) const { return watermark_.committed(group); }
+    // Notes durably that a leader has contradicted a committed entry. No node starts on this directory again.
+    void mark_contradicted(GroupId group, Callback<void(Result<void>)> done);
 
     // Reads the entries [from, to] of the group's log, cut off after `bytes_max` payload bytes (at least one) and
     // before a damaged one. Empty if the log no longer reaches back to `from`. corrupt if the first is damaged.
@@ -167,6 +185,7 @@ public:
         bodies_.list_work(work);
         body_reads_.list_work(work);
         space_.list_work(work);
+        watermark_.list_work(work);
     }
 
 private:
@@ -182,9 +201,16 @@ private:
         LogIndex keep_from;         // snapshot files below it may go
         std::optional<Uuid> ended;  // the incarnation whose bodies may go
     };
-    void on_batch_durable() override;
+    void on_batch_durable(const WalEnd& end) override;
+    void on_segment_begun(const WalEnd& end, Callback<void(Result<void>)> done) override;
     void on_bodies_failed(const Error& error) override;
     void on_durable(Result<void> done, std::vector<Marker> markers, Callback<void(Result<void>)> durable);
+
+    // lost_files.cc
+    std::vector<ExpectedFile> expected_files() const override;
+    void on_file_lost(const ExpectedFile& file, bool is_news) override;
+    void on_directory_lost(const Error& error) override;
+    void restore_superblock();
 
     Env& env_;
     Superblock superblock_;
@@ -196,6 +222,9 @@ private:
     BodyStore bodies_;
     BodyReads body_reads_;
     SpaceWatch space_;
+    WatermarkWriter watermark_;
+    FileWatch file_watch_;
+    LossHandler* loss_handler_ = nullptr;
     const uint64_t taken_soon_bytes_;  // by the next segments
     std::vector<RecoveredGroup> recovered_;
     LifeGuard guard_;

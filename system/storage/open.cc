@@ -20,6 +20,7 @@ private:
     void on_superblock(Result<PickedSuperblock> picked) {
         if (!picked) return finish(fail(picked.error()));
         picked_ = std::move(*picked);
+        if (picked_.contradicted) return finish(fail(contradiction_error(*picked_.contradicted)));
         if (!picked_.degraded) return on_repaired({});
         // A rewrite may have been killed before its sync. The node must not act on what a power loss would take back.
         repair_superblock(env_, picked_,
@@ -37,7 +38,7 @@ private:
     void read_wal() {
         storage_ = std::unique_ptr<NodeStorage>(new NodeStorage(env_, options_, picked_.superblock));
         auto recovery = std::make_shared<WalRecovery>(
-            env_, options_, picked_.superblock.node_uuid, picked_.wal_began, storage_->cache_,
+            env_, options_, picked_, storage_->cache_,
             [self = shared_from_this()](Result<RecoveredWal> recovered) { self->on_recovered(std::move(recovered)); });
         recovery->start();
     }
@@ -50,6 +51,12 @@ private:
                            [self = shared_from_this()](Result<void> noted) { self->on_began(std::move(noted)); });
     }
     void on_began(const Result<void>& done) {
+        if (!done) return finish(fail(done.error()));
+        picked_.watermark.end = {recovered_.cursor.sequence - 1, recovered_.used.back().number};
+        storage_->watermark_.start(
+            picked_.watermark, [self = shared_from_this()](const Result<void>& stored) { self->on_marked(stored); });
+    }
+    void on_marked(const Result<void>& done) {
         if (!done) return finish(fail(done.error()));
         storage_->recover(std::move(recovered_));
         storage_->snapshots_.clean(storage_->snapshot_indexes(), [self = shared_from_this()](Result<void> noted) {
@@ -89,18 +96,19 @@ void NodeStorage::format(Env& env, const Superblock& identity, Callback<void(Res
     format_superblock(env, identity, std::move(done));
 }
 
-void NodeStorage::read_superblock(Env& env, Callback<void(Result<Superblock>)> done) {
-    read_superblock_file(env, [done = std::move(done)](Result<PickedSuperblock> picked) mutable {
-        if (!picked) return done(fail(picked.error()));
-        done(picked->superblock);
-    });
-}
-
 void NodeStorage::set_identity(Env& env, NodeId node, bool founder, Callback<void(Result<void>)> done) {
     read_superblock_file(env, [&env, node, founder, done = std::move(done)](Result<PickedSuperblock> picked) mutable {
         if (!picked) return done(fail(picked.error()));
         picked->superblock.node = node;
         picked->superblock.founder = founder;
+        rewrite_superblock(env, *picked, std::move(done));
+    });
+}
+
+void NodeStorage::mark_contradicted(GroupId group, Callback<void(Result<void>)> done) {
+    read_superblock_file(env_, [&env = env_, group, done = std::move(done)](Result<PickedSuperblock> picked) mutable {
+        if (!picked) return done(fail(picked.error()));
+        picked->contradicted = group;
         rewrite_superblock(env, *picked, std::move(done));
     });
 }

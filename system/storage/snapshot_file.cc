@@ -286,6 +286,11 @@ uint64_t SnapshotFiles::file_bytes(GroupId group) const {
     return bytes;
 }
 
+uint64_t SnapshotFiles::file_bytes(GroupId group, LogIndex index) const {
+    const auto found = sizes_->find({group, index});
+    return found == sizes_->end() ? 0 : found->second;
+}
+
 void SnapshotFiles::remove_below(GroupId group, LogIndex index) {
     sizes_->erase(sizes_->lower_bound({group, {}}), sizes_->lower_bound({group, index}));
     env_.disk.list(snapshot_folder, guard_.wrap([this, group, index](Result<std::vector<std::string>> names) {

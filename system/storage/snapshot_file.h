@@ -31,6 +31,7 @@ public:
     void remove_below(GroupId group, LogIndex index);
     uint64_t file_bytes() const;
     uint64_t file_bytes(GroupId group) const;
+    uint64_t file_bytes(GroupId group, LogIndex index) const;  // 0: unknown
 
 private:
     Env& env_;

@@ -17,7 +17,7 @@ bool agree(const PickedSuperblock& a, const PickedSuperblock& b) {
     return a.sequence == b.sequence && a.wal_began == b.wal_began &&
            a.superblock.format_version == b.superblock.format_version && a.superblock.cluster == b.superblock.cluster &&
            a.superblock.node_uuid == b.superblock.node_uuid && a.superblock.node == b.superblock.node &&
-           a.superblock.founder == b.superblock.founder;
+           a.superblock.founder == b.superblock.founder && a.contradicted == b.contradicted;
 }
 
 void encode_copy(const PickedSuperblock& picked, uint32_t ordinal, uint8_t* at) {
@@ -33,6 +33,7 @@ void encode_copy(const PickedSuperblock& picked, uint32_t ordinal, uint8_t* at) 
     store_le<uint64_t>(at + 56, s.node_uuid.low);
     store_le<uint32_t>(at + 64, picked.wal_began ? 1 : 0);
     store_le<uint32_t>(at + 68, s.founder ? 0 : 1);
+    store_le<uint32_t>(at + 72, picked.contradicted ? picked.contradicted->value + 1 : 0);
     store_le<uint32_t>(at + 8, crc32c({at + 12, checked_bytes - 12}));
 }
 
@@ -49,16 +50,41 @@ std::optional<PickedSuperblock> decode_copy(ByteSpan bytes, uint32_t ordinal) {
     copy.superblock.node_uuid = {load_le<uint64_t>(at + 48), load_le<uint64_t>(at + 56)};
     copy.wal_began = load_le<uint32_t>(at + 64) != 0;
     copy.superblock.founder = load_le<uint32_t>(at + 68) == 0;
+    if (const auto group = load_le<uint32_t>(at + 72)) copy.contradicted = GroupId(group - 1);
     return copy;
 }
 
+// Of two slots with the same end, the recent one may know of more commits.
+Watermark highest_watermark(ByteSpan file, const Uuid& node_uuid) {
+    Watermark highest;
+    for (const size_t at : {durable_watermark_offset, recent_watermark_offset}) {
+        std::optional<Watermark> slot = decode_watermark(file.subspan(std::min(at, file.size())), node_uuid);
+        if (slot && slot->end.sequence >= highest.end.sequence) highest = std::move(*slot);
+    }
+    return highest;
+}
+
 }  // namespace
+
+Error contradiction_error(GroupId group) {
+    return Error(ErrorCode::corrupt,
+                 "the leader of group " + std::to_string(group.value) +
+                     " contradicts entries that were committed here, so another node was started from an older copy "
+                     "of its data. This data directory may hold the only copy of acknowledged messages: recover them "
+                     "with `quern-disk salvage`, and start this node on an empty directory")
+        .with_advice();
+}
 
 Buffer encode_superblock(const PickedSuperblock& picked) {
     MutableBuffer file(superblock_file_bytes);
     std::memset(file.data(), 0, file.size());
     for (uint32_t i = 0; i < superblock_copies; ++i) {
         encode_copy(picked, i, file.data() + i * superblock_stride_bytes);
+    }
+    if (picked.watermark.end.sequence != 0) {
+        const Buffer slot = encode_watermark(picked.watermark, picked.superblock.node_uuid).flatten();
+        for (const size_t at : {durable_watermark_offset, recent_watermark_offset})
+            std::memcpy(file.data() + at, slot.data(), slot.size());
     }
     QUERN_ASSERT(agree(*decode_copy(file.span(), 0), picked));
     return std::move(file).freeze();
@@ -91,6 +117,7 @@ Result<PickedSuperblock> pick_superblock(ByteSpan file) {
     }
     PickedSuperblock picked = *best;
     picked.degraded = best_votes < superblock_copies;
+    picked.watermark = highest_watermark(file, picked.superblock.node_uuid);
     return picked;
 }
 

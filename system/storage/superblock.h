@@ -4,6 +4,7 @@
 
 #include "system/base/result.h"
 #include "system/storage/types.h"
+#include "system/storage/watermark.h"
 
 namespace quern::storage {
 
@@ -13,6 +14,9 @@ constexpr size_t superblock_copies = 8;
 constexpr size_t superblock_stride_bytes = 64 * 1024;
 constexpr size_t superblock_copy_bytes = 4096;
 constexpr size_t superblock_file_bytes = (superblock_copies - 1) * superblock_stride_bytes + superblock_copy_bytes;
+// The two slots of the watermark, one in each half of the file (watermark_writer.h).
+constexpr size_t durable_watermark_offset = superblock_copy_bytes;
+constexpr size_t recent_watermark_offset = superblock_copies / 2 * superblock_stride_bytes + superblock_copy_bytes;
 // How many copies must agree.
 constexpr size_t superblock_quorum = 2;
 
@@ -22,7 +26,13 @@ struct PickedSuperblock {
     // A WAL was begun. From then on, an empty WAL means that the log was lost, not that the node is new.
     bool wal_began = false;
     bool degraded = false;  // some copies are bad or older
+    // A leader has contradicted an entry of this group that was committed here. The directory is kept for salvage.
+    std::optional<GroupId> contradicted{};
+    Watermark watermark{};
 };
+
+// Returns the error with which a node stops, and refuses to start, after a committed entry was contradicted.
+Error contradiction_error(GroupId group);
 
 // Returns the whole file.
 Buffer encode_superblock(const PickedSuperblock& picked);

@@ -1,5 +1,6 @@
 #include "system/storage/superblock_file.h"
 
+#include "system/storage/damage.h"
 #include "system/storage/file_read.h"
 #include "system/storage/wal/segment_set.h"
 
@@ -97,10 +98,14 @@ private:
         if (!file) return finish(fail(file.error()));
         auto picked = pick_superblock(file->bytes.span());
         if (!picked) return finish(fail(picked.error()));
-        if (picked->degraded) {
-            env_.log.write(LogLevel::warning, {"superblock", "copies_damaged"}, "some copies are damaged");
-        }
-        finish(std::move(*picked));
+        if (picked->degraded) report_damage(env_, {"superblock", "copies_damaged"}, "some copies are damaged");
+        if (picked->superblock.node) return finish(std::move(*picked));
+        // A node starts its WAL only once it has an ID.
+        env_.disk.list(wal_folder, [self = shared_from_this(), picked](const Result<std::vector<std::string>>& names) {
+            if (!names) return self->finish(fail(names.error()));
+            if (names->empty() || picked->wal_began) return self->finish(picked);
+            self->finish(fail(ErrorCode::corrupt, "the superblock is an older copy, from before the node had an ID"));
+        });
     }
     void finish(Result<PickedSuperblock> result) {
         Callback<void(Result<PickedSuperblock>)> done = std::move(done_);

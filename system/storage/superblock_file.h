@@ -8,8 +8,9 @@ namespace quern::storage {
 
 constexpr const char* superblock_path = "superblock";
 
-// See NodeStorage::format and NodeStorage::read_superblock.
+// See NodeStorage::format.
 void format_superblock(Env& env, const Superblock& identity, Callback<void(Result<void>)> done);
+// not_found: not formatted. corrupt: no quorum of good copies. data_version_unknown: written by another format version.
 void read_superblock_file(Env& env, Callback<void(Result<PickedSuperblock>)> done);
 // Writes `picked` with the next sequence, one half of the copies after the other, so
 // that a quorum of one version is whole at every moment.

@@ -14,6 +14,10 @@ foreach(bug transfer_drops_oldest dead_letter_expires partitions_lose_sdk_token 
     set_tests_properties(planted_bugs.${bug}_is_caught_by_default_seeds PROPERTIES
                          PASS_REGULAR_EXPRESSION "broken guarantee [QSL][0-9]")
 endforeach()
+add_test(NAME planted_bugs.watermark_ignored_is_caught_by_default_seeds
+         COMMAND quern-sim-planted run --seeds 1..400 --stop-at-first --shrink 0 --bug watermark_ignored)
+set_tests_properties(planted_bugs.watermark_ignored_is_caught_by_default_seeds PROPERTIES
+                     PASS_REGULAR_EXPRESSION "broken guarantee R11")
 foreach(bug cut_one_entry_late cut_leaves_leases_out cut_lets_bodies_go queue_moves_across_cut
             page_restored_twice error_of_first_in_batch redrive_ignores_choice)
     add_test(NAME backups.${bug}_is_caught COMMAND quern-sim-planted backups --bug ${bug})

@@ -14,6 +14,8 @@
       "replay takes entries that do not match their checksum") \
     X(damage_taken_for_torn_tail, "storage", \
       "a damaged last batch is dropped as if it had never been acknowledged") \
+    X(watermark_ignored, "storage", \
+      "a node starts although its log has lost its last segment") \
     X(read_not_checked, "storage", \
       "an entry that is read back is not held against its checksum") \
     X(segments_freed_too_early, "storage", \

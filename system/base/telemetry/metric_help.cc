@@ -46,6 +46,7 @@ constexpr std::pair<std::string_view, std::string_view> help_texts[] = {
     {"certificate_reload_failed", "1 while changed certificate files cannot be used, and the old ones stay in use."},
     {"backup_completed_seconds",
      "Point in time of the last backup, in seconds since 1970; 0 on a node without the catalogue."},
+    {"damage_found_total", "Damaged or missing files, log entries and bodies, whether or not they were repaired."},
     {"scrub_finished_seconds", "When the last scrub finished, in seconds since 1970."},
     {"scrub_bytes_total", "Bytes that the scrub has read."},
     {"scrub_damage_total", "Damaged items found by the scrub."},

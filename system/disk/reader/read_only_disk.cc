@@ -60,12 +60,12 @@ public:
         ::close(root_);
     }
 
-    // A node makes the lock file before anything else, so a directory without one is a copy that no node runs on.
+    // A node locks both the directory and its lock file. Earlier releases lock only the file.
     Result<void> lock(const std::string& path) {
         lock_ = ::openat(root_, os::lock_file_name, file_flags);
-        if (lock_ < 0 && errno == ENOENT) return {};
-        if (lock_ < 0) return os::posix_failure(errno, "open lock file of data directory " + path);
-        if (::flock(lock_, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK) return {};
+        if (lock_ < 0 && errno != ENOENT) return os::posix_failure(errno, "open lock file of data directory " + path);
+        const auto is_held = [](int file) { return ::flock(file, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK; };
+        if (!is_held(root_) && (lock_ < 0 || !is_held(lock_))) return {};
         return fail(ErrorCode::already_exists, "data directory " + path + " is in use by another process");
     }
 

@@ -67,7 +67,7 @@ Result<storage::ParsedSegment> segment_of(NodeFiles& files, const Uuid& node_uui
 size_t add_log(Survivor& survivor, std::span<const uint64_t> segments, const Report& report) {
     const Uuid& uuid = survivor.identity.node_uuid;
     storage::PayloadCache cache(0);
-    storage::WalReplay replay(uuid, cache);
+    storage::WalReplay replay(uuid, cache, survivor.durable_end);
     for (size_t i = 0; i < segments.size(); ++i) {
         Result<storage::ParsedSegment> segment = segment_of(*survivor.files, uuid, segments[i]);
         const Result<void> added = segment ? replay.add(std::move(*segment)) : fail(segment.error());
@@ -77,9 +77,10 @@ size_t add_log(Survivor& survivor, std::span<const uint64_t> segments, const Rep
     }
     if (const Result<void> finished = replay.finish(); !finished) survivor.log_damage = finished.error().detail;
     if (!replay.empty() && survivor.log_damage == no_log) survivor.log_damage.clear();
-    // A node also skips numbers while its disk is full, so this is no proof of damage.
+    // Earlier releases kept no watermark. A node also skips numbers while its disk is full, so a gap is no proof.
     const auto spare = std::ranges::upper_bound(segments, replay.last_segment());
-    if (!replay.empty() && spare != segments.end() && *spare != replay.last_segment() + 1) {
+    const bool has_gap = !replay.empty() && spare != segments.end() && *spare != replay.last_segment() + 1;
+    if (has_gap && survivor.durable_end.segment < replay.last_segment()) {
         report.may_be_missing(fmt::format("the end of the log of {}, if {} has been lost", survivor.files->name(),
                                           storage::segment_path(replay.last_segment() + 1)));
     }
@@ -175,6 +176,7 @@ Result<Survivor> survey(NodeFiles& files, const Report& report) {
     const Result<storage::PickedSuperblock> picked = files.superblock();
     if (picked) {
         survivor.identity = picked->superblock;
+        survivor.durable_end = picked->watermark.end;
     } else if (picked.error().code == ErrorCode::data_version_unknown) {
         return fail(picked.error().code, files.name() + " has another format; use the quern-disk of its version");
     } else if ((survivor.identity.node_uuid = uuid_without_superblock(files))) {

@@ -21,6 +21,7 @@ struct Replica {
 struct Survivor {
     NodeFiles* files = nullptr;
     storage::Superblock identity{};  // only the uuid is known if the superblock is lost
+    storage::WalEnd durable_end{};   // from the superblock's watermark
     std::vector<Replica> replicas{};
     std::string log_damage{};  // why entries may be missing without a trace; empty if none are
 };

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <utility>
 
 #include "system/os/disk/data_path.h"
@@ -73,13 +74,28 @@ Result<DataDirectory> DataDirectory::open(const std::string& path) {
         if (errno != EWOULDBLOCK) return posix_failure(errno, "lock data directory " + path);
         return fail(ErrorCode::already_exists, "data directory " + path + " is in use by another process");
     }
+    // The file may have been deleted under a running node. Some file systems cannot lock a directory.
+    if (::flock(directory.root_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        return fail(ErrorCode::already_exists, "data directory " + path + " is in use by another process");
+    std::error_code ignored;
+    directory.path_ = std::filesystem::absolute(path, ignored).string();
     return directory;
 }
 
+Result<void> DataDirectory::check_in_place() const {
+    struct stat held {};
+    struct stat named {};
+    if (path_.empty() || ::fstat(root_, &held) != 0) return {};
+    const bool is_named = ::stat(path_.c_str(), &named) == 0;
+    if (is_named ? named.st_dev == held.st_dev && named.st_ino == held.st_ino : errno != ENOENT) return {};
+    return fail(ErrorCode::not_found, "data directory " + path_ + " has been deleted, moved or replaced");
+}
+
 DataDirectory::DataDirectory(DataDirectory&& o) noexcept
-    : root_(std::exchange(o.root_, -1)), lock_(std::exchange(o.lock_, -1)) {}
+    : path_(std::move(o.path_)), root_(std::exchange(o.root_, -1)), lock_(std::exchange(o.lock_, -1)) {}
 
 DataDirectory& DataDirectory::operator=(DataDirectory&& o) noexcept {
+    std::swap(path_, o.path_);
     std::swap(root_, o.root_);
     std::swap(lock_, o.lock_);
     return *this;

@@ -106,8 +106,9 @@ void PosixDisk::sync_directory(const std::string& folder, Callback<void(Result<v
 
 void PosixDisk::space(Callback<void(Result<DiskSpace>)> done) {
     core_.reads.submit(make_job<DiskSpace>(
-        [root = root_]() -> Result<DiskSpace> {
+        [root = root_, &directory = directory_]() -> Result<DiskSpace> {
             if (auto rooted = check_root(root); !rooted) return fail(std::move(rooted.error()));
+            if (auto in_place = directory.check_in_place(); !in_place) return fail(std::move(in_place.error()));
             return space_of(root);
         },
         std::move(done)));

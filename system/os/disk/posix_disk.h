@@ -13,6 +13,7 @@
 #include <string>
 
 #include "system/io/disk.h"
+#include "system/os/disk/data_directory.h"
 #include "system/os/disk/direct_writer.h"
 #include "system/os/disk/disk_lane.h"
 
@@ -48,9 +49,9 @@ Result<void> latched(DiskCore& core, Sync sync) {
 
 class PosixDisk final : public Disk {
 public:
-    // `root` is a descriptor of the data directory, kept by the caller; -1: every operation fails
-    // with not_supported.
-    PosixDisk(EventLoop& loop, int root) : core_(loop), root_(root) {}
+    // `directory` outlives this object. If it is none, every operation fails with not_supported.
+    PosixDisk(EventLoop& loop, const DataDirectory& directory)
+        : core_(loop), directory_(directory), root_(directory.descriptor()) {}
 
     void open(const std::string& path, OpenMode mode, Callback<void(Result<std::unique_ptr<File>>)> done) override;
     void open_log(const std::string& path, OpenMode mode, Callback<void(Result<std::unique_ptr<File>>)> done) override;
@@ -74,6 +75,7 @@ private:
                       Callback<void(Result<std::unique_ptr<File>>)> done);
 
     DiskCore core_;
+    const DataDirectory& directory_;
     int root_;
 };
 

@@ -1,6 +1,7 @@
 // How GroupReplica repairs itself after damage: what peers send takes the place of what this disk has lost.
 #include "system/replica/group/group_replica.h"
 #include "system/replica/group/wal_entry.h"
+#include "system/storage/damage.h"
 
 namespace quern::replica {
 
@@ -15,6 +16,21 @@ void GroupReplica::known_committed(LogIndex index, Term term) {
     }
     raft_->known_committed(index, term, now());
     mark_dirty();
+}
+
+void GroupReplica::report_forgotten_entries() {
+    storage::report_damage(host_.env(), {"replica", "entries_forgotten", {.group = group().value}},
+                           "this node has lost entries of group " + std::to_string(group().value) +
+                               " that it had acknowledged, and is fetching them from the leader; its data directory "
+                               "is an older copy, or its disk drops synced writes");
+}
+
+// The node stops even if the superblock cannot be written: its log still has the entries.
+void GroupReplica::stop_for_salvage() {
+    storage::damage_counter(host_.env()).add();
+    host_.storage().mark_contradicted(group(), guard_.wrap([this](const Result<void>&) {
+        host_.storage_failed(storage::contradiction_error(group()));
+    }));
 }
 
 bool GroupReplica::log_damaged() const { return state_ == State::running && raft_->status().damaged_from; }

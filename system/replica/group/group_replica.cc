@@ -6,6 +6,7 @@
 #include "system/base/tuning.h"
 #include "system/replica/group/local_snapshot.h"
 #include "system/replica/group/wal_entry.h"
+#include "system/storage/damage.h"
 
 namespace quern::replica {
 
@@ -53,9 +54,9 @@ void GroupReplica::restore_snapshot(Callback<void(Result<void>)> ready) {
             if (damaged && state_ == State::loading_snapshot) {
                 // The log builds on this snapshot. So the group takes no part until a peer sends its
                 // state; then everything is as it was.
-                host_.env().log.write(LogLevel::warning, {"replica", "snapshot_damaged", {.group = group().value}},
-                                      "snapshot of group " + std::to_string(group().value) +
-                                          " is damaged, fetching it from peers: " + found.error().to_string());
+                storage::report_damage(host_.env(), {"replica", "snapshot_damaged", {.group = group().value}},
+                                       "snapshot of group " + std::to_string(group().value) +
+                                           " is damaged, fetching it from peers: " + found.error().to_string());
                 set_state(State::lacking_snapshot);
                 set_activity(Activity::repairing, true);
                 repair_.start();
@@ -86,6 +87,9 @@ void GroupReplica::start_core(Callback<void(Result<void>)> ready) {
                       observer->recovered(host_.self(), group(), restored);
                   raft_ = std::make_unique<raft::Raft>(options_.raft, std::move(restored), now());
                   set_state(State::running);
+                  // Otherwise a leader could replace these entries unnoticed.
+                  const storage::CommittedEntry committed = host_.storage().committed(group());
+                  known_committed(committed.index, committed.term);
                   mark_dirty();
                   if (log_damaged()) repair_.start();
                   ready({});
@@ -114,10 +118,13 @@ bool GroupReplica::has_room_for(const raft::Message& message) const {
 }
 
 void GroupReplica::receive(raft::Message message) {
-    if (state_ != State::running || !has_room_for(message)) return;  // lost, as on a network
+    if (state_ != State::running || raft_->contradicted() || !has_room_for(message)) return;  // lost, as on a network
     if (ReplicaObserver* observer = host_.observer()) observer->message_arrives(host_.self(), message);
     raft_->set_lacks_bodies(lacks_bodies());
+    const bool was_recovering = raft_->recovering();
     raft_->step(std::move(message), now());
+    if (raft_->contradicted()) stop_for_salvage();
+    if (raft_->recovering() && !was_recovering) report_forgotten_entries();
     mark_dirty();
 }
 
@@ -256,6 +263,7 @@ void GroupReplica::apply_some(Instant until) {
     if (!awaits_write && !applier_.apply(log_runs_out ? now() : until)) return;
     const LogIndex applied = applier_.applied();
     raft_->applied(applied);
+    if (applied) host_.storage().note_committed({group(), applied, applier_.meta().term});
     // Followers far behind are served from the WAL.
     if (raft_->cached_bytes() > host_.env().tuning.raft_payload_bytes_max) raft_->drop_payloads(applied);
     run_reads(until);

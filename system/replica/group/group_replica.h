@@ -181,6 +181,8 @@ private:
     void start_core(Callback<void(Result<void>)> ready);
     void install_first(std::vector<storage::GroupChange> changes, Callback<void(Result<void>)> done);
     void note_restored();
+    void report_forgotten_entries();
+    void stop_for_salvage();
     void take_output(raft::Output output, std::vector<storage::GroupChange>& changes,
                      std::vector<Completion>& completions);
     void send(std::vector<raft::Message> messages);

@@ -5,6 +5,7 @@
 #include "system/base/open_work.h"
 #include "system/base/tuning.h"
 #include "system/replica/host/leadership.h"
+#include "system/replica/host/loss_repair.h"
 #include "system/replica/host/membership/membership.h"
 #include "system/replica/host/peer_port.h"
 #include "system/replica/host/peer_service.h"
@@ -86,6 +87,7 @@ public:
     Membership membership_;
     SpaceReclaimer reclaimer_;
     Scrubber scrubber_;
+    LossRepair loss_repair_;
     Reporter reporter_;
     CourierCalls couriers_;
     PeerService requests_;
@@ -106,6 +108,7 @@ ReplicaHost::Impl::Impl(Env& env, HostOptions options, Callback<void(const Error
       membership_(*this, options_, groups_, links_, snapshots_, [this] { port_.nodes_changed(); }),
       reclaimer_(*this, options_, groups_),
       scrubber_(*this, groups_, options_.scrub),
+      loss_repair_(*this, groups_),
       reporter_(*this, options_, groups_, links_, membership_, scrubber_),
       couriers_(env, options_.self, groups_, membership_.calls()),
       requests_(*this, options_, groups_, turn_, links_, snapshots_, membership_, reporter_, couriers_),
@@ -145,6 +148,7 @@ void ReplicaHost::Impl::opened(std::unique_ptr<storage::NodeStorage> storage, Ca
         if (started) {
             membership_.start();
             scrubber_.start();
+            storage_->watch_files(loss_repair_);
             every_ping();
         }
         ready(std::move(started));

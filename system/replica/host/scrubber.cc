@@ -4,6 +4,7 @@
 
 #include "system/base/checksum.h"
 #include "system/queue/encoding.h"
+#include "system/storage/damage.h"
 #include "system/storage/superblock_file.h"
 
 namespace quern::replica {
@@ -187,7 +188,9 @@ void Scrubber::checked(const Result<Buffer>& read, Callback<void(GroupReplica&)>
     const bool damaged = !read && read.error().code != ErrorCode::not_found;
     if (damaged && repairs_ == 0) {
         env.metrics.counter("scrub_damage_total").add();
-        env.log.write(LogLevel::warning, {"scrub", "damage_found"}, thing() + " is damaged, and is being repaired");
+        // Storage has counted bodies and copies of the superblock.
+        storage::report_damage(env, {"scrub", "damage_found"}, thing() + " is damaged, and is being repaired",
+                               part_ == Part::snapshot || part_ == Part::log ? 1 : 0);
     }
     const bool is_lacking = damaged && part_ != Part::bodies;  // for bodies see await_bodies()
     if (is_lacking && repairs_ < scrub_repairs_max) {

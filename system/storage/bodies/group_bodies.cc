@@ -7,6 +7,7 @@
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/storage/bytes.h"
+#include "system/storage/damage.h"
 
 namespace quern::storage {
 
@@ -352,7 +353,12 @@ size_t GroupBodies::read_run(std::span<const BodyRef> bodies, Callback<void(std:
 void GroupBodies::forget_damaged(const BodyRef& body, uint32_t tag) {
     const std::optional<BodySlot> slot = index_.find(body);
     if (!slot || segments_.at(slot->segment).tag != tag) return;  // moved meanwhile
-    segments_.at(slot->segment).unread = true;
+    if (std::exchange(segments_.at(slot->segment).unread, true)) {
+        damage_counter(env_).add();
+    } else {
+        report_damage(env_, {"bodies", "body_damaged", {.group = id_.group.value}},
+                      body_path(id_.group, slot->segment) + " has damaged bodies, fetching them from peers");
+    }
     missing_.insert(body);
     unindex(body);
 }
@@ -429,9 +435,16 @@ void GroupBodies::retain(const BodyRef& after, const BodyRef& through, const std
     for (auto at = missing_.upper_bound(after); at != missing_.end() && *at <= through;) {
         at = std::binary_search(live.begin(), live.end(), *at) ? std::next(at) : missing_.erase(at);
     }
+    const size_t missing_before = missing_.size();
     for (const BodyRef& body : live) {
         const bool named = body.size_bytes > 0 && body > after && body <= through;
         if (named && !holds(body)) missing_.insert(missing_.end(), body);
+    }
+    damage_counter(env_).add(missing_.size() - missing_before);
+    if (missing_before == 0 && !missing_.empty()) {
+        env_.log.write(
+            LogLevel::warning, {"bodies", "bodies_missing", {.group = id_.group.value}},
+            "group " + std::to_string(id_.group.value) + " lacks bodies of messages, fetching them from peers");
     }
     damaged_ = false;
     release_all();

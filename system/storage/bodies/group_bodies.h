@@ -16,6 +16,7 @@
 #include "system/io/env.h"
 #include "system/storage/bodies/body_format.h"
 #include "system/storage/bodies/body_index.h"
+#include "system/storage/expected_file.h"
 #include "system/storage/file_read.h"
 
 namespace quern::storage {
@@ -75,6 +76,9 @@ public:
     bool wants_rewrite() const;
     // Copies the live bodies of the emptiest segment into the current one, and removes that segment.
     void rewrite(Callback<void()> done);
+    void list_files(std::vector<ExpectedFile>& files) const;
+    // Rewrites a segment whose file is lost. The bodies that the open file no longer has are missing afterwards.
+    void replace_segment(uint32_t number);
     // See NodeStorage::compact_bodies. Rewrites may use up to `free_bytes`; 0 restores the usual rule.
     void compact(uint64_t free_bytes);
 
@@ -102,6 +106,7 @@ private:
         bool sealed = false;
         bool dirty = false;           // written since the last sync
         bool unfit = false;           // has damaged bodies: cannot be rewritten
+        bool lost = false;            // see replace_segment()
         bool unread = false;          // a read failed here, so it may hold the only copy of a missing body
         std::vector<BodyLine> lines;  // for the footer, until sealed
 
@@ -140,6 +145,7 @@ private:
     void on_synced(Result<void> done);
     void finish_job(Result<void> result);
     void forget_damaged(const BodyRef& body, uint32_t tag);
+    void forget_all_in(uint32_t number);
     void no_longer_missing(const BodyRef& body);
     void unindex(const BodyRef& body);
     void release(const BodySlot& slot);

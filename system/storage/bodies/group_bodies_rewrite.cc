@@ -43,6 +43,7 @@ void GroupBodies::note_drop(Segment& segment, uint32_t size_bytes) {
 }
 
 bool GroupBodies::is_sparse(const Segment& segment) const {
+    if (segment.lost && segment.sealed && segment.live_bytes > 0 && !failed_) return true;
     if (!segment.sealed || segment.unfit || must_stay(segment)) return false;
     return segment.live_bytes * 2 < segment.bytes || is_worth_compacting(segment);
 }
@@ -63,7 +64,8 @@ std::optional<uint32_t> GroupBodies::rewrite_candidate() const {
     uint64_t best_live = 0;
     for (const auto& [number, segment] : segments_) {
         if (!is_sparse(segment) || number == current_) continue;
-        if (segment.draining_until > now && compaction_bytes_ == 0) continue;  // a full disk does not wait
+        if (segment.draining_until > now && compaction_bytes_ == 0 && !segment.lost)
+            continue;  // the others do not wait
         if (!best || segment.live_bytes < best_live) {
             best = number;
             best_live = segment.live_bytes;
@@ -78,11 +80,31 @@ void GroupBodies::retire_current() {
     if (busy_ || current_ == 0) return;
     Segment& current = segments_.at(current_);
     const bool large = current.bytes >= segment_bytes_ / 8;
-    if (current.live_bytes > 0 && !(large && current.live_bytes * 2 < current.bytes) && !is_worth_compacting(current))
-        return;
+    const bool is_mostly_dead = large && current.live_bytes * 2 < current.bytes;
+    if (current.live_bytes > 0 && !is_mostly_dead && !is_worth_compacting(current) && !current.lost) return;
     if (current.bytes == 0 && PLANTED(empty_body_file_stays)) return;
     current.seal();
     after_release(std::exchange(current_, 0));
+}
+
+void GroupBodies::list_files(std::vector<ExpectedFile>& files) const {
+    for (const auto& [number, segment] : segments_)
+        files.push_back({ExpectedFile::Kind::bodies, body_path(id_.group, number), segment.bytes, number, id_.group});
+}
+
+void GroupBodies::replace_segment(uint32_t number) {
+    segments_.at(number).lost = true;
+    retire_current();
+    seek_rewrite();
+}
+
+void GroupBodies::forget_all_in(uint32_t number) {
+    std::vector<BodyRef> bodies;
+    index_.for_each([&](const BodySlot& slot) {
+        if (slot.segment == number) bodies.push_back(slot.body());
+    });
+    const uint32_t tag = segments_.at(number).tag;
+    for (const BodyRef& body : bodies) forget_damaged(body, tag);
 }
 
 bool GroupBodies::wants_rewrite() const { return rewriting_ == 0 && rewrite_candidate().has_value(); }
@@ -150,6 +172,7 @@ void GroupBodies::rewrite_end(const std::shared_ptr<Rewrite>& rewrite, const Res
         // a failure for want of space it is tried again when more has died.
         const auto it = segments_.find(rewrite->number);
         if (synced && it != segments_.end() && it->second.live_bytes > 0) it->second.unfit = true;
+        if (synced && it != segments_.end() && it->second.lost) forget_all_in(rewrite->number);
         if (synced) after_release(rewrite->number);
         // What died meanwhile, and what else was worth it, was not announced.
         if (synced) seek_rewrite();

@@ -70,6 +70,7 @@ void SegmentSet::make_spare() {
         in_making_ = std::move(old_.front());
         old_.pop_front();
         path_in_making_ = segment_new_path(std::exchange(in_making_.number, ++highest_number_));
+        in_making_.batch_sequence = 0;
         blanked_bytes_ = 0;
         return blank_next({});
     }
@@ -183,7 +184,8 @@ void SegmentSet::on_removals_durable(Result<void> done) {
     const std::string new_path = segment_new_path(segment.number);
     renamed_ = std::move(segment);
     env_.disk.rename(path, new_path, guard_.wrap([this](Result<void> renamed) {
-        if (renamed) return remove_next();
+        if (!renamed) renamed_.reset();
+        if (renamed || renamed.error().code == ErrorCode::not_found) return remove_next();
         removing_ = false;
         listener_.on_spare(std::move(renamed));
     }));
@@ -192,7 +194,7 @@ void SegmentSet::on_removals_durable(Result<void> done) {
 // True if the segment's file may become a spare. It may not while somebody reads from it, who must not find zeros.
 bool SegmentSet::is_reusable(const Segment& segment) const {
     return keeps_old_ && old_.size() < reserve_segments_ && segment.bytes == segment_bytes_ &&
-           segment.file.use_count() == 1;
+           segment.file.use_count() == 1 && !segment.distrusted;
 }
 
 void SegmentSet::keep_old(bool keep) {
@@ -200,6 +202,31 @@ void SegmentSet::keep_old(bool keep) {
     if (keep) return;
     for (const Segment& segment : old_) env_.disk.remove(segment_new_path(segment.number), [](const Result<void>&) {});
     old_.clear();
+}
+
+void SegmentSet::note_batch(uint64_t sequence, uint64_t offset_bytes) {
+    used_.back().batch_sequence = sequence;
+    used_.back().batch_offset_bytes = offset_bytes;
+}
+
+void SegmentSet::list_files(std::vector<ExpectedFile>& files) const {
+    using Kind = ExpectedFile::Kind;
+    const auto add = [&files](Kind kind, const Segment& s) {
+        files.push_back({kind, segment_path(s.number), s.bytes, s.number, {}, s.batch_sequence, s.batch_offset_bytes});
+    };
+    for (const Segment& s : used_) add(&s == &used_.back() ? Kind::current_segment : Kind::older_segment, s);
+    for (const Segment& s : spares_) add(Kind::spare, s);
+}
+
+void SegmentSet::distrust_files() {
+    for (Segment& segment : used_) segment.distrusted = true;
+    for (Segment& segment : doomed_) segment.distrusted = true;
+    for (const Segment& segment : spares_) env_.disk.remove(segment_path(segment.number), [](const Result<void>&) {});
+    spares_.clear();
+    const bool kept_old = keeps_old_;
+    keep_old(false);
+    keeps_old_ = kept_old;
+    fill_reserve();
 }
 
 uint64_t SegmentSet::bytes_below(uint64_t number) const {

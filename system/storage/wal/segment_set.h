@@ -16,6 +16,7 @@
 
 #include "system/base/open_work.h"
 #include "system/io/env.h"
+#include "system/storage/expected_file.h"
 
 namespace quern::storage {
 
@@ -29,6 +30,10 @@ struct Segment {
     uint64_t number = 0;
     std::shared_ptr<File> file;  // shared with reads under way, which outlive the removal
     uint64_t bytes = 0;
+    // The last batch that has become durable here since the node started; sequence 0: none.
+    uint64_t batch_sequence = 0;
+    uint64_t batch_offset_bytes = 0;
+    bool distrusted = false;  // its name may lead to another file
 };
 
 class SegmentSet {
@@ -67,6 +72,11 @@ public:
     void remove_below(uint64_t number);
     // Sets whether old files are kept to be used again. If not, they are removed, since others need the room.
     void keep_old(bool keep);
+    // Notes that this batch of the current segment is durable.
+    void note_batch(uint64_t sequence, uint64_t offset_bytes);
+    void list_files(std::vector<ExpectedFile>& files) const;
+    // Replaces the spares, and uses no present file again, since their names may lead to other files.
+    void distrust_files();
     uint64_t used_bytes() const;
     // Returns the bytes that remove_below(number) would give up.
     uint64_t bytes_below(uint64_t number) const;

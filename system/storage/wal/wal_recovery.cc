@@ -3,18 +3,19 @@
 #include <algorithm>
 
 #include "system/storage/bytes.h"
+#include "system/storage/damage.h"
 #include "system/storage/file_remove.h"
 
 namespace quern::storage {
 
-WalRecovery::WalRecovery(Env& env, const Options& options, const Uuid& node_uuid, bool began, PayloadCache& cache,
+WalRecovery::WalRecovery(Env& env, const Options& options, const PickedSuperblock& picked, PayloadCache& cache,
                          Callback<void(Result<RecoveredWal>)> done)
     : env_(env),
       options_(options),
-      node_uuid_(node_uuid),
-      began_(began),
+      node_uuid_(picked.superblock.node_uuid),
+      began_(picked.wal_began),
       done_(std::move(done)),
-      replay_(node_uuid, cache) {}
+      replay_(node_uuid_, cache, picked.watermark.end) {}
 
 void WalRecovery::start() { env_.disk.list(wal_folder, to(&WalRecovery::on_listed)); }
 
@@ -67,16 +68,18 @@ void WalRecovery::on_all_read() {
     for (const std::string& finding : replay_.findings()) {
         env_.log.write(LogLevel::warning, {"wal", "recovered"}, finding);
     }
+    // A torn tail is among the findings, but it is no damage.
+    damage_counter(env_).add(replay_.findings().size() - (replay_.torn_tail_dropped() ? 1 : 0));
     if (!finished) return finish(fail(finished.error()));
     if (began_ && replay_.empty()) return finish(fail(ErrorCode::corrupt, "the write-ahead log is missing"));
     env_.metrics.counter("wal_torn_tails_total").add(replay_.torn_tail_dropped() ? 1 : 0);
-    for (const Found& f : found_) {
-        if (f.number <= replay_.last_segment() || f.bytes >= replay_.spare_bytes()) continue;
-        // Spares get their names at full size.
-        return finish(fail(Error(ErrorCode::corrupt, "a WAL segment was cut short",
-                                 static_cast<int64_t>(replay_.spare_bytes()), static_cast<int64_t>(f.bytes))));
-    }
     recovered_.groups = replay_.take_groups();
+    for (const auto& [group, log] : recovered_.groups) {
+        if (!log.faulty_from()) continue;
+        report_damage(env_, {"wal", "entries_lost", {.group = group.value}},
+                      "the log of group " + std::to_string(group.value) + " lacks entries from " +
+                          std::to_string(log.faulty_from().value) + " on, fetching them from peers");
+    }
     sort_found();
     if (!replay_.ends_damaged()) return on_end_synced({});
     // With a damaged entry the last batch cannot be written once more; its other entries must be on disk all the same.

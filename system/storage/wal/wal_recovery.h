@@ -5,6 +5,7 @@
 #include <map>
 
 #include "system/storage/file_read.h"
+#include "system/storage/superblock.h"
 #include "system/storage/types.h"
 #include "system/storage/wal/batch_builder.h"
 #include "system/storage/wal/head_ledger.h"
@@ -23,9 +24,9 @@ struct RecoveredWal {
 
 class WalRecovery : public std::enable_shared_from_this<WalRecovery> {
 public:
-    // `began`: this node had a log, so if no batch is found, the log was lost. It is then left as it is: anything
-    // written there could be taken for a log at the next start.
-    WalRecovery(Env& env, const Options& options, const Uuid& node_uuid, bool began, PayloadCache& cache,
+    // A log that has less than the superblock says is left as it is: anything written there could be taken for its end
+    // at the next start.
+    WalRecovery(Env& env, const Options& options, const PickedSuperblock& picked, PayloadCache& cache,
                 Callback<void(Result<RecoveredWal>)> done);
     // Keeps itself alive until `done` ran.
     void start();

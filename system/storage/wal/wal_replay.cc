@@ -13,6 +13,7 @@
 #include <algorithm>
 
 #include "system/base/planted/planted_bug.h"
+#include "system/storage/wal/segment_set.h"
 
 namespace quern::storage {
 
@@ -27,9 +28,11 @@ std::string batch_name(uint64_t sequence) { return "batch " + std::to_string(seq
 
 }  // namespace
 
-WalReplay::WalReplay(const Uuid& node_uuid, PayloadCache& cache) : node_uuid_(node_uuid), cache_(cache) {}
+WalReplay::WalReplay(const Uuid& node_uuid, PayloadCache& cache, const WalEnd& durable)
+    : node_uuid_(node_uuid), cache_(cache), durable_(PLANTED(watermark_ignored) ? WalEnd{} : durable) {}
 
 Result<void> WalReplay::add(ParsedSegment segment) {
+    file_bytes_[segment.number] = segment.bytes.size();
     if (segment.foreign && segment.batches.empty()) {
         return fail(ErrorCode::data_foreign, "a WAL segment belongs to another node");
     }
@@ -70,10 +73,26 @@ Result<void> WalReplay::finish() {
                     "WAL batches near the end are lost and no copy names them: votes and "
                     "acknowledged entries may be gone");
     }
+    return check_end();
+}
+
+Result<void> WalReplay::check_end() const {
     if (last_segment_ != 0 && last_segment_bytes_found_ < last_segment_bytes_recorded_) {
         return fail(Error(ErrorCode::corrupt, "the last WAL segment was cut short",
                           static_cast<int64_t>(last_segment_bytes_recorded_),
                           static_cast<int64_t>(last_segment_bytes_found_)));
+    }
+    if (next_sequence() <= durable_.sequence) {
+        const auto file = file_bytes_.find(durable_.segment);
+        const char* how = file == file_bytes_.end() ? "is missing" : "is truncated, damaged or an older copy";
+        return fail(ErrorCode::corrupt, "the write-ahead log has lost its end, with votes and acknowledged entries: " +
+                                            segment_path(durable_.segment) + " " + how);
+    }
+    for (const auto& [number, bytes] : file_bytes_) {
+        if (number <= last_segment_ || bytes >= spare_bytes_) continue;
+        // Spares get their names at full size.
+        return fail(Error(ErrorCode::corrupt, "a WAL segment was cut short", static_cast<int64_t>(spare_bytes_),
+                          static_cast<int64_t>(bytes)));
     }
     return {};
 }
@@ -153,7 +172,8 @@ void WalReplay::drop_torn_tail(Slots& slots) {
     if (slots.empty() || !slots.back() || slots.back()->whole()) return;
     const uint64_t segment = slots.back()->head.segment;
     // It is damage if the batch had completed, or if all of it was written.
-    const bool torn = !something_behind(segment) && slots.back()->could_be_torn;
+    const bool completed = something_behind(segment) || slots.back()->head.sequence <= durable_.sequence;
+    const bool torn = !completed && slots.back()->could_be_torn;
     if (!torn && !PLANTED(damage_taken_for_torn_tail)) return;
     // If it begins a segment, that had its full size before: a shorter one was cut, perhaps with acknowledged batches.
     for (const Record& r : slots.back()->head.records) {

@@ -11,12 +11,14 @@
 #include "system/storage/payload_cache.h"
 #include "system/storage/wal/wal_groups.h"
 #include "system/storage/wal/wal_parse.h"
+#include "system/storage/watermark.h"
 
 namespace quern::storage {
 
 class WalReplay {
 public:
-    WalReplay(const Uuid& node_uuid, PayloadCache& cache);
+    // `durable`: the watermark, up to which the log is known to have been durable.
+    WalReplay(const Uuid& node_uuid, PayloadCache& cache, const WalEnd& durable = {});
 
     // Segments in the order of their numbers; ones without any batch only count as evidence that
     // the batch before them had completed. data_foreign: written by another node.
@@ -33,8 +35,6 @@ public:
     uint64_t last_segment() const { return last_segment_; }
     uint64_t last_used_bytes() const { return last_used_bytes_; }
     bool empty() const { return next_sequence_ == 0; }
-    // The least size of the spares when the last segment was begun. A smaller file behind it was cut short.
-    uint64_t spare_bytes() const { return spare_bytes_; }
     // Takes out the last batch, which may be in the cache of the kernel or of the device alone (the process was
     // killed before its sync, or the sync failed). Bytes behind it are no proof of the contrary, for they may be rot.
     // Empty if a torn batch was dropped behind it, or if it has a damaged entry.
@@ -54,6 +54,7 @@ private:
     };
     using Slots = std::vector<std::optional<ParsedBatch>>;
 
+    Result<void> check_end() const;
     // Decides about all batches before `next` and applies them.
     Result<void> settle(const Next& next);
     uint64_t first_sequence() const;
@@ -72,15 +73,17 @@ private:
 
     Uuid node_uuid_;
     PayloadCache& cache_;
+    WalEnd durable_;
     GroupLogs groups_;
-    std::vector<ParsedSegment> held_;  // until it is known what follows: at most two with batches
-    uint64_t next_sequence_ = 0;       // 0: before the first batch
+    std::map<uint64_t, uint64_t> file_bytes_;  // by segment
+    std::vector<ParsedSegment> held_;          // until it is known what follows: at most two with batches
+    uint64_t next_sequence_ = 0;               // 0: before the first batch
     uint64_t last_hash_ = 0;
     uint64_t last_segment_ = 0;
     uint64_t last_used_bytes_ = 0;
     uint64_t last_segment_bytes_recorded_ = 0;
     uint64_t last_segment_bytes_found_ = 0;
-    uint64_t spare_bytes_ = 0;
+    uint64_t spare_bytes_ = 0;  // the least size of the spares when the last segment was begun
     bool illegible_ = false;
     std::deque<Head> recent_;
     uint64_t recent_bytes_ = 0;

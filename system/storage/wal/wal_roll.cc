@@ -51,7 +51,7 @@ void WalWriter::on_spare_grown(uint64_t segment_bytes, size_t count, Result<void
 // up for as long as a sync takes.
 void WalWriter::write_first_batch(uint64_t segment_bytes, size_t count) {
     state_ = State::idle;
-    holds_ = false;
+    holds_ = must_roll_ = false;
     segments_.promote_spare(segment_bytes);
     cursor_.segment = segments_.current().number;
     cursor_.offset_bytes = 0;
@@ -59,6 +59,13 @@ void WalWriter::write_first_batch(uint64_t segment_bytes, size_t count) {
     for (auto& [group, log] : groups_) log.lowest_cut = LogIndex{};
     may_free_ = true;
     write_batch(count, std::move(checkpoint));
+}
+
+void WalWriter::distrust_files(bool current_too) {
+    must_roll_ = must_roll_ || current_too;
+    if (state_ == State::rolling || state_ == State::failed) return;  // a spare is in use; it is checked later
+    segments_.distrust_files();
+    pump();
 }
 
 void WalWriter::on_spare(Result<void> made) {

@@ -48,7 +48,7 @@ WriteQueue::Choice WalWriter::choose_batch(uint64_t bytes_max, const WriteQueue:
 }
 
 uint64_t WalWriter::room_bytes() const {
-    if (segments_.empty() || segments_.current().number != cursor_.segment) return 0;
+    if (must_roll_ || segments_.empty() || segments_.current().number != cursor_.segment) return 0;
     return segments_.current().bytes - cursor_.offset_bytes;
 }
 
@@ -69,7 +69,8 @@ bool WalWriter::has_room_for(uint64_t payload_bytes) const {
 }
 
 void WalWriter::pump() {
-    if (state_ != State::idle || queue_.empty()) return;
+    if (state_ != State::idle) return;
+    if (queue_.empty()) return must_roll_ ? begin_roll(choose_batch(UINT64_MAX, {})) : void();
     // What is left of a full disk is for others.
     const WriteQueue::Eligible next = holds_ ? queue_.all() : queue_.let_light_pass();
     const size_t count = choose_batch(room_for_entries_bytes(), next).count;
@@ -88,7 +89,7 @@ void WalWriter::write_batch(size_t count, std::vector<Record> checkpoint) {
     records.insert(records.end(), taken.content.records.begin(), taken.content.records.end());
     const std::vector<Buffer>& payloads = taken.content.payloads;
     settle_suffixes(groups_, records);
-    const uint64_t offset = cursor_.offset_bytes;
+    const uint64_t offset = batch_offset_bytes_ = cursor_.offset_bytes;
     const auto copies = ledger_.take(begins_segment);
     Batch batch = build_batch(cursor_, ledger_, std::move(records), payloads, copies);
     QUERN_ASSERT(cursor_.offset_bytes <= segments_.current().bytes);
@@ -100,7 +101,7 @@ void WalWriter::write_batch(size_t count, std::vector<Record> checkpoint) {
     bytes_written_.add(batch.bytes.size());
     File& file = *segments_.current().file;
     if (PLANTED(ack_before_sync)) return file.write_at(offset, batch.bytes, completion());
-    file.write_at_durable(offset, std::move(batch.bytes), completion());
+    file.write_at_durable(offset, std::move(batch.bytes), begins_segment ? first_completion() : completion());
 }
 
 void WalWriter::apply_batch(const Batch& batch, const std::vector<Buffer>& payloads) {
@@ -127,6 +128,12 @@ Callback<void(Result<void>)> WalWriter::completion() {
     return guard_.wrap([this](Result<void> done) { on_written(std::move(done)); });
 }
 
+Callback<void(Result<void>)> WalWriter::first_completion() {
+    return guard_.wrap([this](Result<void> done) {
+        done ? listener_.on_segment_begun(written_end(), completion()) : on_written(std::move(done));
+    });
+}
+
 void WalWriter::on_written(Result<void> done) {
     QUERN_ASSERT(state_ == State::writing || state_ == State::failed);
     if (state_ == State::failed) return;
@@ -136,6 +143,7 @@ void WalWriter::on_written(Result<void> done) {
     auto callbacks = std::move(in_flight_);
     in_flight_.clear();
     state_ = State::idle;
+    segments_.note_batch(written_end().sequence, batch_offset_bytes_);
     cache_.trim();
     if (may_free_) remove_unneeded_segments();
     if (queue_.empty()) {
@@ -145,7 +153,7 @@ void WalWriter::on_written(Result<void> done) {
             closing_timer_.start(env_.clock.now() + env_.tuning.wal_closing_delay, [this] { on_closing_timer(); });
         }
     }
-    listener_.on_batch_durable();
+    listener_.on_batch_durable(written_end());
     pump();
     for (auto& callback : callbacks) callback({});
 }

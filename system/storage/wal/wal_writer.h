@@ -19,6 +19,7 @@
 #include "system/storage/wal/segment_set.h"
 #include "system/storage/wal/wal_groups.h"
 #include "system/storage/wal/write_queue.h"
+#include "system/storage/watermark.h"
 
 namespace quern::storage {
 
@@ -28,7 +29,9 @@ public:
     public:
         virtual ~Listener() = default;
         // Called when a batch has become durable, before the callbacks of its writes.
-        virtual void on_batch_durable() = 0;
+        virtual void on_batch_durable(const WalEnd& end) = 0;
+        // Called before that for the first batch of a segment, which counts as durable only once `done` has run.
+        virtual void on_segment_begun(const WalEnd& end, Callback<void(Result<void>)> done) = 0;
     };
 
     // The log goes on at `cursor`, in the current segment of segments(), which may be none yet.
@@ -50,6 +53,9 @@ public:
     bool has_room_for(uint64_t payload_bytes) const;
     // Ends all writing: every write, pending and later, gets io_failed.
     void fail_for_good(const Error& error);
+
+    // See SegmentSet::distrust_files. With `current_too` nothing more is written to the current segment.
+    void distrust_files(bool current_too);
 
     void on_spare(Result<void> made) override;
 
@@ -74,6 +80,8 @@ private:
     void apply_batch(const Batch& batch, const std::vector<Buffer>& payloads);
     // Returns what a batch's write calls when it ends: on_written(), if this object still lives.
     Callback<void(Result<void>)> completion();
+    Callback<void(Result<void>)> first_completion();
+    WalEnd written_end() const { return {cursor_.sequence - 1, cursor_.segment}; }
     void on_written(Result<void> done);
     // Goes over to the next segment, whose first batch takes `next`.
     void begin_roll(const WriteQueue::Choice& next);
@@ -96,7 +104,9 @@ private:
     HeadLedger ledger_;
     WriteQueue queue_;
     std::vector<Callback<void(Result<void>)>> in_flight_;
+    uint64_t batch_offset_bytes_ = 0;  // of the last batch
     bool holds_ = false;
+    bool must_roll_ = false;
     bool closed_ = true;  // nothing acknowledged lies in the last batch
     bool may_free_ = false;
     bool fresh_segment_ = true;  // holds nothing but its first batch

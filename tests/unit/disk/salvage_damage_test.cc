@@ -171,6 +171,12 @@ TEST_AT_EACH_LEVEL(SalvageDamage, a_missing_last_segment_is_pointed_out) {
     Stopped node(script);
     EXPECT_FALSE(Salvaged({&node}).says("the end of the log"));
     node.lose("wal/0000000002.seg");
+    const Salvaged marked({&node});
+    EXPECT_TRUE(!marked.complete && marked.says("wal/0000000002.seg is missing")) << marked.said;
+
+    // Earlier releases kept no watermark.
+    for (const size_t slot : {storage::durable_watermark_offset, storage::recent_watermark_offset})
+        std::fill_n(node.world.disk.inode("superblock").bytes.data() + slot, storage::watermark_bytes, 0);
     const Salvaged result({&node});
     EXPECT_TRUE(result.says("the end of the log of node1, if wal/0000000002.seg has been lost")) << result.said;
 }

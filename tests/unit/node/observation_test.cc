@@ -229,7 +229,8 @@ TEST(Observing, a_node_without_the_catalogue_asks_for_the_names) {
         ->catalogue_calls()
         .change(metadata::SetTarget{record.id, {NodeId(1), NodeId(2), NodeId(4)}, record.version}, [](Result<void>) {});
     ASSERT_TRUE(site.until([&] { return metadata::has(site.catalogue().groups().at(1).replicas, NodeId(4)); }));
-    site.call("", wire::TransferLeaderRequest{record.id, NodeId(4)});
+    site.wait(1);  // for the change of members to end
+    ASSERT_EQ(site.call("", wire::TransferLeaderRequest{record.id, NodeId(4)}).error.code, ErrorCode::ok);
     site.wait(3);
     ASSERT_EQ(site.cluster.leader_of(record.id)->self(), NodeId(4));
     ASSERT_FALSE(site.cluster.leader_of(record.id)->catalogue().bootstrapped());

@@ -92,7 +92,8 @@ TEST_F(MovingQueue, a_queue_that_is_deleted_after_a_move_frees_its_name_and_both
 }
 
 TEST_F(MovingQueue, it_stays_if_the_other_group_does_not_answer) {
-    machine(1).fault_points().set_cut_groups({GroupId(2)});
+    // Any balancer that reaches the group could finish the move.
+    for (const uint32_t number : {1u, 2u, 3u}) machine(number).fault_points().set_cut_groups({GroupId(2)});
     const Error error = move(2);
     EXPECT_EQ(error.outcome, Outcome::not_applied);
     EXPECT_NE(error.detail.find("queue orders stays in group 1; group 2 says"), std::string::npos) << error.to_string();

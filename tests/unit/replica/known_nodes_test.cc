@@ -13,7 +13,7 @@ struct KnownNodesTest : testing::Test {
     KnownNodes::Records read() {
         world.run_for(Duration::seconds(1));
         std::optional<KnownNodes::Records> found;
-        KnownNodes::read(machine.env(), [&](KnownNodes::Records records) { found = std::move(records); });
+        KnownNodes::read(machine.env(), false, [&](KnownNodes::Records records) { found = std::move(records); });
         world.run_for(Duration::seconds(1));
         return found.value();
     }

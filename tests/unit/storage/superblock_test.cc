@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "system/storage/superblock_file.h"
 #include "tests/unit/storage/mem_world.h"
 
 namespace quern::test {
@@ -116,7 +117,9 @@ TEST(Format, superblock_is_read_alone) {
     MemWorld world;
     ASSERT_TRUE(world.format().has_value());
     Result<Superblock> found = fail(ErrorCode::cancelled);
-    NodeStorage::read_superblock(world.env, [&](Result<Superblock> s) { found = std::move(s); });
+    read_superblock_file(world.env, [&](const Result<PickedSuperblock>& picked) {
+        found = picked.map([](const PickedSuperblock& p) { return p.superblock; });
+    });
     world.run();
     ASSERT_TRUE(found.has_value());
     EXPECT_EQ(found->node, NodeId(7));

@@ -53,8 +53,10 @@ Joiner::Joiner(Env& env, HostOptions options, std::vector<Endpoint> addresses, C
 
 void Joiner::start(Done done) {
     done_ = std::move(done);
-    storage::NodeStorage::read_superblock(
-        env_, guard_.wrap([this](Result<storage::Superblock> found) { on_superblock(std::move(found)); }));
+    storage::read_superblock_file(env_, guard_.wrap([this](const Result<storage::PickedSuperblock>& picked) {
+        has_run_ = picked && !picked->watermark.committed.empty();
+        on_superblock(picked.map([](const storage::PickedSuperblock& found) { return found.superblock; }));
+    }));
 }
 
 void Joiner::find_nodes(Done done) {
@@ -105,7 +107,7 @@ void Joiner::on_superblock(Result<storage::Superblock> found) {
     id_ = found->node;
     if (!id_) uuid_ = found->node_uuid;
     if (!id_) return ask_others();
-    KnownNodes::read(env_, guard_.wrap([this](KnownNodes::Records known) {
+    KnownNodes::read(env_, has_run_, guard_.wrap([this](KnownNodes::Records known) {
         // If this node was removed meanwhile, nobody dials it. It has to know somebody who tells it so.
         known.empty() && options_.nodes.empty() ? ask_others() : finish(Identity{id_, std::move(known)});
     }));

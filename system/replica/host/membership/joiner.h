@@ -68,6 +68,7 @@ private:
     NodeId id_;      // of the superblock
     std::unique_ptr<Contacts> contacts_;
     Instant began_;
+    bool has_run_ = false;         // as a member that applied entries
     bool joining_ = false;         // Join is under way, or waits to be sent again
     bool lacks_majority_ = false;  // the last Join found no leader of group 0
     NodeId leader_;

@@ -2,6 +2,7 @@
 
 #include "system/base/checksum.h"
 #include "system/storage/bytes.h"
+#include "system/storage/damage.h"
 #include "system/storage/file_read.h"
 #include "system/wire/peer_messages.h"
 
@@ -33,15 +34,23 @@ KnownNodes::Records from_file(const Buffer& bytes) {
     return meet == nullptr ? KnownNodes::Records{} : std::move(meet->nodes);
 }
 
+void report_damaged_file(Env& env) {
+    storage::report_damage(env, {"nodes", "file_damaged"},
+                           "the file `nodes` is missing or damaged, and will be written again");
+}
+
 }  // namespace
 
-void KnownNodes::read(Env& env, Callback<void(Records)> done) {
+void KnownNodes::read(Env& env, bool is_expected, Callback<void(Records)> done) {
     env.disk.open(nodes_path, OpenMode::existing,
-                  [&env, done = std::move(done)](Result<std::unique_ptr<File>> file) mutable {
+                  [&env, is_expected, done = std::move(done)](Result<std::unique_ptr<File>> file) mutable {
+                      if (!file && is_expected) report_damaged_file(env);
                       if (!file) return done({});
                       storage::read_whole(env, std::move(*file), limits::frame_bytes_max_peer,
-                                          [done = std::move(done)](Result<storage::WholeFile> whole) mutable {
-                                              done(whole ? from_file(whole->bytes) : Records{});
+                                          [&env, done = std::move(done)](Result<storage::WholeFile> whole) mutable {
+                                              Records records = whole ? from_file(whole->bytes) : Records{};
+                                              if (records.empty()) report_damaged_file(env);
+                                              done(std::move(records));
                                           });
                   });
 }

@@ -15,7 +15,7 @@ namespace quern::replica {
 class KnownNodes {
 public:
     using Records = std::vector<metadata::NodeRecord>;
-    static void read(Env& env, Callback<void(Records)> done);
+    static void read(Env& env, bool is_expected, Callback<void(Records)> done);
 
     explicit KnownNodes(Env& env) : env_(env) {}
     // Writes these records, unless they are the last that were set.

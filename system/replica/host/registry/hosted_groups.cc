@@ -41,7 +41,15 @@ void HostedGroups::permissions_changed(CatalogueVersion policy_version) {
 
 void HostedGroups::start(std::vector<storage::RecoveredGroup> recovered, Callback<void(Result<void>)> ready) {
     auto shared = std::make_shared<Callback<void(Result<void>)>>(std::move(ready));
-    const bool founder = host_.storage().superblock().founder && !options_.nodes.empty();
+    // An only founder that has data groups and no group 0 has left that group, whatever an older superblock says. It
+    // would elect itself, and create a second catalogue.
+    const auto holds_log = [&](bool of_catalogue) {
+        return std::ranges::any_of(recovered, [&](const storage::RecoveredGroup& group) {
+            return knows_voters(group) && (group.group == metadata_group) == of_catalogue;
+        });
+    };
+    const bool has_left = options_.nodes.size() == 1 && holds_log(false) && !holds_log(true);
+    const bool founder = host_.storage().superblock().founder && !options_.nodes.empty() && !has_left;
     std::map<GroupId, storage::RecoveredGroup> found;
     for (storage::RecoveredGroup& group : recovered) {
         const bool starts = knows_voters(group) || (founder && group.group == metadata_group);

@@ -1,0 +1,46 @@
+"""Files of a real node are deleted or replaced, while it runs and while it is stopped."""
+import shutil
+import unittest
+
+from site_of_nodes import SiteTest, has_exited, until
+
+
+class LostFiles(SiteTest):
+    def setUp(self):
+        self.site = self.site_of(1).start()
+        self.node = self.site.nodes[0]
+        self.data = self.node.folder / "data"
+        self.site.quern("queue", "create", "jobs")
+        self.site.quern("send", "jobs", "first")
+
+    def test_a_deleted_log_is_written_again_and_an_older_copy_is_refused(self):
+        first = min((self.data / "wal").glob("*.seg"))
+        first.unlink()
+        until(lambda: f"wal/{first.name} is missing" in self.node.log(), "the node notices")
+        until(lambda: len(list(self.data.glob("snapshots/*.snap"))) >= 2 and list(self.data.glob("bodies/*")),
+              "the catalogue and the queue have snapshots")
+        newest = until(lambda: min((self.data / "wal").glob("*.seg"), default=None), "there is a new segment")
+        older = newest.read_bytes()
+        self.site.quern("send", "jobs", "second")
+        self.node.stop(15)
+        self.assertIn("2 messages", self.site.run("quern-disk", "check", self.data).stdout)
+
+        newest.write_bytes(older)
+        self.refused(self.site.run("quern-disk", "check", self.data, check=False), 1, "has lost its end")
+        started = self.site.run("quernd", "--config", self.node.folder / "node.toml", check=False)
+        self.assertNotEqual(started.returncode, 0)
+        self.assertIn(f"wal/{newest.name} is truncated, damaged or an older copy", started.stderr)
+
+    def test_a_replaced_directory_stops_the_node(self):
+        (self.data / "LOCK").unlink()
+        self.refused(self.site.run("quern-disk", "check", self.data, check=False), 1, "stop the node first")
+        pid = self.node.pid()
+        moved = self.data.rename(self.node.folder / "moved")
+        self.data.mkdir()
+        shutil.copy(moved / "superblock", self.data)
+        until(lambda: has_exited(pid), "the node stops")
+        self.assertIn("has been deleted, moved or replaced", self.node.log())
+
+
+if __name__ == "__main__":
+    unittest.main()
