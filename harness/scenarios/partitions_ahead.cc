@@ -154,7 +154,8 @@ private:
         bed_.tell("operator", "group " + std::to_string(group.value) + " has lost its majority");
         client::Client late(bed_.host().client_env(1), options());
         for (int i = 0; i < ahead_sends; ++i) {
-            if (!send(random_.chance(1, 2) ? early : late, random_.chance(1, 2))) return false;
+            const bool as_sdk = random_.chance(1, 2);  // compilers evaluate arguments in different orders
+            if (!send(random_.chance(1, 2) ? early : late, as_sdk)) return false;
         }
         for (int i = 0; i < ahead_sends; ++i) {
             const wire::Response response = call(late, wire::ReceiveRequest{1, random_.chance(1, 2) ? 0 : 500});
