@@ -67,7 +67,8 @@ private:
         if (!done) return finish(fail(done.error()));
         // The storage may keep this callback while it syncs. If the callback owned this object, which owns the storage,
         // a simulated process that dies now would leave both behind. So a timer owns it, as disk operations do otherwise.
-        owner_ = env_.timers.start(env_.clock.now() + Duration::seconds(365 * 86'400), [self = shared_from_this()] {});
+        constexpr Duration year = Duration::seconds(int64_t{365} * 86'400);
+        owner_ = env_.timers.start(env_.clock.now() + year, [self = shared_from_this()] {});
         storage_->bodies_.recover([weak = weak_from_this()](const Result<void>& recovered) {
             if (const auto self = weak.lock()) self->on_bodies(recovered);
         });

@@ -291,6 +291,8 @@ const std::vector<Room>& run_layers() {
                        "harness/invariants", "harness/hostile", "harness/plan", "harness/workload"},
                       {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, QUERN_RAFT_TYPES, QUERN_NODE_VIEWS,
                        "system/storage/wal/wal_parse.h", "system/queue/group_state.h", "system/wire/command_codec.h",
+                       // For the fault that sets the watermark back.
+                       "system/storage/superblock.h", "system/storage/watermark.h",
                        // For how long the product takes to recover.
                        "system/client/options.h", "system/replica/peers/cluster_clock.h"},
                       {"malloc.h"}};
