@@ -37,6 +37,16 @@ TEST_F(Damage, bit_rot_flips_one_bit_and_keeps_the_pristine_bytes) {
     EXPECT_EQ(count(FaultKind::bit_rot), 1u);
 }
 
+TEST_F(Damage, a_lost_file_has_no_name_but_stays_readable_where_it_is_open) {
+    EXPECT_EQ(damage_disk(world, m, anything, {FaultKind::file_lost, 7, 1, "wal"}), 0u);
+    files.open("superblock", OpenMode::create_new);
+    EXPECT_EQ(damage_disk(world, m, anything, {FaultKind::file_lost, 7, 1, "wal"}), 1u);
+    EXPECT_FALSE(platter().open("wal-1", OpenMode::existing).has_value());
+    EXPECT_EQ(platter().list(""), std::vector<std::string>{"superblock"});
+    EXPECT_EQ(files.read(*file, 0, 8192), std::string(8192, 'a'));
+    EXPECT_EQ(count(FaultKind::file_lost), 1u);
+}
+
 TEST_F(Damage, the_newest_bytes_can_be_aimed_at) {
     for (uint64_t key = 1; key <= 20; ++key) {
         ASSERT_EQ(damage_disk(world, m, anything, {FaultKind::bit_rot, key, 1, "wal", 100}), 1u);

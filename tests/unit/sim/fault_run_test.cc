@@ -178,6 +178,8 @@ TEST(FaultRunChaos, any_plan_on_talking_machines_ends_with_all_of_them_talking) 
         }
     }
     for (size_t i = 0; i < fault_kind_count; ++i) {
+        // That one needs a node's files, which these machines lack; see damage_test.cc.
+        if (static_cast<FaultKind>(i) == FaultKind::file_lost) continue;
         EXPECT_GT(struck[i], 0u) << fault_kind_name(static_cast<FaultKind>(i));
     }
 }
