@@ -115,7 +115,8 @@ void NodeStorage::on_segment_begun(const WalEnd& end, Callback<void(Result<void>
 
 void NodeStorage::on_batch_durable(const WalEnd& end) {
     watermark_.note_end(end);
-    file_watch_.note_batch(end.segment, end.sequence, writer_.segments().current().batch_offset_bytes);
+    const Segment& current = writer_.segments().current();
+    file_watch_.note_batch(current.number, current.batch_sequence, current.batch_offset_bytes);
     reader_.on_batch_durable();
     space_.log_grown(wal_bytes());
     writer_.segments().keep_old(space() == SpaceState::ok);

@@ -153,7 +153,8 @@ void WalWriter::on_written(Result<void> done) {
             closing_timer_.start(env_.clock.now() + env_.tuning.wal_closing_delay, [this] { on_closing_timer(); });
         }
     }
-    listener_.on_batch_durable(written_end());
+    // Nothing rests on a closing batch, so its loss must not keep the node from starting.
+    listener_.on_batch_durable({written_end().sequence - (closed_ ? 1 : 0), cursor_.segment});
     pump();
     for (auto& callback : callbacks) callback({});
 }
