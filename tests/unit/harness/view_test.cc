@@ -24,6 +24,7 @@ RunPlan busy_plan(int64_t chaos_ms) {
     RunPlan plan = make_plan(seed, true);
     plan.clients = 8;
     plan.think_ms = 50;
+    for (sim::Fault& fault : plan.faults.faults) fault.at.ns += Duration::seconds(1).ns;  // so that some sends succeed
     plan.chaos_ms = chaos_ms;
     return plan;
 }
