@@ -13,7 +13,8 @@ constexpr uint32_t ordered_level = 4;   // message metadata, FIFO queues, pauses
 constexpr uint32_t operated_level = 5;  // the action `observe`
 constexpr uint32_t upkeep_level = 6;    // backups, restores, reservations to stop a node, and last errors
 constexpr uint32_t lossless_level = 7;  // transfers, retention and size limits keep each other's guarantees
-constexpr uint32_t newest_level = lossless_level;
+constexpr uint32_t evidence_level = 8;  // nothing is taken on trust: first attempts of SDK calls, and logged time
+constexpr uint32_t newest_level = evidence_level;
 
 // What a data group's log entry carries unless it raises the group's level.
 constexpr uint32_t same_level = 0;

@@ -7,7 +7,7 @@ import unittest
 import stored_data
 from releases import FIRST, PROGRAMS, RECORDED, RELEASES, SECOND, THIRD, ReleasedSite, until
 
-NEWEST_LEVEL = 7
+NEWEST_LEVEL = 8
 # Looking changes these: when a key was last used, and the position in the log at which a partition was counted.
 MOVING = "last_used", "index"
 PROSE = "late_deletes_advice",

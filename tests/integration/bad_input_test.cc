@@ -91,7 +91,7 @@ void nothing_there(const DevCluster& cluster) {
     EXPECT_EQ(cluster.run({"peek", "slow"}).err, "");
     expect_failure(cluster.run({"peek", "slow", "--part", "1"}), {"has no partition 1"});
     expect_failure(cluster.run({"queue", "sources", "nope"}), {"there is no queue nope"});
-    expect_failure(cluster.run({"cluster", "set", "level=8"}), {"levels up to 7"});
+    expect_failure(cluster.run({"cluster", "set", "level=9"}), {"levels up to 8"});
     cluster.ok({"receive", "slow"});
     EXPECT_EQ(cluster.run({"receive", "slow"}).err,
               "quern: no message is available in slow; `quern queue explain slow` says why\n");

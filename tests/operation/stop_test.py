@@ -60,9 +60,9 @@ class Restart(SiteTest):
         self.assertNotIn("cannot be undone", site.until_ok("upgrade", "check"))
         for version in {}, old, {}:
             change_to(version)
-        self.assertIn("The level rises to 7 when no node has restarted for ten minutes. That cannot be undone.", site.until_ok("upgrade", "check"))
+        self.assertIn("The level rises to 8 when no node has restarted for ten minutes. That cannot be undone.", site.until_ok("upgrade", "check"))
         self.refused(site.quern("backup", "create", "backups", check=False), 1, "quern cluster set level=6")
-        site.until_ok("cluster", "set", "level=7")
+        site.until_ok("cluster", "set", "level=8")
         site.until_ok("backup", "create", "backups")  # once the balancer knows the level
         print(f"{end_load()} messages and nine restarts without an error")
 
