@@ -28,8 +28,14 @@ struct Effects {
         CatalogueVersion record_version;
         ClusterTime time;
         std::vector<MessageSeq> sent;
+        uint32_t first_attempt = 0;  // that has had this result; 0: none
     };
-    std::map<std::pair<UserId, SessionId>, std::vector<SdkEffect>> of_sdk_calls;
+    struct SdkInvocation {
+        std::vector<SdkEffect> effects;
+        uint32_t first_attempt = 0;  // the last one seen
+        bool is_shared = false;      // it has had two of them
+    };
+    std::map<std::pair<UserId, SessionId>, SdkInvocation> of_sdk_calls;
     struct Seal {
         const GroupJudge* judge = nullptr;
         ClusterTime time;

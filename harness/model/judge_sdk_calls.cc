@@ -1,4 +1,5 @@
 // Q10 for the calls of AWS SDKs: while one may be retried, it takes effect once, in whichever group or partition.
+// No two first attempts get one result.
 #include <algorithm>
 #include <cstdlib>
 
@@ -35,14 +36,26 @@ bool GroupJudge::check_sdk_call(const queue::Command& command, const queue::Repl
         found("Q10",
               fmt::format("SDK call {:x} to queue {} {}", command.token.session.value, command.queue.value, what));
     };
-    std::vector<Effects::SdkEffect>& effects = effects_.of_sdk_calls[{command.principal, command.token.session}];
-    Effects::SdkEffect effect{command.queue, command.record_version, time_, {}};
+    Effects::SdkInvocation& invocation = effects_.of_sdk_calls[{command.principal, command.token.session}];
+    std::vector<Effects::SdkEffect>& effects = invocation.effects;
+    const uint32_t first =
+        level_ >= evidence_level && command.token.attempt.is_first() ? command.token.attempt.id() : 0;
+    if (first != 0 && first != invocation.first_attempt)
+        invocation.is_shared = std::exchange(invocation.first_attempt, first) != 0;
+    Effects::SdkEffect effect{command.queue, command.record_version, time_, {}, first};
     if (const auto* sent = std::get_if<queue::SendReply>(&reply.result)) {
         for (const queue::SendResult& result : sent->results) effect.sent.push_back(result.seq);
     }
     if (reply.repeated) {
-        const auto same = [&effect](const auto& one) { return one.queue == effect.queue && one.sent == effect.sent; };
-        if (std::ranges::none_of(effects, same)) complain("got a remembered reply that it was never given");
+        const auto given = std::ranges::find_if(effects, [&effect, first](const auto& one) {
+            const bool is_anothers = first != 0 && one.first_attempt != 0 && one.first_attempt != first;
+            return one.queue == effect.queue && one.sent == effect.sent && !is_anothers;
+        });
+        if (given == effects.end()) {
+            complain("got a remembered reply that it was never given");
+        } else if (first != 0) {
+            given->first_attempt = first;
+        }
         return false;
     }
     if (!changed_something(reply)) return true;
@@ -52,7 +65,8 @@ bool GroupJudge::check_sdk_call(const queue::Command& command, const queue::Repl
     for (const Effects::SdkEffect& other : effects) {
         const bool remembered =
             bounds.calls_max == SdkCallBounds{}.calls_max && std::abs(time_.ms - other.time.ms) <= bounds.kept_ms;
-        if (remembered && is_second_effect(command, other)) complain("took effect twice");
+        const bool is_same_call = !invocation.is_shared || (first != 0 && other.first_attempt == first);
+        if (remembered && is_same_call && is_second_effect(command, other)) complain("took effect twice");
     }
     effects.push_back(std::move(effect));
     return true;

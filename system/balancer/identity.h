@@ -26,7 +26,6 @@ struct QueueTarget {
     std::shared_ptr<const metadata::Parts> parts{};  // null: it has none
     bool foreign = false;                            // it is of another account than the user
     metadata::LateDeletes late_deletes = metadata::LateDeletes::as_cluster;
-    uint8_t min_partitions = 1;
 };
 
 class Identity {

@@ -174,7 +174,6 @@ Permit::Decision Permit::judge_record(const metadata::QueueRecord& record, bool 
     if (record.parts.version) target.parts = std::make_shared<const metadata::Parts>(record.parts);
     target.foreign = !mine(record);
     target.late_deletes = record.policies->late_deletes;
-    target.min_partitions = record.policies->min_partitions;
     if (cached_user && !fetched_ && !depends_on_clock(*record.policies)) identity_.remember(target, ask_.action);
     Granted granted = grant_on(target);
     if (ask_.want_record) granted.record = std::make_shared<const metadata::QueueRecord>(record);

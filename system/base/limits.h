@@ -112,7 +112,7 @@ constexpr size_t parts_max = 64;  // of one queue
 // A queue moves to another group in one log entry. A longer one stays where it is.
 constexpr size_t moved_messages_max = 16 * 1024;
 constexpr size_t moved_bytes_max = 4 * 1024 * 1024;
-constexpr size_t queue_image_bytes_max = 8 * 1024 * 1024;  // with the messages' records, and remembered replies
+constexpr size_t queue_image_bytes_max = 9 * 1024 * 1024;  // with the messages' records, and remembered replies
 
 // Leased messages of one queue, by default; beyond it a receive gets over_limit.
 constexpr uint64_t leased_messages_default_max = 120'000;

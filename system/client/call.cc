@@ -113,9 +113,9 @@ void Call::stamp() {
         expires = stamped_.plus_ms(std::min(left_ms, token_ms_max));
     }
     if (options_.expires.ms != 0) expires = options_.expires;
-    request_.token = has_named_session()
-                         ? Token{options_.session, 1 + refusals_remembered_, 1, expires, options_.sdk_call}
-                         : context_.tokens().begin(expires);
+    request_.token = has_named_session() ? Token{options_.session, 1 + refusals_remembered_, 1,
+                                                 expires,          options_.sdk_call,        options_.attempt}
+                                         : context_.tokens().begin(expires);
     stamped_at_ = now;
 }
 

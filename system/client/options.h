@@ -7,6 +7,7 @@
 
 #include "system/base/ids.h"
 #include "system/base/limits.h"
+#include "system/base/session/sdk_attempt.h"
 #include "system/base/time.h"
 #include "system/io/network.h"
 
@@ -52,6 +53,7 @@ struct CallOptions {
     bool repeats = false;
     // True if the session is a call of an AWS SDK (Token::sdk_call). The cluster must be at lossless_level.
     bool sdk_call = false;
+    SdkAttempt attempt{};  // of that call
     // If set, the token has this expiry: Token::lookup_expiry or Token::fence_expiry.
     ClusterTime expires{};
 };

@@ -49,7 +49,7 @@ private:
 // reply, which fences the call there if there is none, and then goes to the first part. So all retries meet in one place,
 // and a first attempt that is still in flight is either found or refused.
 // That holds wherever the first attempt goes, so it may pass over a partition without a leader. It always tries the
-// partitions in the session's order, so that a proxy's copy of it takes the same way.
+// partitions in the session's order, so that calls which share an invocation ID meet.
 class PartedSdkSend final : public OnePartSend {
 public:
     using OnePartSend::OnePartSend;

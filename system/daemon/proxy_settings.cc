@@ -11,6 +11,7 @@ void read_proxy_settings(ConfigReader& reader, node::Config& config) {
     if (const Result<void> valid = node::validate_sqs_url(config); !valid)
         reader.complain("sqs_url", valid.error().detail);
     config.sqs_region_in_urls = reader.flag("sqs_region_in_urls", false);
+    config.sqs_retry_recognition = reader.flag("sqs_retry_recognition", true);
     config.http_idle_time =
         reader.duration("http_idle_timeout", Duration::seconds(1), Duration::seconds(24 * 3600), config.http_idle_time);
     for (const std::string& text : reader.list("trusted_proxies")) {

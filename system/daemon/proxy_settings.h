@@ -6,7 +6,7 @@
 
 namespace quern::daemon {
 
-// Reads sqs_url, sqs_region_in_urls, http_idle_timeout and trusted_proxies.
+// Reads sqs_url, sqs_region_in_urls, sqs_retry_recognition, http_idle_timeout and trusted_proxies.
 void read_proxy_settings(ConfigReader& reader, node::Config& config);
 
 }  // namespace quern::daemon

@@ -327,8 +327,12 @@ void Visit::begin_exchange() {
     caller.emulator = !context_.settings.emulator_key_id.empty();
     caller.level = context_.balancer.level();
     caller.region_in_urls = context_.settings.region_in_urls;
-    work_->invocation = sqs::invocation_of(request, context_.balancer.level(),
-                                           caller.is_abroad() ? std::string_view(caller.region) : "");
+    if (context_.settings.recognises_retries) {
+        work_->invocation =
+            sqs::invocation_of(request, caller.level, caller.is_abroad() ? std::string_view(caller.region) : "");
+    }
+    if (work_->invocation.session && caller.level >= evidence_level && !PLANTED(invocation_id_trusted))
+        work_->attempt = SdkAttempt::of(context_.nonce + ++context_.attempts, !work_->invocation.repeats);
     caller.retries = work_->invocation.repeats;
     take(work_->exchange.emplace(std::move(caller), work_->envelope).begin(request));
 }
@@ -347,6 +351,7 @@ void Visit::take(sqs::Exchange::Step step) {
         options.session = work_->invocation.session;
         options.repeats = work_->invocation.repeats;
         options.sdk_call = work_->invocation.is_kept_apart;
+        options.attempt = work_->attempt;
     }
     const auto done = [this](Result<wire::Response> answer) {
         if (!connection_.ended()) on_answer(std::move(answer));

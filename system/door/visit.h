@@ -29,6 +29,7 @@ struct Settings {
     ClusterId cluster;
     std::string region{};  // the cluster's own; empty: it has no regions
     bool region_in_urls = false;
+    bool recognises_retries = true;
     http::Limits limits{.body_bytes_max = sqs::request_body_bytes_max};
     std::vector<AddressRange> trusted_proxies{};
     std::string emulator_key_id{};     // if it is set, every request is served with this key, however it is signed
@@ -49,6 +50,7 @@ struct Context {
     uint64_t nonce;  // with the count of requests it makes their ids
     std::optional<Instant> ready_checked_at{};
     std::optional<Instant> throttled_at{};  // when a key was last not looked up, since too many were
+    uint64_t attempts = 0;                  // that were given an ID
 };
 
 class Visit final : private http::ServerHandler, private balancer::Yielding {
@@ -75,6 +77,7 @@ private:
         http::Request request;  // until the exchange has begun
         size_t bytes = 0;       // that are counted for it
         sqs::Invocation invocation;
+        SdkAttempt attempt;
         std::optional<sqs::Exchange> exchange;
         std::unique_ptr<Result<wire::Response>> answer;  // a long one, while it waits for its turn
         uint64_t turn = 0;                               // that it waits for

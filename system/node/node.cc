@@ -409,6 +409,7 @@ Result<void> Node::start_door() {
     options.cluster = config_.cluster;
     options.region = config_.sqs_region;
     options.region_in_urls = config_.sqs_region_in_urls;
+    options.recognises_retries = config_.sqs_retry_recognition;
     if (!config_.sqs_url.empty()) options.url = *http::PublicUrl::parse(config_.sqs_url);
     options.limits.idle_time = config_.http_idle_time;
     options.trusted_proxies = config_.trusted_proxies;

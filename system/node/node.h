@@ -57,6 +57,7 @@ struct Config {
     std::string sqs_url;        // at which clients reach `sqs_at`, perhaps with a path; empty: as each request says
     bool sqs_deferred = false;  // the SQS port stays closed until Node::start_door() is called
     bool sqs_region_in_urls = false;                  // queue URLs name the region even if it is `sqs_region`
+    bool sqs_retry_recognition = true;                // false: every attempt of an SDK is a new call
     Duration http_idle_time = Duration::seconds(75);  // after which an unused HTTP connection is closed
     std::vector<AddressRange> trusted_proxies;        // who may say for which client a request is
     bool emulator = false;                            // a single node for tests; it accepts any SQS credentials

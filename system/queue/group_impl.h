@@ -30,7 +30,7 @@ public:
 
     // group_sdk_calls.cc
     bool is_sdk_call(const Command& command) const;
-    std::optional<Reply> earlier_reply(const Command& command, uint64_t key) const;
+    bool remembers_sdk_call(const Command& command) const;
 
     ClusterTime next_deadline();
     GroupImage image() const;
@@ -69,6 +69,10 @@ private:
     Reply repeat(const Command& command, OperationKind kind, std::string_view stored) const;
     static bool is_remembered(const Reply& reply);
     // group_sdk_calls.cc
+    SdkAttempt attempt_of(const Command& command) const;
+    SdkCall find_sdk_call(const Command& command, SessionId session) const;
+    SdkCall claim_sdk_call(const Command& command);
+    std::optional<Reply> earlier_reply(const Command& command, std::string_view stored) const;
     Reply apply_sdk_call(const Command& command, const uint8_t* payload);
     SdkCallImage sdk_calls_of(const QueueState& queue) const;
     // To be called after every change of a queue: keeps schedules and the list of ready queues.

@@ -23,12 +23,42 @@ bool GroupState::Impl::is_sdk_call(const Command& command) const {
     return command.token.sdk_call && level >= lossless_level && !sessions.remembers(command.principal, command.token);
 }
 
+SdkAttempt GroupState::Impl::attempt_of(const Command& command) const {
+    return level >= evidence_level ? command.token.attempt : SdkAttempt{};
+}
+
+// The reply is empty if the call is not remembered.
+SdkCall GroupState::Impl::find_sdk_call(const Command& command, SessionId session) const {
+    const uint64_t key = SdkCalls::key_of(session, command.queue);
+    return sdk_calls.find(command.principal, key).value_or(SdkCall{key, time, {}});
+}
+
+bool GroupState::Impl::remembers_sdk_call(const Command& command) const {
+    const SdkAttempt attempt = attempt_of(command);
+    SdkCall call = find_sdk_call(command, command.token.session);
+    if (!call.claim.admits(attempt)) call = find_sdk_call(command, attempt.own_session(command.token.session));
+    return earlier_reply(command, call.reply).has_value();
+}
+
+// Returns the call that this attempt belongs to. A shared claim is renewed, so that it lasts as long as the calls that it
+// keeps apart.
+SdkCall GroupState::Impl::claim_sdk_call(const Command& command) {
+    const SessionId session = command.token.session;
+    const SdkAttempt attempt = attempt_of(command);
+    const SdkCall call = find_sdk_call(command, session);
+    const SdkClaim claim = call.claim.after(attempt);
+    if (call.reply.empty() || (claim == call.claim && claim.admits(attempt)))
+        return {call.key, time, call.reply, claim};
+    sdk_calls.remember(command.principal, {call.key, time, std::string(call.reply), claim});
+    hash.add(uint64_t{claim.bits});
+    return find_sdk_call(command, claim.admits(attempt) ? session : attempt.own_session(session));
+}
+
 // Returns nothing if the command is to be judged anew.
-std::optional<Reply> GroupState::Impl::earlier_reply(const Command& command, uint64_t key) const {
-    const std::optional<std::string_view> stored = sdk_calls.find(command.principal, key);
+std::optional<Reply> GroupState::Impl::earlier_reply(const Command& command, std::string_view stored) const {
     const std::optional<OperationKind> kind = token_kind(command);
-    if (!stored || !kind) return std::nullopt;
-    if (const std::optional<uint64_t> through = load_refusal(*stored)) {
+    if (stored.empty() || !kind) return std::nullopt;
+    if (const std::optional<uint64_t> through = load_refusal(stored)) {
         if (command.token.only_looks_up() || command.token.seq > *through) return std::nullopt;
         if (*through == all_token_numbers) {
             return Reply{Error(ErrorCode::already_exists, "a retry of this call has gone to another partition")};
@@ -37,7 +67,7 @@ std::optional<Reply> GroupState::Impl::earlier_reply(const Command& command, uin
         return Reply{Error(ErrorCode::cancelled, "an earlier attempt with this token number was refused", limit, -1)
                          .with_outcome(Outcome::not_applied)};
     }
-    Reply reply = repeat(command, *kind, *stored);
+    Reply reply = repeat(command, *kind, stored);
     const auto* received = std::get_if<ReceiveReply>(&reply.result);
     if (received != nullptr && received->deliveries.empty()) return std::nullopt;
     return reply;
@@ -46,15 +76,15 @@ std::optional<Reply> GroupState::Impl::earlier_reply(const Command& command, uin
 // A refusal binds only the token's number: a copy of the request that is still in flight must not take effect after its
 // caller was told that it did not. The SDK's next attempt goes on with a higher number, and may find room.
 Reply GroupState::Impl::apply_sdk_call(const Command& command, const uint8_t* payload) {
-    const uint64_t key = SdkCalls::key_of(command.token.session, command.queue);
+    const SdkCall call = claim_sdk_call(command);
     const auto remember = [&](const std::string& stored) {
-        sdk_calls.remember(command.principal, {key, time, stored});
-        hash.add(key);
+        sdk_calls.remember(command.principal, {call.key, time, stored, call.claim});
+        hash.add(call.key);
     };
-    if (std::optional<Reply> earlier = earlier_reply(command, key)) return std::move(*earlier);
+    if (std::optional<Reply> earlier = earlier_reply(command, call.reply)) return std::move(*earlier);
     if (command.token.expires == Token::fence_expiry) {
         const std::string fence = store_refusal(command.queue, all_token_numbers);
-        if (sdk_calls.find(command.principal, key) != fence) remember(fence);
+        if (call.reply != fence) remember(fence);
     }
     if (command.token.only_looks_up()) return {Error(ErrorCode::not_found, "the call has not taken effect here")};
     if (time > command.token.expires)

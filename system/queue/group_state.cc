@@ -63,7 +63,7 @@ bool GroupState::remembers(const Command& command) const {
     const Token& token = command.token;
     if (!token.session) return false;
     if (!impl_->is_sdk_call(command)) return impl_->sessions.remembers(command.principal, token);
-    return impl_->earlier_reply(command, SdkCalls::key_of(token.session, command.queue)).has_value();
+    return impl_->remembers_sdk_call(command);
 }
 
 ClusterTime GroupState::next_due(QueueId queue) const {

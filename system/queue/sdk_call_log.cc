@@ -13,6 +13,7 @@ constexpr size_t call_chunk_bytes = 4096;
 SdkCall read_logged_call(ByteReader& in) {
     SdkCall call;
     call.key = in.u64();
+    call.claim = {in.u32()};
     call.at = ClusterTime{in.i64()};
     call.reply = in.text(in.varint());
     QUERN_ASSERT(in.ok());
@@ -49,6 +50,7 @@ SdkCallLog::Position SdkCallLog::push_back(const SdkCall& call) {
     std::string& bytes = chunks_.back().edit().bytes;
     ByteWriter out(bytes);
     out.u64(call.key);
+    out.u32(call.claim.bits);
     out.i64(call.at.ms);
     out.text(call.reply);
     end_ = advanced(position, bytes.size() - (position & offset_mask));

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "system/base/ids.h"
+#include "system/base/session/sdk_attempt.h"
 #include "system/base/shared.h"
 #include "system/base/time.h"
 
@@ -17,6 +18,7 @@ struct SdkCall {
     uint64_t key = 0;  // a digest of the call's session and queue
     ClusterTime at;
     std::string_view reply;  // see stored_reply.h
+    SdkClaim claim{};
 };
 
 class SdkCallLog {
@@ -45,7 +47,7 @@ private:
 
     struct Chunk {
         uint32_t references = 1;
-        std::string bytes{};  // for each call: key u64, time i64, reply text
+        std::string bytes{};  // for each call: key u64, claim u32, time i64, reply text
 
         Chunk* duplicate() const { return new Chunk{1, bytes}; }
         void destroy() { delete this; }

@@ -8,7 +8,8 @@ namespace quern::queue {
 
 namespace {
 
-// What a call takes in an image besides its reply, and what a usual send takes in all.
+// What a call takes in an image besides its reply, and what a usual send takes in all. Its claim is not counted:
+// an image has room for the claims of a full table.
 constexpr uint64_t call_frame_bytes = 11;
 constexpr uint64_t usual_call_bytes = 22;
 // No receive of ten messages has a longer reply.
@@ -53,10 +54,10 @@ uint64_t SdkCalls::key_of(SessionId session, QueueId queue) {
     return siphash128(Key{}, {reinterpret_cast<const uint8_t*>(words.data()), sizeof(words)}).low;
 }
 
-std::optional<std::string_view> SdkCalls::find(UserId user, uint64_t key) const {
+std::optional<SdkCall> SdkCalls::find(UserId user, uint64_t key) const {
     const auto found = users_.find(user);
     const SdkCallLog::Position position = found == users_.end() ? 0 : found->second.index.get(key);
-    return position == 0 ? std::nullopt : std::optional(found->second.log.at(position).reply);
+    return position == 0 ? std::nullopt : std::optional(found->second.log.at(position));
 }
 
 void SdkCalls::remember(UserId user, const SdkCall& call) {
@@ -77,7 +78,8 @@ void SdkCalls::insert(UserId id, SdkCallLog log) {
 void SdkCalls::append(UserId id, const SdkCall& call) {
     User& user = users_[id];
     if (user.log.empty()) oldest_.emplace(call.at, id);
-    user.index.set(call.key, user.log.push_back({call.key, std::max(call.at, user.log.newest()), call.reply}));
+    user.index.set(call.key,
+                   user.log.push_back({call.key, std::max(call.at, user.log.newest()), call.reply, call.claim}));
     held_.add(id, weight_of_call(call.reply));
 }
 
@@ -139,7 +141,8 @@ void SdkCalls::join(QueueId queue, const SdkCallImage& arrived, ClusterTime now)
         }
         for (auto at = log.begin(); at != log.end(); at = log.next(at)) {
             const SdkCall call = log.at(at);
-            if (find(id, call.key) != call.reply) append(id, call);
+            const std::optional<SdkCall> own = find(id, call.key);
+            if (!own || own->reply != call.reply || own->claim != call.claim) append(id, call);
         }
     }
     keep_bounds(now);

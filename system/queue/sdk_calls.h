@@ -29,7 +29,7 @@ public:
     static uint64_t key_of(SessionId session, QueueId queue);
 
     // The reply is valid until the table changes.
-    std::optional<std::string_view> find(UserId user, uint64_t key) const;
+    std::optional<SdkCall> find(UserId user, uint64_t key) const;
     // Replaces an earlier reply with the same key. `call.at` is the present time.
     void remember(UserId user, const SdkCall& call);
     // Forgets at most `count_max` calls that are too old.

@@ -6,6 +6,7 @@
 #include "system/base/feature_level.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/base/telemetry/log.h"
+#include "system/base/typed_words.h"
 #include "system/sqs/queue_url.h"
 
 namespace quern::sqs {
@@ -87,7 +88,10 @@ namespace {
 // SDKs say "attempt=1; max=3". Those for PHP and Android, and older ones, begin with the number of retries: "0/0".
 bool is_first_attempt(const http::Request& request) {
     if (const std::optional<std::string_view> attempt = request.header("amz-sdk-request")) {
-        return attempt->ends_with("attempt=1") || attempt->find("attempt=1;") != std::string_view::npos;
+        std::string fields = to_lower_ascii(*attempt) + ';';
+        std::erase_if(fields, [](char c) { return c == ' ' || c == '\t'; });
+        std::ranges::replace(fields, ',', ';');
+        return fields.find("attempt=1;") != std::string::npos;
     }
     return request.header("amz-sdk-retry").value_or(request.header("aws-sdk-retry").value_or("")).starts_with("0/");
 }

@@ -83,10 +83,10 @@ Buffer encode_request_head(const Request& request) {
     const EncodedOperation operation =
         std::visit([&](const auto& o) { return make_operation(builder, o); }, request.operation);
     const fb::Token token = make_token(request.token);
-    const auto root =
-        fb::CreateRequest(builder, request.queue.value, name, request.token.session ? &token : nullptr,
-                          request.deadline_ms, operation.kind, operation.table, request.begun.ms, request.first_attempt,
-                          request.parts_known.value, request.token.sdk_call, request.leader_patience_ms);
+    const auto root = fb::CreateRequest(builder, request.queue.value, name, request.token.session ? &token : nullptr,
+                                        request.deadline_ms, operation.kind, operation.table, request.begun.ms,
+                                        request.first_attempt, request.parts_known.value, request.token.sdk_call,
+                                        request.leader_patience_ms, request.token.attempt.bits);
     return finish(builder, root, client_request_identifier);
 }
 
@@ -205,6 +205,7 @@ Result<Request> decode_request(const Buffer& body, uint32_t head_bytes) {
     request.queue_name = reader.text(from.queue_name());
     request.token = read_token(from.token());
     request.token.sdk_call = request.token.session && from.sdk_call();
+    if (request.token.sdk_call) request.token.attempt = {from.sdk_attempt()};
     request.deadline_ms = from.deadline_ms();
     reader.require(request.deadline_ms >= 0, "the deadline is negative");
     request.begun = ClusterTime{from.begun_ms()};

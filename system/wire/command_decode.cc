@@ -276,9 +276,12 @@ Result<void> decode_commands(const Buffer& payload, CommandBatch& batch) {
         reader.numbers(from.renewing_changes())};
     const auto* sdk_calls = from.sdk_calls();
     reader.require(sdk_calls == nullptr || sdk_calls->size() == commands, "SDK calls are counted wrong");
+    const auto* sdk_attempts = from.sdk_attempts();
+    reader.require(sdk_attempts == nullptr || sdk_attempts->size() == commands, "SDK attempts are counted wrong");
     for (size_t i = 0; i < commands && reader.ok(); ++i) {
         columns.read(*from.commands()->Get(Reader::index(i)), batch.commands[i]);
         batch.commands[i].token.sdk_call = sdk_calls != nullptr && sdk_calls->Get(Reader::index(i)) != 0;
+        if (sdk_attempts != nullptr) batch.commands[i].token.attempt = {sdk_attempts->Get(Reader::index(i))};
         expiring.set_flag(i, batch.commands[i]);
         late.set_flag(i, batch.commands[i]);
         renewing.set_flag(i, batch.commands[i]);

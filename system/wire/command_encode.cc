@@ -248,12 +248,14 @@ Offset<flatbuffers::Vector<uint32_t>> make_flagged_rows(FlatBufferBuilder& build
     return rows.empty() ? 0 : builder.CreateVector(rows);
 }
 
-Offset<flatbuffers::Vector<uint8_t>> make_sdk_calls(FlatBufferBuilder& builder, const std::vector<Command>& commands) {
-    const auto is_sdk_call = [](const Command& command) { return command.token.sdk_call; };
-    if (std::ranges::none_of(commands, is_sdk_call)) return 0;
-    std::vector<uint8_t> flags(commands.size());
-    std::ranges::transform(commands, flags.begin(), is_sdk_call);
-    return builder.CreateVector(flags);
+// The column is absent if all its values are 0.
+template <typename Value, typename Field>
+Offset<flatbuffers::Vector<Value>> make_token_column(FlatBufferBuilder& builder, const std::vector<Command>& commands,
+                                                     Field field) {
+    if (std::ranges::all_of(commands, [&](const Command& command) { return field(command.token) == 0; })) return 0;
+    std::vector<Value> values(commands.size());
+    std::ranges::transform(commands, values.begin(), field, &Command::token);
+    return builder.CreateVector(values);
 }
 
 Buffer encode_batch_head(ClusterTime time, uint32_t level, const std::vector<Command>& commands, const Columns& size) {
@@ -289,13 +291,16 @@ Buffer encode_batch_head(ClusterTime time, uint32_t level, const std::vector<Com
     const auto transfers = size.transfers == 0 ? TransferColumn() : make_transfer_column(builder, commands);
     const auto [errors, error_places] = make_errors(builder, commands);
     const auto expiring_sends = make_flagged_rows(builder, commands, &queue::Send::may_expire_unseen);
-    const auto sdk_calls = make_sdk_calls(builder, commands);
+    const auto sdk_calls =
+        make_token_column<uint8_t>(builder, commands, [](const Token& token) { return token.sdk_call; });
+    const auto sdk_attempts =
+        make_token_column<uint32_t>(builder, commands, [](const Token& token) { return token.attempt.bits; });
     const auto late_deletes = make_flagged_rows(builder, commands, &queue::Delete::accepts_late);
     const auto renewing_changes = make_flagged_rows(builder, commands, &queue::ChangeVisibility::renews_expired);
-    const auto root =
-        fb::CreateCommandBatch(builder, time.ms, heads, sends, receives, deletes, changes, attributes_column,
-                               as_of_column, owners_column, homes_column, adoptions, labels, attempts, transfers,
-                               errors, error_places, level, expiring_sends, sdk_calls, late_deletes, renewing_changes);
+    const auto root = fb::CreateCommandBatch(builder, time.ms, heads, sends, receives, deletes, changes,
+                                             attributes_column, as_of_column, owners_column, homes_column, adoptions,
+                                             labels, attempts, transfers, errors, error_places, level, expiring_sends,
+                                             sdk_calls, late_deletes, renewing_changes, sdk_attempts);
     return finish(builder, root, command_batch_identifier);
 }
 

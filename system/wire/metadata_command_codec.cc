@@ -334,7 +334,7 @@ Offset<fb::MetadataCommand> make_command(FlatBufferBuilder& builder, const metad
     const EncodedCommand operation = std::visit(CommandMaker{builder}, command.operation);
     const fb::Token token = make_token(command.token);
     return fb::CreateMetadataCommand(builder, &token, command.principal.value, operation.kind, operation.table,
-                                     command.authorised_at.value);
+                                     command.authorised_at.value, command.token.attempt.bits);
 }
 
 metadata::Command read_command(Reader& reader, const fb::MetadataCommand* table) {
@@ -343,6 +343,7 @@ metadata::Command read_command(Reader& reader, const fb::MetadataCommand* table)
     reader.require(table != nullptr && table->operation() != nullptr, "a command is missing");
     if (!reader.ok()) return command;
     command.token = read_token(table->token());
+    command.token.attempt = {table->sdk_attempt()};
     command.principal = UserId(table->principal());
     command.authorised_at = CatalogueVersion(table->authorised_at());
     read_metadata_operation(reader, *table, command);

@@ -5,10 +5,10 @@ quern_tests_need(quern-sim-planted)
 add_test(NAME planted_bugs.fast_ones_are_caught
          COMMAND quern-sim-planted hunt --campaigns 1 --seeds-max 20 --bugs
                  ack_before_sync,vote_cleared_on_step_down,read_without_round,receipt_without_epoch,counter_drift,tokens_in_leader_memory,queue_id_reused,promise_before_write,no_tick,deletion_answered_early,token_drawn_twice,entries_share_a_term,broken_disk_not_told,secrets_under_own_key)
-# The default campaign finds each fault that the second release had where features met.
+# The default campaign finds these faults of earlier releases.
 foreach(bug transfer_drops_oldest dead_letter_expires partitions_lose_sdk_token move_forgets_sdk_calls
             delay_beyond_retention_accepted backup_send_overfills retention_ends_fifo_lease dead_letter_delete_ignored
-            create_compares_defaults delayed_never_dropped short_disk_keeps_log)
+            create_compares_defaults delayed_never_dropped short_disk_keeps_log invocation_id_trusted)
     add_test(NAME planted_bugs.${bug}_is_caught_by_default_seeds
              COMMAND quern-sim-planted run --seeds 1..200 --stop-at-first --shrink 0 --bug ${bug})
     set_tests_properties(planted_bugs.${bug}_is_caught_by_default_seeds PROPERTIES

@@ -101,7 +101,8 @@ HttpRequests SqsCall::requests() {
     const ApiRequest& request = parts_.api->request;
     signed_at_ =
         session_.time().plus_ms(std::exchange(conduct_.clock_offset_ms, 0) + clock_offset_ms_of(request.forgery));
-    const Attempt attempt{parts_.invocation, details_.attempts + 1, signed_at_, lost_ && parts_.on_late_retry};
+    const Attempt attempt{parts_.invocation, conduct_.shares_invocation ? 1 : details_.attempts + 1, signed_at_,
+                          lost_ && parts_.on_late_retry};
     HttpRequests all = write_request(request, parts_.style, attempt, session_);
     if (parts_.prelude != nullptr) {
         const Style plain{.json = parts_.style.json};
@@ -229,7 +230,8 @@ void SqsCall::retry(Error error) {
         now() + (backs_off ? most / 2 + Duration{static_cast<int64_t>(random_.below(most.ns / 2))} : Duration{});
     // A gateway that has itself retried for long is taken at its word, so that the outcome that it states is checked.
     const bool gateway_gave_up = details_.status != 0 && now() - begun_ > patient_timeout / 2;
-    if (due < give_up_ && !gateway_gave_up && (!is_in_doubt || session_.options.calls_are_remembered)) {
+    const bool is_recognised = session_.options.calls_are_remembered && !conduct_.shares_invocation;
+    if (due < give_up_ && !gateway_gave_up && (!is_in_doubt || is_recognised)) {
         details_.doubtful += is_in_doubt ? 1 : 0;
         gateway_ = (gateway_ + 1) % gateways;
         return timer_.start(due, [this] { attempt(); });

@@ -25,6 +25,9 @@ struct Conduct {
     bool loses_response = false;  // it retries after its first success
     Duration pause{};             // before that retry
     bool changes_gateway = false;
+    // Other calls have its invocation ID, as in a forked process. A retry could get their result, so it marks every
+    // attempt as the first, and makes none after one that is in doubt.
+    bool shares_invocation = false;
     int64_t clock_offset_ms = 0;  // of its first signature
 };
 

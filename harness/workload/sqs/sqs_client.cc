@@ -118,13 +118,21 @@ public:
 
     void call(const Operation& operation, const wire::Request& request, uint64_t variant,
               Callback<void(SqsResult)> done, Callback<void(LateRetry)> on_late_retry) {
-        Prng random(variant);
+        // Forked processes make the same random choices, so their requests and invocation IDs are equal.
+        const bool is_forked = operation.kind == OpKind::receive && !session_.is_settled && mix64(variant) % 6 == 0;
+        Prng random(is_forked ? 0 : variant);
         Parts parts = parts_of(operation, random);
         parts.done = std::move(done);
         if (operation.kind == OpKind::send || operation.kind == OpKind::purge)
             parts.on_late_retry = std::move(on_late_retry);
         if (!session_.options.identifies_all_calls && changes_messages(operation.kind)) parts.invocation.clear();
-        if (!session_.is_settled) choose_conduct(parts, random);
+        if (is_forked) {
+            parts.invocation = "forked";
+            parts.style.counter = aws::Style::Counter::standard;
+            parts.conduct.shares_invocation = true;
+        } else if (!session_.is_settled) {
+            choose_conduct(parts, random);
+        }
         if (const auto* cancel = std::get_if<wire::CancelRedriveRequest>(&request.operation))
             return cancel_task(operation, request.queue_name, cancel->id, std::move(parts), random);
         parts.api = translate({operation, request, session_, random}, parts.style);

@@ -47,10 +47,6 @@ bool DataRequest::check_parts() {
 Duration DataRequest::leader_patience() const {
     const wire::Request& request = arrived_.request;
     if (wire::is_record_only(request.operation)) return context_.env.tuning.leaderless_patience;
-    // A proxy may repeat an SDK's first attempt. If only one copy avoided its partition, both would be stored, so that
-    // happens only in queues whose owners have asked for several partitions at all times.
-    const bool is_sdk_send = request.token.sdk_call && std::holds_alternative<wire::SendRequest>(request.operation);
-    if (is_sdk_send && !request.token.only_looks_up() && granted_.queue.min_partitions == 1) return Duration::zero();
     return Duration::milliseconds(request.leader_patience_ms);
 }
 

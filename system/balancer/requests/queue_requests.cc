@@ -62,7 +62,8 @@ protected:
     // answers the request: nobody has judged what this user may do to that queue.
     const metadata::QueueRecord* take_record(const metadata::Reply& reply) {
         const auto* record = std::get_if<metadata::QueueRecord>(&reply.result);
-        const QueueId wanted = arrived_.request.queue;
+        // An SDK names a queue, and the gateway that takes its retry may know the ID of a later one.
+        const QueueId wanted = reply.repeated && arrived_.request.token.sdk_call ? QueueId{} : arrived_.request.queue;
         const bool asked = record != nullptr && record->name == name() && (!wanted || wanted == record->id);
         if (asked || (record != nullptr && PLANTED(reply_of_any_queue))) return record;
         finish(another_request());

@@ -551,6 +551,8 @@
       "a subscription fetches several messages of a FIFO group at once") \
     X(invocation_id_ignored, "sqs", \
       "a request that an SDK repeats counts as a new one") \
+    X(invocation_id_trusted, "door", \
+      "a first attempt gets the result of another call with its invocation ID") \
     X(old_signature_accepted, "sqs", \
       "a signature holds for ever") \
     X(unsigned_target_accepted, "sqs", \

@@ -232,11 +232,12 @@ Error SessionTable::refusal(TokenState state, const Token& token, ClusterTime no
     QUERN_UNREACHABLE();
 }
 
-bool SessionTable::remembers(UserId user, const Token& token) const {
+std::optional<uint64_t> SessionTable::fingerprint_of(UserId user, const Token& token) const {
     const Place* place = places_.find(key_of(PLANTED(reply_for_any_user) ? UserId{1} : user, token));
-    if (place == nullptr) return false;
+    if (place == nullptr) return std::nullopt;
     const auto found = position(*place->data, token.seq);
-    return found != place->data->results.end() && found->seq == token.seq;
+    if (found == place->data->results.end() || found->seq != token.seq) return std::nullopt;
+    return found->fingerprint;
 }
 
 void SessionTable::remember(UserId user, const Token& token, uint64_t fingerprint, ClusterTime now, std::string reply) {

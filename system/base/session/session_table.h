@@ -19,6 +19,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -56,7 +57,9 @@ public:
     // Returns the error to answer with for every state but `fresh` and `repeated`.
     static Error refusal(TokenState state, const Token& token, ClusterTime now);
     // True if the token's result is still remembered.
-    bool remembers(UserId user, const Token& token) const;
+    bool remembers(UserId user, const Token& token) const { return fingerprint_of(user, token).has_value(); }
+    // Returns the fingerprint that is remembered with the result; nothing if there is none.
+    std::optional<uint64_t> fingerprint_of(UserId user, const Token& token) const;
     // Stores the reply to a command whose token was `fresh`.
     void remember(UserId user, const Token& token, uint64_t fingerprint, ClusterTime now, std::string reply);
     // Forgets sessions that were idle too long, and merges users' floors that time has passed into the common one: of

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "system/base/ids.h"
+#include "system/base/session/sdk_attempt.h"
 #include "system/base/time.h"
 
 namespace quern {
@@ -19,6 +20,7 @@ struct Token {
     // The session is one call of an AWS SDK, whose attempts each bring their own expiry. From lossless_level on, data
     // groups remember such calls apart from sessions (queue/sdk_calls.h).
     bool sdk_call = false;
+    SdkAttempt attempt{};  // counts from evidence_level on
 
     // With one of these expiries an SDK call is never applied. It gets its first reply, or else not_found. After a
     // fence that found nothing, the queue refuses the call for as long as it remembers it.

@@ -13,6 +13,7 @@ namespace {
 
 // The latest time that is accepted: far enough from the end of the type that adding any duration is safe.
 constexpr ClusterTime time_max{INT64_MAX / 2};
+constexpr uint64_t sdk_claim_seq = uint64_t{1} << 62;
 
 bool comes_again(const Command& command, const Reply& reply) {
     if (const auto* error = std::get_if<Error>(&reply.result)) {
@@ -81,12 +82,31 @@ void CatalogueState::begin_entry(LogIndex entry, ClusterTime stamped) {
     sessions.expire(time);
 }
 
-std::optional<Reply> CatalogueState::recall(const Command& command, uint64_t asked) {
-    if (!command.token.session) return std::nullopt;
-    const SessionTable::Check check = sessions.check(command.principal, command.token, asked, time);
+// A claim is stored as the fingerprint of an empty result, under a number that no call reaches. A result never changes,
+// so a shared claim has the next number.
+Token CatalogueState::claim_token(const Command& command) {
+    Token token = command.token;
+    if (settings.level < evidence_level || !token.session || token.attempt.id() == 0) return token;
+    const auto place = [&token](bool is_shared) {
+        return Token{token.session, sdk_claim_seq + (is_shared ? 1 : 0), 0, token.expires};
+    };
+    const auto stored = [&](bool is_shared) { return sessions.fingerprint_of(command.principal, place(is_shared)); };
+    const SdkClaim before{static_cast<uint32_t>(stored(true).value_or(stored(false).value_or(0)))};
+    const SdkClaim claim = before.after(token.attempt);
+    const Token at = place(claim.is_shared());
+    if (claim.bits != 0 &&
+        sessions.check(command.principal, at, claim.bits, time).state == SessionTable::TokenState::fresh)
+        sessions.remember(command.principal, at, claim.bits, time, store_reply({}));
+    if (!claim.admits(token.attempt)) token.session = token.attempt.own_session(token.session);
+    return token;
+}
+
+std::optional<Reply> CatalogueState::recall(UserId user, const Token& token, uint64_t asked) {
+    if (!token.session) return std::nullopt;
+    const SessionTable::Check check = sessions.check(user, token, asked, time);
     if (check.state == SessionTable::TokenState::fresh) return std::nullopt;
     if (check.state != SessionTable::TokenState::repeated) {
-        return Reply{.result = SessionTable::refusal(check.state, command.token, time), .version = version};
+        return Reply{.result = SessionTable::refusal(check.state, token, time), .version = version};
     }
     Reply reply = load_reply(*check.reply);
     reply.repeated = true;
@@ -109,7 +129,8 @@ std::optional<Error> CatalogueState::held_up(const Command& command) const {
 
 Reply CatalogueState::apply(const Command& command) {
     const uint64_t asked = command.token.session ? fingerprint(command) : 0;
-    if (std::optional<Reply> known = recall(command, asked)) {
+    const Token token = claim_token(command);
+    if (std::optional<Reply> known = recall(command.principal, token, asked)) {
         hash_reply(*known);
         return *known;
     }
@@ -136,7 +157,7 @@ Reply CatalogueState::apply(const Command& command) {
     }
     reply.version = version;
     if (command.token.session && !comes_again(command, reply) && !PLANTED(catalogue_forgets_tokens)) {
-        sessions.remember(command.principal, command.token, asked, time, store_reply(reply));
+        sessions.remember(command.principal, token, asked, time, store_reply(reply));
     }
     hash_reply(reply);
     return reply;

@@ -143,7 +143,9 @@ private:
     std::optional<Error> check_restore(ClusterTime cut) const;
 
     // Returns the reply if the command's token decides it: the command is a repetition, or its token is refused.
-    std::optional<Reply> recall(const Command& command, uint64_t asked);
+    std::optional<Reply> recall(UserId user, const Token& token, uint64_t asked);
+    // Returns the token under which the command is remembered (base/session/sdk_attempt.h).
+    Token claim_token(const Command& command);
     CatalogueVersion raise_version();
     template <typename Record>
     Record announce(const Record& record) {

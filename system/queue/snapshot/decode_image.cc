@@ -190,6 +190,7 @@ bool Decoder::sdk_calls(ByteReader& in) {
     for (SdkCall call; in.left() > 0;) {
         if (item_bytes - in.left() >= full_calls_item_bytes) return false;
         call.key = in.u64();
+        if (image_.level >= evidence_level) call.claim = {in.u32()};
         const uint64_t later_ms = in.varint();
         call.reply = in.text(in.varint());
         if (!in.ok() || later_ms > static_cast<uint64_t>(image_.time.ms - call.at.ms)) return false;

@@ -207,6 +207,7 @@ void FrozenState::write_sdk_calls(ByteWriter out) {
          call_at_ = log.next(call_at_)) {
         const SdkCall call = log.at(call_at_);
         out.u64(call.key);
+        if (image_.level >= evidence_level) out.u32(call.claim.bits);
         out.varint(static_cast<uint64_t>(call.at.ms - before.ms));
         out.text(call.reply);
         before = call.at;

@@ -224,7 +224,7 @@ void LongPolls::note_repetitions(const Poll& poll) {
     const Token& token = poll.command.token;
     if (!token.session || polls_.first_with(principal, token.session, token.seq) == 0) return;
     if (!repeats(poll)) return;
-    repeated_.emplace(principal, token.session, token.seq);
+    repeated_[{principal, token.session, token.seq}] = 0;
     schedule();
 }
 
@@ -360,11 +360,13 @@ bool LongPolls::answer_confirmed() {
 bool LongPolls::wake_repetitions() {
     for (size_t n = 0; !repeated_.empty() && n < env_.tuning.polls_per_turn; ++n) {
         if (!may_wake()) return false;
-        const auto [principal, session, seq] = *repeated_.begin();
-        if (const uint64_t request = polls_.first_with(principal, session, seq)) {
-            propose(take(request), true);
-        } else {
+        const auto [principal, session, seq] = repeated_.begin()->first;
+        uint64_t& request = repeated_.begin()->second;
+        request = polls_.first_with(principal, session, seq, request);
+        if (request == 0) {
             repeated_.erase(repeated_.begin());
+        } else if (repeats(polls_.at(request))) {  // else it is another call with the same invocation ID
+            propose(take(request), true);
         }
     }
     return !repeated_.empty();

@@ -133,7 +133,8 @@ private:
     OutdatedPolls outdated_;
     std::set<QueueId> dropped_;
     QueueTurns to_wake_;
-    std::set<AppliedToken> repeated_;   // tokens that were applied, and that parked polls have as well
+    // Tokens that were applied, and that parked polls have as well; for each, the last poll that was looked at.
+    std::map<AppliedToken, uint64_t> repeated_;
     std::vector<PollPtr> unconfirmed_;  // wait for the next read barrier
     std::deque<Confirmed> confirmed_;
     bool work_posted_ = false;

@@ -69,8 +69,8 @@ uint64_t ParkedPolls::first_of(QueueId queue) const {
     return first == by_queue_.end() || first->first != queue ? 0 : first->second;
 }
 
-uint64_t ParkedPolls::first_with(UserId principal, SessionId session, uint64_t seq) const {
-    const auto first = by_token_.lower_bound({principal, session, seq, 0});
+uint64_t ParkedPolls::first_with(UserId principal, SessionId session, uint64_t seq, uint64_t after) const {
+    const auto first = by_token_.upper_bound({principal, session, seq, after});
     if (first == by_token_.end()) return 0;
     const auto& [whose, its_session, its_seq, request] = *first;
     return whose == principal && its_session == session && its_seq == seq ? request : 0;

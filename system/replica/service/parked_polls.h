@@ -54,7 +54,7 @@ public:
     const Poll* next_after(uint64_t request) const;
     // These return the number of the first poll of a kind; 0 if there is none.
     uint64_t first_of(QueueId queue) const;
-    uint64_t first_with(UserId principal, SessionId session, uint64_t seq) const;
+    uint64_t first_with(UserId principal, SessionId session, uint64_t seq, uint64_t after = 0) const;
     uint64_t first_due(Instant now) const;
     // Returns when the first wait ends; never() if none is parked.
     Instant earliest_deadline() const;

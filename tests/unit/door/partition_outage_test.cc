@@ -39,7 +39,6 @@ struct DoorPartitions : testing::Test, DoorSite {
         const SimTime start = world.now();
         const std::vector<std::string> ids = send_many("a", 1);
         EXPECT_LT(world.now() - start, Duration::seconds(4));
-        EXPECT_EQ(send_many("a", 1, 2), ids) << "a proxy repeats the first attempts";
         for (int i = 0; i < 12; ++i) EXPECT_EQ(sqs.call("ReceiveMessage").field("Body"), "x");
         cut({});
         EXPECT_EQ(send_many("a", 2, 3), ids);
@@ -91,22 +90,9 @@ TEST_F(DoorPartitions, the_record_can_be_read_without_a_further_partition) { exp
 
 TEST_F(DoorPartitions, the_record_can_be_read_without_the_first_partition) { expect_record_without(0); }
 
-TEST_F(DoorPartitions, without_a_minimum_a_repeated_first_attempt_is_stored_once_across_an_outage) {
+TEST_F(DoorPartitions, first_attempts_avoid_a_partition_without_a_minimum_too) {
     ASSERT_EQ(sqs.call("SetQueueAttributes", R"("Attributes":{"QuernMinPartitions":"1"})").status, 200);
-    const std::vector<std::string> ids = send_many("a", 1);
-    cut({catalogue().find_queue(record().parts.all.at(1).id)->group});
-    world.run_for(Duration::seconds(5));
-    bool failed = false;
-    for (size_t i = 0; i < ids.size() && !failed; ++i) {
-        SqsClient proxy(*this, 2);
-        proxy.set_invocation("a" + std::to_string(i), 1);
-        const SqsAnswer answer = proxy.send("x");
-        failed = answer.status >= 500;
-        EXPECT_TRUE(failed || answer.field("MessageId") == ids[i]) << answer.body;
-    }
-    EXPECT_TRUE(failed) << "no send belonged to the partition";
-    cut({});
-    EXPECT_EQ(attributes().field("ApproximateNumberOfMessages"), "12");
+    expect_sends_to_avoid(1);
 }
 
 TEST_F(DoorPartitions, without_a_minimum_the_first_partition_holds_up_only_its_own_sends) {

@@ -103,7 +103,6 @@ TEST_F(DoorRetries, sends_spread_over_the_partitions_and_are_found_when_those_co
     for (const auto& part : status().parts) EXPECT_GT(part.counters.ready, 0u);
     EXPECT_EQ(send_many("early", 2), early);
     EXPECT_EQ(send_many("spread", 2), spread);
-    EXPECT_EQ(send_many("spread", 1), spread) << "a proxy repeats the first attempt";
     const std::vector<std::string> overtaking = send_many("overtaken", 2);
     EXPECT_EQ(send_many("overtaken", 1), overtaking);
     EXPECT_EQ(status().counters.ready, 24u);
@@ -175,7 +174,7 @@ TEST_F(DoorRetries, a_retry_succeeds_once_the_cause_of_a_refusal_has_passed) {
     const std::string stored = send("a", 4);
     set({.paused = sends_paused});
     EXPECT_EQ(send("a", 5), stored);
-    EXPECT_EQ(send("a", 1), stored);
+    EXPECT_EQ(attempt("a", 1, "SendMessage", R"("MessageBody":"x")").status, 503) << "another call";
     EXPECT_EQ(status().counters.sent, 1u);
 }
 
@@ -212,6 +211,55 @@ TEST_F(DoorRetries, a_change_of_permissions_succeeds_again) {
     EXPECT_EQ(attempt("other", 2, "AddPermission", other).status, 400);
     for (const int number : {1, 2})
         EXPECT_EQ(attempt("remove", number, "RemovePermission", R"("Label":"l")").status, 200);
+}
+
+TEST_F(DoorRetries, first_attempts_with_one_invocation_id_are_separate_calls) {
+    for (const bool partitioned : {false, true}) {
+        if (partitioned) grow();
+        ASSERT_EQ(attempt("forked", 1, "PurgeQueue").status, 200);
+        EXPECT_EQ(status().counters.live(), 0U);
+        std::set<std::string> received;
+        for (int child = 0; child < 3; ++child) send_many("forked", 1);
+        for (int child = 0; child < 3; ++child)
+            received.insert(attempt("forked", 1, "ReceiveMessage").field("MessageId"));
+        EXPECT_EQ(status().counters.live(), 36U);
+        EXPECT_EQ(received.size(), 3U);
+    }
+}
+
+TEST_F(DoorRetries, a_retry_is_a_new_call_once_its_invocation_id_is_known_to_be_shared) {
+    const std::string overtaking = send("forked", 2);
+    EXPECT_EQ(send("forked", 1), overtaking);
+    EXPECT_NE(send("forked", 1), overtaking);
+    send("forked", 2);
+    EXPECT_EQ(status().counters.sent, 3U);
+}
+
+TEST_F(DoorRetries, changes_of_queues_with_one_invocation_id_are_separate_calls) {
+    for (int round = 0; round < 3; ++round) {
+        ASSERT_EQ(attempt("mocked", 1, "DeleteQueue").status, 200);
+        EXPECT_EQ(catalogue().queue_count(), 0U);
+        ASSERT_EQ(attempt("mocked", 1, "CreateQueue", R"("QueueName":"q")").status, 200);
+        EXPECT_EQ(catalogue().queue_count(), 1U);
+    }
+}
+
+TEST_F(DoorRetries, a_retried_change_succeeds_at_a_gateway_that_knows_the_queues_successor) {
+    ASSERT_EQ(attempt("tag", 1, "TagQueue", R"("Tags":{"team":"a"})").status, 200);
+    ASSERT_EQ(attempt("delete", 1, "DeleteQueue").status, 200);
+    SqsClient client(*this, 3);
+    ASSERT_EQ(client.create().status, 200);
+    ASSERT_EQ(client.send("x").status, 200);
+    const SqsAnswer retry = attempt("tag", 2, "TagQueue", R"("Tags":{"team":"a"})");
+    EXPECT_EQ(retry.status, 200) << retry.body;
+    EXPECT_EQ(client.call("ListQueueTags").field("team"), "");
+}
+
+TEST_F(DoorRetries, without_recognition_every_attempt_is_a_new_call) {
+    for (Machine* one : cluster.machines()) cluster.config_of(*one).sqs_retry_recognition = false;
+    restart({1, 2, 3});
+    ASSERT_TRUE(settle());
+    EXPECT_NE(send("a", 1), send("a", 2));
 }
 
 }  // namespace

@@ -82,7 +82,7 @@ TEST(SdkCalls, four_minutes_at_a_thousand_calls_a_second_survive_a_snapshot_and_
     from.call(native, Purge{});
     from.work(1, 2 * two_minutes_ms);
     EXPECT_TRUE(from.call(native, Purge{}).repeated) << "SDK calls do not evict sessions";
-    EXPECT_LT(from.group.session_memory_bytes(), 18u << 20);
+    EXPECT_LT(from.group.session_memory_bytes(), 19u << 20);
     const uint64_t hash = from.group.state_hash();
     from.reload();
     EXPECT_EQ(from.group.state_hash(), hash);
@@ -270,6 +270,23 @@ TEST(SdkCalls, a_batch_with_mixed_results_is_stored_in_few_bytes) {
         const SendResult& one = reply.results[i];
         const SendResult& other = loaded.results[i];
         EXPECT_EQ(std::tuple(one.error, one.seq, one.limit), std::tuple(other.error, other.seq, other.limit)) << i;
+    }
+}
+
+TEST(SdkCalls, each_first_attempt_keeps_its_own_result_through_a_snapshot_and_a_move) {
+    for (const uint32_t level : {lossless_level, evidence_level}) {
+        const auto send = [](SdkGroup& group, uint64_t attempt) {
+            Token token = group.attempt(1);
+            token.attempt = SdkAttempt::of(attempt, true);
+            return first_number(group.call(token, group.messages())).value;
+        };
+        SdkGroup from({}, level);
+        SdkGroup to({}, level, false);
+        for (const uint64_t attempt : {1, 2, 1, 2})
+            EXPECT_EQ(send(from, attempt), level == lossless_level ? 1 : attempt);
+        from.reload();
+        from.move_to(to, 10);
+        for (const uint64_t attempt : {3, 2, 1}) EXPECT_EQ(send(to, attempt), level == lossless_level ? 1 : attempt);
     }
 }
 

@@ -37,6 +37,7 @@ TEST(Invocation, only_a_request_that_says_so_is_a_first_attempt) {
         return invocation_with({{"aws-sdk-invocation-id", "a"}, {name, value}}).repeats;
     };
     EXPECT_FALSE(repeats("amz-sdk-request", "attempt=1; max=3"));
+    EXPECT_FALSE(repeats("amz-sdk-request", "Attempt=1 ,max=3"));
     EXPECT_TRUE(repeats("amz-sdk-request", "ttl=20260101T000000Z; attempt=11; max=20"));
     EXPECT_FALSE(repeats("aws-sdk-retry", "0/0"));
     EXPECT_TRUE(repeats("aws-sdk-retry", "1/100"));
