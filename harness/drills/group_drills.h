@@ -67,5 +67,7 @@ bool drill_repetitions(const GroupDrill& drill, Administrator& administrator);
 bool drill_last_batch(const GroupDrill& drill, FaultInjector& faults);
 // L28: snapshots are broken off, or meet a full disk or a rotten body. Logs are cut all the same.
 bool drill_snapshots(const GroupDrill& drill, FaultInjector& faults, const WorkClient& client);
+// L36: service continues after each stop that the cluster has approved.
+bool drill_safe_stop(const GroupDrill& drill, Administrator& administrator);
 
 }  // namespace quern::harness

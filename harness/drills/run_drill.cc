@@ -139,6 +139,7 @@ bool RunDrill::perform_on(const GroupDrill& on, Drill drill) {
         case Drill::succession: return at_its_best() && drill_succession(on, administrator);
         case Drill::repetitions: return at_its_best() && drill_repetitions(on, administrator);
         case Drill::snapshots: return at_its_best() && drill_snapshots(on, faults_, crew_.first());
+        case Drill::safe_stop: return at_its_best() && drill_safe_stop(on, administrator);
         default: QUERN_ASSERT_MSG(false, "a drill has no script"); return false;
     }
 }

@@ -36,6 +36,7 @@ enum class Drill : uint8_t {
     snapshots,
     grow_and_shrink,
     hard_moves,
+    safe_stop,
     count
 };
 
@@ -80,6 +81,7 @@ constexpr std::array<DrillKind, drill_count> drill_kinds = {{
     {"snapshots", 0, 3, 0, true},
     {"grow and shrink", 0, 2, 1, true},
     {"hard moves", 0, 2, 1, true},
+    {"safe stop", 0, 4, 1, true},
 }};
 
 constexpr const DrillKind& kind_of(Drill drill) { return drill_kinds[static_cast<size_t>(drill)]; }

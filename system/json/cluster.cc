@@ -1,6 +1,7 @@
 // The state of a cluster as JSON.
 #include "system/base/secret_fingerprints.h"
 #include "system/json/answers.h"
+#include "system/wire/status_health.h"
 
 namespace quern::json {
 
@@ -167,16 +168,7 @@ Json of_busiest_groups(const Status& status) {
 
 // It is worked out here, so that it is also right if the balancer runs an earlier version.
 metadata::Service service_of(const Status& status) {
-    metadata::Survey survey{.reports = status.observation->nodes};
-    for (const Status::Group& group : status.groups) {
-        metadata::GroupHealth& health = survey.groups.emplace_back();
-        health.id = group.id;
-        health.leader = group.leader;
-        for (const Status::Replica& replica : group.replicas) {
-            if (!metadata::has(group.leaving, replica.node)) health.voters.push_back(replica.node);
-        }
-    }
-    return metadata::service_of(survey, status.observation->problems);
+    return metadata::service_of(wire::health_of(status, {}), status.observation->problems);
 }
 
 Json of_event(const metadata::Event& event) {

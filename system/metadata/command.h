@@ -35,6 +35,8 @@ struct CreateQueue {
     QueueAttributes attributes;
     std::map<std::string, std::string> tags;
     Seldom<QueuePolicies> policies{};
+    // Sorted. From evidence_level on, the leader names groups that get the queue only if there is no other.
+    std::vector<GroupId> avoided{};
 };
 // Commands that name a queue may also say which incarnation of it is meant: if the name belongs to another
 // one by now they are refused with stale_catalogue. Id 0: whichever has the name.

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "system/metadata/evidence.h"
 #include "system/metadata/types.h"
 
 namespace quern::metadata {
@@ -137,6 +138,7 @@ struct HealthReport {
     int64_t disk_size_bytes = 0;            // of its file system; 0: not known
     int64_t data_in_memory = 0;             // 1: that is tmpfs or ramfs
     int64_t certificate_reload_failed = 0;  // 1: its certificate files have changed, and cannot be used
+    int64_t disk_stuck_ms = 0;              // for so long a write has been pending, if its disk counts as stuck
 };
 
 // The worst comes first. problems.h says what each means.
@@ -144,6 +146,7 @@ enum class ProblemCode : uint8_t {
     group_stopped = 0,
     disk_full,
     node_silent,
+    disk_stuck,
     replicas_missing,
     data_damaged,
     restore_unfinished,

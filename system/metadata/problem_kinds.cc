@@ -16,6 +16,7 @@ constexpr ProblemKind kinds[] = {
     {disk_full, "disk_full", "A disk is full, and sends are refused", "0s", true},
     {node_silent, "node_silent", "A node does not answer", "2m", false,
      R"(max by (job) (quern_problem{code="node_silent"}) > 0)"},
+    {disk_stuck, "disk_stuck", "A disk completes no writes, so its node does not count toward a majority", "1m"},
     {replicas_missing, "replicas_missing", "A group is missing replicas, and none are being created", "15m", false,
      R"(max by (job) (quern_problem{code="replicas_missing"}) > 0)"},
     {data_damaged, "data_damaged", "A node has damage that no peer could repair", "0s"},

@@ -7,7 +7,6 @@
 
 #include "system/base/number_text.h"
 #include "system/base/size_text.h"
-#include "system/metadata/majority.h"
 
 namespace quern::metadata {
 
@@ -37,9 +36,6 @@ private:
     std::map<ProblemCode, std::vector<Problem>> found_;
 };
 
-size_t working_voters(const GroupHealth& group) { return group.voters.size() - group.absent.size(); }
-bool has_majority(const GroupHealth& group) { return working_voters(group) > group.voters.size() / 2; }
-bool is_stopped(const GroupHealth& group) { return !group.has_leader || !has_majority(group); }
 uint64_t amount(int64_t number) { return static_cast<uint64_t>(std::max<int64_t>(number, 0)); }
 
 // Returns "node 2" or "nodes 2, 3"; of many, only the first few.
@@ -76,25 +72,14 @@ std::string disk_share_text(const HealthReport& report) {
     return fmt::format("; its Quern data takes {}% of the disk", percent < 1 ? "under 1" : std::to_string(percent));
 }
 
-// Follows the rule by which a leader refuses sends: it needs space itself, and on a majority of the replicas.
 RefusingGroups find_refusing_groups(const Survey& survey) {
-    std::set<NodeId> full;
-    std::set<NodeId> without_time;
-    for (const HealthReport& report : survey.reports) {
-        if (report.disk_state >= 2) full.insert(report.node);
-        if (report.lacks_time != 0) without_time.insert(report.node);
-    }
     RefusingGroups refusing;
     for (const GroupHealth& group : survey.groups) {
         if (group.id == metadata_group) continue;
         ++refusing.data_groups;
-        if (without_time.contains(group.leader)) refusing.without_time.insert(group.id);
-        Nodes full_voters = group.voters;
-        std::erase_if(full_voters, [&full](NodeId node) { return !full.contains(node); });
-        const auto has_room = [&full](NodeId node) { return !full.contains(node); };
-        const size_t unusable = full_voters.size() + static_cast<size_t>(std::ranges::count_if(group.absent, has_room));
-        if (full_voters.empty() || (!full.contains(group.leader) && !blocks_majority(unusable, group.voters.size())))
-            continue;
+        if (group.lacks_time()) refusing.without_time.insert(group.id);
+        if (!group.lacks_space()) continue;
+        const Nodes full_voters = group.voters_with(impairment::disk_full);
         refusing.without_space.insert(group.id);
         refusing.full_nodes.insert(full_voters.begin(), full_voters.end());
     }
@@ -128,12 +113,9 @@ void find_stopped(const Survey& survey, Findings& findings) {
     std::set<GroupId> stopped;
     std::set<NodeId> down;
     for (const GroupHealth& group : survey.groups) {
-        if (!is_stopped(group)) continue;
+        if (!group.is_stopped()) continue;
         stopped.insert(group.id);
-        for (const NodeId node : group.absent) {
-            if (std::ranges::none_of(survey.reports, [node](const auto& one) { return one.node == node; }))
-                down.insert(node);
-        }
+        for (const NodeId node : group.voters_with(impairment::silent | impairment::disk_stuck)) down.insert(node);
     }
     if (stopped.empty()) return;
     for (const HealthReport& report : survey.reports) {
@@ -153,9 +135,10 @@ void find_stopped(const Survey& survey, Findings& findings) {
 void find_missing(const Survey& survey, Findings& findings) {
     for (const NodeId node : survey.silent) {
         const bool is_close = std::ranges::any_of(survey.groups, [node](const GroupHealth& group) {
-            return has(group.voters, node) && working_voters(group) <= group.voters.size() / 2 + 1;
+            return has(group.voters, node) &&
+                   group.voters.size() - group.voters_with(~Impairments{}).size() <= group.voters.size() / 2 + 1;
         });
-        const bool some_stopped = std::ranges::any_of(survey.groups, is_stopped);
+        const bool some_stopped = std::ranges::any_of(survey.groups, &GroupHealth::is_stopped);
         findings.add(ProblemCode::node_silent,
                      fmt::format("Node {} is down.{}", node.value,
                                  some_stopped ? ""
@@ -166,9 +149,10 @@ void find_missing(const Survey& survey, Findings& findings) {
     std::set<GroupId> lacking;
     std::set<GroupId> unheard;
     for (const GroupHealth& group : survey.groups) {
-        if (group.moves || is_stopped(group)) continue;
+        if (group.moves() || group.is_stopped()) continue;
         const bool some_unheard =
-            std::ranges::any_of(group.absent, [&](NodeId node) { return !has(survey.silent, node); });
+            std::ranges::any_of(group.voters_with(impairment::silent | impairment::missing | impairment::no_leader),
+                                [&](NodeId node) { return !has(survey.silent, node); });
         if (group.lacks_replicas || some_unheard) (group.lacks_replicas ? lacking : unheard).insert(group.id);
     }
     if (!lacking.empty()) {
@@ -188,6 +172,25 @@ void find_missing(const Survey& survey, Findings& findings) {
     }
 }
 
+// Absent replicas are named by other problems.
+void find_lagging(const Survey& survey, Findings& findings) {
+    constexpr Impairments lagging = impairment::disk_unconfirmed | impairment::incomplete | impairment::behind;
+    std::map<NodeId, std::pair<Impairments, std::set<GroupId>>> nodes;
+    for (const GroupHealth& group : survey.groups) {
+        for (const NodeId node : group.voters_with(lagging)) {
+            if (group.is_replicating() || has(group.absent(), node)) continue;
+            nodes[node].first |= group.impairments_of(node) & lagging;
+            nodes[node].second.insert(group.id);
+        }
+    }
+    for (const auto& [node, found] : nodes) {
+        findings.add(ProblemCode::replicas_missing,
+                     fmt::format("A replica of {} does not count: {}.", named("group", found.second),
+                                 impairment_text(node, found.first)),
+                     node);
+    }
+}
+
 void find_of_node(const HealthReport& report, ClusterTime now, Findings& findings) {
     const auto add = [&](ProblemCode code, const std::string& rest) {
         findings.add(code, fmt::format("Node {}{}.", report.node.value, rest), report.node);
@@ -204,6 +207,9 @@ void find_of_node(const HealthReport& report, ClusterTime now, Findings& finding
     if (report.damage_left > 0)
         add(ProblemCode::data_damaged,
             " has damage in " + counted_text(amount(report.damage_left), "place") + " that could not be repaired");
+    if (report.disk_stuck_ms > 0)
+        add(ProblemCode::disk_stuck,
+            "'s disk has hung for " + age_text(report.disk_stuck_ms) + ", so its replicas do not count");
     if (report.sync_p99_us > slow_sync_us)
         add(ProblemCode::disk_slow, " takes about " + age_text(report.sync_p99_us / 1000) + " for a sync");
     if (report.lacks_time != 0) {
@@ -292,6 +298,7 @@ std::vector<Problem> find_problems(const Survey& survey) {
     Findings findings;
     find_stopped(survey, findings);
     find_missing(survey, findings);
+    find_lagging(survey, findings);
     for (const HealthReport& report : survey.reports) find_of_node(report, survey.time, findings);
     find_other_versions(survey, findings);
     find_old_backup(survey, findings);
@@ -308,21 +315,7 @@ int64_t own_bytes(const HealthReport& report) {
 }
 
 bool catalogue_works(const Survey& survey) {
-    return !survey.groups.empty() && survey.groups.front().id == metadata_group && !is_stopped(survey.groups.front());
-}
-
-Nodes needed_nodes(const Survey& survey) {
-    std::set<NodeId> needed;
-    for (const HealthReport& report : survey.reports) {
-        if (report.needed != 0) needed.insert(report.node);
-    }
-    for (const GroupHealth& group : survey.groups) {
-        if (working_voters(group) > group.voters.size() / 2 + 1) continue;
-        for (const NodeId node : group.voters) {
-            if (!has(group.absent, node)) needed.insert(node);
-        }
-    }
-    return {needed.begin(), needed.end()};
+    return !survey.groups.empty() && survey.groups.front().id == metadata_group && !survey.groups.front().is_stopped();
 }
 
 std::string_view shortage_text(Shortage shortage) {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <span>
 
-#include "system/metadata/observation.h"
+#include "system/metadata/health.h"
 
 namespace quern::metadata {
 
@@ -22,26 +22,6 @@ std::span<const ProblemKind> problem_kinds();
 // Returns the rules for Prometheus, as in system/packaging/alerts.yml.
 std::string alert_rules();
 
-struct GroupHealth {
-    GroupId id{};
-    Nodes voters{};
-    Nodes absent{};  // those of them that do not answer, or do not hear the leader
-    bool has_leader = false;
-    bool lacks_replicas = false;  // some are lost, or it has fewer than the settings ask for
-    bool moves = false;
-    NodeId leader{};  // 0: none, or not known
-};
-
-// What is known of a cluster. A balancer has the reports of all nodes that answer; a node has only its own.
-struct Survey {
-    ClusterTime time{};
-    std::vector<GroupHealth> groups{};
-    Nodes silent{};  // nodes that do not answer, and are neither removed nor replaced
-    std::vector<HealthReport> reports{};
-    Upkeep upkeep{};             // empty if the catalogue is not known
-    size_t moves_in_flight = 0;  // as leaders report them, which may be sooner than `groups` shows them
-};
-
 // Returns the queues of all reports, with the parts of each added up, those that wait longest first.
 std::vector<QueueReport> merged_queues(const std::vector<HealthReport>& reports);
 // Returns all problems, the worst first.
@@ -50,11 +30,9 @@ std::vector<Problem> find_problems(const Survey& survey);
 int64_t own_bytes(const HealthReport& report);
 // True unless group 0 has stopped, or whoever made the survey is cut off from it.
 bool catalogue_works(const Survey& survey);
-// Returns the nodes without any one of which a group that works would have no majority.
-Nodes needed_nodes(const Survey& survey);
 // What clients experience, the worst last. `degraded`: they are served, but a node's disk is full.
 enum class Service : uint8_t { normal, degraded, refusing_sends, refusing_connections, unavailable };
-// The reports need no queues, since `problems` names those that are refused.
+// The survey needs no reports, since `problems` names the queues that are refused.
 Service service_of(const Survey& survey, const std::vector<Problem>& problems);
 // Returns a clause such as "disks are full"; empty if nothing is short.
 std::string_view shortage_text(Shortage shortage);

@@ -18,9 +18,17 @@ std::string reason_not_drained(const replica::ReplicaHost& host) {
     return held == 0 ? std::string() : fmt::format("the node still holds {} of the cluster's groups", held);
 }
 
-std::string reason_not_safe_to_stop(const replica::ReplicaHost& host) {
+std::string reason_needed(const metadata::Survey& survey, const metadata::Nodes& nodes) {
+    const std::vector<metadata::StoppedGroup> stopped = metadata::groups_stopped_by(survey, nodes);
+    if (stopped.empty()) return {};
+    const metadata::StoppedGroup& first = stopped.front();
+    return fmt::format("group {} would have only {} of its {} voters{}{}", first.group.value, first.left, first.voters,
+                       first.cause.empty() ? "" : ": ", first.cause);
+}
+
+std::string reason_not_safe_to_stop(const replica::ReplicaHost& host, const metadata::Survey& survey) {
     if (!host.healthy()) return "a group on this node has no leader";
-    return host.reporter().reason_needed();
+    return reason_needed(survey, {host.self()});
 }
 
 }  // namespace quern::node

@@ -3,15 +3,18 @@
 
 #include <string>
 
+#include "system/metadata/health.h"
 #include "system/replica/host/host.h"
 
 namespace quern::node {
 
-// Both return the reason why not; empty if it is so.
+// All return the reason why not; empty if it is so.
 
 // The node is not active, and holds nothing of any group.
 std::string reason_not_drained(const replica::ReplicaHost& host);
-// Each group that the node votes in has a leader, and keeps a majority of voters that are ready without this node.
-std::string reason_not_safe_to_stop(const replica::ReplicaHost& host);
+// Each group can serve without these nodes.
+std::string reason_needed(const metadata::Survey& survey, const metadata::Nodes& nodes);
+// The same for this node, whose groups must also have leaders.
+std::string reason_not_safe_to_stop(const replica::ReplicaHost& host, const metadata::Survey& survey);
 
 }  // namespace quern::node

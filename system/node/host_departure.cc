@@ -41,7 +41,7 @@ std::string reason_host_not_drained(const replica::ClusterView& view, NodeId sel
     return {};
 }
 
-std::string reason_host_is_needed(const replica::ClusterView& view, NodeId self, const metadata::Nodes& ready) {
+std::string reason_host_is_needed(const replica::ClusterView& view, NodeId self, const metadata::Survey& survey) {
     const metadata::Nodes here = nodes_beside(view, self);
     if (here.empty()) return catalogue_unread;
     const auto is_here = [&](NodeId node) { return metadata::has(here, node); };
@@ -49,25 +49,17 @@ std::string reason_host_is_needed(const replica::ClusterView& view, NodeId self,
         if (std::ranges::none_of(group.members(), is_here)) continue;
         // Only its own log says who votes in a group that moves, and this node may have no replica of it.
         if (!group.target.empty()) return fmt::format("group {} is moving; `quern cluster plan` shows it", id.value);
-        const auto others = std::ranges::count_if(
-            group.replicas, [&](NodeId voter) { return !is_here(voter) && metadata::has(ready, voter); });
-        if (static_cast<size_t>(others) > group.replicas.size() / 2) continue;
-        return fmt::format("group {} would have only {} of its {} voters", id.value, others, group.replicas.size());
     }
-    return {};
+    return reason_needed(survey, here);
 }
 
 std::string reason_own_host_not_drained(const replica::ReplicaHost& node) {
     return reason_host_not_drained(node.view(), node.self());
 }
 
-std::string reason_own_host_not_safe_to_stop(const replica::ReplicaHost& node) {
-    metadata::Nodes ready;
-    for (const auto& [id, record] : node.view().nodes()) {
-        if (id != node.self() && node.is_ready(id)) ready.push_back(id);
-    }
-    const std::string reason = reason_host_is_needed(node.view(), node.self(), ready);
-    return reason.empty() ? reason_not_safe_to_stop(node) : reason;
+std::string reason_own_host_not_safe_to_stop(const replica::ReplicaHost& node, const metadata::Survey& survey) {
+    const std::string reason = reason_host_is_needed(node.view(), node.self(), survey);
+    return reason.empty() ? reason_not_safe_to_stop(node, survey) : reason;
 }
 
 }  // namespace quern::node

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "system/metadata/health.h"
 #include "system/replica/host/host.h"
 #include "system/replica/host/registry/cluster_view.h"
 
@@ -13,11 +14,11 @@ namespace quern::node {
 
 // No node of the host of `self` is active, and none holds anything of any group.
 std::string reason_host_not_drained(const replica::ClusterView& view, NodeId self);
-// Each group with a replica on that host is settled, and keeps a majority of voters that are `ready` on other hosts.
-std::string reason_host_is_needed(const replica::ClusterView& view, NodeId self, const metadata::Nodes& ready);
+// Each group with a replica on that host is settled, and each group can serve without the host.
+std::string reason_host_is_needed(const replica::ClusterView& view, NodeId self, const metadata::Survey& survey);
 
 // These ask for the host of a running node.
 std::string reason_own_host_not_drained(const replica::ReplicaHost& node);
-std::string reason_own_host_not_safe_to_stop(const replica::ReplicaHost& node);
+std::string reason_own_host_not_safe_to_stop(const replica::ReplicaHost& node, const metadata::Survey& survey);
 
 }  // namespace quern::node

@@ -423,6 +423,7 @@ Result<void> Node::start_door() {
 // A load balancer that checks /ready gets time to see it fail, while requests are still served.
 void Node::drain(Duration limit, Callback<void()> done) {
     draining_ = true;
+    if (host_ != nullptr) host_->reporter().health().note_stopping();
     if (door_ == nullptr) return drain_roles(limit, std::move(done));
     const Duration notice = std::min(door_->notice_time(), limit / 2);
     if (notice == Duration::zero()) return drain_door(limit, std::move(done));
@@ -470,6 +471,10 @@ std::string Node::reason_not_ready() const {
                    : "storage: a group on this node has no leader; if this persists, a majority of its replicas is "
                      "unreachable";
     }
+    if (host_ != nullptr &&
+        (host_->reporter().health().impairments() &
+         (metadata::impairment::disk_stuck | metadata::impairment::disk_full)) == metadata::impairment::disk_stuck)
+        return "storage: the disk completes no writes";
     if (host_ != nullptr && host_->reporter().is_without_time())
         return "clock: there is no cluster time without a majority of clocks that agree";
     if (balancer_ != nullptr && !balancer_->stats().catalogue_fresh) {

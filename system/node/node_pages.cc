@@ -27,6 +27,7 @@ std::optional<GroupSeries> group_series_of(std::string_view query) {
 }  // namespace
 
 void NodePages::answer(http::Request request, const http::Visitor& visitor, http::Reply reply) {
+    if (request.path == "/ready" && node_.storing()) node_.host()->reporter().health().disk().probe();
     if (visitor.lacks_certificate) {
         const bool is_probe = request.method == "GET" && (request.path == "/health" || request.path == "/ready");
         if (!is_probe) return reply(http::plain(403, http::certificate_needed));
@@ -40,11 +41,21 @@ void NodePages::answer(http::Request request, const http::Visitor& visitor, http
         return reply(node_.config().role == Role::balancer ? metrics_page({})
                                                            : http::plain(503, node_.reason_not_ready()));
     }
+    if (request.method == "GET" && (request.path == "/safe-to-stop" || request.path == "/host/safe-to-stop"))
+        return answer_safe_to_stop(request.path.starts_with("/host/"), std::move(reply));
     std::optional<http::Response> own = request.method == "GET" ? page(request.path, request.query) : std::nullopt;
     if (own) return reply(std::move(*own));
     if (http::Pages* console = node_.console()) return console->answer(std::move(request), visitor, std::move(reply));
     reply(http::plain(request.method == "GET" ? 404 : 405,
                       "Available: GET /metrics, /health and /ready. The console is on nodes that serve clients."));
+}
+
+void NodePages::answer_safe_to_stop(bool whole_host, http::Reply reply) {
+    auto respond = [this, whole_host, reply = std::move(reply)](const metadata::Survey& survey) mutable {
+        const auto reason = whole_host ? reason_own_host_not_safe_to_stop : reason_not_safe_to_stop;
+        reply(verdict(of_storage([&](replica::ReplicaHost& host) { return reason(host, survey); }), "safe to stop"));
+    };
+    node_.storing() ? surveys_.take(*node_.host(), std::move(respond)) : respond({});
 }
 
 std::optional<http::Response> NodePages::page(std::string_view path, std::string_view query) {
@@ -55,19 +66,20 @@ std::optional<http::Response> NodePages::page(std::string_view path, std::string
         return verdict(node_.reason_not_ready(), refusals.empty() ? "ready" : "ready, but " + refusals);
     }
     if (path == "/drained") return verdict(of_storage(reason_not_drained), "drained");
-    if (path == "/safe-to-stop") return verdict(of_storage(reason_not_safe_to_stop), "safe to stop");
     if (path == "/host/drained") return verdict(of_storage(reason_own_host_not_drained), "drained");
-    if (path == "/host/safe-to-stop") return verdict(of_storage(reason_own_host_not_safe_to_stop), "safe to stop");
     if (path != "/metrics") return std::nullopt;
     const std::optional<GroupSeries> groups = group_series_of(query);
     if (!groups) return http::plain(400, "The parameter groups must be both, total or by_role.");
     Metrics now = env_.metrics;  // the gauges go into a copy, so that no label outlives its value
-    now.gauge("node_safe_to_stop").set(of_storage(reason_not_safe_to_stop).empty() ? 1 : 0);
+    const auto by_pings = [](replica::ReplicaHost& host) {
+        return reason_not_safe_to_stop(host, host.reporter().health().survey());
+    };
+    now.gauge("node_safe_to_stop").set(of_storage(by_pings).empty() ? 1 : 0);
     add_gauges(node_, env_.clock.wall().latest, *groups, now);
     return metrics_page(now);
 }
 
-std::string NodePages::of_storage(std::string (*reason)(const replica::ReplicaHost&)) {
+std::string NodePages::of_storage(const std::function<std::string(replica::ReplicaHost&)>& reason) {
     if (node_.config().role == Role::balancer) return {};
     return node_.storing() ? reason(*node_.host()) : node_.reason_not_ready();
 }

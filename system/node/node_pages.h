@@ -10,6 +10,7 @@
 #pragma once
 
 #include "system/http/port.h"
+#include "system/node/fresh_survey.h"
 #include "system/node/queue_metrics.h"
 
 namespace quern::node {
@@ -20,16 +21,18 @@ class NodePages final : public http::Pages {
 public:
     NodePages(Env& env, Node& node) : env_(env), node_(node), queues_(env) {}
     void answer(http::Request request, const http::Visitor& visitor, http::Reply reply) override;
-    // Returns nothing for a path that is none of the above, or is /metrics/queues.
+    // Returns nothing for a path that is none of the above, or whose response has to wait.
     std::optional<http::Response> page(std::string_view path, std::string_view query = {});
 
 private:
+    void answer_safe_to_stop(bool whole_host, http::Reply reply);
     // Returns what `reason` says of the storage role. A node without one has no reason.
-    std::string of_storage(std::string (*reason)(const replica::ReplicaHost&));
+    std::string of_storage(const std::function<std::string(replica::ReplicaHost&)>& reason);
 
     Env& env_;
     Node& node_;
     QueueMetrics queues_;
+    FreshSurvey surveys_;
 };
 
 }  // namespace quern::node

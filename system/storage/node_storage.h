@@ -64,6 +64,8 @@ public:
     // (holds_writes()).
     void write(std::vector<GroupChange> changes, Callback<void(Result<void>)> durable);
     bool failed() const { return writer_.failed(); }
+    // Makes a durable write that takes no space. `done` runs only if it completes. One call at a time.
+    void probe(Callback<void()> done) { watermark_.probe(std::move(done)); }
 
     // Begins to look for files that are lost while the node runs. `handler` outlives this object's work.
     void watch_files(LossHandler& handler);

@@ -50,6 +50,12 @@ void WatermarkWriter::note_committed(const CommittedEntry& entry) {
     flush();
 }
 
+void WatermarkWriter::probe(Callback<void()> done) {
+    probe_ = std::move(done);
+    outdated_ = true;
+    flush();
+}
+
 CommittedEntry WatermarkWriter::committed(GroupId group) const {
     const auto found = committed_.find(group);
     return found == committed_.end() ? CommittedEntry{} : found->second.entry;
@@ -77,13 +83,16 @@ void WatermarkWriter::on_written(const Result<void>& written) {
     if (!written && written.error().code != ErrorCode::no_space) return failed_(written.error());
     const Instant now = env_.clock.now();
     pause_.start(now + env_.tuning.watermark_write_pause, [this] { flush(); });
+    if (probe_) return sync_recent(std::exchange(probe_, nullptr));
     if (!sync_timer_.pending()) sync_timer_.start(now + env_.tuning.watermark_sync_delay, [this] { sync_recent(); });
 }
 
-void WatermarkWriter::sync_recent() {
-    recent_file_->sync(guard_.wrap([this, held = recent_file_](const Result<void>& synced) {
-        if (!synced) failed_(synced.error());
-    }));
+void WatermarkWriter::sync_recent(Callback<void()> done) {
+    recent_file_->sync(
+        guard_.wrap([this, held = recent_file_, done = std::move(done)](const Result<void>& synced) mutable {
+            if (!synced) return failed_(synced.error());
+            if (done) done();
+        }));
 }
 
 }  // namespace quern::storage

@@ -28,6 +28,8 @@ public:
     // These two update the recent slot soon.
     void note_end(const WalEnd& end);
     void note_committed(const CommittedEntry& entry);
+    // Writes and syncs the recent slot, to show that the disk works. One call at a time.
+    void probe(Callback<void()> done);
     // Returns the last entry of the group that is known to be committed; index 0 if there is none.
     CommittedEntry committed(GroupId group) const;
 
@@ -43,7 +45,7 @@ private:
     void flush();
     void write_recent();
     void on_written(const Result<void>& written);
-    void sync_recent();
+    void sync_recent(Callback<void()> done = {});
 
     Env& env_;
     Uuid node_uuid_;
@@ -54,6 +56,7 @@ private:
     // Two handles, so that a durable write never waits behind a write of the recent slot.
     std::shared_ptr<File> durable_file_;
     std::shared_ptr<File> recent_file_;
+    Callback<void()> probe_;  // waits for the next write
     bool outdated_ = false;
     bool writing_ = false;
     OwnedTimer pause_;

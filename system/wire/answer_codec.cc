@@ -79,9 +79,10 @@ struct AnswerMaker {
         const auto moves = make_moves(builder, a.moves);
         const auto load = make_load(builder, a.load);
         const auto report = make_report(builder, a.report.get());
-        return {fb::Answer::GroupStatusAnswer,
-                fb::CreateGroupStatusAnswer(builder, groups, a.queues, a.users, secrets, settings, moves, load, report)
-                    .Union()};
+        const auto evidence = make_evidence(builder, a.evidence);
+        return {fb::Answer::GroupStatusAnswer, fb::CreateGroupStatusAnswer(builder, groups, a.queues, a.users, secrets,
+                                                                           settings, moves, load, report, evidence)
+                                                   .Union()};
     }
     EncodedAnswer operator()(const MeetAnswer& a) const {
         const auto nodes = make_tables<fb::NodeRecord>(builder, a.nodes, make_node);
@@ -135,6 +136,7 @@ GroupStatusAnswer read(Reader& reader, const fb::GroupStatusAnswer& from) {
     answer.moves = read_moves(reader, from.moves());
     answer.load = read_load(reader, from.load());
     answer.report = read_report(reader, from.report());
+    answer.evidence = read_evidence(reader, from.evidence());
     return answer;
 }
 ChangeAnswer read(Reader& reader, const fb::ChangeAnswer& from) {

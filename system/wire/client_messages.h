@@ -328,6 +328,7 @@ struct ClusterStatusResponse {
         bool reachable = false;
         // Fingerprints of the cluster's secrets that it has; the first is the one it uses.
         std::vector<uint32_t> secrets{};
+        std::optional<metadata::Evidence> evidence{};  // a balancer of an earlier release gives none
     };
     struct Replica {
         NodeId node;

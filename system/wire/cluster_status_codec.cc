@@ -7,11 +7,12 @@ namespace {
 Offset<fb::NodeStatus> make_status(FlatBufferBuilder& builder, const ClusterStatusResponse::Node& node) {
     const auto record = make_node(builder, node.record);
     const auto secrets = builder.CreateVector(node.secrets);
-    return fb::CreateNodeStatus(builder, record, node.reachable, secrets);
+    return fb::CreateNodeStatus(builder, record, node.reachable, secrets, make_evidence(builder, node.evidence));
 }
 
 ClusterStatusResponse::Node read_status(Reader& reader, const fb::NodeStatus* from) {
-    return {read_node(reader, from->record()), from->reachable(), reader.numbers(from->secrets())};
+    return {read_node(reader, from->record()), from->reachable(), reader.numbers(from->secrets()),
+            read_evidence(reader, from->evidence())};
 }
 
 Offset<fb::GroupSummary> make_group_summary(FlatBufferBuilder& builder, const ClusterStatusResponse::Group& group) {

@@ -35,8 +35,11 @@ struct CommandMaker {
         const auto attributes = make_attributes(builder, o.attributes);
         const auto tags = make_pairs(builder, o.tags);
         const auto policies = make_policies(builder, o.policies);
+        std::vector<uint32_t> groups;
+        for (const GroupId group : o.avoided) groups.push_back(group.value);
+        const auto avoided = groups.empty() ? 0 : builder.CreateVector(groups);
         return {Kind::CreateQueueCommand,
-                fb::CreateCreateQueueCommand(builder, account, name, attributes, tags, policies).Union()};
+                fb::CreateCreateQueueCommand(builder, account, name, attributes, tags, policies, avoided).Union()};
     }
     EncodedCommand operator()(const metadata::DeleteQueue& o) const {
         const auto account = make_text(builder, o.name.account);
@@ -235,8 +238,11 @@ metadata::EndPart read(Reader&, const fb::EndPartCommand& from) {
     return {QueueId(from.part()), CatalogueVersion(from.version())};
 }
 metadata::CreateQueue read(Reader& reader, const fb::CreateQueueCommand& from) {
+    std::vector<GroupId> avoided;
+    for (const uint32_t group : reader.numbers(from.avoided())) avoided.emplace_back(group);
+    reader.require(std::ranges::is_sorted(avoided), "groups are out of order");
     return {read_name(reader, from), read_attributes(reader, from.attributes()), reader.pairs(from.tags()),
-            read_policies(reader, from.policies())};
+            read_policies(reader, from.policies()), std::move(avoided)};
 }
 metadata::DeleteQueue read(Reader& reader, const fb::DeleteQueueCommand& from) {
     return {read_name(reader, from), QueueId(from.queue())};

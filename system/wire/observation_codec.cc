@@ -62,7 +62,8 @@ constexpr std::array node_numbers = {&HealthReport::up_ms,
                                      &HealthReport::lacks_time,
                                      &HealthReport::disk_size_bytes,
                                      &HealthReport::data_in_memory,
-                                     &HealthReport::certificate_reload_failed};
+                                     &HealthReport::certificate_reload_failed,
+                                     &HealthReport::disk_stuck_ms};
 
 int64_t cut_down(int64_t number) {
     return std::clamp(number, -metadata::observed_number_max, metadata::observed_number_max);
@@ -223,6 +224,32 @@ Offset<fb::HealthReport> make_report(FlatBufferBuilder& builder, const HealthRep
 
 std::shared_ptr<const HealthReport> read_report(Reader& reader, const fb::HealthReport* from) {
     return from == nullptr ? nullptr : std::make_shared<HealthReport>(read_node_report(reader, from));
+}
+
+Offset<fb::Evidence> make_evidence(FlatBufferBuilder& builder, const std::optional<metadata::Evidence>& evidence) {
+    if (!evidence || !evidence->replicas) return {};
+    std::vector<Offset<fb::ReplicaEvidence>> replicas;
+    for (const auto& [group, one] : *evidence->replicas) {
+        const auto voters = make_nodes(builder, one.voters);
+        const auto old_voters = make_nodes(builder, one.old_voters);
+        replicas.push_back(fb::CreateReplicaEvidence(builder, group.value, one.leader.value, one.stored.value,
+                                                     one.committed_earlier.value, one.is_complete, voters, old_voters));
+    }
+    const auto reaches = make_nodes(builder, evidence->reaches);
+    return fb::CreateEvidence(builder, evidence->impairments, reaches, builder.CreateVector(replicas));
+}
+
+std::optional<metadata::Evidence> read_evidence(Reader& reader, const fb::Evidence* from) {
+    if (from == nullptr) return std::nullopt;
+    metadata::Evidence evidence{from->impairments(), read_nodes(reader, from->reaches())};
+    auto& replicas = evidence.replicas.emplace();
+    for (size_t i = 0, size = reader.count(from->replicas()); i < size && reader.ok(); ++i) {
+        const fb::ReplicaEvidence& one = *from->replicas()->Get(Reader::index(i));
+        replicas[GroupId(one.group())] = {
+            NodeId(one.leader()), LogIndex(one.stored()),           LogIndex(one.committed_earlier()),
+            one.is_complete(),    read_nodes(reader, one.voters()), read_nodes(reader, one.old_voters())};
+    }
+    return evidence;
 }
 
 Offset<fb::Observation> make_observation(FlatBufferBuilder& builder, const metadata::Observation* seen) {

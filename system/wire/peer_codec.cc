@@ -25,7 +25,7 @@ Encoded encode(const Pong& message) {
     const auto nodes = builder.CreateVector(reaches);
     const auto root = fb::CreatePong(builder, message.sent.ns, message.wall.earliest.ns, message.wall.latest.ns, nodes,
                                      message.room.messages, message.room.disk_bytes, message.lacks_time, message.level,
-                                     message.ready, message.messages_max, message.messages_held);
+                                     message.ready, message.messages_max, message.messages_held, message.impairments);
     return {finish(builder, root, pong_identifier), {}};
 }
 
@@ -51,6 +51,7 @@ Result<Pong> decode_pong(const Frame& frame) {
     pong.ready = from.ready();
     pong.messages_max = from.messages_max();
     pong.messages_held = from.messages_held();
+    pong.impairments = from.impairments();
     Reader reader(frame.head_bytes);
     const size_t count = reader.count(from.reaches(), limits::nodes_max);
     for (size_t i = 0; i < count; ++i) pong.reaches.push_back(NodeId(from.reaches()->Get(Reader::index(i))));

@@ -38,6 +38,7 @@ struct Pong {
     bool ready = true;              // each of the answerer's replicas follows a leader, and has no damage to repair
     uint64_t messages_max = 0;      // that fit into the answerer's memory; 0: not reported
     uint64_t messages_held = 0;
+    metadata::Impairments impairments = 0;  // that the answerer knows of without a test write
 };
 Encoded encode(const Ping& message);
 Encoded encode(const Pong& message);
@@ -228,6 +229,7 @@ struct GroupStatusAnswer {
     Moves moves{};
     std::optional<metadata::NodeLoad> load{};  // if that alone was asked for
     std::shared_ptr<const metadata::HealthReport> report{};
+    std::optional<metadata::Evidence> evidence{};  // a node of an earlier release gives none
 };
 struct MeetAnswer {
     std::vector<metadata::NodeRecord> nodes;

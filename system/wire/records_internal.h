@@ -88,6 +88,8 @@ Offset<fb::Look> make_look(FlatBufferBuilder& builder, const metadata::Look* loo
 std::shared_ptr<const metadata::Look> read_look(Reader& reader, const fb::Look* table);
 Offset<fb::HealthReport> make_report(FlatBufferBuilder& builder, const metadata::HealthReport* report);
 std::shared_ptr<const metadata::HealthReport> read_report(Reader& reader, const fb::HealthReport* table);
+Offset<fb::Evidence> make_evidence(FlatBufferBuilder& builder, const std::optional<metadata::Evidence>& evidence);
+std::optional<metadata::Evidence> read_evidence(Reader& reader, const fb::Evidence* from);
 Offset<fb::Observation> make_observation(FlatBufferBuilder& builder, const metadata::Observation* observation);
 std::shared_ptr<const metadata::Observation> read_observation(Reader& reader, const fb::Observation* table);
 

@@ -25,7 +25,8 @@ struct Room {
     "system/metadata/load.h", "system/metadata/types.h", "system/metadata/command.h", "system/metadata/authorise.h", \
         "system/metadata/listable.h", "system/metadata/observation.h", "system/metadata/problems.h",                 \
         "system/metadata/conditions.h", "system/metadata/condition_values.h", "system/metadata/late_deletes.h",      \
-        "system/metadata/replica_count.h", "system/metadata/upkeep.h", "system/metadata/validate.h"
+        "system/metadata/replica_count.h", "system/metadata/evidence.h", "system/metadata/health.h",                 \
+        "system/metadata/upkeep.h", "system/metadata/validate.h"
 
 // What node.h and host.h hand out, and only declare.
 #define QUERN_NODE_VIEWS                                                                         \

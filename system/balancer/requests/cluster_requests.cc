@@ -122,7 +122,8 @@ private:
 
     void answer() {
         const metadata::MetadataCache& cache = context_.catalogue.cache();
-        wire::ClusterStatusResponse status = merge_status(cache.nodes(), cache.groups(), reports_);
+        wire::ClusterStatusResponse status =
+            merge_status(cache.nodes(), cache.groups(), reports_, context_.catalogue.time());
         status.cluster = context_.options.cluster;
         status.version = cache.version();
         wire::Response response;

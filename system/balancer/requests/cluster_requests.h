@@ -14,6 +14,6 @@ std::unique_ptr<ActiveRequest> make_cluster_request(const Context& context, Answ
 using NodeReports = std::map<NodeId, std::optional<wire::GroupStatusAnswer>>;
 wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRecord>& nodes,
                                          const std::map<GroupId, metadata::GroupRecord>& groups,
-                                         const NodeReports& reports);
+                                         const NodeReports& reports, ClusterTime now = {});
 
 }  // namespace quern::balancer

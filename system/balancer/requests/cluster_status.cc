@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "system/balancer/requests/cluster_requests.h"
+#include "system/metadata/health.h"
 #include "system/metadata/replica_count.h"
 
 namespace quern::balancer {
@@ -44,21 +45,24 @@ Status::Group merge_group(const metadata::GroupRecord& record, const NodeReports
     return group;
 }
 
-// A replica that does not know the leader gets no entries, and its node says that it is not ready. One that the
-// group is moving away from only has to answer, since it gets no more entries at the end.
-bool healthy(const metadata::GroupRecord& record, NodeId leader, const NodeReports& reports) {
-    return leader && std::ranges::all_of(record.replicas, [&](NodeId node) {
-               if (!metadata::has(record.wanted(), node)) return reports.contains(node) && reports.at(node).has_value();
-               const Report* report = report_of(reports, node, record.id);
-               return report != nullptr && report->leader == leader;
-           });
+metadata::Evidence evidence_of(const wire::GroupStatusAnswer& answer, ClusterTime now) {
+    if (answer.evidence) return *answer.evidence;
+    metadata::Evidence evidence{answer.report == nullptr ? 0 : metadata::reported_impairments(*answer.report, now)};
+    auto& replicas = evidence.replicas.emplace();
+    for (const Report& one : answer.groups)
+        replicas[one.id] = metadata::reported_replica(one.leader, one.applied, one.commit);
+    return evidence;
 }
 
 }  // namespace
 
 wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRecord>& nodes,
                                          const std::map<GroupId, metadata::GroupRecord>& groups,
-                                         const NodeReports& reports) {
+                                         const NodeReports& reports, ClusterTime now) {
+    metadata::NodeEvidence evidence;
+    for (const auto& [id, answer] : reports) {
+        if (answer) evidence[id] = evidence_of(*answer, now);
+    }
     Status status;
     for (const auto& [id, record] : nodes) {
         auto found = reports.find(id);
@@ -66,6 +70,7 @@ wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRe
         status.nodes.push_back({record, reachable});
         if (!reachable) continue;
         status.nodes.back().secrets = found->second->secrets;
+        status.nodes.back().evidence = evidence.at(id);
         const wire::Moves& moves = found->second->moves;
         std::ranges::copy(moves.under_way, std::back_inserter(status.moves.under_way));
         std::ranges::copy(moves.waits, std::back_inserter(status.moves.waits));
@@ -83,7 +88,10 @@ wire::ClusterStatusResponse merge_status(const std::map<NodeId, metadata::NodeRe
         status.groups.push_back(merge_group(record, reports));
         if (record.has_ended()) continue;  // it is shown until all have erased it
         const bool is_short = status.settings && metadata::lacks_replicas(*status.settings, id, record.replicas.size());
-        status.healthy = status.healthy && !is_short && healthy(record, status.groups.back().leader, reports);
+        status.healthy =
+            status.healthy && !is_short &&
+            metadata::assess_group(id, record.replicas, record.target, status.groups.back().leader, evidence)
+                .is_replicating();
     }
     return status;
 }

@@ -3,19 +3,13 @@
 #include <set>
 
 #include "system/metadata/replica_count.h"
+#include "system/wire/status_health.h"
 
 namespace quern::balancer {
 
 namespace {
 
 constexpr size_t problems_max = 20;
-
-bool follows(const NodeReports& reports, NodeId node, GroupId group, NodeId leader) {
-    const auto report = reports.find(node);
-    if (report == reports.end() || !report->second) return false;
-    const auto replica = std::ranges::find(report->second->groups, group, &wire::GroupStatusAnswer::Group::id);
-    return replica != report->second->groups.end() && (!leader || replica->leader == leader);
-}
 
 std::vector<metadata::Event> merged_events(const std::vector<metadata::HealthReport>& reports,
                                            const metadata::Look& look) {
@@ -65,7 +59,7 @@ ClusterTime end_of_charts(ClusterTime now, metadata::Span span) {
 metadata::Survey survey_of(const wire::ClusterStatusResponse& status,
                            const std::map<GroupId, metadata::GroupRecord>& groups, const NodeReports& reports) {
     using State = metadata::NodeStateKind;
-    metadata::Survey survey;
+    metadata::Survey survey{.evidence = wire::evidence_in(status, {})};
     std::set<NodeId> lost;
     survey.moves_in_flight = status.moves.under_way.size();
     if (status.settings) survey.upkeep = status.settings->upkeep;
@@ -84,18 +78,11 @@ metadata::Survey survey_of(const wire::ClusterStatusResponse& status,
     for (const wire::ClusterStatusResponse::Group& group : status.groups) {
         const metadata::GroupRecord& record = groups.at(group.id);
         if (record.has_ended()) continue;
-        metadata::GroupHealth health{group.id, record.replicas};
-        health.has_leader = static_cast<bool>(group.leader);
-        health.leader = group.leader;
-        health.moves = !record.target.empty();
+        metadata::GroupHealth health =
+            metadata::assess_group(group.id, record.replicas, record.target, group.leader, survey.evidence);
         health.lacks_replicas =
             status.settings && metadata::lacks_replicas(*status.settings, group.id, record.replicas.size());
-        for (const NodeId node : record.replicas) {
-            // A replica that the group has moved away from hears no leader any more.
-            if (!follows(reports, node, group.id, health.moves ? NodeId{} : group.leader))
-                health.absent.push_back(node);
-            health.lacks_replicas = health.lacks_replicas || lost.contains(node);
-        }
+        for (const NodeId node : record.replicas) health.lacks_replicas = health.lacks_replicas || lost.contains(node);
         survey.groups.push_back(std::move(health));
     }
     return survey;

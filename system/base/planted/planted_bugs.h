@@ -553,6 +553,8 @@
       "a request that an SDK repeats counts as a new one") \
     X(invocation_id_trusted, "door", \
       "a first attempt gets the result of another call with its invocation ID") \
+    X(disk_taken_on_trust, "replica", \
+      "a node counts for a stop without having completed a write") \
     X(old_signature_accepted, "sqs", \
       "a signature holds for ever") \
     X(unsigned_target_accepted, "sqs", \

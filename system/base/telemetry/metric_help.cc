@@ -10,7 +10,7 @@ constexpr std::pair<std::string_view, std::string_view> help_texts[] = {
     {"build_info", "Always 1; the labels are the program's version and the cluster's feature level."},
     {"problem", "Current occurrences of each problem, as seen by this node."},
     {"node_ready", "1 while /ready returns 200."},
-    {"node_safe_to_stop", "1 while /safe-to-stop returns 200."},
+    {"node_safe_to_stop", "1 while pings show no reason against a stop."},
     {"node_load", "Fraction of the last minute in which the event loop was busy."},
     {"requests_total", "Responses to clients: ok, refused (client error), failed, or of unknown outcome."},
     {"errors_total", "Error responses to clients, by code."},

@@ -11,6 +11,7 @@
 #include "system/cli/output.h"
 #include "system/files/private_file.h"
 #include "system/json/answers.h"
+#include "system/wire/status_health.h"
 
 namespace quern::cli {
 
@@ -175,6 +176,20 @@ Result<int> examine(const GlobalOptions& global, const std::string& bundle_file)
                         bundle_file);
 }
 
+// Returns a sentence; empty if `safe-to-stop` would approve each node in its turn.
+std::string obstacle_to_restarts(const Seen& seen) {
+    if (!seen.status.healthy) return "Not all replicas are healthy; fix that before you restart a node.";
+    const metadata::Survey health = wire::health_of(seen.status, seen.now);
+    for (const NodeId node : metadata::needed_nodes(health)) {
+        for (const metadata::StoppedGroup& stopped : metadata::groups_stopped_by(health, {node})) {
+            if (!stopped.cause.empty())
+                return fmt::format("Node {} cannot be restarted, because {}; fix that first.", node.value,
+                                   stopped.cause);
+        }
+    }
+    return {};
+}
+
 Result<int> check_upgrade(const GlobalOptions& global, const Seen& seen) {
     const std::optional<uint32_t> known_level = feature_level_of(seen.status);
     if (!known_level)
@@ -209,18 +224,18 @@ Result<int> check_upgrade(const GlobalOptions& global, const Seen& seen) {
         notes.push_back(fmt::format(
             "The level rises to {} when no node has restarted for ten minutes. That cannot be undone.", possible));
     }
-    notes.emplace_back(seen.status.healthy ? "All replicas are healthy, so you can restart nodes one at a time."
-                                           : "Not all replicas are healthy; fix that before you restart a node.");
+    const std::string obstacle = obstacle_to_restarts(seen);
+    notes.push_back(obstacle.empty() ? "All replicas are healthy, so you can restart nodes one at a time." : obstacle);
     if (global.json) {
         fmt::print("{}\n", json::text_of({{"level", level},
                                           {"next_level", std::max(level, possible)},
-                                          {"healthy", seen.status.healthy},
+                                          {"healthy", obstacle.empty()},
                                           {"nodes", nodes}}));
     } else {
         print_table(rows);
         fmt::print("\n{}\n", fmt::join(notes, "\n"));
     }
-    return seen.status.healthy ? 0 : 1;
+    return obstacle.empty() ? 0 : 1;
 }
 
 }  // namespace

@@ -122,6 +122,10 @@ void print_hidden_trouble(const Status& status) {
     if (std::ranges::any_of(status.groups, is_short)) {
         return fmt::print("\nSome groups are still missing replicas. `quern cluster plan` shows what happens next.\n");
     }
+    if (status.observation != nullptr && std::ranges::any_of(status.observation->problems, [](const auto& problem) {
+            return problem.node && (problem.code == "disk_stuck" || problem.code == "replicas_missing");
+        }))
+        return;
     // A status does not tell replicas that are on their way in from the others.
     const bool moves = std::ranges::any_of(status.groups, [](const auto& group) { return !group.target.empty(); });
     fmt::print(

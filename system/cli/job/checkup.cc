@@ -9,6 +9,7 @@
 #include "system/cli/job/cluster_level.h"
 #include "system/io/network.h"
 #include "system/json/texts.h"
+#include "system/wire/status_health.h"
 
 namespace quern::cli {
 
@@ -49,20 +50,17 @@ struct Patient {
     }
     // Names the places whose failure would stop a group.
     Found needed(std::string_view kind, std::string metadata::NodeRecord::*place) const {
-        std::map<NodeId, std::string> places;
-        for (const auto& node : status.nodes) places[node.record.id] = node.record.*place;
-        std::set<std::string> needed;
-        for (const auto& group : status.groups) {
-            std::map<std::string, size_t> counts;
-            for (const auto& replica : group.replicas) ++counts[places[replica.node]];
-            for (const auto& [name, count] : counts) {
-                if (2 * count >= group.replicas.size() && group.target.empty()) needed.insert(name);
-            }
-        }
+        std::map<std::string, metadata::Nodes> places;
+        for (const auto& node : status.nodes) places[node.record.*place].push_back(node.record.id);
+        const metadata::Survey health = wire::health_of(status, now);
         Found found;
-        for (const std::string& name : needed)
+        for (const auto& [name, nodes] : places) {
+            const std::vector<metadata::StoppedGroup> stopped = metadata::groups_stopped_by(health, nodes);
+            if (stopped.empty()) continue;
+            const std::string cause = stopped.front().cause.empty() ? "" : ", because " + stopped.front().cause;
             found.push_back(name.empty() ? "Nodes have no zone configured."
-                                         : fmt::format("Queues would stop without the {} {}.", kind, name));
+                                         : fmt::format("Queues would stop without the {} {}{}.", kind, name, cause));
+        }
         return found;
     }
     Found replicas() {
@@ -121,7 +119,8 @@ std::vector<Check> check_up(const wire::ClusterStatusResponse& status, ClusterTi
         {"nodes", "all nodes answer, and all groups have their replicas",
          "start the nodes that are down, and wait for `quern cluster plan` to finish; see docs/runbooks.md",
          cluster.replicas()},
-        {"hosts", "any one machine may fail", "run at least three machines, with `quern cluster set replication=3`",
+        {"hosts", "any one machine may fail",
+         "run at least three working machines, with `quern cluster set replication=3`",
          cluster.needed("host", &metadata::NodeRecord::host)},
         {"zones", "any one zone may fail", "set `zone` in each node.toml, using three different zones",
          cluster.needed("zone", &metadata::NodeRecord::zone)},
@@ -133,7 +132,7 @@ std::vector<Check> check_up(const wire::ClusterStatusResponse& status, ClusterTi
          })},
         {"clocks", "the clocks agree", "run chrony on each machine", cluster.problems({"clock_off"})},
         {"sync_time", "the disks are fast enough", "give the node a dedicated or faster disk",
-         cluster.problems({"disk_slow"})},
+         cluster.problems({"disk_stuck", "disk_slow"})},
         {"disk_space", "the disks have enough free space", "see `quern disk`",
          cluster.problems({"disk_full", "disk_filling"})},
         {"durability", "no data directory is on tmpfs or ramfs", "move `data` to a disk, one node at a time",

@@ -8,7 +8,7 @@ namespace quern::cli {
 struct StopTurn {
     std::string wait_for;       // empty: they may stop, once they have the reservation
     bool are_down = false;      // they do not answer, so they need none
-    bool stops_queues = false;  // a group has no majority without them, however long they wait
+    bool stops_queues = false;  // a group has no majority without them
     // Set if all nodes want to stop. From then on they may, since the one that went first will not come back.
     std::optional<ClusterTime> all_stop_at{};
     std::string warning{};  // names expired certificates

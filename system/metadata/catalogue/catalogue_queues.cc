@@ -187,11 +187,14 @@ CatalogueState::Result CatalogueState::run(const CreateQueue& command, UserId pr
     const bool undropped = older != deleting.end() && older->first == command.name;
     if (undropped && !PLANTED(successor_before_drop)) return queues.at(older->second);
     QUERN_ASSERT(!groups_by_load.empty());
+    const auto working = std::ranges::find_if(groups_by_load, [&](const auto& group) {
+        return settings.level < evidence_level || !std::ranges::binary_search(command.avoided, group.second);
+    });
     QueueRecord record{.id = PLANTED(queue_id_reused) && !queues.empty()
                                  ? std::next(queues.begin(), std::ssize(queues) - 1)->first.next()
                                  : QueueId(version.value + 1),
                        .name = command.name,
-                       .group = groups_by_load.begin()->second,
+                       .group = (working != groups_by_load.end() ? working : groups_by_load.begin())->second,
                        .attributes = command.attributes,
                        .tags = command.tags,
                        .version = version.next(),

@@ -22,6 +22,7 @@ namespace quern::metadata {
 struct NodeReport {
     int64_t silent_ms = 0;  // 0: it answers; otherwise for how long no node has heard it
     bool has_room = true;   // for further replicas
+    bool writes = true;     // its disk is not stuck
     bool operator==(const NodeReport&) const = default;
 };
 

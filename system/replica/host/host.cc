@@ -109,7 +109,7 @@ ReplicaHost::Impl::Impl(Env& env, HostOptions options, Callback<void(const Error
       reclaimer_(*this, options_, groups_),
       scrubber_(*this, groups_, options_.scrub),
       loss_repair_(*this, groups_),
-      reporter_(*this, options_, groups_, links_, membership_, scrubber_),
+      reporter_(*this, options_, groups_, links_, membership_, scrubber_, turn_.disk()),
       couriers_(env, options_.self, groups_, membership_.calls()),
       requests_(*this, options_, groups_, turn_, links_, snapshots_, membership_, reporter_, couriers_),
       port_(env, options_, membership_.view(), requests_,
@@ -136,6 +136,7 @@ void ReplicaHost::Impl::opened(std::unique_ptr<storage::NodeStorage> storage, Ca
     turn_.set_log([this](std::vector<storage::GroupChange> changes, Callback<void(Result<void>)> durable) {
         storage_->write(std::move(changes), std::move(durable));
     });
+    turn_.disk().set_test_write([this](Callback<void()> done) { storage_->probe(std::move(done)); });
     Result<void> listening = port_.open();
     if (!listening) return ready(std::move(listening));
     std::vector<storage::RecoveredGroup> recovered = storage_->take_recovered();
@@ -160,7 +161,7 @@ void ReplicaHost::Impl::every_ping() {
     links_.ping();
     membership_.every_ping();
     leadership_.inject_transfer();
-    leadership_.hand_over_if_disk_fails(storage_->holds_writes() || turn_.disk_is_stuck());
+    leadership_.hand_over_if_disk_fails(storage_->holds_writes() || turn_.disk().is_stuck());
     leadership_.move_to_best_connected();
     leadership_.hand_over_if_time_lacks();
     leadership_.adapt_elections();
@@ -256,6 +257,17 @@ CopyState ReplicaHost::copy_state(GroupId group, NodeId peer) const {
     return impl_->snapshots_.copy_state(group, peer);
 }
 const storage::NodeStorage* ReplicaHost::node_storage() const { return impl_->storage_.get(); }
+
+void ReplicaHost::ask_status(NodeId node, Callback<void(Result<wire::QueryReply>)> done) {
+    if (node == self())
+        return requests().query(wire::GroupStatus{},
+                                [done = std::move(done)](wire::QueryReply reply) mutable { done(std::move(reply)); });
+    impl_->links_.ask(node, wire::FrameKind::query, wire::encode(wire::Query(wire::GroupStatus{})),
+                      env().clock.now() + env().tuning.node_answer_patience,
+                      [done = std::move(done)](const Result<wire::Frame>& frame) mutable {
+                          done(frame.and_then(wire::decode_query_reply));
+                      });
+}
 
 void ReplicaHost::keys_changed(bool fewer) {
     impl_->links_.keys_changed(fewer);

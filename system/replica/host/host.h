@@ -42,6 +42,7 @@ class NodeStorage;
 }
 namespace wire {
 struct Leading;
+struct QueryReply;
 }
 }  // namespace quern
 
@@ -103,6 +104,8 @@ public:
     // True if the links to all peers are up.
     bool is_connected() const;
     bool is_ready(NodeId peer) const;
+    // Asks a node, which may be this one, for the status of its groups. `done` runs from the loop.
+    void ask_status(NodeId node, Callback<void(Result<wire::QueryReply>)> done);
     const QueueService* data(GroupId group) const;
     CopyState copy_state(GroupId group, NodeId peer) const;
     const storage::NodeStorage* node_storage() const;

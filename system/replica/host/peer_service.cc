@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "system/base/planted/planted_bug.h"
+
 namespace quern::replica {
 
 namespace {
@@ -54,15 +56,17 @@ void PeerService::receive_raft(std::vector<wire::RaftMessage> messages) {
 }
 
 wire::Pong PeerService::answer_ping(const wire::Ping& ping) const {
+    const metadata::Impairments impairments = reporter_.health().impairments();
     return {.sent = ping.sent,
             .wall = host_.env().clock.wall(),
             .reaches = links_.reachability().reached(host_.env().clock.now()),
             .room = told_room(),
             .lacks_time = links_.lacks_time(host_.self()),
             .level = options_.level_max,
-            .ready = groups_.all_follow(),
+            .ready = groups_.all_follow() && (impairments & metadata::impairment::disk_stuck) == 0,
             .messages_max = groups_.message_room().max(),
-            .messages_held = groups_.message_room().held()};
+            .messages_held = groups_.message_room().held(),
+            .impairments = impairments};
 }
 
 // Returns the room that is reported to other nodes. It is zero only for a full disk, or memory far beyond its limit:
@@ -91,6 +95,12 @@ void PeerService::repair(const wire::RepairRequest& request, RepairServer::Answe
 }
 
 void PeerService::query(wire::Query query, QueryDone done) {
+    if (const auto* status = std::get_if<wire::GroupStatus>(&query); status != nullptr && !status->load_alone)
+        return answer_status(status->look, std::move(done));
+    if (auto* change = std::get_if<wire::Change>(&query); change != nullptr && host_.level() >= evidence_level) {
+        if (auto* create = std::get_if<metadata::CreateQueue>(&change->command.operation))
+            create->avoided = reporter_.health().groups_to_avoid();
+    }
     const auto* watch = std::get_if<wire::Watch>(&query);
     if (watch != nullptr && (watch->balancer || watch->has_couriers)) {
         done = guard_.wrap([this, balancer = watch->balancer, run = std::move(done)](wire::QueryReply read) mutable {
@@ -127,21 +137,28 @@ void PeerService::change(wire::Query asked, const Endpoint& from, QueryDone done
           }));
 }
 
+void PeerService::answer_status(std::shared_ptr<const metadata::Look> look, QueryDone done) {
+    turn_.disk().confirm(
+        guard_.wrap([this, look = std::move(look), done = std::move(done)](metadata::Impairments of_disk) mutable {
+            wire::GroupStatusAnswer status = groups_.status();
+            membership_.describe(status);
+            status.evidence = reporter_.health().evidence();
+            if (!PLANTED(disk_taken_on_trust)) status.evidence->impairments |= of_disk;
+            if (look != nullptr) status.report = std::make_shared<metadata::HealthReport>(reporter_.report(*look));
+            wire::QueryReply reply = own_reply();
+            reply.answer = std::move(status);
+            done(std::move(reply));
+        }));
+}
+
 // Returns the answer, unless the query is for the catalogue on this node.
 std::optional<wire::QueryReply> PeerService::answer_here(const wire::Query& query) {
     if (const auto* transfer = std::get_if<wire::TransferLeader>(&query)) return transfer_leader(*transfer);
     wire::QueryReply reply = own_reply();
-    if (const auto* asked = std::get_if<wire::GroupStatus>(&query)) {
+    if (std::holds_alternative<wire::GroupStatus>(query)) {
         wire::GroupStatusAnswer status;
-        if (asked->load_alone) {
-            // The planner gives nothing to a node that does not report.
-            if (!turn_.disk_is_stuck()) status.load = membership_.meter().report();
-        } else {
-            status = groups_.status();
-            membership_.describe(status);
-            if (asked->look != nullptr)
-                status.report = std::make_shared<metadata::HealthReport>(reporter_.report(*asked->look));
-        }
+        // The planner gives nothing to a node that does not report.
+        if (!turn_.disk().is_stuck()) status.load = membership_.meter().report();
         reply.answer = std::move(status);
         return reply;
     }

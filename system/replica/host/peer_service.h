@@ -53,6 +53,7 @@ public:
 private:
     GroupReplica* started_replica(GroupId group) const;
     std::optional<wire::QueryReply> answer_here(const wire::Query& query);
+    void answer_status(std::shared_ptr<const metadata::Look> look, QueryDone done);
     wire::QueryReply own_reply() const;
     wire::QueryReply transfer_leader(const wire::TransferLeader& transfer);
     Room told_room() const;

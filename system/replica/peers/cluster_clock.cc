@@ -62,6 +62,15 @@ std::optional<int64_t> ClusterClock::agreed_offset(const std::vector<NodeId>& vo
     return low + (high - low) / 2;
 }
 
+bool ClusterClock::own_clock_agrees(Instant now) const {
+    const std::optional<int64_t> agreed = agreed_offset(now);
+    if (!agreed || !samples_.contains(self_)) return false;
+    if (std::ranges::count(voters_, self_) + std::ranges::count(next_voters_, self_) == 0) return true;
+    const Sample& own = samples_.at(self_);
+    const int64_t widen = (now - own.taken).ns / 1'000'000 * options_.drift_ppm;
+    return own.low_ns - widen <= *agreed && *agreed <= own.high_ns + widen;
+}
+
 std::optional<ClusterTime> ClusterClock::shown_time(Instant now) const {
     const std::optional<int64_t> agreed = agreed_offset(now);
     if (!agreed && !offset_) return std::nullopt;

@@ -40,6 +40,8 @@ public:
     std::optional<ClusterTime> time(Instant now);
     // True if time() would return a time.
     bool knows_time(Instant now) const { return holds_over(now) || agreed_offset(now).has_value(); }
+    // True if a majority of clocks agrees now, and this node's is one of them if it counts.
+    bool own_clock_agrees(Instant now) const;
     // Returns when cluster time will reach `time`, as far as is known. Returns `now` if it has, or if nothing is known.
     Instant instant_of(ClusterTime time, Instant now);
 

@@ -111,7 +111,9 @@ void PeerLinks::on_pong(NodeId node, Instant sent, wire::Pong pong) {
     Peer& peer = peers_.at(node);
     peer.room = pong.room;
     peer.memory.on_report({pong.messages_max, pong.messages_held}, handler_.own_memory());
-    peer.lacks_time = pong.lacks_time;
+    // Earlier releases report only these two.
+    peer.impairments = pong.impairments | (pong.lacks_time ? metadata::impairment::no_time : 0) |
+                       (pong.room.disk_bytes == 0 ? metadata::impairment::disk_full : 0);
     peer.ready = pong.ready;
     peer.answers.add(now - sent, now);
     reachability_.on_pong(node, std::move(pong.reaches), now);
@@ -194,7 +196,7 @@ std::pair<uint32_t, Instant> PeerLinks::level(NodeId node) const {
 }
 
 bool PeerLinks::lacks_time(NodeId node) const {
-    if (node != options_.self) return has(node) && peers_.at(node).lacks_time;
+    if (node != options_.self) return (impairments(node) & metadata::impairment::no_time) != 0;
     const Instant now = env_.clock.now();
     return without_time_since_ && now - *without_time_since_ > ping_patience() && !clock_.knows_time(now);
 }
@@ -247,7 +249,7 @@ void PeerLinks::on_link_down(link::Link& link, const Error& reason) {
     for (auto& [id, peer] : peers_) {
         if (peer.link.get() != &link) continue;
         peer.room = {};
-        peer.lacks_time = false;
+        peer.impairments = 0;
         peer.level = 0;
         peer.refused = reason.code == ErrorCode::connection_refused;
         reachability_.link_down(id);

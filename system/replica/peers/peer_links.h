@@ -106,6 +106,8 @@ public:
     bool is_ready(NodeId peer) const {
         return has(peer) && reachability_.reaches(peer, env_.clock.now()) && peers_.at(peer).ready;
     }
+    // Returns what the peer said of itself in its last pong.
+    metadata::Impairments impairments(NodeId peer) const { return has(peer) ? peers_.at(peer).impairments : 0; }
     // Returns the highest level that the peer can work at, and since when its link is up. Level 0: it has not answered.
     std::pair<uint32_t, Instant> level(NodeId peer) const;
     const Reachability& reachability() const { return reachability_; }
@@ -132,7 +134,7 @@ private:
         std::unique_ptr<link::Link> link{};
         Room room{};
         PeerMemory memory{};
-        bool lacks_time = false;
+        metadata::Impairments impairments = 0;
         bool ready = false;
         uint32_t level = 0;
         Instant up_since{};

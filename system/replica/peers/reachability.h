@@ -29,6 +29,8 @@ public:
     bool reaches(NodeId node, Instant now) const;
     // Returns all peers that this node reaches, sorted.
     std::vector<NodeId> reached(Instant now) const;
+    // Returns whom a peer that this node reaches has last said that it reaches.
+    const std::vector<NodeId>& reached_by(NodeId peer) const { return peers_.at(peer).reaches; }
     // Returns how many of the voters `node` can talk to, in both directions. For a node may be able to dial another
     // that cannot dial back; then its appends arrive, but the answers need a relay.
     size_t voters_in_reach(const std::vector<NodeId>& voters, NodeId node, Instant now) const;

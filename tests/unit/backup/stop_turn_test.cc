@@ -93,7 +93,7 @@ TEST_F(StopTurns, a_catalogue_leader_of_the_first_release_is_judged_without_sett
     EXPECT_TRUE(may(2));
     status.observation = nullptr;  // the balancer is of the first release, too
     EXPECT_TRUE(may(2));
-    status.groups[0].replicas[2].reachable = false;
+    status.nodes[2].reachable = status.groups[0].replicas[2].reachable = false;
     EXPECT_EQ(turn(2).wait_for, "node 3 is down or behind, so group 0 would stop");
     status.groups[0].leader = {};
     EXPECT_EQ(turn(3).wait_for, "the catalogue has no leader");

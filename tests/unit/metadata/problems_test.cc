@@ -14,6 +14,10 @@ struct Problems : testing::Test {
     }
     std::string said() const { return health_sentence(survey, find_problems(survey)); }
     HealthReport& second() { return survey.reports[1]; }
+    void fill_disk(uint32_t node) {
+        survey.reports[node - 1].disk_state = 2;
+        survey.groups[1].impaired[NodeId(node)] = impairment::disk_full;
+    }
 
     const Nodes all = {NodeId(1), NodeId(2), NodeId(3)};
     const std::string healthy = "Healthy. Any one of the 3 nodes may fail.";
@@ -58,15 +62,15 @@ TEST_F(Problems, a_disk_that_fills_up_is_shown_with_the_share_of_the_node) {
 TEST_F(Problems, a_group_without_a_majority_has_stopped_though_it_names_a_leader) {
     survey.reports.resize(1);
     survey.reports[0].replicas = {{GroupId(7), 3}};
-    survey.groups[1].absent = {NodeId(2), NodeId(3)};
+    survey.groups[1].impaired = {{NodeId(2), impairment::silent}, {NodeId(3), impairment::disk_stuck}};
     EXPECT_EQ(said(), "3 queues are unavailable: group 7 has no majority without nodes 2, 3.");
     EXPECT_TRUE(find_problems(survey).front().urgent);
 }
 
 TEST_F(Problems, a_cluster_is_not_healthy_unless_it_can_spare_each_node) {
-    survey.groups[1].absent = {NodeId(3)};
+    survey.groups[1].impaired = {{NodeId(3), impairment::no_leader}};
     EXPECT_EQ(said(), "A replica of group 7 has no contact with its leader.");
-    survey.groups[1].moves = true;
+    survey.groups[1].target = all;
     EXPECT_EQ(said(), "Working, but queues would stop without any of nodes 1, 2.");
     survey.groups[1] = {GroupId(7), {NodeId(2)}, {}, true};
     EXPECT_EQ(said(), "Working, but queues would stop without node 2.");
@@ -97,12 +101,12 @@ TEST_F(Problems, sends_are_refused_if_the_leader_or_a_majority_is_full) {
     const auto service = [this] { return service_of(survey, find_problems(survey)); };
     survey.groups[1].leader = NodeId(1);
     EXPECT_EQ(service(), Service::normal);
-    second().disk_state = 2;
+    fill_disk(2);
     EXPECT_EQ(service(), Service::degraded);
     survey.groups[1].leader = NodeId(2);
     EXPECT_EQ(service(), Service::refusing_sends);
     survey.groups[1].leader = NodeId(1);
-    survey.reports[2].disk_state = 2;
+    fill_disk(3);
     survey.groups.push_back({GroupId(8), {NodeId(1)}, {}, true});
     EXPECT_EQ(service(), Service::refusing_sends);
     EXPECT_TRUE(said().starts_with("Sends to the queues of group 7 are refused: the disks of nodes 2, 3 are full."));
@@ -110,16 +114,16 @@ TEST_F(Problems, sends_are_refused_if_the_leader_or_a_majority_is_full) {
 
 TEST_F(Problems, sends_are_refused_if_one_replica_is_full_and_another_absent) {
     survey.groups[1].leader = NodeId(1);
-    survey.groups[1].absent = {NodeId(3)};
+    survey.groups[1].impaired = {{NodeId(3), impairment::no_leader}};
     EXPECT_NE(service_of(survey, find_problems(survey)), Service::refusing_sends);
-    second().disk_state = 2;
+    fill_disk(2);
     EXPECT_EQ(service_of(survey, find_problems(survey)), Service::refusing_sends);
 }
 
 TEST_F(Problems, deleting_messages_is_advised_only_if_they_take_a_useful_share) {
     survey.groups[1].leader = NodeId(2);
     survey.reports[0].message_bytes = 1'000'000;  // its disk is not full
-    second().disk_state = 2;
+    fill_disk(2);
     second().log_bytes = 500;
     second().free_bytes = 400;
     second().message_bytes = 100;
@@ -138,7 +142,7 @@ TEST_F(Problems, a_queue_is_called_full_only_at_its_own_limits) {
     };
     EXPECT_EQ(text_for(Shortage::not_reported), "jobs is full: 2 send attempts refused in 5 min.");
     EXPECT_EQ(said(), healthy);
-    second().disk_state = 2;
+    fill_disk(2);
     EXPECT_EQ(text_for(Shortage::none), "jobs is full: 2 send attempts refused in 5 min.");
     for (const Shortage shortage : {Shortage::disk_full, Shortage::not_reported})
         EXPECT_EQ(text_for(shortage),
@@ -148,7 +152,7 @@ TEST_F(Problems, a_queue_is_called_full_only_at_its_own_limits) {
 TEST_F(Problems, groups_that_wait_for_other_moves_are_not_called_neglected) {
     survey.groups[1].lacks_replicas = true;
     EXPECT_TRUE(said().starts_with("Group 7 has too few replicas; no move has started yet"));
-    survey.groups[0].moves = true;
+    survey.groups[0].target = all;
     EXPECT_TRUE(said().starts_with("Group 7 has too few replicas; 1 move is in flight"));
     survey.moves_in_flight = 2;
     EXPECT_TRUE(said().starts_with("Group 7 has too few replicas; 2 moves are in flight"));

@@ -34,7 +34,12 @@ protected:
         return made;
     }
     std::string needed(std::initializer_list<uint32_t> ready) const {
-        return reason_host_is_needed(view(), NodeId(1), ids(ready));
+        metadata::Survey survey;
+        for (const NodeId node : ids(ready)) survey.evidence[node] = {};
+        for (const metadata::GroupRecord& group : records.groups)
+            survey.groups.push_back(
+                metadata::assess_group(group.id, group.replicas, group.target, NodeId(3), survey.evidence));
+        return reason_host_is_needed(view(), NodeId(1), survey);
     }
     std::string not_drained() const { return reason_host_not_drained(view(), NodeId(1)); }
 
@@ -49,7 +54,7 @@ TEST_F(HostDeparture, nothing_is_promised_without_the_catalogue) {
 TEST_F(HostDeparture, voters_of_the_same_host_do_not_count) {
     add_group({1, 2, 3, 4, 5});
     EXPECT_EQ(needed({2, 3, 4, 5}), "");
-    EXPECT_EQ(needed({2, 3, 4}), "group 1 would have only 2 of its 5 voters");
+    EXPECT_EQ(needed({2, 3, 4}), "group 1 would have only 2 of its 5 voters: node 5 is down or behind");
 }
 
 TEST_F(HostDeparture, groups_of_the_other_nodes_count_and_those_of_other_hosts_do_not) {

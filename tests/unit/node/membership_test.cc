@@ -127,7 +127,7 @@ TEST_F(Members, a_node_is_safe_to_stop_while_the_others_are_a_majority) {
     EXPECT_EQ(page(1, "/safe-to-stop"), "200 safe to stop\n");
     machine(2).kill();
     world.run_for(Duration::seconds(5));
-    EXPECT_EQ(page(1, "/safe-to-stop"), "503 group 0 would have only 1 of its 3 voters\n");
+    EXPECT_EQ(page(1, "/safe-to-stop"), "503 group 0 would have only 1 of its 3 voters: node 2 is down or behind\n");
     machine(2).start();
     EXPECT_TRUE(until([this] { return page(1, "/safe-to-stop").starts_with("200"); }));
 }

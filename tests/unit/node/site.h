@@ -61,7 +61,13 @@ struct Site {
     // Returns the status and the text of a page of the admin port.
     std::string page(uint32_t number, const std::string& path) {
         node::NodePages pages(machine(number).env(), *cluster.node_on(machine(number)));
-        const auto [status, type, headers, text] = pages.page(path).value();
+        http::Request request;
+        request.method = "GET";
+        request.path = path;
+        std::optional<http::Response> response;
+        pages.answer(std::move(request), {}, [&response](http::Response given) { response = std::move(given); });
+        until([&response] { return response.has_value(); });
+        const auto [status, type, headers, text] = response.value();
         return fmt::format("{} {}", status, text);
     }
     bool drained(uint32_t number) {

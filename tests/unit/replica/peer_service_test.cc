@@ -16,7 +16,9 @@ struct PeerServiceTest : NodeParts {
         snapshots.emplace(env, parts->links, NodeId(1), Duration::seconds(1));
         membership.emplace(*parts, parts->options, parts->groups, parts->links, *snapshots, [] {});
         scrubber.emplace(*parts, parts->groups, parts->options.scrub);
-        reporter.emplace(*parts, parts->options, parts->groups, parts->links, *membership, *scrubber);
+        reporter.emplace(*parts, parts->options, parts->groups, parts->links, *membership, *scrubber,
+                         parts->turn.disk());
+        parts->turn.disk().set_test_write([this](Callback<void()> done) { parts->storage().probe(std::move(done)); });
         couriers.emplace(env, parts->options.self, parts->groups, membership->calls());
         service.emplace(*parts, parts->options, parts->groups, parts->turn, parts->links, *snapshots, *membership,
                         *reporter, *couriers);

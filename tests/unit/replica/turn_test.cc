@@ -135,14 +135,14 @@ TEST_F(TurnTest, a_disk_is_stuck_whose_oldest_write_takes_more_than_three_second
     wait();
     world.run_for(Duration::milliseconds(2'980));
     propose(2, 10);
-    EXPECT_FALSE(parts->turn.disk_is_stuck());
+    EXPECT_FALSE(parts->turn.disk().is_stuck());
     world.run_for(Duration::milliseconds(20));
-    EXPECT_TRUE(parts->turn.disk_is_stuck());
+    EXPECT_TRUE(parts->turn.disk().is_stuck());
     const Gauge& told = parts->env().metrics.gauge("disk_stuck");
     EXPECT_EQ(told.value, 1);
     disk.end_all({});
     wait();
-    EXPECT_FALSE(parts->turn.disk_is_stuck());
+    EXPECT_FALSE(parts->turn.disk().is_stuck());
     EXPECT_EQ(told.value, 0);
 }
 

@@ -4,21 +4,19 @@
 #include <fmt/ranges.h>
 
 #include "system/base/number_text.h"
-#include "system/base/tuning.h"
 #include "system/base/version.h"
-#include "system/metadata/majority.h"
-#include "system/metadata/replica_count.h"
 
 namespace quern::replica {
 
 Reporter::Reporter(GroupHost& host, const HostOptions& options, HostedGroups& groups, PeerLinks& links,
-                   Membership& membership, const Scrubber& scrubber)
+                   Membership& membership, const Scrubber& scrubber, DiskProgress& disk)
     : host_(host),
       options_(options),
       groups_(groups),
       links_(links),
       view_(membership.view()),
       scrubber_(scrubber),
+      health_(host, groups, links, membership.view(), disk),
       names_(host.env(), groups, membership.calls()),
       queues_(groups, names_),
       begun_(host.env().clock.now()),
@@ -32,17 +30,12 @@ ClusterTime Reporter::time() const {
     return links_.clock().shown_time(clock.now()).value_or(ClusterTime{clock.wall().earliest.ns / 1'000'000});
 }
 
-// A node to which this one needs no link is not judged.
-bool Reporter::is_silent(NodeId node) const {
-    const Instant now = host_.env().clock.now();
-    return links_.has(node) && !links_.reachability().reaches(node, now) && !links_.reachability().relay_to(node, now);
-}
-
 metadata::Nodes Reporter::silent_nodes() const {
     using State = metadata::NodeStateKind;
     metadata::Nodes silent;
     for (const auto& [id, node] : view_.nodes()) {
-        if ((node.state == State::active || node.state == State::draining) && is_silent(id)) silent.push_back(id);
+        if ((node.state == State::active || node.state == State::draining) && health_.is_silent(id))
+            silent.push_back(id);
         const auto needs_it = [lost = id](const auto& group) { return metadata::has(group.second.replicas, lost); };
         if (node.state == State::lost && std::ranges::any_of(view_.groups(), needs_it)) silent.push_back(id);
     }
@@ -101,19 +94,13 @@ bool Reporter::is_without_time() const {
 
 std::string Reporter::refusals() const {
     metadata::Shortage shortage = shortage_;
-    for (const auto& [id, record] : view_.groups()) {
-        if (record.has_ended() || record.replicas.empty()) continue;
-        const auto is_half = [&voters = record.replicas](const auto& holds) {
-            return metadata::blocks_majority(static_cast<size_t>(std::ranges::count_if(voters, holds)), voters.size());
-        };
-        if (is_half([this](NodeId node) { return is_silent(node); }))
-            return fmt::format("some queues are unavailable because group {} has no majority", id.value);
-        if (id == metadata_group) continue;
-        const GroupReplica* replica = groups_.replica(id);
-        if (replica != nullptr && links_.lacks_time(replica->status().leader))
-            return fmt::format("some queues are unavailable because group {} has no cluster time", id.value);
-        if (is_half([this](NodeId node) { return host_.disk_full(node) || is_silent(node); }))
-            shortage = metadata::Shortage::disk_full;
+    for (const metadata::GroupHealth& group : health_.survey().groups) {
+        if (group.is_stopped())
+            return fmt::format("some queues are unavailable because group {} has no majority", group.id.value);
+        if (group.id == metadata_group) continue;
+        if (group.lacks_time())
+            return fmt::format("some queues are unavailable because group {} has no cluster time", group.id.value);
+        if (group.lacks_space()) shortage = metadata::Shortage::disk_full;
     }
     if (groups_.catalogue().settings().upkeep.restoring.ms != 0) return "queues are closed until a restore is complete";
     if (shortage == metadata::Shortage::none) return {};
@@ -141,7 +128,7 @@ void Reporter::note_events(ClusterTime time) {
             events.add({time, "node_silent", fmt::format("Node {} is silent", node.value)});
     }
     for (const NodeId node : before) {
-        if (links_.has(node) && !is_silent(node))
+        if (links_.has(node) && !health_.is_silent(node))
             events.add({time, "node_back", fmt::format("Node {} answers again", node.value)});
     }
 }
@@ -149,6 +136,7 @@ void Reporter::note_events(ClusterTime time) {
 void Reporter::measure() {
     Env& env = host_.env();
     const Instant now = env.clock.now();
+    health_.every_ping();
     // Pings also go out whenever a link is made.
     if ((now - measured_) * 6 < links_.ping_patience()) return;
     const ClusterTime shown = time();
@@ -212,7 +200,7 @@ void Reporter::describe_upkeep(metadata::HealthReport& report) const {
     report.data_in_memory = env.metrics.gauge_value("data_in_memory");
     report.certificate_reload_failed = env.metrics.gauge_value("certificate_reload_failed");
     report.peers_unreached = std::ranges::count_if(links_.nodes(), [&](NodeId node) {
-        return !links_.reachability().reaches(node, env.clock.now()) && !is_silent(node);
+        return !links_.reachability().reaches(node, env.clock.now()) && !health_.is_silent(node);
     });
     report.scrub_interval_ms = options_.scrub.interval.to_milliseconds();
     report.scrub_finished_ms = scrubber_.finished_ms() / 1000 * 1000;
@@ -230,8 +218,8 @@ metadata::HealthReport Reporter::report(const metadata::Look& look) {
     report.delayed = static_cast<int64_t>(messages.delayed);
     describe_disk(report);
     describe_upkeep(report);
-    if (env.metrics.gauge_value("disk_stuck") != 0)
-        report.sync_p99_us = std::max(report.sync_p99_us, env.tuning.stuck_disk_patience.ns / 1000);
+    report.disk_stuck_ms = health_.disk().stuck_for().to_milliseconds();
+    report.sync_p99_us = std::max(report.sync_p99_us, report.disk_stuck_ms * 1000);
     const WallReading wall = env.clock.wall();
     report.clock_allowed_us = (wall.latest - wall.earliest).ns / 2000;
     report.lacks_time = links_.lacks_time(host_.self()) ? 1 : 0;
@@ -241,47 +229,18 @@ metadata::HealthReport Reporter::report(const metadata::Look& look) {
         report.replicas.push_back(
             {id, data == nullptr ? 0 : static_cast<int64_t>(data->state().queue_count()), known.entries_per_second});
     }
-    report.needed = reason_needed().empty() ? 0 : 1;
+    report.needed = metadata::groups_stopped_by(health_.survey(), {host_.self()}).empty() ? 0 : 1;
     report.queues = queues_.report(look, now, time());
     report.events = groups_.traffic().events.find(look);
     return report;
 }
 
-std::string Reporter::reason_needed() const {
-    for (const auto& [id, group] : groups_.replicas()) {
-        if (!group->started()) continue;
-        const raft::Configuration& members = group->configuration();
-        for (const std::vector<NodeId>* voters : {&members.voters, &members.voters_old}) {
-            if (!raft::contains(*voters, host_.self())) continue;
-            const auto others = std::ranges::count_if(
-                *voters, [&](NodeId voter) { return voter != host_.self() && links_.is_ready(voter); });
-            if (static_cast<size_t>(others) > voters->size() / 2) continue;
-            return fmt::format("group {} would have only {} of its {} voters", id.value, others, voters->size());
-        }
-    }
-    return {};
-}
-
 metadata::Survey Reporter::survey() {
-    metadata::Survey survey{time(), {}, silent_nodes(), {report({})}, groups_.catalogue().settings().upkeep};
-    const bool has_settings = groups_.catalogue().bootstrapped();
-    for (const auto& [id, record] : view_.groups()) {
-        if (record.has_ended()) continue;
-        metadata::GroupHealth group{id, record.replicas};
-        const GroupReplica* replica = metadata::has(record.wanted(), host_.self()) ? groups_.replica(id) : nullptr;
-        group.has_leader =
-            replica == nullptr || !replica->started() || replica->status().joining || replica->status().leader;
-        group.moves = !record.target.empty();
-        group.lacks_replicas =
-            has_settings && metadata::lacks_replicas(groups_.catalogue().settings(), id, record.replicas.size());
-        for (const NodeId node : record.replicas) {
-            const bool is_lost =
-                view_.node(node) != nullptr && view_.node(node)->state == metadata::NodeStateKind::lost;
-            if (is_lost || is_silent(node)) group.absent.push_back(node);
-            group.lacks_replicas = group.lacks_replicas || is_lost;
-        }
-        survey.groups.push_back(std::move(group));
-    }
+    metadata::Survey survey = health_.survey();
+    survey.time = time();
+    survey.silent = silent_nodes();
+    survey.reports = {report({})};
+    survey.upkeep = groups_.catalogue().settings().upkeep;
     return survey;
 }
 

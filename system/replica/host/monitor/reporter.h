@@ -4,6 +4,7 @@
 
 #include "system/metadata/problems.h"
 #include "system/replica/host/membership/membership.h"
+#include "system/replica/host/monitor/node_health.h"
 #include "system/replica/host/monitor/node_history.h"
 #include "system/replica/host/monitor/queue_watch.h"
 #include "system/replica/host/scrubber.h"
@@ -14,14 +15,13 @@ class Reporter {
 public:
     // All arguments outlive this object.
     Reporter(GroupHost& host, const HostOptions& options, HostedGroups& groups, PeerLinks& links,
-             Membership& membership, const Scrubber& scrubber);
+             Membership& membership, const Scrubber& scrubber, DiskProgress& disk);
 
     void measure();
     metadata::HealthReport report(const metadata::Look& look);
     // Returns what this node knows of the cluster without asking anybody.
     metadata::Survey survey();
-    // Names a group that would have no majority of ready voters without this node; empty if there is none.
-    std::string reason_needed() const;
+    NodeHealth& health() { return health_; }
     // Says which requests the cluster refuses now, as far as this node knows; empty if none.
     std::string refusals() const;
     // True if neither this node nor the leader of any of its data groups has a cluster time.
@@ -34,7 +34,6 @@ private:
         LogIndex applied{};
         int64_t entries_per_second = 0;
     };
-    bool is_silent(NodeId node) const;
     metadata::Nodes silent_nodes() const;
     queue::MessageCounts led_messages() const;
     void measure_groups(Duration since, ClusterTime time);
@@ -49,6 +48,7 @@ private:
     PeerLinks& links_;
     const ClusterView& view_;
     const Scrubber& scrubber_;
+    NodeHealth health_;
     QueueNames names_;
     QueueWatch queues_;
     NodeHistory history_;

@@ -74,28 +74,14 @@ void Turn::Write::add(Write other) {
 
 void Turn::write(Write write) {
     QUERN_ASSERT(write.changes.size() == write.completions.size());
-    writes_begun_.push_back(env_.clock.now());
+    disk_.write_begun();
     write_log_(std::move(write.changes),
                guard_.wrap([this, completions = std::move(write.completions)](Result<void> written) mutable {
-                   QUERN_ASSERT(!writes_begun_.empty());
-                   sync_times_.record(env_.clock.now() - writes_begun_.front());
-                   writes_begun_.pop_front();
+                   disk_.write_ended();
                    if (!written) return failed_(written.error());
                    for (Completion& completion : completions) completion.group->persisted(completion);
                    schedule_flush();
                }));
-}
-
-bool Turn::disk_is_stuck() {
-    const bool stuck =
-        !writes_begun_.empty() && env_.clock.now() - writes_begun_.front() > env_.tuning.stuck_disk_patience;
-    if (std::exchange(was_stuck_, stuck) != stuck) {
-        env_.log.write(LogLevel::warning, {"host", "disk_state"},
-                       stuck ? "the disk has not finished a write for 3 s; this node cannot acknowledge anything"
-                             : "the disk is completing writes again");
-        env_.metrics.gauge("disk_stuck").set(stuck ? 1 : 0);
-    }
-    return stuck;
 }
 
 }  // namespace quern::replica

@@ -3,11 +3,11 @@
 // time. Large payloads get a write of their own, so that no other group waits for them.
 #pragma once
 
-#include <deque>
 #include <vector>
 
 #include "system/base/open_work.h"
 #include "system/replica/group/group_replica.h"
+#include "system/replica/host/registry/disk_progress.h"
 
 namespace quern::replica {
 
@@ -15,7 +15,7 @@ class Turn {
 public:
     // `failed` runs when a write has failed.
     Turn(Env& env, Outbox& outbox, Callback<void(const Error&)> failed)
-        : env_(env), outbox_(outbox), failed_(std::move(failed)), sync_times_(env.metrics.histogram("sync_seconds")) {}
+        : env_(env), outbox_(outbox), failed_(std::move(failed)), disk_(env) {}
     // `write` makes changes of the groups' logs durable, as NodeStorage::write() does. Must be called before the first
     // group is dirty.
     using WriteLog = Callback<void(std::vector<storage::GroupChange>, Callback<void(Result<void>)>)>;
@@ -28,11 +28,9 @@ public:
     // Stops the node's work: nothing is written, sent or applied any more.
     void stop() { stopped_ = true; }
     bool stopped() const { return stopped_; }
-    // True if a write has been under way for more than three seconds. When that begins or ends, it is logged and the
-    // metric disk_stuck changes.
-    bool disk_is_stuck();
+    DiskProgress& disk() { return disk_; }
 
-    void list_work(OpenWork& work) const { work.add("writes of the log", writes_begun_.size()); }
+    void list_work(OpenWork& work) const { disk_.list_work(work); }
 
 private:
     struct Write {
@@ -48,14 +46,12 @@ private:
     Env& env_;
     Outbox& outbox_;
     Callback<void(const Error&)> failed_;
-    TimeBuckets& sync_times_;
+    DiskProgress disk_;
     WriteLog write_log_;
     std::vector<GroupReplica*> dirty_;
     std::vector<GroupReplica*> flushed_;  // always empty; keeps its memory for the next turn
     bool flush_posted_ = false;
     bool stopped_ = false;
-    bool was_stuck_ = false;
-    std::deque<Instant> writes_begun_;  // when writes began; a light one may end before an older one
     LifeGuard guard_;
 };
 

@@ -1,0 +1,68 @@
+// What a cluster of whole nodes says of its health is true.
+#include "tests/unit/node/site.h"
+
+namespace quern::sim::site {
+namespace {
+
+struct Verdicts : testing::Test, Site {
+    explicit Verdicts(const ClusterShape& shape = {.balancers = 0}) : Site(shape) {}
+    void SetUp() override {
+        ASSERT_TRUE(settle());
+        world.run_for(Duration::seconds(10));
+    }
+    wire::ClusterStatusResponse status() {
+        const auto look = std::make_shared<metadata::Look>(metadata::Look{.events_max = 100});
+        return std::get<wire::ClusterStatusResponse>(ask("", wire::ClusterStatusRequest{look}).body);
+    }
+    std::string problem(const std::string& code) {
+        const auto seen = status().observation;
+        const auto found = std::ranges::find(seen->problems, code, &metadata::Problem::code);
+        return found == seen->problems.end() ? "" : found->text;
+    }
+    void expect_only_third_may_stop(const std::string& cause) {
+        for (const char* path : {"/safe-to-stop", "/host/safe-to-stop"}) {
+            EXPECT_EQ(page(1, path), "503 group 0 would have only 1 of its 3 voters: " + cause + "\n");
+            EXPECT_EQ(page(3, path), "200 safe to stop\n");
+        }
+        EXPECT_EQ(status().observation->needed, metadata::Nodes({NodeId(1), NodeId(2)}));
+    }
+};
+
+TEST_F(Verdicts, a_disk_that_hangs_is_found_in_an_idle_cluster) {
+    machine(3).disk().set_stuck(true);
+    EXPECT_FALSE(status().healthy);
+    world.run_for(Duration::seconds(30));
+    expect_only_third_may_stop("the disk of node 3 hangs");
+    EXPECT_TRUE(problem("disk_stuck").starts_with("Node 3's disk has hung for 30 s")) << problem("disk_stuck");
+    EXPECT_EQ(page(3, "/ready"), "503 storage: the disk completes no writes\n");
+    machine(3).disk().set_stuck(false);
+    world.run_for(Duration::seconds(3));
+    EXPECT_TRUE(status().healthy);
+    EXPECT_EQ(page(1, "/safe-to-stop"), "200 safe to stop\n");
+}
+
+TEST_F(Verdicts, a_full_node_does_not_count) {
+    machine(3).disk().set_full(true);
+    world.run_for(Duration::seconds(15));
+    expect_only_third_may_stop("the disk of node 3 is full");
+}
+
+TEST_F(Verdicts, a_node_with_a_wrong_clock_does_not_count) {
+    machine(3).clock().jump_wall(Duration::seconds(5));
+    world.run_for(Duration::seconds(3));
+    expect_only_third_may_stop("the clock of node 3 agrees with no majority");
+}
+
+struct SingleReplicas : Verdicts {
+    SingleReplicas() : Verdicts({.balancers = 0, .data_groups = 3, .replication = 1}) {}
+};
+
+TEST_F(SingleReplicas, new_queues_avoid_a_group_that_has_stopped) {
+    machine(3).kill();
+    world.run_for(Duration::seconds(5));
+    ASSERT_NE(problem("group_stopped"), "");
+    send_messages();
+}
+
+}  // namespace
+}  // namespace quern::sim::site
