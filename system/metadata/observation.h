@@ -81,6 +81,8 @@ struct QueueReport {
     std::vector<ConsumerReport> consumer_list{};
     int64_t shortage = 0;      // a Shortage
     int64_t late_deletes = 0;  // that it ignored in the last 15 minutes, and since it was last changed
+    int64_t stuck = 0;         // dead letters and redriven messages that another queue has not accepted for a while
+    int64_t expired = 0;       // without a receive, in the last hour
 };
 
 struct Event {
@@ -157,6 +159,8 @@ enum class ProblemCode : uint8_t {
     versions_mixed,
     backup_old,
     sends_refused,
+    messages_expired,
+    messages_stuck,
     dead_letters,
     queue_waits,
     late_deletes,

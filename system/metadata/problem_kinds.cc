@@ -32,6 +32,8 @@ constexpr ProblemKind kinds[] = {
     {backup_old, "backup_old", "No backup has completed for twice the planned interval", "0s", false,
      R"(max by (job) (quern_problem{code="backup_old"}) > 0)"},
     {sends_refused, "sends_refused", "A queue is full, and refuses sends", "1m"},
+    {messages_expired, "messages_expired", "Messages reached the end of their retention without being received", "0s"},
+    {messages_stuck, "messages_stuck", "Dead letters or redriven messages cannot reach their queue", "5m"},
     {dead_letters, "dead_letters", "A queue holds dead letters, and some came in the last hour", "5m", false,
      R"(quern_problem{code="dead_letters"} > 0 and on (job) sum by (job) (increase(quern_messages_total{event="dead"}[1h])) > 0)"},
     // The node has waited already, for as long as the queue's tag says.

@@ -264,7 +264,7 @@ Shortage shortage_of(const QueueReport& queue, const Survey& survey) {
 }
 
 void find_of_queue(const QueueReport& queue, Shortage shortage, Findings& findings) {
-    const std::string name = queue.name.account == default_account ? queue.name.name : queue.name.in_full();
+    const std::string name = shown_name(queue.name);
     const auto add = [&](ProblemCode code, const std::string& rest) {
         findings.add(code, name + rest + ".", {}, queue.name);
     };
@@ -276,6 +276,12 @@ void find_of_queue(const QueueReport& queue, Shortage shortage, Findings& findin
         add(ProblemCode::sends_refused, fmt::format(" refuses sends because {}{}", shortage_text(shortage), refused));
         findings.refuses_clients(ProblemCode::sends_refused);
     }
+    if (queue.expired > 0)
+        add(ProblemCode::messages_expired,
+            " had " + counted_text(amount(queue.expired), "message") + " expire unreceived in the last hour");
+    if (queue.stuck > 0)
+        add(ProblemCode::messages_stuck, " has " + counted_text(amount(queue.stuck), "message") +
+                                             " stuck on the way to another queue; `quern explain` says why");
     if (queue.late_deletes > 0) {
         add(ProblemCode::late_deletes, " ignored " + counted_text(amount(queue.late_deletes), "late delete") +
                                            " in 15 min, because consumers outlast the visibility timeout");
@@ -293,6 +299,8 @@ void find_of_queue(const QueueReport& queue, Shortage shortage, Findings& findin
 }
 
 }  // namespace
+
+std::string shown_name(const QueueName& name) { return name.account == default_account ? name.name : name.in_full(); }
 
 std::vector<Problem> find_problems(const Survey& survey) {
     Findings findings;

@@ -24,6 +24,8 @@ std::string alert_rules();
 
 // Returns the queues of all reports, with the parts of each added up, those that wait longest first.
 std::vector<QueueReport> merged_queues(const std::vector<HealthReport>& reports);
+// Returns the name with its account, unless that is the default one.
+std::string shown_name(const QueueName& name);
 // Returns all problems, the worst first.
 std::vector<Problem> find_problems(const Survey& survey);
 // Returns how much of its disk a node's own files take.

@@ -20,13 +20,15 @@ void add_part(QueueReport& sum, const QueueReport& part) {
     // The queue is unserved only while none of its parts hands out anything.
     if (part.ready > 0)
         sum.unserved_ms = sum.ready > 0 ? std::min(sum.unserved_ms, part.unserved_ms) : part.unserved_ms;
-    for (const auto field : {&Q::ready, &Q::leased, &Q::delayed, &Q::bytes, &Q::sent_per_second, &Q::deleted_per_second,
-                             &Q::dead_letters, &Q::dead_letters_new, &Q::refused, &Q::late_deletes}) {
+    for (const auto field :
+         {&Q::ready, &Q::leased, &Q::delayed, &Q::bytes, &Q::sent_per_second, &Q::deleted_per_second, &Q::dead_letters,
+          &Q::dead_letters_new, &Q::refused, &Q::late_deletes, &Q::stuck, &Q::expired}) {
         sum.*field = std::clamp(sum.*field + part.*field, -observed_number_max, observed_number_max);
     }
     for (const auto field : {&Q::oldest_ms, &Q::consumers, &Q::shortage})
         sum.*field = std::max(sum.*field, part.*field);
     sum.consumers_known_ms = std::min(sum.consumers_known_ms, part.consumers_known_ms);
+    sum.unknown = std::min(sum.unknown, part.unknown);
     add_series(sum.series, part.series);
     for (const ConsumerReport& consumer : part.consumer_list) {
         const auto same = std::ranges::find(sum.consumer_list, consumer.name, &ConsumerReport::name);

@@ -84,6 +84,7 @@ void GroupState::Impl::changed(QueueState& queue) {
     excess_schedule_.note(queue.id(), queue.excess_place, deadline<false>(queue));
     due_schedule_.limit_stale(queues.size(), finder<true>());
     excess_schedule_.limit_stale(queues.size(), finder<false>());
+    if (const uint32_t count = queue.take_expired_unreceived(); count > 0) expired_unreceived[queue.id()] += count;
     if (queue.take_became_ready() && !queue.announced) {
         queue.announced = true;
         ready.push_back(queue.id());

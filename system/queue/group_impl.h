@@ -55,6 +55,7 @@ public:
     std::vector<BodyRef> dead;
     std::vector<QueueId> ready;  // each once; QueueState::announced
     std::vector<QueueId> dropped;
+    std::map<QueueId, uint64_t> expired_unreceived;
 
 private:
     Reply apply_to_queue(const Command& command, const uint8_t* payload);

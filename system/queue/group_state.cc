@@ -31,6 +31,10 @@ std::vector<QueueId> GroupState::take_ready_queues() {
 
 std::vector<QueueId> GroupState::take_dropped_queues() { return std::exchange(impl_->dropped, {}); }
 
+std::map<QueueId, uint64_t> GroupState::take_expired_unreceived() {
+    return std::exchange(impl_->expired_unreceived, {});
+}
+
 std::vector<QueueId> GroupState::take_courier_queues() { return impl_->chores.take_news(); }
 const std::set<QueueId>& GroupState::courier_queues() const { return impl_->chores.need_courier(); }
 

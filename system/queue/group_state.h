@@ -65,6 +65,8 @@ public:
     // that were dropped or closed. The leader's driver wakes its long polls with them.
     std::vector<QueueId> take_ready_queues();
     std::vector<QueueId> take_dropped_queues();
+    // Returns how many messages of each queue have expired without a receive since the last call.
+    std::map<QueueId, uint64_t> take_expired_unreceived();
     // Queues that have come to need a courier since the last call.
     std::vector<QueueId> take_courier_queues();
 
@@ -155,6 +157,8 @@ public:
         uint64_t dead_letters = 0;  // at most so many; 0 unless its oldest or its newest message is one
         ClusterTime oldest_sent;
         bool receives_paused = false;
+        uint64_t leaving = 0;  // dead letters and redriven messages that wait for another queue to accept them
+        uint64_t moved = 0;
     };
     std::optional<Summary> summary(QueueId queue) const;  // nothing unless the queue is open
     // Visits the open ones among the next `count_max` queues behind `after`. Returns the last one; 0 if none follows.

@@ -5,15 +5,27 @@ namespace quern::queue {
 
 namespace {
 
+uint64_t leaving_of(const QueueData& data) {
+    if (!data.extras) return 0;
+    const Transfers transfers = data.extras->transfers();
+    if (transfers.redrives.empty()) return transfers.leaving;
+    const Redrive& last = transfers.redrives.back();
+    const bool waits = last.is_active() && last.obstacle != ErrorCode::ok;
+    return std::max(transfers.leaving, waits ? last.to_move - std::min(last.moved, last.to_move) : 0);
+}
+
 GroupState::Summary summary_of(const QueueState& queue, ClusterTime now) {
     const QueueData& data = queue.data();
     const MessageSeq first = data.next_unexpired({}, now);
     const bool holds_dead_letters = data.dead_letters_taken() > 0 && first != no_message &&
                                     (data.mark_of(first).source || data.mark_of(data.next_seq().prev()).source);
-    return {queue.id(), data.counters,
+    return {queue.id(),
+            data.counters,
             holds_dead_letters ? std::min(data.dead_letters_taken(), data.counters.live()) : 0,
             first == no_message ? ClusterTime::never() : ClusterTime{data.table.find(first)->sent_ms},
-            (data.attributes.paused & receives_paused) != 0};
+            (data.attributes.paused & receives_paused) != 0,
+            leaving_of(data),
+            data.extras ? data.extras->moved : 0};
 }
 
 }  // namespace

@@ -30,7 +30,9 @@ constexpr std::array queue_numbers = {&QueueReport::ready,
                                       &QueueReport::consumers_known_ms,
                                       &QueueReport::unknown,
                                       &QueueReport::shortage,
-                                      &QueueReport::late_deletes};
+                                      &QueueReport::late_deletes,
+                                      &QueueReport::stuck,
+                                      &QueueReport::expired};
 constexpr std::array replica_numbers = {&ReplicaReport::queues, &ReplicaReport::entries_per_second};
 constexpr std::array node_numbers = {&HealthReport::up_ms,
                                      &HealthReport::ready,

@@ -135,6 +135,7 @@ void QueueState::take_out(ApplyContext& ctx, MessageSeq seq, uint64_t& gone) {
     }
     d.counters.live_bytes -= r.size_bytes;
     ++gone;
+    if (&gone == &d.counters.expired && r.epoch == 0) ++expired_unreceived_;
     if (!PLANTED(body_never_freed)) ctx.dead.push_back({LogIndex{r.index}, r.offset_bytes, r.size_bytes});
     ctx.hash.add(seq.value);
     d.table.erase(seq);

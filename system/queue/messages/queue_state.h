@@ -174,6 +174,8 @@ public:
     const DueIndex& due() const { return due_; }
     // True if messages became ready since the last call.
     bool take_became_ready() { return std::exchange(became_ready_, false); }
+    // Returns how many messages have expired without a receive since the last call.
+    uint32_t take_expired_unreceived() { return std::exchange(expired_unreceived_, 0); }
 
     // The caller must not count this queue for any owner while it changes hands.
     void set_owner(UserId owner) { data_.edit().owner = owner; }
@@ -239,6 +241,7 @@ private:
     void drop_oldest(ApplyContext& ctx);
 
     bool became_ready_ = false;  // next to `announced`, so that both take one word
+    uint32_t expired_unreceived_ = 0;
     QueueId id_;
     Shared<QueueData> data_;
     DueIndex due_;

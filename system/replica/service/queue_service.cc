@@ -97,8 +97,10 @@ void QueueService::apply(const raft::Entry& entry) {
         if (!PLANTED(drop_leaves_polls_parked)) polls_.queue_dropped(queue);
     }
     const queue::MessageEvents events = state_.take_events();
+    const std::map<QueueId, uint64_t> expired = state_.take_expired_unreceived();
     if (!status_.leader_ready) return;
     options_.traffic->count(events);
+    for (const auto& [queue, count] : expired) options_.traffic->note_expired(queue, count);
     for (QueueId queue : ready) polls_.wake(queue);
     ticks_.schedule();
 }

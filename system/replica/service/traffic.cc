@@ -40,6 +40,10 @@ void Traffic::note_late_deletes(GroupId group, QueueId queue, CatalogueVersion r
     news->late_deletes += count;
 }
 
+void Traffic::note_expired(QueueId queue, uint64_t count) {
+    if (expired_.size() < news_max || expired_.contains(queue)) expired_[queue] += count;
+}
+
 void Traffic::note_purge(Purge purge) {
     // No user gets more places than he leaves free for others.
     const auto user_of = [](const Purge& one) { return std::string_view(one.asker).substr(0, one.asker.find(' ')); };

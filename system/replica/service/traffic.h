@@ -36,11 +36,14 @@ public:
     void note_refused(GroupId group, QueueId queue, const std::vector<queue::SendResult>& results);
     void note_dead_letters(GroupId group, QueueId queue, uint64_t count);
     void note_late_deletes(GroupId group, QueueId queue, CatalogueVersion record_version, uint64_t count);
+    // For messages that were never received.
+    void note_expired(QueueId queue, uint64_t count);
     void note_purge(Purge purge);
     // `took` is the time since the messages were there.
     void note_delivered(const std::vector<queue::Delivery>& deliveries, Duration took);
 
     std::map<QueueId, QueueNews> take_queue_news() { return std::exchange(queues_, {}); }
+    std::map<QueueId, uint64_t> take_expired() { return std::exchange(expired_, {}); }
     std::vector<Purge> take_purges() { return std::exchange(purges_, {}); }
     uint64_t sent() const { return counters_[0]->value; }
     uint64_t deleted() const { return counters_[2]->value; }
@@ -55,6 +58,7 @@ private:
     TimeBuckets& waits_;
     TimeBuckets& receives_;
     std::map<QueueId, QueueNews> queues_;
+    std::map<QueueId, uint64_t> expired_;
     std::vector<Purge> purges_;
 };
 

@@ -19,6 +19,9 @@ struct Verdicts : testing::Test, Site {
         const auto found = std::ranges::find(seen->problems, code, &metadata::Problem::code);
         return found == seen->problems.end() ? "" : found->text;
     }
+    auto events(const std::string& kind) {
+        return std::ranges::count(status().observation->events, kind, &metadata::Event::kind);
+    }
     void expect_only_third_may_stop(const std::string& cause) {
         for (const char* path : {"/safe-to-stop", "/host/safe-to-stop"}) {
             EXPECT_EQ(page(1, path), "503 group 0 would have only 1 of its 3 voters: " + cause + "\n");
@@ -51,6 +54,35 @@ TEST_F(Verdicts, a_node_with_a_wrong_clock_does_not_count) {
     machine(3).clock().jump_wall(Duration::seconds(5));
     world.run_for(Duration::seconds(3));
     expect_only_third_may_stop("the clock of node 3 agrees with no majority");
+}
+
+TEST_F(Verdicts, messages_that_expire_unreceived_are_reported_unless_that_is_meant) {
+    ask("lost", wire::CreateQueueRequest{{.retention_ms = 60'000}, {}});
+    ask("meant", wire::CreateQueueRequest{{.retention_ms = 60'000}, {{"alert-after", "never"}}});
+    for (const char* queue : {"meant", "lost", "lost", "lost"}) ask(queue, send_request("x"));
+    const wire::Response received = ask("lost", wire::ReceiveRequest{1});
+    world.run_for(Duration::seconds(65));
+    ask("",
+        wire::TransferLeaderRequest{received.group, NodeId(cluster.leader_of(received.group)->self().value % 3 + 1)});
+    world.run_for(Duration::seconds(5));
+    EXPECT_EQ(problem("messages_expired"), "lost had 2 messages expire unreceived in the last hour.");
+    EXPECT_EQ(status().observation->problems.size(), 1U);
+    EXPECT_EQ(events("queue_messages_expired"), 1);
+}
+
+TEST_F(Verdicts, dead_letters_that_cannot_leave_are_reported_until_they_can) {
+    ask("dead", wire::CreateQueueRequest{});
+    ask("jobs",
+        wire::CreateQueueRequest{{.receives_max = 1}, {}, metadata::QueuePolicies{.dead_letter_queue = "dead"}});
+    ask("dead", wire::DeleteQueueRequest{});
+    ask("jobs", send_request("x"));
+    for (int i = 0; i < 2; ++i) ask("jobs", wire::ReceiveRequest{1, 0});
+    world.run_for(Duration::seconds(40));
+    EXPECT_TRUE(problem("messages_stuck").starts_with("jobs has 1 message stuck")) << problem("messages_stuck");
+    EXPECT_EQ(events("queue_messages_stuck"), 1);
+    ask("dead", wire::CreateQueueRequest{});
+    world.run_for(Duration::seconds(40));
+    EXPECT_EQ(problem("messages_stuck"), "");
 }
 
 struct SingleReplicas : Verdicts {

@@ -12,7 +12,8 @@ using Summary = queue::GroupState::Summary;
 constexpr Duration refusals_window = Duration::seconds(300);
 constexpr Duration dead_letters_window = Duration::seconds(3600);
 constexpr Duration late_deletes_window = Duration::seconds(900);
-// For so long after a refusal, or a look, a queue counts as full, or as looked at.
+// For so long after a refusal, or a look, a queue counts as full, or as looked at. Messages that wait so long for
+// another queue count as stuck.
 constexpr Duration lately = Duration::seconds(30);
 
 bool was_lately(const std::optional<Instant>& at, Instant now) { return at && now - *at < lately; }
@@ -45,6 +46,7 @@ int64_t RecentCount::total(Instant now) const {
 
 QueueWatch::Watched::Watched(Instant now)
     : served(now),
+      moved(now),
       refused(refusals_window),
       unstored(refusals_window),
       dead_letters(dead_letters_window),
@@ -53,6 +55,7 @@ QueueWatch::Watched::Watched(Instant now)
 QueueWatch::Candidate QueueWatch::candidate_of(GroupId group, const Summary& queue, ClusterTime time) const {
     Candidate candidate{group};
     candidate.ranks[holding_dead_letters] = queue.dead_letters > 0;
+    candidate.ranks[moving_out] = queue.leaving > 0;
     const int64_t wait_ms = candidate.ranks[waiting] = wait_of(queue, time);
     if (wait_ms == 0 || queue.receives_paused || queue.dead_letters > 0) return candidate;
     // A queue that is meant to wait must not hide one that is not, and neither must one that has consumers.
@@ -194,9 +197,22 @@ void QueueWatch::measure(Instant now, ClusterTime time) {
                    queue.last.receives_paused) {
             queue.served = now;
         }
+        if (before.leaving == 0 || before.moved != queue.last.moved) queue.moved = now;
         queue.pulse.add(time, {static_cast<uint32_t>(counters.sent), static_cast<uint32_t>(counters.deleted),
                                static_cast<uint32_t>(std::min<uint64_t>(counters.live(), UINT32_MAX))});
     }
+}
+
+uint64_t QueueWatch::stuck_in(const Watched& queue, Instant now) const {
+    return now - queue.moved < lately ? 0 : queue.last.leaving;
+}
+
+std::map<QueueId, uint64_t> QueueWatch::stuck_queues(Instant now) const {
+    std::map<QueueId, uint64_t> stuck;
+    for (const auto& [id, queue] : watched_) {
+        if (const uint64_t count = stuck_in(queue, now); count > 0) stuck[id] = count;
+    }
+    return stuck;
 }
 
 metadata::QueueReport QueueWatch::report_of(const Watched& queue, Instant now, ClusterTime time) const {
@@ -215,6 +231,7 @@ metadata::QueueReport QueueWatch::report_of(const Watched& queue, Instant now, C
     report.dead_letters_new = queue.dead_letters.total(now);
     report.refused = was_lately(queue.refused_at, now) ? queue.refused.total(now) : 0;
     report.late_deletes = late_deletes_of(summary.queue, queue, now);
+    report.stuck = static_cast<int64_t>(stuck_in(queue, now));
     const metadata::Shortage shortage = groups_.data(queue.group)->space().shortage(summary.queue);
     report.shortage = static_cast<int64_t>(shortage);
     if (shortage != metadata::Shortage::none) report.refused += queue.unstored.total(now);

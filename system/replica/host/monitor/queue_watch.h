@@ -31,6 +31,8 @@ public:
     void measure(Instant now, ClusterTime time);
     // Reports all watched queues, and those that the look names, which are watched from now on.
     std::vector<metadata::QueueReport> report(const metadata::Look& look, Instant now, ClusterTime time);
+    // Returns the queues whose dead letters or redriven messages do not leave, and how many those are.
+    std::map<QueueId, uint64_t> stuck_queues(Instant now) const;
     size_t size() const { return watched_.size(); }
 
 private:
@@ -39,6 +41,7 @@ private:
         GroupId group;
         queue::GroupState::Summary last{};
         Instant served;  // when it last handed out a message, or had none
+        Instant moved;   // when a message last left for another queue, or none was waiting to
         std::optional<Instant> refused_at;
         std::optional<Instant> unstored_at;
         std::optional<Instant> asked_at;
@@ -52,6 +55,7 @@ private:
     enum Rank : uint8_t {
         asked_for,
         refusing,
+        moving_out,
         holding_dead_letters,
         deleting_late,
         overdue,
@@ -73,6 +77,7 @@ private:
     std::vector<QueueId> ranking(const Candidates& candidates, size_t rank) const;
     void take_news(Instant now);
     int64_t late_deletes_of(QueueId id, const Watched& queue, Instant now) const;
+    uint64_t stuck_in(const Watched& queue, Instant now) const;
     void survey(ClusterTime time, Candidates& candidates);
     void add_busiest(Instant now, Candidates& candidates);
     void choose(const Candidates& candidates, Instant now);

@@ -19,6 +19,7 @@ Reporter::Reporter(GroupHost& host, const HostOptions& options, HostedGroups& gr
       health_(host, groups, links, membership.view(), disk),
       names_(host.env(), groups, membership.calls()),
       queues_(groups, names_),
+      alarms_(host.env(), groups.traffic(), names_),
       begun_(host.env().clock.now()),
       measured_(begun_) {
     host.env().metrics.counter("leader_changes_total");
@@ -142,6 +143,7 @@ void Reporter::measure() {
     const ClusterTime shown = time();
     measure_groups(now - std::exchange(measured_, now), shown);
     queues_.measure(now, shown);
+    alarms_.update(queues_.stuck_queues(now), shown);
     measure_shortage();
     note_events(shown);
     Traffic& traffic = groups_.traffic();
@@ -231,6 +233,7 @@ metadata::HealthReport Reporter::report(const metadata::Look& look) {
     }
     report.needed = metadata::groups_stopped_by(health_.survey(), {host_.self()}).empty() ? 0 : 1;
     report.queues = queues_.report(look, now, time());
+    alarms_.add_reports(report.queues);
     report.events = groups_.traffic().events.find(look);
     return report;
 }

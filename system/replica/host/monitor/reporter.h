@@ -6,6 +6,7 @@
 #include "system/replica/host/membership/membership.h"
 #include "system/replica/host/monitor/node_health.h"
 #include "system/replica/host/monitor/node_history.h"
+#include "system/replica/host/monitor/queue_alarms.h"
 #include "system/replica/host/monitor/queue_watch.h"
 #include "system/replica/host/scrubber.h"
 
@@ -51,6 +52,7 @@ private:
     NodeHealth health_;
     QueueNames names_;
     QueueWatch queues_;
+    QueueAlarms alarms_;
     NodeHistory history_;
     const Instant begun_;
     Instant measured_;
