@@ -69,5 +69,7 @@ bool drill_last_batch(const GroupDrill& drill, FaultInjector& faults);
 bool drill_snapshots(const GroupDrill& drill, FaultInjector& faults, const WorkClient& client);
 // L36: service continues after each stop that the cluster has approved.
 bool drill_safe_stop(const GroupDrill& drill, Administrator& administrator);
+// L37: leases work, and messages stay, while a majority of clocks is wrong and afterwards.
+bool drill_wrong_clocks(const GroupDrill& drill, Administrator& administrator);
 
 }  // namespace quern::harness

@@ -56,7 +56,8 @@ bool RunDrill::perform() {
     }
     if (!prepare() || !stop_rebalancing()) return bed_.clock().time_left();
     switch (drill) {
-        case Drill::none: break;
+        case Drill::none:
+        case Drill::wrong_clocks: break;
         case Drill::overload: overload(); break;
         case Drill::hot_queue: hot_queue(); break;
         case Drill::slow_node: slow_node(); break;
@@ -70,6 +71,13 @@ bool RunDrill::perform() {
     }
     judged_ = judged_ || phases_tell(bed_.history());
     return bed_.clock().time_left();
+}
+
+bool RunDrill::perform_after_history() {
+    if (bed_.plan().drill != static_cast<int64_t>(Drill::wrong_clocks) || !bed_.verdict().good()) return false;
+    Administrator administrator(bed_, supervisor_, crew_);
+    return all_is_well() && has_quick_hardware(bed_.plan()) &&
+           drill_wrong_clocks({bed_, supervisor_, ground_, {}, {}}, administrator);
 }
 
 // Heals all machines, those outside the core as well.

@@ -19,6 +19,8 @@ public:
 
     // Heals everything and performs the drill. Returns false if there was no time left.
     bool perform();
+    // Performs a drill that leaves cluster time ahead of true time. Returns true if it came to a verdict.
+    bool perform_after_history();
     // Judges the drill. What was sent in it must have been drained.
     void judge();
     // Returns whether the drill came to something that can be judged, here or from the history's phases.

@@ -78,6 +78,17 @@ void GroupJudge::pass_time(int64_t (ReferenceQueue::*next)() const, void (Refere
     }
 }
 
+void GroupJudge::restart_retention(ClusterTime from) {
+    const auto restart = [from](ReferenceQueue& queue) {
+        if (!queue.live().empty()) queue.retention_from_ms = std::max(queue.retention_from_ms, from.ms);
+    };
+    for (auto& [id, queue] : queues_) restart(queue);
+    for (auto& [id, copy] : closed_) restart(copy.queue);
+    for (auto& [move, seal] : effects_.seals) {
+        if (seal.judge == this) restart(seal.queue);
+    }
+}
+
 void GroupJudge::note_removed(QueueId id, ReferenceQueue& queue) {
     for (const MessageSeq seq : queue.take_removed()) births_.at({id, seq}).gone = index_;
 }
@@ -194,6 +205,8 @@ void GroupJudge::command(const queue::Command& command, const queue::Reply& repl
     if (std::holds_alternative<queue::DropQueue>(command.operation)) return drop(command);
     if (std::holds_alternative<queue::Tick>(command.operation)) return;
     if (std::holds_alternative<queue::HoldCut>(command.operation)) return;
+    if (const auto* restart = std::get_if<queue::RestartRetention>(&command.operation))
+        return restart_retention(restart->from);
     effects_.journal.add_command(command, reply, now_ns_);
     if (judge_move(command, reply) || !check_token(command, reply)) return;
     if (const Error* error = std::get_if<Error>(&reply.result)) return refused(command, *error);

@@ -73,6 +73,7 @@ private:
     void raise_level(uint32_t level);
     bool check_reuse(const queue::Command& command, const queue::Reply& reply);
     bool check_token(const queue::Command& command, const queue::Reply& reply);
+    void restart_retention(ClusterTime from);
     bool check_sdk_call(const queue::Command& command, const queue::Reply& reply);
     void check_same_queue(const queue::Command& command, const TokenKey& key);
     void refused(const queue::Command& command, const Error& error);

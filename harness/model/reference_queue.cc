@@ -88,7 +88,7 @@ bool ReferenceQueue::expire_one(int64_t now) {
 int64_t ReferenceQueue::next_old() const {
     if (attributes.overflow == Overflow::drop_oldest && over_size() && next_to_drop()) return 0;
     const MessageSeq oldest = next_to_expire();
-    return oldest ? live_.at(oldest).sent_ms + attributes.retention_ms : INT64_MAX;
+    return oldest ? std::max(live_.at(oldest).sent_ms, retention_from_ms) + attributes.retention_ms : INT64_MAX;
 }
 
 void ReferenceQueue::end_old(int64_t now, size_t& budget) {

@@ -61,6 +61,7 @@ public:
     CatalogueVersion version;
     CatalogueVersion home;
     bool lossless = false;  // its group is at lossless_level
+    int64_t retention_from_ms = 0;
 
     const std::map<MessageSeq, Message>& live() const { return live_; }
     const std::set<MessageSeq>& ready() const { return ready_; }
@@ -94,7 +95,9 @@ public:
     void remove(MessageSeq seq, uint64_t queue::Counters::*gone);
     void set_due(MessageSeq seq, int64_t until_ms, int64_t now);
     uint64_t purge();
-    bool past_retention(const Message& m, int64_t now) const { return m.sent_ms + attributes.retention_ms <= now; }
+    bool past_retention(const Message& m, int64_t now) const {
+        return std::max(m.sent_ms, retention_from_ms) + attributes.retention_ms <= now;
+    }
     bool is_spared(const Message& m) const {
         return lossless &&
                (m.leaving != Message::Leaving::no || (attributes.fifo && m.state == queue::MessageState::leased));

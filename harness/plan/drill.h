@@ -37,6 +37,7 @@ enum class Drill : uint8_t {
     grow_and_shrink,
     hard_moves,
     safe_stop,
+    wrong_clocks,
     count
 };
 
@@ -82,6 +83,7 @@ constexpr std::array<DrillKind, drill_count> drill_kinds = {{
     {"grow and shrink", 0, 2, 1, true},
     {"hard moves", 0, 2, 1, true},
     {"safe stop", 0, 4, 1, true},
+    {"wrong clocks", 1, 4, 0, true},
 }};
 
 constexpr const DrillKind& kind_of(Drill drill) { return drill_kinds[static_cast<size_t>(drill)]; }

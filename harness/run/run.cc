@@ -210,6 +210,7 @@ bool Run::drill() {
 
 // These come after the history is checked, since they leave the cluster damaged or stopped.
 void Run::scrub_and_restore() {
+    drill_.judged += RunDrill(bed_, faults_, supervisor_, crew_, settling_).perform_after_history() ? 1 : 0;
     Administrator administrator(bed_, supervisor_, crew_);
     check_scrub_repairs(bed_, faults_, supervisor_, administrator);
     if (backups_ && bed_.verdict().good() && bed_.clock().time_left()) backups_->restore();

@@ -102,7 +102,8 @@ private:
     }
     Budget& budget() override { return budget_; }
     UserTurns& turns() override { return turns_; }
-    ClusterTime time() const override { return catalogue_.time(); }
+    ClusterTime time_of_day() const override { return catalogue_.time_of_day(); }
+    int64_t time_lead_ms() const override { return catalogue_.time_lead_ms(); }
     uint32_t level() const override { return catalogue_.level(); }
     std::optional<KeyOwner> owner_of(const std::string& key_id, const metadata::UserRecord* user) const;
     void lead_began(NodeId node, const wire::Leading& news);

@@ -72,6 +72,9 @@ public:
     bool fresh() const;
     // Returns cluster time as far as is known; 0 if it was never heard.
     ClusterTime time() const { return time_.at(context_.env.clock.now()); }
+    // Returns how far that is ahead of the time of day, after clocks were wrong.
+    int64_t time_lead_ms() const { return time_lead_ms_; }
+    ClusterTime time_of_day() const { return time().plus_ms(-time_lead_ms_); }
     uint32_t level() const { return level_; }                              // the cluster's, as far as is known
     const metadata::QueueSettings& settings() const { return settings_; }  // likewise
     // Takes the settings from a reply of the metadata group, unless newer ones are known.
@@ -169,6 +172,7 @@ private:
     metadata::MetadataCache cache_;
     FreedNames freed_names_;  // up to the cache's version
     ClusterTimeEstimate time_;
+    int64_t time_lead_ms_ = 0;
     uint32_t level_ = fixed_level;
     metadata::QueueSettings settings_;
     CatalogueVersion settings_version_;

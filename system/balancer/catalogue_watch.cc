@@ -118,6 +118,11 @@ void CatalogueClient::tell_placement() {
 }
 
 void CatalogueClient::note(const wire::QueryReply& reply) {
+    if (reply.time_lead_ms >= 0) {
+        time_lead_ms_ = reply.time_lead_ms;
+        if (time() > reply.time.plus_ms(limits::request_horizon_ms_max / 4))
+            time_.reset(reply.time, context_.env.clock.now());
+    }
     time_.saw(reply.time, context_.env.clock.now());
     level_ = std::max(level_, reply.level);
     learned_settings(reply);

@@ -40,8 +40,10 @@ public:
 
     virtual Budget& budget() = 0;
     virtual UserTurns& turns() = 0;
-    // Returns cluster time as far as is known; 0 if it was never heard.
-    virtual ClusterTime time() const = 0;
+    // Returns the time on which the cluster's clocks agree, as far as is known; 0 if it was never heard.
+    virtual ClusterTime time_of_day() const = 0;
+    // Returns how far cluster time is ahead of that.
+    virtual int64_t time_lead_ms() const = 0;
     // Returns the cluster's feature level as far as is known.
     virtual uint32_t level() const = 0;
 };

@@ -107,7 +107,7 @@ bool Permit::may_also(Action action, const metadata::QueueRecord& record) const 
 }
 
 metadata::RequestFacts Permit::facts() const {
-    return {identity_.secure, identity_.address, context_.options.region, context_.catalogue.time()};
+    return {identity_.secure, identity_.address, context_.options.region, context_.catalogue.time_of_day()};
 }
 
 // Such a user learns nothing from the refusal that a request over TLS would not show.

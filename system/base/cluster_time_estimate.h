@@ -27,6 +27,8 @@ public:
         }
         best_ = {time, now};
     }
+    // Forgets all other answers. Cluster time resumes from the last log entry when all nodes restart after a wrong clock.
+    void reset(ClusterTime time, Instant now) { best_ = best_before_ = {time, now}; }
     bool known() const { return best_.time.ms > 0; }
     // Returns the estimate for `now`; 0 if no answer has come yet.
     ClusterTime at(Instant now) const {

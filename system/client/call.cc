@@ -7,6 +7,7 @@
 #include "system/base/client_limits.h"
 #include "system/base/partial_failure.h"
 #include "system/base/planted/planted_bug.h"
+#include "system/base/session/token_check.h"
 #include "system/base/tuning.h"
 #include "system/client/parted_call.h"
 
@@ -222,6 +223,7 @@ void Call::on_attempt_lost(Error error) {
 
 void Call::on_response(wire::Response response) {
     context_.cluster_time().saw(response.time, context_.env().clock.now());
+    if (is_beyond_horizon(response.error)) context_.cluster_time().reset(response.time, context_.env().clock.now());
     if (response.error.code == ErrorCode::ok) return succeed(std::move(response));
     on_error_response(std::move(response));
 }
@@ -288,7 +290,7 @@ void Call::on_error_response(wire::Response response) {
     if (postponed_ && error.code == ErrorCode::over_limit && !outcome_.in_doubt())
         return go_on_in_parts(postponed_->told);
     if (ask_by_name(response)) return;
-    if (is_too_new_for_first_release(error) && !outcome_.in_doubt()) {
+    if ((is_too_new_for_first_release(error) || is_beyond_horizon(error)) && !outcome_.in_doubt()) {
         restamp();  // and with it the time of the first attempt
         return retry(error);
     }

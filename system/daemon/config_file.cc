@@ -114,6 +114,7 @@ void read_node(ConfigReader& reader, DaemonConfig& daemon) {
     config.audit_level = parse_audit_level(reader);
     constexpr Duration day = Duration::seconds(86'400);
     config.scrub.interval = reader.duration("scrub_interval_ms", ms(0), day * 365, day * 7);
+    config.hold_expiry = reader.flag("hold_expiry", false);
     constexpr uint64_t mib = uint64_t{1} << 20;
     config.scrub.bytes_per_second = reader.size("scrub_mib_per_second", mib, 100'000 * mib, 16 * mib);
     read_proxy_settings(reader, config);

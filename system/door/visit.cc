@@ -207,7 +207,7 @@ void Visit::authenticate() {
     if (!context_.settings.emulator_key_id.empty()) return admit_anybody();
     sqs::Checked<sqs::Signature> signature = sqs::read_signature(request);
     if (!signature) return refuse(signature.error());
-    const ClusterTime now = context_.balancer.time();
+    const ClusterTime now = context_.balancer.time_of_day();
     if (now.ms == 0) return refuse(cut_off(Error(ErrorCode::unavailable, "the cluster has not answered yet"), request));
     if (const sqs::Checked<void> timely = sqs::check_time(*signature, now); !timely) return refuse(timely.error());
     const std::string key_id = signature->credential.key_id;
@@ -327,6 +327,7 @@ void Visit::begin_exchange() {
     caller.emulator = !context_.settings.emulator_key_id.empty();
     caller.level = context_.balancer.level();
     caller.region_in_urls = context_.settings.region_in_urls;
+    caller.time_lead_ms = context_.balancer.time_lead_ms();
     if (context_.settings.recognises_retries) {
         work_->invocation =
             sqs::invocation_of(request, caller.level, caller.is_abroad() ? std::string_view(caller.region) : "");
@@ -383,7 +384,7 @@ void Visit::refuse(const sqs::Fault& fault) {
 void Visit::respond(http::Response response) {
     if (response.status != 200) context_.errors.add();
     withdraw();
-    connection_.respond(std::move(response), context_.balancer.time());
+    connection_.respond(std::move(response), context_.balancer.time_of_day());
     hold(Need::kept);
 }
 

@@ -141,6 +141,8 @@ struct HealthReport {
     int64_t data_in_memory = 0;             // 1: that is tmpfs or ramfs
     int64_t certificate_reload_failed = 0;  // 1: its certificate files have changed, and cannot be used
     int64_t disk_stuck_ms = 0;              // for so long a write has been pending, if its disk counts as stuck
+    int64_t time_lead_ms = 0;               // of cluster time over the time of day
+    int64_t clock_jump_ms = 0;              // of a majority of clocks, in the last hour
 };
 
 // The worst comes first. problems.h says what each means.
@@ -155,6 +157,7 @@ enum class ProblemCode : uint8_t {
     disk_slow,
     disk_filling,
     clock_off,
+    clocks_jumped,
     certificate_ends,
     versions_mixed,
     backup_old,

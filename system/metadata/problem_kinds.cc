@@ -25,6 +25,8 @@ constexpr ProblemKind kinds[] = {
     {disk_slow, "disk_slow", "A disk takes more than 100 ms to sync", "5m"},
     {disk_filling, "disk_filling", "A disk will be full within six hours, or is low on space", "5m"},
     {clock_off, "clock_off", "A clock is off by more than half of what is allowed", "5m"},
+    {clocks_jumped, "clocks_jumped", "A majority of the clocks has jumped", "0s", false,
+     R"(max by (job) (quern_problem{code="clocks_jumped"}) > 0)"},
     {certificate_ends, "certificate_ends", "A certificate expires within 14 days", "0s"},
     // A node does not know the versions of the others.
     {versions_mixed, "versions_mixed", "The nodes run different versions", "1d", false,

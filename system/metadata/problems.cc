@@ -218,7 +218,7 @@ void find_of_node(const HealthReport& report, ClusterTime now, Findings& finding
         add(ProblemCode::clock_off, fmt::format("'s clock is {} {}", age_text(std::abs(report.clock_offset_us) / 1000),
                                                 report.clock_offset_us > 0 ? "ahead" : "behind"));
     }
-    const int64_t left_ms = report.certificate_ends_ms - now.ms;
+    const int64_t left_ms = report.certificate_ends_ms + report.time_lead_ms - now.ms;
     if (report.certificate_ends_ms > 0 && left_ms < certificate_warning_ms) {
         add(ProblemCode::certificate_ends, left_ms > 0 ? "'s certificate expires in " + age_text(left_ms)
                                                        : "'s certificate has expired, so new connections to it fail");
@@ -245,6 +245,17 @@ void find_other_versions(const Survey& survey, Findings& findings) {
                  fmt::format("{} {} an earlier version than {}.", named("Node", behind),
                              behind.size() == 1 ? "runs" : "run", newest),
                  *behind.begin());
+}
+
+void find_clock_jump(const Survey& survey, Findings& findings) {
+    const auto report = std::ranges::find_if(survey.reports, [](const auto& one) { return one.clock_jump_ms != 0; });
+    if (report == survey.reports.end()) return;
+    findings.add(ProblemCode::clocks_jumped,
+                 fmt::format("The clocks have jumped {} by {}{}.", report->clock_jump_ms > 0 ? "ahead" : "back",
+                             age_text(std::abs(report->clock_jump_ms)),
+                             report->time_lead_ms > 0
+                                 ? "; cluster time runs on " + age_text(report->time_lead_ms) + " ahead of them"
+                                 : ""));
 }
 
 void find_old_backup(const Survey& survey, Findings& findings) {
@@ -309,6 +320,7 @@ std::vector<Problem> find_problems(const Survey& survey) {
     find_lagging(survey, findings);
     for (const HealthReport& report : survey.reports) find_of_node(report, survey.time, findings);
     find_other_versions(survey, findings);
+    find_clock_jump(survey, findings);
     find_old_backup(survey, findings);
     if (const int64_t cut = survey.upkeep.restoring.ms; cut != 0)
         findings.add(ProblemCode::restore_unfinished,

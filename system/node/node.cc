@@ -181,6 +181,7 @@ replica::HostOptions host_options(Env& env, const Config& config, const ClusterK
     options.own = own_record(config);
     options.founding_pause = config.founding_pause;
     options.founding = config.founding;
+    options.hold_expiry = config.hold_expiry;
     options.level_max = config.level_max;
     options.first_level = config.first_level;
     options.first_balance = config.first_balance;

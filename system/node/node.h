@@ -79,6 +79,7 @@ struct Config {
     Founding founding = Founding::if_all_are_empty;
     // How long a founder waits for members to call. They dial twice in this time.
     Duration founding_pause = Duration::milliseconds(1200);
+    bool hold_expiry = false;  // see replica::HostOptions
     uint32_t data_groups = 4;
     uint32_t replication = 3;
     // The administrator of a new cluster.

@@ -155,6 +155,11 @@ struct RestoreMessages {
     ByteSpan page;
 };
 
+// From evidence_level on: the retention of all messages of the group counts from this time at the earliest.
+struct RestartRetention {
+    ClusterTime from;
+};
+
 struct Command {
     QueueId queue;  // 0 for Tick
     CatalogueVersion record_version;
@@ -162,7 +167,7 @@ struct Command {
     Token token;
     LargeVariant<Send, Receive, Delete, ChangeVisibility, Purge, EnsureQueue, DropQueue, Tick, SealQueue, AdoptQueue,
                  DropCopy, BeginTransfer, AdmitTransfer, EndTransfer, StartRedrive, CancelRedrive, HoldCut,
-                 RestoreMessages>
+                 RestoreMessages, RestartRetention>
         operation;
 };
 

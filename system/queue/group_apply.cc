@@ -49,6 +49,8 @@ bool GroupState::Impl::is_remembered(const Reply& reply) { return !is_routing(re
 Reply GroupState::Impl::apply(const Command& command, const uint8_t* payload) {
     if (std::holds_alternative<Tick>(command.operation)) return {Done{}};
     if (std::holds_alternative<HoldCut>(command.operation)) return {Done{}};
+    if (const auto* operation = std::get_if<RestartRetention>(&command.operation))
+        return restart_retention(operation->from);
     if (const auto* operation = std::get_if<EnsureQueue>(&command.operation)) {
         return ensure(command, *operation);
     }
@@ -173,6 +175,17 @@ Reply GroupState::Impl::ensure(const Command& command, const EnsureQueue& operat
     hash.add(command.queue.value);
     hash.add(version.value);
     changed(*queue);
+    return {Done{}};
+}
+
+Reply GroupState::Impl::restart_retention(ClusterTime from) {
+    if (level < evidence_level || from.ms > cluster_time_ms_max) return {Error(ErrorCode::invalid_argument)};
+    hash.add(static_cast<uint64_t>(from.ms));
+    for (auto& [id, queue] : queues) {
+        if (queue.data().counters.live() == 0 || queue.data().retention_from >= from) continue;
+        queue.restart_retention(from);
+        changed(queue);
+    }
     return {Done{}};
 }
 

@@ -61,6 +61,7 @@ private:
     Reply apply_to_queue(const Command& command, const uint8_t* payload);
     Reply execute(QueueState& queue, const Command& command, ApplyContext& ctx);
     Reply ensure(const Command& command, const EnsureQueue& operation);
+    Reply restart_retention(ClusterTime from);
     Reply drop(const Command& command);
     void remove(QueueState& queue);
     // relocation.cc

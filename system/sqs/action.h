@@ -27,8 +27,10 @@ struct Caller {
     bool region_in_urls = false;    // also in those of the cluster's own region
     bool port_has_tls = false;      // this server ended TLS itself, so it has no port without
     uint32_t level = newest_level;  // the cluster's
+    int64_t time_lead_ms = 0;       // of cluster time
 
     bool is_abroad() const { return !own_region.empty() && region != own_region; }
+    int64_t timestamp_ms(ClusterTime time) const { return std::max<int64_t>(time.ms - time_lead_ms, 0); }
 
     // A queue of another account is called "ACCOUNT:NAME" here, as in native requests.
     std::string url_of(std::string_view queue) const;

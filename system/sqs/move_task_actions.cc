@@ -179,7 +179,7 @@ private:
                                               ? "AccessDenied"
                                               : "AWS.SimpleQueueService.NonExistentQueue");
         }
-        output_.number("StartedTimestamp", static_cast<uint64_t>(redrive.started.ms));
+        output_.number("StartedTimestamp", static_cast<uint64_t>(caller_.timestamp_ms(redrive.started)));
         output_.end();
     }
 

@@ -113,9 +113,9 @@ private:
         const queue::Origin past = label.origin.value_or(queue::Origin{{}, {}, message.sent, message.first_received});
         std::vector<std::pair<std::string_view, std::string>> all{
             {"SenderId", label.sender.empty() ? account : std::string(label.sender)},
-            {"SentTimestamp", std::to_string(past.sent.ms)},
+            {"SentTimestamp", std::to_string(caller_.timestamp_ms(past.sent))},
             {"ApproximateReceiveCount", std::to_string(uint64_t{past.receive_count} + message.receive_count)},
-            {"ApproximateFirstReceiveTimestamp", std::to_string(past.first_received.ms)},
+            {"ApproximateFirstReceiveTimestamp", std::to_string(caller_.timestamp_ms(past.first_received))},
         };
         if (!label.group.empty()) all.emplace_back("MessageGroupId", label.group);
         if (label.origin)

@@ -104,6 +104,7 @@ KindAndCount kind_of(const Command& command) {
         KindAndCount operator()(const queue::CancelRedrive&) { return {CommandKind::cancel_redrive, 0}; }
         KindAndCount operator()(const queue::HoldCut&) { return {CommandKind::hold_cut, 0}; }
         KindAndCount operator()(const queue::RestoreMessages&) { return {CommandKind::restore_messages, 1}; }
+        KindAndCount operator()(const queue::RestartRetention&) { return {CommandKind::restart_retention, 0}; }
     };
     return std::visit(Visitor{}, command.operation);
 }

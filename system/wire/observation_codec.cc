@@ -65,7 +65,9 @@ constexpr std::array node_numbers = {&HealthReport::up_ms,
                                      &HealthReport::disk_size_bytes,
                                      &HealthReport::data_in_memory,
                                      &HealthReport::certificate_reload_failed,
-                                     &HealthReport::disk_stuck_ms};
+                                     &HealthReport::disk_stuck_ms,
+                                     &HealthReport::time_lead_ms,
+                                     &HealthReport::clock_jump_ms};
 
 int64_t cut_down(int64_t number) {
     return std::clamp(number, -metadata::observed_number_max, metadata::observed_number_max);

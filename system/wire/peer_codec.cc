@@ -25,7 +25,8 @@ Encoded encode(const Pong& message) {
     const auto nodes = builder.CreateVector(reaches);
     const auto root = fb::CreatePong(builder, message.sent.ns, message.wall.earliest.ns, message.wall.latest.ns, nodes,
                                      message.room.messages, message.room.disk_bytes, message.lacks_time, message.level,
-                                     message.ready, message.messages_max, message.messages_held, message.impairments);
+                                     message.ready, message.messages_max, message.messages_held, message.impairments,
+                                     message.time.time_of_day.ms, message.time.lead_ms, message.time.jumped_after.ms);
     return {finish(builder, root, pong_identifier), {}};
 }
 
@@ -52,6 +53,7 @@ Result<Pong> decode_pong(const Frame& frame) {
     pong.messages_max = from.messages_max();
     pong.messages_held = from.messages_held();
     pong.impairments = from.impairments();
+    pong.time = {{from.time_of_day_ms()}, from.time_lead_ms(), {from.jumped_after_ms()}};
     Reader reader(frame.head_bytes);
     const size_t count = reader.count(from.reaches(), limits::nodes_max);
     for (size_t i = 0; i < count; ++i) pong.reaches.push_back(NodeId(from.reaches()->Get(Reader::index(i))));

@@ -13,6 +13,7 @@
 #include "system/metadata/catalogue.h"
 #include "system/raft/types.h"
 #include "system/wire/client_messages.h"
+#include "system/wire/time_report.h"
 
 namespace quern::wire {
 
@@ -39,6 +40,7 @@ struct Pong {
     uint64_t messages_max = 0;      // that fit into the answerer's memory; 0: not reported
     uint64_t messages_held = 0;
     metadata::Impairments impairments = 0;  // that the answerer knows of without a test write
+    TimeReport time{};
 };
 Encoded encode(const Ping& message);
 Encoded encode(const Pong& message);
@@ -249,6 +251,7 @@ struct QueryReply {
         answer;
     uint32_t level = fixed_level;  // the cluster's
     metadata::QueueSettings settings{};
+    int64_t time_lead_ms = -1;  // how far `time` is ahead of the time of day; -1: `time` may be that of an old entry
 };
 Encoded encode(const Query& query);
 Encoded encode(const QueryReply& reply);

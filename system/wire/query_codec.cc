@@ -153,9 +153,10 @@ Encoded encode(const QueryReply& reply) {
     const EncodedAnswer answer = make_answer(builder, reply.answer);
     const auto error = make_error(builder, reply.error);
     const fb::Uuid cluster = make_uuid(reply.cluster);
-    const auto root = fb::CreateQueryReply(
-        builder, error, reply.leader.value, reply.version.value, reply.policy_version.value, &cluster, reply.time.ms,
-        answer.kind, answer.table, reply.level, reply.settings.encrypted_disks, reply.settings.accepts_late_deletes);
+    const auto root =
+        fb::CreateQueryReply(builder, error, reply.leader.value, reply.version.value, reply.policy_version.value,
+                             &cluster, reply.time.ms, answer.kind, answer.table, reply.level,
+                             reply.settings.encrypted_disks, reply.settings.accepts_late_deletes, reply.time_lead_ms);
     return {finish(builder, root, query_reply_identifier), {}};
 }
 
@@ -175,6 +176,7 @@ Result<QueryReply> decode_query_reply(const Frame& frame) {
     reply.cluster = read_uuid(from.cluster());
     reply.time = {from.time_ms()};
     reply.level = from.level();
+    reply.time_lead_ms = from.time_lead_ms();
     reply.settings = {from.encrypted_disks(), from.accepts_late_deletes()};
     reply.answer = read_answer(reader, from);
     if (!reader.ok()) return reader.failure();

@@ -50,6 +50,11 @@ struct RowMaker {
         row.add_step(static_cast<uint8_t>(hold.step));
         return row.Finish();
     }
+    Offset<fb::CommandTransfer> operator()(const queue::RestartRetention& restart) const {
+        fb::CommandTransferBuilder row(builder);
+        row.add_begun_ms(restart.from.ms);
+        return row.Finish();
+    }
     Offset<fb::CommandTransfer> operator()(const auto&) const { QUERN_UNREACHABLE(); }
 };
 
@@ -80,6 +85,8 @@ void read_transfer_row(Reader& reader, fb::CommandKind kind, const fb::CommandTr
     } else if (kind == fb::CommandKind::hold_cut) {
         operation = queue::HoldCut{
             {row.begun_ms()}, reader.in_range(row.step(), queue::HoldCut::Step::end, "a step of a cut is unknown")};
+    } else if (kind == fb::CommandKind::restart_retention) {
+        operation = queue::RestartRetention{{row.begun_ms()}};
     } else {
         operation = queue::CancelRedrive{row.redrive()};
     }

@@ -555,6 +555,8 @@
       "a first attempt gets the result of another call with its invocation ID") \
     X(disk_taken_on_trust, "replica", \
       "a node counts for a stop without having completed a write") \
+    X(time_waits_for_the_clocks, "replica", \
+      "leases stand still until corrected clocks have caught up with the log") \
     X(old_signature_accepted, "sqs", \
       "a signature holds for ever") \
     X(unsigned_target_accepted, "sqs", \

@@ -20,4 +20,8 @@ std::optional<Error> check_token(const Token& token, ClusterTime now) {
                  limits::request_horizon_ms_max, token.expires.ms - now.ms);
 }
 
+bool is_beyond_horizon(const Error& error) {
+    return error.code == ErrorCode::invalid_argument && error.detail.starts_with("the token expires too far ahead");
+}
+
 }  // namespace quern

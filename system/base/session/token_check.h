@@ -13,5 +13,7 @@ namespace quern {
 // token may also never expire). There is no allowance for clocks that differ, since the table of sessions guards against
 // copies of a token only up to the horizon. Clients leave that room themselves.
 std::optional<Error> check_token(const Token& token, ClusterTime now);
+// True for its refusal of a late expiry, which shows that the client's idea of cluster time is ahead.
+bool is_beyond_horizon(const Error& error);
 
 }  // namespace quern

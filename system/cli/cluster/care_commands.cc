@@ -71,7 +71,8 @@ Result<int> show_disks(const GlobalOptions& global, const Seen& seen, uint32_t o
             }
             row.push_back(r->scrub_finished_ms == 0
                               ? "never"
-                              : age_text(std::max<int64_t>(seen.now.ms - r->scrub_finished_ms, 0)) + " ago");
+                              : age_text(std::max<int64_t>(seen.now.ms - r->time_lead_ms - r->scrub_finished_ms, 0)) +
+                                    " ago");
             row.push_back(log_keeper_text(*r));
             object.update({{"scrub_finished_ms", r->scrub_finished_ms},
                            {"damage_left", r->damage_left},

@@ -103,7 +103,8 @@ struct Patient {
     std::string scrub_flaw(const Report& report) const {
         if (report.scrub_interval_ms == 0) return "has its scrub turned off";
 
-        const int64_t age_ms = report.scrub_finished_ms == 0 ? report.up_ms : now.ms - report.scrub_finished_ms;
+        const int64_t age_ms =
+            report.scrub_finished_ms == 0 ? report.up_ms : now.ms - report.time_lead_ms - report.scrub_finished_ms;
         return age_ms / 2 > report.scrub_interval_ms ? "has not finished a scrub for " + age_text(age_ms) : "";
     }
 };
@@ -130,7 +131,8 @@ std::vector<Check> check_up(const wire::ClusterStatusResponse& status, ClusterTi
                         ? ""
                         : "reaches " + counted_text(r.peers_unreached, "node") + " only through other nodes";
          })},
-        {"clocks", "the clocks agree", "run chrony on each machine", cluster.problems({"clock_off"})},
+        {"clocks", "the clocks agree", "run chrony on each machine; see docs/runbooks.md",
+         cluster.problems({"clock_off", "clocks_jumped"})},
         {"sync_time", "the disks are fast enough", "give the node a dedicated or faster disk",
          cluster.problems({"disk_stuck", "disk_slow"})},
         {"disk_space", "the disks have enough free space", "see `quern disk`",

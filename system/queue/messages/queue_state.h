@@ -55,6 +55,7 @@ struct QueueData {
     CatalogueVersion move;  // for which it is closed; 0: it is open
     Counters counters;
     uint64_t leased_bytes = 0;
+    ClusterTime retention_from;  // see RestartRetention
     MessageTable table;
     Shared<QueueExtras> extras;  // null until it is needed
 
@@ -68,6 +69,7 @@ struct QueueData {
           move(o.move),
           counters(o.counters),
           leased_bytes(o.leased_bytes),
+          retention_from(o.retention_from),
           table(o.table),
           extras(o.extras) {}
     QueueData* duplicate() const { return new QueueData(*this); }
@@ -95,9 +97,10 @@ struct QueueData {
     // True if the queue holds more than its attributes allow, since they were lowered. From lossless_level on, one message
     // is never too much: a transfer brings a message of any size into an empty queue.
     bool over_size() const;
-    bool past_retention(const MessageRecord& record, ClusterTime now) const {
-        return record.sent_ms <= now.ms - attributes.retention_ms;
+    ClusterTime retention_end(const MessageRecord& record) const {
+        return {std::max(record.sent_ms, retention_from.ms) + attributes.retention_ms};
     }
+    bool past_retention(const MessageRecord& record, ClusterTime now) const { return retention_end(record) <= now; }
     // True if retention has ended the message. It spares one that is leaving for another queue, and in a FIFO queue one
     // that is leased, since its group would open under the lease.
     bool has_expired(const MessageRecord& record, ClusterTime now) const {
@@ -180,6 +183,11 @@ public:
     // The caller must not count this queue for any owner while it changes hands.
     void set_owner(UserId owner) { data_.edit().owner = owner; }
     void set_level(uint32_t level) { data_.edit().level = level; }
+    // This brings back expired messages that the sweep has not reached.
+    void restart_retention(ClusterTime from) {
+        data_.edit().retention_from = from;
+        became_ready_ = true;
+    }
     void set_place(CatalogueVersion home, CatalogueVersion move) {
         data_.edit().home = home;
         data_.edit().move = move;

@@ -62,7 +62,7 @@ ClusterTime QueueState::excess_deadline() const {
     }
     const MessageSeq oldest = next_to_expire();
     if (oldest == no_message) return ClusterTime::never();
-    return ClusterTime{d.table.find(oldest)->sent_ms}.plus_ms(d.attributes.retention_ms);
+    return d.retention_end(*d.table.find(oldest));
 }
 
 size_t QueueState::sweep_excess(ApplyContext& ctx, size_t count_max) {

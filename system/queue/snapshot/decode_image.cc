@@ -112,6 +112,7 @@ private:
     bool queue(ByteReader& in);
     bool place(ByteReader& in);
     bool late_deletes(ByteReader& in);
+    bool retention(ByteReader& in);
     bool page(ByteReader& in);
     bool close();
 
@@ -230,7 +231,7 @@ bool Decoder::queue(ByteReader& in) {
 bool Decoder::place(ByteReader& in) {
     if (open_ != Open::queue || page_from_ != 0) return false;
     QueueData& data = image_.queues.back().data.edit();
-    if (data.home || data.move || data.counters.late_deletes_ignored != 0) return false;
+    if (data.home || data.move || data.counters.late_deletes_ignored != 0 || data.retention_from.ms != 0) return false;
     data.home = CatalogueVersion{in.u64()};
     data.move = CatalogueVersion{in.u64()};
     return data.home || data.move;
@@ -240,9 +241,17 @@ bool Decoder::late_deletes(ByteReader& in) {
     if (open_ != Open::queue || page_from_ != 0 || image_.level < lossless_level) return false;
     QueueData& data = image_.queues.back().data.edit();
     uint64_t& count = data.counters.late_deletes_ignored;
-    if (count != 0 || data.extras || data.attributes.has_rules()) return false;
+    if (count != 0 || data.retention_from.ms != 0 || data.extras || data.attributes.has_rules()) return false;
     count = in.u64();
     return count != 0;
+}
+
+bool Decoder::retention(ByteReader& in) {
+    if (open_ != Open::queue || page_from_ != 0 || image_.level < evidence_level) return false;
+    QueueData& data = image_.queues.back().data.edit();
+    if (data.retention_from.ms != 0 || data.extras || data.attributes.has_rules()) return false;
+    data.retention_from = {in.i64()};
+    return data.retention_from.ms > 0 && data.retention_from.ms <= cluster_time_ms_max;
 }
 
 bool Decoder::page(ByteReader& in) {
@@ -297,7 +306,7 @@ bool Decoder::item(ItemKind kind, ByteSpan body) {
     ByteReader in(body);
     if (ended_ || begun_ == (kind == ItemKind::group)) return false;
     const bool continues = kind == ItemKind::page || kind == ItemKind::result || kind == ItemKind::place ||
-                           kind == ItemKind::extra || kind == ItemKind::late_deletes;
+                           kind == ItemKind::extra || kind == ItemKind::late_deletes || kind == ItemKind::retention;
     if (!continues && !close()) return false;
     ++items_;
     bool good = false;
@@ -319,6 +328,7 @@ bool Decoder::item(ItemKind kind, ByteSpan body) {
             break;
         case ItemKind::place: good = place(in); break;
         case ItemKind::late_deletes: good = late_deletes(in); break;
+        case ItemKind::retention: good = retention(in); break;
         case ItemKind::page: good = page(in); break;
         case ItemKind::extra: good = open_ == Open::queue && read_extra(in, image_.queues.back().data.edit()); break;
         case ItemKind::retired:

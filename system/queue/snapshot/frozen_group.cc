@@ -242,6 +242,11 @@ void FrozenState::write_queue(ByteWriter out) {
             out.u64(image.data->counters.late_deletes_ignored);
             close();
         }
+        if (image.data->retention_from.ms != 0) {
+            open(ItemKind::retention);
+            out.i64(image.data->retention_from.ms);
+            close();
+        }
         opened_ = true;
         page_from_ = 0;
         extras_ = {};

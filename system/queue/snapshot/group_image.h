@@ -57,6 +57,7 @@ enum class ItemKind : uint8_t {
     level = 12,          // before any floor, session or queue; from lossless_level on
     sdk_calls = 13,      // some calls of one user; between sessions and queues, from lossless_level on
     late_deletes = 14,   // after its queue and place, unless the count is 0; from lossless_level on
+    retention = 15,      // after those three, if retention was restarted; from evidence_level on
 };
 constexpr size_t item_bytes_max = 64 * 1024;
 // An item of SDK calls ends with the call that brings it to this size, or with its user's last one.

@@ -115,7 +115,9 @@ ReplicaHost::Impl::Impl(Env& env, HostOptions options, Callback<void(const Error
       port_(env, options_, membership_.view(), requests_,
             {.on_began = [this](NodeId node) { links_.session_began(node); },
              .on_ended = [this](NodeId node) { links_.session_ended(node); }}),
-      ping_timer_(env.timers) {}
+      ping_timer_(env.timers) {
+    if (options_.hold_expiry) links_.clock().correction().hold_expiry();
+}
 
 ReplicaHost::Impl::~Impl() {
     // Sessions cancel their requests in the groups and on the links, so they go first.
@@ -165,6 +167,9 @@ void ReplicaHost::Impl::every_ping() {
     leadership_.move_to_best_connected();
     leadership_.hand_over_if_time_lacks();
     leadership_.adapt_elections();
+    for (const auto& [id, replica] : groups_.replicas()) {
+        if (QueueService* data = groups_.data(id)) data->ticks().follow_jump();
+    }
     reclaimer_.every_ping();
     reclaimer_.free_log_space();
     snapshots_.forget_overtaken();

@@ -66,7 +66,8 @@ wire::Pong PeerService::answer_ping(const wire::Ping& ping) const {
             .ready = groups_.all_follow() && (impairments & metadata::impairment::disk_stuck) == 0,
             .messages_max = groups_.message_room().max(),
             .messages_held = groups_.message_room().held(),
-            .impairments = impairments};
+            .impairments = impairments,
+            .time = links_.clock().correction().report(host_.env().clock.now())};
 }
 
 // Returns the room that is reported to other nodes. It is zero only for a full disk, or memory far beyond its limit:

@@ -14,8 +14,12 @@ void ClusterClock::set_voters(std::vector<NodeId> voters, std::vector<NodeId> ne
     next_voters_ = std::move(next_voters);
 }
 
-void ClusterClock::sample(NodeId peer, Instant asked, Instant answered, const WallReading& wall) {
+void ClusterClock::sample(NodeId peer, Instant asked, Instant answered, const WallReading& wall,
+                          const wire::TimeReport& report) {
     if (answered < asked || wall.latest < wall.earliest) return;
+    // A sample this wide could agree with one bad clock, and look like a jump of all.
+    if (answered - asked > TimeCorrection::jump_min / 3) return;
+    correction_.on_report(peer, report, answered);
     Sample fresh{wall.earliest.ns - answered.ns, wall.latest.ns - asked.ns, answered};
     samples_[peer] = fresh;
 }
@@ -72,9 +76,8 @@ bool ClusterClock::own_clock_agrees(Instant now) const {
 }
 
 std::optional<ClusterTime> ClusterClock::shown_time(Instant now) const {
-    const std::optional<int64_t> agreed = agreed_offset(now);
-    if (!agreed && !offset_) return std::nullopt;
-    return ClusterTime{(now.ns + (agreed ? *agreed : *offset_)) / 1'000'000};
+    const std::optional<int64_t> offset = correction_.offset() ? correction_.offset()->ns : agreed_offset(now);
+    return offset ? std::optional(ClusterTime{(now.ns + *offset) / 1'000'000}) : std::nullopt;
 }
 
 Duration ClusterClock::own_offset(Instant now) const {
@@ -95,17 +98,18 @@ Duration ClusterClock::own_offset(Instant now) const {
 
 std::optional<ClusterTime> ClusterClock::time(Instant now) {
     if (const std::optional<int64_t> offset = agreed_offset(now)) {
-        offset_ = offset;
+        correction_.on_agreement(Duration{*offset}, now);
         agreed_at_ = now;
     }
     if (!holds_over(now)) return std::nullopt;
-    return ClusterTime{(now.ns + *offset_) / 1'000'000};
+    return ClusterTime{(now.ns + correction_.offset()->ns) / 1'000'000};
 }
 
 Instant ClusterClock::instant_of(ClusterTime time, Instant now) {
-    if (!offset_ || time.ms > INT64_MAX / 2'000'000) return offset_ ? Instant::never() : now;
+    const std::optional<Duration> offset = correction_.offset();
+    if (!offset || time.ms > INT64_MAX / 1'100'000) return offset ? Instant::never() : now;
     // The time is rounded up, so that it has surely been reached at the returned instant.
-    return std::max(now, Instant{time.ms * 1'000'000 - *offset_ + 1'000'000});
+    return std::max(now, Instant{time.ms * 1'000'000 - offset->ns + 1'000'000});
 }
 
 Error no_time_yet() { return Error(ErrorCode::unavailable, "no majority of nodes agrees on the time yet"); }

@@ -15,6 +15,7 @@
 #include "system/base/ids.h"
 #include "system/base/time.h"
 #include "system/io/clock.h"
+#include "system/replica/peers/time_correction.h"
 
 namespace quern::replica {
 
@@ -31,9 +32,14 @@ public:
     // Sets whose clocks count. While they change, a majority of either list is enough: the change needs a time to end,
     // and the old ones may be gone by then.
     void set_voters(std::vector<NodeId> voters, std::vector<NodeId> next_voters);
-    void forget(NodeId peer) { samples_.erase(peer); }
+    void forget(NodeId peer) {
+        samples_.erase(peer);
+        correction_.forget(peer);
+    }
+    TimeCorrection& correction() { return correction_; }
 
-    void sample(NodeId peer, Instant asked, Instant answered, const WallReading& wall);
+    void sample(NodeId peer, Instant asked, Instant answered, const WallReading& wall,
+                const wire::TimeReport& report = {});
     void own(Instant now, const WallReading& wall);
 
     // Returns cluster time at `now`. Nothing before the first agreement, and too long after the last one.
@@ -60,14 +66,14 @@ private:
     // Returns the middle of the interval that most samples share; nothing if these are no majority.
     std::optional<int64_t> agreed_offset(Instant now) const;
     std::optional<int64_t> agreed_offset(const std::vector<NodeId>& voters, Instant now) const;
-    bool holds_over(Instant now) const { return offset_ && now - agreed_at_ <= options_.holdover_max; }
+    bool holds_over(Instant now) const { return correction_.offset() && now - agreed_at_ <= options_.holdover_max; }
 
     Options options_;
     NodeId self_;
     std::vector<NodeId> voters_;
     std::vector<NodeId> next_voters_;
     std::map<NodeId, Sample> samples_;
-    std::optional<int64_t> offset_;
+    TimeCorrection correction_;
     Instant agreed_at_;
 };
 

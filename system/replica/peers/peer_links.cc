@@ -117,7 +117,7 @@ void PeerLinks::on_pong(NodeId node, Instant sent, wire::Pong pong) {
     peer.ready = pong.ready;
     peer.answers.add(now - sent, now);
     reachability_.on_pong(node, std::move(pong.reaches), now);
-    clock_.sample(node, sent, now, pong.wall);
+    clock_.sample(node, sent, now, pong.wall, pong.time);
     if (std::exchange(peer.level, std::max(pong.level, fixed_level)) == 0) handler_.on_peer_met(node);
     handler_.on_pong();
 }

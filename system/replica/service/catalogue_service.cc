@@ -115,6 +115,7 @@ void CatalogueService::apply(const raft::Entry& entry) {
         QUERN_ASSERT_MSG(batch.has_value(), "a committed entry does not decode");
         cut_.before_entry(catalogue_, batch->time, host_.env().tuning.catalogue_chunk_bytes);
         catalogue_.begin_entry(entry.index, batch->time);
+        clock_.correction().on_logged(catalogue_.time());
         for (const metadata::Command& command : batch->commands) {
             const CatalogueVersion version = catalogue_.version();
             replies.push_back(catalogue_.apply(command));
@@ -142,6 +143,7 @@ Result<void> CatalogueService::restore(const std::vector<Buffer>& chunks) {
     if (!restored) return fail(std::move(restored.error()));
     fail_pending();
     catalogue_ = std::move(*restored);
+    clock_.correction().on_logged(catalogue_.time());
     changed_();
     return {};
 }
@@ -180,6 +182,7 @@ wire::QueryReply CatalogueService::reply_at_now() const {
     if (status_.leader_ready) {
         const std::optional<ClusterTime> now = clock_.time(host_.env().clock.now());
         if (now) reply.time = std::max(reply.time, *now);
+        if (now) reply.time_lead_ms = clock_.correction().lead().to_milliseconds();
     }
     return reply;
 }

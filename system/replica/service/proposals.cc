@@ -120,6 +120,22 @@ void Proposals::fill(Batch& batch) {
     }
 }
 
+// An entry's sweep comes before its commands, so retention is restarted by an entry of its own that lets no time pass.
+Result<void> Proposals::spare_from_jump(ClusterTime now) {
+    const ClusterTime jump = clock_.correction().jumped_after();
+    if (std::max(applied_time_, retention_restarted_) >= jump || now < jump) return {};
+    if (std::max(level_, applied_level_) < evidence_level) {
+        if (!clock_.correction().holds_expiry()) return {};
+        return fail(ErrorCode::unavailable,
+                    "hold_expiry needs feature level 8: run `quern cluster set level=8`, or start without it");
+    }
+    queue::Command restart;
+    restart.operation = queue::RestartRetention{now};
+    return replica_->propose(wire::encode_commands(applied_time_, {restart}, level_)).map([&](GroupReplica::Position) {
+        retention_restarted_ = now;
+    });
+}
+
 // Proposes the next entry. Returns false if nothing more can be proposed now.
 bool Proposals::propose_batch(const LastCall& last_call) {
     Batch batch;
@@ -139,8 +155,9 @@ bool Proposals::propose_batch(const LastCall& last_call) {
         last_call(batch.commands);
         if (!pending_.empty()) fill(batch);
     }
-    Result<GroupReplica::Position> position =
-        replica_->propose(wire::encode_commands(*batch.time, batch.commands, level_));
+    Result<GroupReplica::Position> position = spare_from_jump(*batch.time).and_then([&] {
+        return replica_->propose(wire::encode_commands(*batch.time, batch.commands, level_));
+    });
     if (!position) {
         for (Applied& applied : batch.applied) refuse(std::move(applied), position.error());
         return false;
@@ -163,6 +180,7 @@ void Proposals::resolve(LogIndex index, Term term, std::vector<queue::Reply>& re
 void Proposals::give_up() {
     while (!pending_.empty()) refuse(pending_.take().applied, Error(ErrorCode::not_leader));
     pace_.forget_all();
+    retention_restarted_ = {};
     proposed_.give_up([this](Applied applied) {
         refuse(std::move(applied),
                Error(PLANTED(lost_leadership_is_refusal) ? ErrorCode::not_leader : ErrorCode::outcome_unknown,

@@ -49,6 +49,11 @@ public:
     void pause_after(ClusterTime cut) { cut_ = cut; }
     // Makes the next entries raise the group's feature level; 0 for none.
     void announce_level(uint32_t level) { level_ = level; }
+    // Notes the time and the feature level of the group's state.
+    void set_applied(ClusterTime time, uint32_t level) {
+        applied_time_ = time;
+        applied_level_ = level;
+    }
     bool any_waits() const { return !pending_.empty(); }
 
     // Gets the commands of an entry that is about to leave while no other command waits. What it submits comes after
@@ -83,6 +88,7 @@ private:
     void gather(Batch& batch, size_t commands_max);
     void gather_light(Batch& batch);
     void fill(Batch& batch);
+    Result<void> spare_from_jump(ClusterTime now);
     bool propose_batch(const LastCall& last_call);
     void check_invariants() const;
 
@@ -92,6 +98,9 @@ private:
     bool leading_ = false;
     uint32_t level_ = 0;
     ClusterTime cut_;
+    ClusterTime applied_time_;
+    uint32_t applied_level_ = 0;
+    ClusterTime retention_restarted_;  // in this term
     PendingCommands pending_;
     ProposedEntries<queue::Reply> proposed_;
     EntryPace pace_;

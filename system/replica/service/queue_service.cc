@@ -45,6 +45,7 @@ std::vector<queue::Reply> QueueService::apply_commands(const raft::Entry& entry)
     if (PLANTED(apply_by_local_clock)) batch.time = answers_.clock().time(now()).value_or(batch.time);
     transfers_.cuts().before_entry(batch.time);
     state_.begin_entry(entry.index, batch.time, batch.level);
+    answers_.clock().correction().on_logged(state_.time());
     if (batch.level != 0 && host_.observer() != nullptr)
         host_.observer()->level_raised(replica_->group(), entry.index, batch.level);
     std::vector<queue::Reply> replies;
@@ -108,6 +109,7 @@ void QueueService::apply(const raft::Entry& entry) {
 void QueueService::flush() {
     const uint32_t level = host_.level();
     proposals_.announce_level(level >= lossless_level && level > state_.level() ? level : 0);
+    proposals_.set_applied(state_.time(), state_.level());
     proposals_.flush([this](const std::vector<queue::Command>& entry) { polls_.hand_off(entry); });
 }
 
@@ -139,6 +141,7 @@ Result<void> QueueService::restore(const std::vector<Buffer>& chunks) {
     if (!restored) return fail(std::move(restored.error()));
     leadership_lost();
     state_ = std::move(*restored);
+    answers_.clock().correction().on_logged(state_.time());
     space_.count_messages();
     return {};
 }

@@ -59,6 +59,7 @@ public:
     const LongPolls& polls() const { return polls_; }
     const SpaceCheck& space() const { return space_; }
     const Ticks& ticks() const { return ticks_; }
+    Ticks& ticks() { return ticks_; }
     TransferService& transfers() { return transfers_; }
 
     // StateMachine

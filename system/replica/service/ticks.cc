@@ -29,6 +29,16 @@ void Ticks::due() {
     const std::optional<ClusterTime> time = clock_.time(env_.clock.now());
     // Commands that wait will let time pass as well.
     if (!time || *time < state_.next_deadline() || proposals_.any_waits()) return schedule();
+    propose();
+}
+
+void Ticks::follow_jump() {
+    if (under_way_ || !proposals_.leading() || state_.time() >= clock_.correction().jumped_after()) return;
+    timer_.cancel();
+    propose();
+}
+
+void Ticks::propose() {
     under_way_ = true;
     queue::Command tick;
     tick.operation = queue::Tick{};

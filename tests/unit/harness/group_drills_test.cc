@@ -9,10 +9,11 @@ namespace quern::harness {
 namespace {
 
 TEST(GroupDrills, come_to_what_they_judge) {
-    for (const Drill drill : {Drill::hand_over, Drill::sleep, Drill::lost_head, Drill::rotten_body, Drill::paths,
-                              Drill::doubt, Drill::stale_cache, Drill::thrift, Drill::scattered_rot,
-                              Drill::lost_balancer, Drill::outage, Drill::late_answers, Drill::last_batch,
-                              Drill::succession, Drill::repetitions, Drill::snapshots, Drill::safe_stop}) {
+    for (const Drill drill :
+         {Drill::hand_over, Drill::sleep, Drill::lost_head, Drill::rotten_body, Drill::paths, Drill::doubt,
+          Drill::stale_cache, Drill::thrift, Drill::scattered_rot, Drill::lost_balancer, Drill::outage,
+          Drill::late_answers, Drill::last_batch, Drill::succession, Drill::repetitions, Drill::snapshots,
+          Drill::safe_stop, Drill::wrong_clocks}) {
         const auto number = static_cast<size_t>(drill);
         const char* segments = drill == Drill::snapshots ? "segment_kib 128\n" : "";
         for (uint64_t seed = 1; seed <= 6; ++seed) {

@@ -87,5 +87,23 @@ TEST(ClusterClock, counts_only_voters_and_either_list_while_they_change) {
     EXPECT_FALSE(clock.knows_time(now));
 }
 
+TEST(ClusterClock, a_jump_of_one_monotonic_clock_does_not_move_the_time) {
+    ClusterClock clock(ClusterClock::Options{}, NodeId(1), first(3));
+    for (const Instant at : {now, now + Duration::seconds(3600)}) {
+        clock.own(at, reading(Duration::zero()));
+        clock.sample(NodeId(2), at, at, reading(Duration::zero()), {{truth.ns / 1'000'000}});
+        EXPECT_EQ(error_ms(clock.time(at)), 0);
+    }
+}
+
+TEST(ClusterClock, takes_the_lead_only_of_a_peer_with_the_same_time_of_day) {
+    ClusterClock clock(ClusterClock::Options{}, NodeId(1), first(1));
+    clock.own(now, reading(Duration::zero()));
+    clock.sample(NodeId(2), now, now, reading(Duration::zero()), {{truth.ns / 1'000'000 - 90'000}, 90'000});
+    EXPECT_EQ(error_ms(clock.time(now)), 0);
+    clock.sample(NodeId(2), now, now, reading(Duration::zero()), {{truth.ns / 1'000'000}, 90'000});
+    EXPECT_EQ(error_ms(clock.time(now)), 90'000);
+}
+
 }  // namespace
 }  // namespace quern::replica

@@ -225,6 +225,8 @@ metadata::HealthReport Reporter::report(const metadata::Look& look) {
     const WallReading wall = env.clock.wall();
     report.clock_allowed_us = (wall.latest - wall.earliest).ns / 2000;
     report.lacks_time = links_.lacks_time(host_.self()) ? 1 : 0;
+    report.time_lead_ms = links_.clock().correction().lead().to_milliseconds();
+    report.clock_jump_ms = links_.clock().correction().recent_jump(now).to_milliseconds();
     report.certificate_ends_ms = env.metrics.gauge_value("certificate_expires_seconds") * 1000;
     for (const auto& [id, known] : known_) {
         const QueueService* data = groups_.data(id);

@@ -52,6 +52,7 @@ struct HostOptions {
     metadata::NodeRecord own;                 // its address, zone and certificate
     Duration founding_pause{};                // see joiner.h
     Founding founding = Founding::if_all_are_empty;
+    bool hold_expiry = false;  // the retention of all messages begins again at this start
     uint32_t data_groups = 4;
     uint32_t replication = 3;
     uint32_t level_max = newest_level;  // tests lower it, to play a node of an earlier version

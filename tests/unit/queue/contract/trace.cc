@@ -87,6 +87,7 @@ struct OperationText {
     Text operator()(const AdoptQueue&) const { return "adopt"; }
     Text operator()(const DropCopy&) const { return "drop copy"; }
     Text operator()(const HoldCut&) const { return "hold cut"; }
+    Text operator()(const RestartRetention&) const { return "restart retention"; }
     Text operator()(const RestoreMessages&) const { return "restore"; }
 };
 

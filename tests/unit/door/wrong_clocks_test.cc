@@ -1,0 +1,64 @@
+// SQS clients with the right time are served after all clocks of the cluster were wrong.
+#include "tests/unit/door/door_site.h"
+
+namespace quern::sim {
+namespace {
+
+constexpr Duration one_day = Duration::seconds(86'400);
+
+struct WrongClocks : testing::Test, DoorSite {
+    void SetUp() override { ASSERT_EQ(SqsClient(*this).create().status, 200); }
+    void jump(Duration by, bool restarts) {
+        for (Machine* one : cluster.machines()) one->clock().jump_wall(by);
+        if (restarts) restart({1, 2, 3});
+        ASSERT_TRUE(settle());
+    }
+    void expect_service() {
+        SqsClient client(*this, 2);
+        ASSERT_EQ(client.call("PurgeQueue").status, 200);
+        ASSERT_EQ(client.call("SendMessage", R"("MessageBody":"x","DelaySeconds":2)").status, 200);
+        const int64_t sent_ms = world.wall_now().ns / 1'000'000;
+        for (const int64_t due_ms : {2000, 4000}) {
+            const SqsAnswer answer =
+                client.call("ReceiveMessage", R"("WaitTimeSeconds":5,"VisibilityTimeout":2,"AttributeNames":["All"])");
+            ASSERT_EQ(answer.field("Body"), "x") << answer.body;
+            EXPECT_LT(std::abs(world.wall_now().ns / 1'000'000 - sent_ms - due_ms), 200);
+            EXPECT_LT(std::abs(std::stoll(answer.field("SentTimestamp")) - sent_ms), 200);
+        }
+    }
+};
+
+TEST_F(WrongClocks, signatures_delays_and_leases_work_once_the_clocks_are_corrected) {
+    for (const int64_t days : {-900, 1, 900}) {
+        for (const bool restarts : {true, false}) {
+            SCOPED_TRACE(fmt::format("{} days, restarts: {}", days, restarts));
+            jump(one_day * days, restarts);
+            ASSERT_EQ(ask("q", wire::TagQueueRequest{{{"a", "b"}}, {}}).error.code, ErrorCode::ok);
+            jump(one_day * -days, restarts);
+            expect_service();
+        }
+    }
+}
+
+TEST_F(WrongClocks, a_jump_ahead_restarts_retention_and_is_reported) {
+    ask("q", send_request("x"));
+    jump(one_day * 30, false);
+    const auto status = std::get<wire::ClusterStatusResponse>(
+        ask("", wire::ClusterStatusRequest{std::make_shared<metadata::Look>()}).body);
+    EXPECT_EQ(status.observation->problems.at(0).code, "clocks_jumped");
+    jump(one_day * 3, true);
+    EXPECT_EQ(counters().ready, 1U);
+    jump(one_day * 2, true);
+    EXPECT_EQ(counters().expired, 1U);
+}
+
+TEST_F(WrongClocks, hold_expiry_keeps_a_backlog_through_a_long_outage) {
+    ask("q", send_request("x"));
+    for (Machine* one : cluster.machines()) cluster.config_of(*one).hold_expiry = true;
+    jump(one_day * 30, true);
+    ask("q", send_request("x"));
+    EXPECT_EQ(counters().ready, 2U);
+}
+
+}  // namespace
+}  // namespace quern::sim
