@@ -201,7 +201,13 @@ public:
 private:
     void permitted() override {
         const wire::Operation& operation = arrived_.request.operation;
-        if (const auto* set = std::get_if<wire::SetClusterRequest>(&operation)) return change(set->change);
+        if (const auto* set = std::get_if<wire::SetClusterRequest>(&operation)) {
+            metadata::SetCluster wanted = set->change;
+            // A script that raises the level after an upgrade also works on a cluster that is beyond that level.
+            if (wanted.setting == metadata::Setting::level && wanted.value >= lossless_level)
+                wanted.value = std::max<int64_t>(wanted.value, context_.catalogue.level());
+            return change(wanted);
+        }
         change(std::get<wire::SetNodeStateRequest>(operation).change);
     }
     void changed(const metadata::Reply&) override {

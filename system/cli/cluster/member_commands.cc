@@ -163,7 +163,10 @@ void add_set(CLI::App& group, Commands& commands) {
         // A number without a unit means seconds, which people have to see.
         const bool is_time = set.setting == Setting::replace_after_ms;
         const std::string said = is_time ? "replace_after=" + typed_duration(set.value) : *text;
-        global.json ? fmt::print("{{\"{}\":{}}}\n", name, set.value) : fmt::print("{} is set\n", said);
+        const bool is_old_level =
+            set.setting == Setting::level && set.value >= lossless_level && set.value < newest_level;
+        global.json ? fmt::print("{{\"{}\":{}}}\n", name, set.value)
+                    : fmt::print("{} is set{}\n", said, is_old_level ? ", unless the level was higher already" : "");
         return 0;
     });
 }
