@@ -29,6 +29,15 @@ groups:
         annotations:
           summary: A node does not answer
           description: '`quern cluster status` names it. The runbook is node_silent in /usr/share/doc/quern/docs/runbooks.md.'
+      - alert: QuernDiskStuck
+        expr: 'quern_problem{code="disk_stuck"} > 0'
+        for: 1m
+        labels:
+          severity: warning
+          problem: disk_stuck
+        annotations:
+          summary: A disk completes no writes, so its node does not count toward a majority
+          description: '`quern cluster status` names it. The runbook is disk_stuck in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernReplicasMissing
         expr: 'max by (job) (quern_problem{code="replicas_missing"}) > 0'
         for: 15m
@@ -83,6 +92,15 @@ groups:
         annotations:
           summary: A clock is off by more than half of what is allowed
           description: '`quern cluster status` names it. The runbook is clock_off in /usr/share/doc/quern/docs/runbooks.md.'
+      - alert: QuernClocksJumped
+        expr: 'max by (job) (quern_problem{code="clocks_jumped"}) > 0'
+        for: 0s
+        labels:
+          severity: warning
+          problem: clocks_jumped
+        annotations:
+          summary: A majority of the clocks has jumped
+          description: '`quern cluster status` names it. The runbook is clocks_jumped in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernCertificateEnds
         expr: 'quern_problem{code="certificate_ends"} > 0'
         for: 0s
@@ -119,6 +137,24 @@ groups:
         annotations:
           summary: A queue is full, and refuses sends
           description: '`quern cluster status` names it. The runbook is sends_refused in /usr/share/doc/quern/docs/runbooks.md.'
+      - alert: QuernMessagesExpired
+        expr: 'quern_problem{code="messages_expired"} > 0'
+        for: 0s
+        labels:
+          severity: warning
+          problem: messages_expired
+        annotations:
+          summary: Messages reached the end of their retention without being received
+          description: '`quern cluster status` names it. The runbook is messages_expired in /usr/share/doc/quern/docs/runbooks.md.'
+      - alert: QuernMessagesStuck
+        expr: 'quern_problem{code="messages_stuck"} > 0'
+        for: 5m
+        labels:
+          severity: warning
+          problem: messages_stuck
+        annotations:
+          summary: Dead letters or redriven messages cannot reach their queue
+          description: '`quern cluster status` names it. The runbook is messages_stuck in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernDeadLetters
         expr: 'quern_problem{code="dead_letters"} > 0 and on (job) sum by (job) (increase(quern_messages_total{event="dead"}[1h])) > 0'
         for: 5m

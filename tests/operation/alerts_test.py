@@ -217,6 +217,40 @@ class Seldom(Watched):
         sender = self.site.begin("sh", "-c", "while quern send slow more; do sleep 0.5; done")
         self.rehearse("disk_slow", "Node 3 takes about", by_hand=lambda: [slow.terminate(), sender.kill()], OTHER="1")
 
+    def test_disk_stuck(self):
+        node = self.site.nodes[2]
+        hang = self.site.begin("strace", "-f", "-p", node.pid(), "-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_enter=15000000")
+        until(lambda: fetch(node.url() + "/ready")[0] == 503, "the test write hangs")
+        self.assertIn("the disk of node 3", self.site.quern("cluster", "safe-to-stop", 1, check=False).stdout)
+        self.rehearse("disk_stuck", "Node 3's disk has hung for", by_hand=hang.terminate)
+
+    def test_messages_stuck(self):
+        self.site.quern("queue", "create", "gone")
+        self.site.quern("queue", "create", "failing", "--dead-letter-queue", "gone", "--max-receives", 1)
+        self.site.quern("queue", "delete", "gone")
+        self.site.quern("send", "failing", "one")
+        for _ in range(2):
+            self.site.quern("receive", "failing", "--visibility", "0s", check=False)
+        self.rehearse("messages_stuck", "failing has 1 message stuck", QUEUE="failing", TARGET="gone")
+
+    def test_messages_expired(self):
+        self.site.quern("queue", "create", "brief", "--retention", "1m")
+        self.site.quern("send", "brief", "one")
+        self.rehearse("messages_expired", "brief had 1 message expire unreceived", QUEUE="brief")
+
+    def test_clocks_jumped(self):
+        for number in 1, 2, 3:
+            self.restart(number, PROGRAMS / "quernd-chaos")
+        for node in self.site.nodes:
+            node.set_clock(-3_600_000)
+
+        def correct_clocks():
+            for node in self.site.nodes:
+                node.stop(signal.SIGTERM)  # instead of waiting for an hour
+                node.set_clock(0)
+            self.site.start()
+        self.rehearse("clocks_jumped", "The clocks have jumped back", correct_clocks, HOSTS=" ".join(node.host for node in self.site.nodes))
+
     def test_disk_filling_and_disk_full(self):
         node = self.site.nodes[2]
         node.stop(signal.SIGTERM)
@@ -247,7 +281,7 @@ class Files(unittest.TestCase):
 
     def test_each_alert_waits_for_its_time(self):
         minutes = {"group_stopped": 0.5, "node_silent": 2, "replicas_missing": 15, "disk_slow": 5, "disk_filling": 5, "clock_off": 5,
-                   "restore_unfinished": 60, "versions_mixed": 1440, "sends_refused": 1, "dead_letters": 5}
+                   "restore_unfinished": 60, "versions_mixed": 1440, "sends_refused": 1, "dead_letters": 5, "disk_stuck": 1, "messages_stuck": 5}
         tests = []
         for rule in RULES:
             code = rule["labels"]["problem"]
