@@ -27,8 +27,7 @@ void set_clocks(const GroupDrill& drill, size_t count, Duration by, bool restart
 
 void expect_lease_of_two_seconds(DrillGuest& guest) {
     const auto receive = [&guest](int64_t wait_ms) {
-        wire::ReceiveRequest request{1, 2000};
-        request.wait_ms = wait_ms;
+        const wire::ReceiveRequest request{.wait_ms = wait_ms, .visibility_ms = 2000};
         return messages_in(guest.succeeds(guest.begin(request), "a receive succeeds after a jump of the clocks",
                                           Duration::seconds(30)));
     };

@@ -76,7 +76,7 @@ TEST_F(Verdicts, dead_letters_that_cannot_leave_are_reported_until_they_can) {
         wire::CreateQueueRequest{{.receives_max = 1}, {}, metadata::QueuePolicies{.dead_letter_queue = "dead"}});
     ask("dead", wire::DeleteQueueRequest{});
     ask("jobs", send_request("x"));
-    for (int i = 0; i < 2; ++i) ask("jobs", wire::ReceiveRequest{1, 0});
+    for (int i = 0; i < 2; ++i) ask("jobs", wire::ReceiveRequest{.visibility_ms = 0});
     world.run_for(Duration::seconds(40));
     EXPECT_TRUE(problem("messages_stuck").starts_with("jobs has 1 message stuck")) << problem("messages_stuck");
     EXPECT_EQ(events("queue_messages_stuck"), 1);
