@@ -2,18 +2,44 @@
 
 namespace quern::backup {
 
-Result<Contents> Contents::open(Store& store, ClusterTime cut) {
-    Result<Manifest> manifest = get_manifest(store, cut);
-    if (!manifest) return fail(manifest.error());
+namespace {
+
+Result<metadata::Catalogue> catalogue_in(Store& store, const Manifest& manifest) {
     std::vector<Buffer> pieces;
-    for (const std::string& sha256 : manifest->catalogue) {
+    for (const std::string& sha256 : manifest.catalogue) {
         const Result<std::string> piece = get_data(store, sha256);
         if (!piece) return fail(piece.error());
         pieces.push_back(Buffer::copy_of(*piece));
     }
     Result<metadata::Catalogue> catalogue = metadata::Catalogue::restore(pieces);
-    if (!catalogue || catalogue->settings().upkeep.cut != manifest->cut)
+    if (!catalogue || catalogue->settings().upkeep.cut != manifest.cut)
         return damaged(store, "its catalogue does not match its backup point");
+    return catalogue;
+}
+
+}  // namespace
+
+Uuid founding_of(const metadata::Catalogue& catalogue) {
+    return catalogue.bootstrapped() ? catalogue.groups().front().incarnation : Uuid{};
+}
+
+Result<void> find_founding(Store& store, Manifest& manifest) {
+    if (manifest.founding) return {};
+    const Result<metadata::Catalogue> catalogue = catalogue_in(store, manifest);
+    if (!catalogue && catalogue.error().code != ErrorCode::corrupt) return fail(catalogue.error());
+    if (catalogue) manifest.founding = founding_of(*catalogue);
+    return {};
+}
+
+bool are_of_one_cluster(const Manifest& one, const Manifest& other) {
+    return one.cluster == other.cluster && (one.founding == other.founding || !one.founding || !other.founding);
+}
+
+Result<Contents> Contents::open(Store& store, ClusterTime cut) {
+    Result<Manifest> manifest = get_manifest(store, cut);
+    if (!manifest) return fail(manifest.error());
+    Result<metadata::Catalogue> catalogue = catalogue_in(store, *manifest);
+    if (!catalogue) return fail(catalogue.error());
     return Contents(store, std::move(*manifest), std::move(*catalogue));
 }
 

@@ -9,6 +9,14 @@
 
 namespace quern::backup {
 
+// Returns what tells apart clusters that were created from the same configuration: the incarnation in the record of
+// group 0, which is random.
+Uuid founding_of(const metadata::Catalogue& catalogue);
+// Gives a manifest that names no founding that of its catalogue, unless the catalogue is damaged.
+Result<void> find_founding(Store& store, Manifest& manifest);
+// A backup whose founding cannot be found is unusable, and goes by its cluster ID alone.
+bool are_of_one_cluster(const Manifest& one, const Manifest& other);
+
 class Contents {
 public:
     // Reads the manifest of this cut (0: the latest) and the catalogue. `store` outlives the result.

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "system/backup/contents.h"
 #include "system/backup/cut.h"
 #include "system/backup/prune_markers.h"
 #include "system/metadata/catalogue.h"
@@ -18,6 +19,11 @@ constexpr int cuts_tried_max = 5;
 constexpr size_t groups_read_at_once = 2;
 // A replica with a sound copy may be restarting. All unreadable messages of a cut together are waited for so long.
 constexpr int damage_waited_for_seconds = 10;
+
+Failure holds_other_backups(const Store& store, std::string_view which) {
+    return fail(ErrorCode::already_exists,
+                fmt::format("{} contains backups of another cluster{}; choose another location", store.place(), which));
+}
 
 // Copies one cut into the store.
 class Copy {
@@ -126,14 +132,19 @@ Result<void> Copy::copy_catalogue() {
         const Result<wire::CutResponse> piece = cut_.catalogue_piece(pieces.size());
         if (!piece) return fail(piece.error());
         if (piece->page.empty()) break;
-        const Result<std::string> name = add(piece->page.text());
-        if (!name) return fail(name.error());
-        created_.manifest.catalogue.push_back(*name);
+        if (Result<void> kept = cut_.keep(); !kept) return kept;
         pieces.push_back(piece->page);
     }
     Result<metadata::Catalogue> catalogue = metadata::Catalogue::restore(pieces);
     if (!catalogue) return fail(catalogue.error());
     catalogue_ = std::move(*catalogue);
+    const Uuid stored = std::exchange(created_.manifest.founding, founding_of(catalogue_));
+    if (stored && stored != created_.manifest.founding) return holds_other_backups(store_, ", which had the same ID");
+    for (const Buffer& piece : pieces) {
+        const Result<std::string> name = add(piece.text());
+        if (!name) return fail(name.error());
+        created_.manifest.catalogue.push_back(*name);
+    }
     for (const metadata::GroupRecord& group : catalogue_.groups()) {
         if (catalogue_.queue_count(group.id) > 0 && std::ranges::count(cut_.groups(), group.id) == 0)
             return fail(ErrorCode::not_found,
@@ -245,15 +256,14 @@ Result<void> Copy::run(Duration lead) {
     return done ? complete() : done;
 }
 
-// Returns the manifest as far as it is known before the cut.
+// Returns the manifest as far as it is known before the cut. Its founding is that of the store's latest backup.
 Result<Manifest> begin_manifest(ClusterId cluster, Store& store) {
-    const Result<Manifest> last = get_manifest(store);
+    Result<Manifest> last = get_manifest(store);
     if (!last && last.error().code != ErrorCode::not_found) return last;
-    if (last && last->cluster != cluster) {
-        return fail(ErrorCode::already_exists,
-                    store.place() + " contains backups of another cluster; choose another location");
-    }
-    return Manifest{cluster, {}, last ? last->cut : ClusterTime{}};
+    if (!last) return Manifest{cluster, {}};
+    if (last->cluster != cluster) return holds_other_backups(store, "");
+    if (const Result<void> found = find_founding(store, *last); !found) return fail(found.error());
+    return Manifest{.cluster = cluster, .cut = {}, .previous = last->cut, .founding = last->founding};
 }
 
 }  // namespace

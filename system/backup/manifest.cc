@@ -38,16 +38,19 @@ bool is_sound(const Manifest& manifest) {
 // The library says by exceptions what is missing, or of the wrong type.
 ClusterTime time_in(const Json& json) { return {static_cast<int64_t>(json.get<uint64_t>())}; }
 
+Uuid id_in(const Json& json) {
+    const std::string text = json;
+    return {std::stoull(text.substr(0, 16), nullptr, 16), std::stoull(text.substr(16), nullptr, 16)};
+}
+
+std::string manifest_id_text(const Uuid& id) { return fmt::format("{:016x}{:016x}", id.high, id.low); }
+
 Manifest manifest_in(const Json& json) {
-    const std::string cluster = json.at("cluster");
-    Manifest manifest{{std::stoull(cluster.substr(0, 16), nullptr, 16), std::stoull(cluster.substr(16), nullptr, 16)},
-                      time_in(json.at("cut_ms")),
-                      time_in(json.at("previous_cut_ms")),
-                      json.at("queues"),
-                      json.at("users"),
-                      json.at("messages"),
+    Manifest manifest{id_in(json.at("cluster")), time_in(json.at("cut_ms")), time_in(json.at("previous_cut_ms")),
+                      json.at("queues"),         json.at("users"),           json.at("messages"),
                       json.at("bytes")};
     manifest.left_out = json.value("left_out", uint64_t{0});
+    if (json.contains("founding")) manifest.founding = id_in(json.at("founding"));
     for (const Json& piece : json.at("catalogue")) manifest.catalogue.push_back(piece.get<std::string>());
     for (const Json& page : json.at("pages")) {
         manifest.pages.push_back(
@@ -86,18 +89,14 @@ bool is_data_name(const std::string& name) {
 }
 
 std::string to_json(const Manifest& manifest) {
-    Json json = {{"format", manifest_format},
-                 {"cluster", fmt::format("{:016x}{:016x}", manifest.cluster.high, manifest.cluster.low)},
-                 {"cut_ms", manifest.cut.ms},
-                 {"previous_cut_ms", manifest.previous.ms},
-                 {"queues", manifest.queues},
-                 {"users", manifest.users},
-                 {"messages", manifest.messages},
-                 {"bytes", manifest.bytes},
-                 {"catalogue", manifest.catalogue},
-                 {"pages", Json::array()}};
+    Json json = {{"format", manifest_format},       {"cluster", manifest_id_text(manifest.cluster)},
+                 {"cut_ms", manifest.cut.ms},       {"previous_cut_ms", manifest.previous.ms},
+                 {"queues", manifest.queues},       {"users", manifest.users},
+                 {"messages", manifest.messages},   {"bytes", manifest.bytes},
+                 {"catalogue", manifest.catalogue}, {"pages", Json::array()}};
     for (const Manifest::Page& page : manifest.pages)
         json["pages"].push_back(Json::array({page.sha256, page.first.value, page.last.value}));
+    if (manifest.founding) json["founding"] = manifest_id_text(manifest.founding);
     if (manifest.left_out > 0) json["left_out"] = manifest.left_out;
     const std::string checksum = sha256_text(json.dump());
     json["sha256"] = checksum;

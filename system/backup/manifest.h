@@ -32,6 +32,7 @@ struct Manifest {
     std::vector<std::string> catalogue{};  // the checksums of its pieces
     std::vector<Page> pages{};
     uint64_t left_out = 0;  // messages that no replica could read
+    Uuid founding{};        // see founding_of() in contents.h; 0 in the manifests of releases up to 0.2.0
 };
 
 std::string sha256_text(std::string_view bytes);

@@ -46,7 +46,7 @@ private:
 };
 
 void Prune::take(const Manifest& manifest, const StoredFile& file, bool may_remove) {
-    const bool is_own = manifest.cluster == latest_.cluster;
+    const bool is_own = are_of_one_cluster(manifest, latest_);
     if (is_own && may_remove) backups_[manifest.cut] = file;
     if (!is_own) ++pruned_.of_other_clusters;
     for (const std::string& name : data_names(manifest)) {
@@ -66,6 +66,7 @@ Result<void> Prune::read_manifests(bool may_remove) {
         names.reserve(files->size());
         for (const StoredFile& file : *files) names.push_back(file.name);
         store_.read_ahead(names);
+        std::vector<std::pair<Manifest, StoredFile>> unnamed;  // reading their catalogues would disturb the read-ahead
         const size_t missing_before = missing.size();
         for (const StoredFile& file : *files) {
             if (Result<void> wanted = check_interrupt(); !wanted) return wanted;
@@ -83,7 +84,13 @@ Result<void> Prune::read_manifests(bool may_remove) {
                                         is_damaged ? "; repair that file, or delete it to give up its backup" : ""));
             }
             read_.insert(file.name);
-            take(*manifest, file, may_remove);
+            if (manifest->founding) take(*manifest, file, may_remove);
+            if (!manifest->founding) unnamed.emplace_back(std::move(*manifest), file);
+        }
+        for (auto& [manifest, file] : unnamed) {
+            if (Result<void> wanted = check_interrupt(); !wanted) return wanted;
+            if (Result<void> found = find_founding(store_, manifest); !found) return found;
+            take(manifest, file, may_remove);
         }
         if (missing.size() == missing_before) return {};
     }
@@ -170,6 +177,7 @@ Result<void> Prune::run() {
     Result<Manifest> latest = get_manifest(store_);
     if (!latest) return fail(latest.error());
     latest_ = std::move(*latest);
+    if (Result<void> found = find_founding(store_, latest_); !found) return found;
     take(latest_, {}, true);
     Result<void> done = read_manifests(true);
     if (done) done = choose_oldest_kept();

@@ -81,7 +81,7 @@ const std::vector<Room>& system_rooms() {
         {"system/daemon",
          {"system/base", "system/io", "system/os", "system/node", "system/balancer"},
          {QUERN_METADATA_TYPES, "system/metadata/secret_box.h", "system/storage/superblock_file.h",
-          "system/cli/typed_options.h", "system/http/port.h"},
+          "system/cli/typed_options.h", "system/http/port.h", "system/metadata/founding_ids.h"},
          {"CLI/", "posix"}},
         {"system/cli",
          {"system/base", "system/io", "system/os", "system/wire", "system/link", "system/client", "system/json",
@@ -104,7 +104,7 @@ const std::vector<Room>& system_rooms() {
         {"system/disk",
          {"system/base", "system/io", "system/os", "system/storage", "system/queue", "system/metadata"},
          {QUERN_RAFT_TYPES, "system/wire/command_codec.h", "system/replica/group/local_snapshot.h",
-          "system/backup/manifest.h", "system/json/texts.h", "system/files/folder_store.h"},
+          "system/backup/contents.h", "system/backup/manifest.h", "system/json/texts.h", "system/files/folder_store.h"},
          {"posix"}},
     };
     return table;

@@ -1,5 +1,6 @@
 #include "system/disk/salvage/backup_writer.h"
 
+#include "system/backup/contents.h"
 #include "system/metadata/catalogue.h"
 
 namespace quern::disk {
@@ -46,6 +47,7 @@ Result<backup::Manifest> BackupWriter::publish(const std::vector<Buffer>& catalo
     end_page();
     const Result<metadata::Catalogue> checked = metadata::Catalogue::restore(catalogue);
     if (!checked) return fail(checked.error());
+    manifest_.founding = backup::founding_of(*checked);
     manifest_.queues = checked->queue_count();
     manifest_.users = checked->user_count();
     for (const Buffer& piece : catalogue) manifest_.catalogue.push_back(put(piece.text()));
