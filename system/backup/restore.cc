@@ -75,7 +75,7 @@ private:
     };
     Result<std::vector<wire::Request>> user_requests();
     Result<void> look_at_cluster();
-    Result<void> find_kept_users(bool resumes);
+    Result<void> find_kept_users(UserId last);
     Result<void> tell(metadata::ChangeUpkeep::Step step);
     Result<void> make_queues(bool with_messages, bool opens);
     Result<void> fill(std::vector<queue::SavedMessage>& messages);
@@ -109,17 +109,20 @@ Result<void> Restore::look_at_cluster() {
     if (status->queues > 0 && !resumes) {
         if (Result<void> begun = tell(metadata::ChangeUpkeep::Step::begin_restore); !begun) return begun;
     }
-    return options_.old_keys == nullptr ? Result<void>() : find_kept_users(resumes);
+    if (options_.old_keys == nullptr) return {};
+    const uint64_t gap = metadata::ids_left_out;
+    const uint64_t in_gap = std::max(catalogue_.version().value + 2 * gap, status->version.value) - gap;
+    return find_kept_users(UserId(resumes ? in_gap : UINT64_MAX));
 }
 
-// Users whom an earlier run of this restore has created count as restored.
-Result<void> Restore::find_kept_users(bool resumes) {
+// Users whom an earlier run of this restore has created count as restored. Their IDs are above `last`.
+Result<void> Restore::find_kept_users(UserId last) {
     for (wire::ListUsersRequest list;;) {
         const auto page = body_of<wire::ListUsersResponse>(calls_.ask(list));
         if (!page) return fail(page.error());
         for (const wire::ListUsersResponse::User& user : page->users) {
-            const bool is_restored = resumes && user.id.value > catalogue_.version().value + metadata::ids_left_out;
-            if (!is_restored && catalogue_.find_user(user.name) != nullptr) restored_.users_kept.push_back(user.name);
+            if (user.id <= last && catalogue_.find_user(user.name) != nullptr)
+                restored_.users_kept.push_back(user.name);
         }
         if (!page->more || page->users.empty()) return {};
         list.after = page->users.back().name;

@@ -28,6 +28,7 @@
 #include "system/daemon/reset_admin.h"
 #include "system/daemon/supervision.h"
 #include "system/http/port.h"
+#include "system/metadata/founding_ids.h"
 #include "system/os/append_file.h"
 #include "system/os/audit_file.h"
 #include "system/os/freed_memory.h"
@@ -163,6 +164,7 @@ int serve(const DaemonConfig& config, const Certificates& certificates, const Su
     node_config.audit = &audit;
     node_config.spans = &trace;
     node_config.notes_key_uses = true;
+    if (!node_config.emulator) node_config.admin_id = metadata::first_id_at({env.clock.wall().earliest.ns / 1'000'000});
     node_config.founding = take_founding(config, env.log);
     int status = 0;
     bool draining = false;

@@ -149,6 +149,7 @@ namespace {
 
 metadata::UserRecord first_user(Env& env, const Config& config, const ClusterKeys& keys) {
     metadata::UserRecord user;
+    user.id = config.admin_id;
     user.name = "admin";
     user.account = metadata::default_account;
     metadata::AccessKey key;

@@ -83,6 +83,7 @@ struct Config {
     uint32_t data_groups = 4;
     uint32_t replication = 3;
     // The administrator of a new cluster.
+    UserId admin_id;  // all further ids count up from it (metadata/founding_ids.h); 0: from 1
     std::string admin_key_id = "admin";
     std::string admin_secret;
     Duration election_timeout = Duration::milliseconds(1000);

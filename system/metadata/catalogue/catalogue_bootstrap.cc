@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "system/metadata/catalogue/catalogue_state.h"
+#include "system/metadata/founding_ids.h"
 #include "system/metadata/placement.h"
 #include "system/metadata/validate.h"
 
@@ -89,6 +90,10 @@ CatalogueState::Result CatalogueState::run(const Bootstrap& command) {
     }
     if (auto valid = validate_bootstrap(command); !valid) return valid.error();
     cluster = command.cluster;
+    if (command.level >= evidence_level && command.first_user.id) {
+        version = CatalogueVersion((command.first_user.id.value - 1) % founding_id_range);
+        changes.restart(version);  // so that a balancer of an earlier cluster drops its cache
+    }
     raise_version();
     for (NodeRecord node : command.nodes) {
         node.zone.clear();  // each node registers its own

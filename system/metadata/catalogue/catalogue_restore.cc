@@ -62,7 +62,10 @@ std::optional<Error> CatalogueState::begin_restore(const ChangeUpkeep& command) 
                                                     "; restore into a new cluster, or use `quern backup send`");
     }
     restoring = command.time;
-    version = std::max(version, CatalogueVersion((command.number / ids_left_out + 2) * ids_left_out));
+    const int64_t used = settings.level >= evidence_level
+                             ? std::max(command.number, static_cast<int64_t>(version.value))
+                             : command.number;
+    version = std::max(version, CatalogueVersion((used / ids_left_out + 2) * ids_left_out));
     return std::nullopt;
 }
 

@@ -25,6 +25,22 @@ TEST_F(CatalogueNodes, bootstrap_fills_the_catalogue_at_version_one) {
     EXPECT_EQ(state.version, CatalogueVersion(1));
 }
 
+TEST_F(CatalogueNodes, ids_count_from_that_of_the_first_user) {
+    Bootstrap bootstrap = make_bootstrap();
+    bootstrap.first_user.id = UserId(7'000'000);
+    EXPECT_EQ(user_of(run(bootstrap)).id, UserId(7'000'000));
+    EXPECT_FALSE(state.changes.since(CatalogueVersion(5), 10)) << "a watch of an earlier cluster starts again";
+    EXPECT_EQ(error_of(run(ChangeUpkeep{ChangeUpkeep::Step::begin_restore, ClusterTime{1}, 5})), ErrorCode::ok);
+    EXPECT_GT(state.version.value, 8'000'000u) << "a resumed restore knows its users by this gap";
+}
+
+TEST_F(CatalogueNodes, ids_count_from_one_below_the_evidence_level) {
+    Bootstrap bootstrap = make_bootstrap();
+    bootstrap.level = lossless_level;
+    bootstrap.first_user.id = UserId(7'000'000);
+    EXPECT_EQ(user_of(run(bootstrap)).id, UserId(1));
+}
+
 TEST_F(CatalogueNodes, groups_go_round_robin_over_the_storage_nodes) {
     Bootstrap bootstrap = make_bootstrap(6, 5, 3);
     bootstrap.nodes[1].storage = false;  // node 2; storage nodes are 1 3 4 5 6
