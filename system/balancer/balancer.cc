@@ -62,6 +62,7 @@ public:
     Result<void> start();
     void drain(Duration limit, Callback<void()> done);
     void keys_changed(bool fewer);
+    void set_seeds(std::vector<metadata::NodeRecord> seeds);
     const Endpoint& endpoint() const { return endpoint_; }
     Stats stats() const;
     const metadata::MetadataCache& cache() const { return catalogue_.cache(); }
@@ -113,7 +114,7 @@ private:
     void clear_up();
 
     Env& env_;
-    const Options options_;
+    Options options_;
     const bool stores_;  // the process is a storage node, too
     Load load_;
     Upstreams upstreams_;
@@ -155,10 +156,16 @@ link::Acceptor::Options Balancer::Impl::acceptor_options() const {
     return options;
 }
 
+void Balancer::Impl::set_seeds(std::vector<metadata::NodeRecord> seeds) {
+    if (!catalogue_.cache().nodes().empty()) return;
+    options_.seeds = std::move(seeds);
+    std::map<NodeId, metadata::NodeRecord> nodes;
+    for (const metadata::NodeRecord& seed : options_.seeds) nodes[seed.id] = seed;
+    upstreams_.set_nodes(nodes);
+}
+
 Result<void> Balancer::Impl::start() {
-    std::map<NodeId, metadata::NodeRecord> seeds;
-    for (const metadata::NodeRecord& seed : options_.seeds) seeds[seed.id] = seed;
-    upstreams_.set_nodes(seeds);
+    set_seeds(options_.seeds);
     Result<void> listening = acceptor_.start();
     if (!listening) return listening;
     endpoint_ = acceptor_.local();
@@ -387,6 +394,7 @@ Balancer::Balancer(Env& env, Options options, LocalStorage* local)
 Balancer::~Balancer() = default;
 Result<void> Balancer::start() { return impl_->start(); }
 void Balancer::drain(Duration limit, Callback<void()> done) { impl_->drain(limit, std::move(done)); }
+void Balancer::set_seeds(std::vector<metadata::NodeRecord> seeds) { impl_->set_seeds(std::move(seeds)); }
 void Balancer::keys_changed(bool fewer) { impl_->keys_changed(fewer); }
 const Endpoint& Balancer::client_endpoint() const { return impl_->endpoint(); }
 LocalAccess& Balancer::access() { return *impl_; }

@@ -76,6 +76,8 @@ public:
     // Notes that the cluster's keys have changed. With `fewer` one of them was retired, and all links to nodes are made
     // again.
     void keys_changed(bool fewer);
+    // Replaces Options::seeds.
+    void set_seeds(std::vector<metadata::NodeRecord> seeds);
     const Endpoint& client_endpoint() const;
     LocalAccess& access();
     Stats stats() const;

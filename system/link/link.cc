@@ -71,6 +71,11 @@ void Link::stop() {
 
 void Link::dial() {
     state_ = State::dialing;
+    if (options_.port == wire::Port::peer && options_.endpoint.port == 0) {
+        return timer_.start(env_.clock.now(), [this] {
+            drop(Error(ErrorCode::connection_refused, "the node has not reported its new address"), true);
+        });
+    }
     await_step("connection");
     env_.network.connect(options_.endpoint,
                          guard_.wrap([this, attempt = ++attempt_](Result<std::unique_ptr<Connection>> result) {

@@ -15,6 +15,7 @@
 #include "system/node/node_pages.h"
 #include "system/node/waiting_port.h"
 #include "system/replica/host/membership/joiner.h"
+#include "system/replica/host/membership/membership.h"
 #include "system/replica/host/monitor/reporter.h"
 #include "system/replica/host/peer_requests.h"
 
@@ -177,6 +178,7 @@ replica::HostOptions host_options(Env& env, const Config& config, const ClusterK
     options.peer_at = config.peer_at;
     options.keys = &keys;
     options.nodes = config.nodes;
+    options.join = config.join;
     options.data_groups = config.data_groups;
     options.replication = config.replication;
     options.own = own_record(config);
@@ -260,7 +262,7 @@ void Node::start(Callback<void(Result<void>)> ready, Callback<void()> waits) {
     options.audit = [this](const replica::UserChange& change) { audit_admin_reset(env_, config_.audit, id(), change); };
     const bool stores = config_.role != Role::balancer;
     if (!stores && config_.join.empty()) return start_roles(std::move(options), std::move(running));
-    joiner_ = std::make_unique<replica::Joiner>(env_, options, config_.join, std::move(waits));
+    joiner_ = std::make_unique<replica::Joiner>(env_, options, std::move(waits));
     auto known = [this, options, running = std::move(running)](Result<replica::Joiner::Identity> identity) mutable {
         joiner_.reset();
         waiting_port_.reset();
@@ -301,6 +303,9 @@ void Node::start_roles(replica::HostOptions options, Callback<void(Result<void>)
         if (!options.self) options.self = NodeId(static_cast<uint32_t>(env_.entropy.next()) | 1u << 31);
         return start_balancer(options, std::move(ready));
     }
+    options.nodes_changed = [this] {
+        if (balancer_ != nullptr) balancer_->set_seeds(host_->membership().addresses());
+    };
     host_ = std::make_unique<replica::ReplicaHost>(env_, options, [this](const Error& error) {
         if (PLANTED(broken_disk_not_told)) return;
         fatal_(error);
@@ -360,13 +365,9 @@ void Node::start_balancer(const replica::HostOptions& own, Callback<void(Result<
     options.certificate = own.own.certificate;
     options.cluster = config_.cluster;
     options.keys = keys_.get();
-    // Of two seeds with one id the later counts. The storage of this process is one, also if no list names it.
-    if (host_ != nullptr) options.seeds.emplace_back(own.own).id = own.self;
-    options.seeds.insert(options.seeds.end(), own.nodes.begin(), own.nodes.end());
-    for (const metadata::NodeRecord& node : own.known) {
-        const bool listed = std::ranges::count(own.nodes, node.id, &metadata::NodeRecord::id) > 0;
-        if (!listed || node.state == metadata::NodeStateKind::removed) options.seeds.push_back(node);
-    }
+    options.seeds = host_ != nullptr ? host_->membership().addresses() : own.nodes;
+    // Of two seeds with one id the later counts.
+    if (host_ == nullptr) options.seeds.insert(options.seeds.end(), own.known.begin(), own.known.end());
     options.audit = config_.audit;
     options.spans = config_.spans;
     options.audit_level = config_.audit_level;

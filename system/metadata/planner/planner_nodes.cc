@@ -38,6 +38,7 @@ std::string outage(const PlannerInput& input) {
 
 // Returns the node that has joined at this one's address; null if there is none.
 const NodeRecord* successor_of(const PlannerInput& input, const NodeRecord& node) {
+    if (node.peer_port == 0) return nullptr;  // its address was withdrawn
     const auto found = std::ranges::find_if(input.nodes, [&](const NodeRecord& other) {
         return other.id > node.id && other.state != NodeStateKind::removed && other.has_address_of(node);
     });

@@ -26,7 +26,7 @@ PeerLinks::Options link_options(const HostOptions& options) {
     links.self = options.self;
     links.cluster = options.cluster;
     links.keys = options.keys;
-    links.nodes = options.nodes;
+    links.nodes = initial_members(options);
     links.certificate = options.own.certificate;
     links.election_timeout = options.election_timeout;
     links.ping_interval = options.ping_interval;
@@ -45,6 +45,8 @@ public:
     const ClusterView& view() const { return membership_.view(); }
     void opened(std::unique_ptr<storage::NodeStorage> storage, Callback<void(Result<void>)> ready);
     void every_ping();
+    void nodes_changed();
+    void session_began(NodeId peer);
     Room own_room() const;
 
     // GroupHost
@@ -105,7 +107,7 @@ ReplicaHost::Impl::Impl(Env& env, HostOptions options, Callback<void(const Error
       turn_(env, links_.outbox(), [this](const Error& error) { storage_failed(error); }),
       leadership_(*this, options_, groups_, links_),
       snapshots_(env, links_, options_.self, options_.heartbeat_interval * 4 + env.tuning.snapshot_resend_pause),
-      membership_(*this, options_, groups_, links_, snapshots_, [this] { port_.nodes_changed(); }),
+      membership_(*this, options_, groups_, links_, snapshots_, [this] { nodes_changed(); }),
       reclaimer_(*this, options_, groups_),
       scrubber_(*this, groups_, options_.scrub),
       loss_repair_(*this, groups_),
@@ -113,7 +115,7 @@ ReplicaHost::Impl::Impl(Env& env, HostOptions options, Callback<void(const Error
       couriers_(env, options_.self, groups_, membership_.calls()),
       requests_(*this, options_, groups_, turn_, links_, snapshots_, membership_, reporter_, couriers_),
       port_(env, options_, membership_.view(), requests_,
-            {.on_began = [this](NodeId node) { links_.session_began(node); },
+            {.on_began = [this](NodeId node) { session_began(node); },
              .on_ended = [this](NodeId node) { links_.session_ended(node); }}),
       ping_timer_(env.timers) {
     if (options_.hold_expiry) links_.clock().correction().hold_expiry();
@@ -149,7 +151,7 @@ void ReplicaHost::Impl::opened(std::unique_ptr<storage::NodeStorage> storage, Ca
     links_.connect(storage_->superblock().node_uuid);
     groups_.start(std::move(recovered), guard_.wrap([this, ready = std::move(ready)](Result<void> started) mutable {
         if (started) {
-            membership_.start();
+            membership_.start(port_.process());
             scrubber_.start();
             storage_->watch_files(loss_repair_);
             every_ping();
@@ -176,6 +178,16 @@ void ReplicaHost::Impl::every_ping() {
     reporter_.measure();
     ping_timer_.start(now + options_.ping_interval, [this] { every_ping(); });
     leadership_.expect_answers(now);
+}
+
+void ReplicaHost::Impl::nodes_changed() {
+    port_.nodes_changed();
+    if (options_.nodes_changed) options_.nodes_changed();
+}
+
+void ReplicaHost::Impl::session_began(NodeId peer) {
+    links_.session_began(peer);
+    membership_.session_began(peer);
 }
 
 void ReplicaHost::Impl::on_pong() {

@@ -32,6 +32,7 @@ public:
     // Opens the port. The error may be address_in_use.
     Result<void> open();
     const Endpoint& local() const { return acceptor_->local(); }
+    uint64_t process() const { return process_; }
     // Notes that a node is at this address.
     void know(const std::string& address) { acceptor_->know(address); }
     // Notes that the view has other records of nodes. Sessions of those that may not come in any more are ended.

@@ -169,8 +169,13 @@ std::optional<wire::QueryReply> PeerService::answer_here(const wire::Query& quer
             reply.error = Error(ErrorCode::unavailable, "it has data of the cluster, but does not know its nodes yet");
             return reply;
         }
-        membership_.meet(meet->nodes);
-        reply.answer = wire::MeetAnswer{membership_.view().node_list()};
+        Result<AddressBook::Records> nodes = membership_.meet(meet->nodes);
+        if (nodes) reply.answer = wire::MeetAnswer{std::move(*nodes)};
+        if (!nodes) reply.error = std::move(nodes.error());
+        return reply;
+    }
+    if (Result<void> confirmed = membership_.check_addresses(); !confirmed) {
+        reply.error = std::move(confirmed.error());
         return reply;
     }
     if (groups_.replica(metadata_group) == nullptr) {

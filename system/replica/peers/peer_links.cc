@@ -41,11 +41,9 @@ void PeerLinks::connect(const NodeUuid& uuid) {
     for (const metadata::NodeRecord& node : options_.nodes) set_node(node);
 }
 
-void PeerLinks::set_node(const metadata::NodeRecord& record, bool needed) {
-    if (record.id == options_.self || !record.storage) return;
-    const auto configured = std::ranges::find(options_.nodes, record.id, &metadata::NodeRecord::id);
-    const metadata::NodeRecord& node = configured == options_.nodes.end() ? record : *configured;
-    const bool wanted = needed && record.state != metadata::NodeStateKind::removed;
+void PeerLinks::set_node(const metadata::NodeRecord& node, bool needed) {
+    if (node.id == options_.self || !node.storage) return;
+    const bool wanted = needed && node.state != metadata::NodeStateKind::removed;
     if (const auto old = peers_.find(node.id); old != peers_.end()) {
         const Endpoint& at = old->second.link->options().endpoint;
         if (wanted && at.host == node.host && at.port == node.peer_port) return;

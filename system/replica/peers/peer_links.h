@@ -52,7 +52,7 @@ public:
         NodeId self;
         ClusterId cluster;
         const ClusterKeys* keys = nullptr;        // outlives the links
-        std::vector<metadata::NodeRecord> nodes;  // of the configuration; their addresses here are the ones that count
+        std::vector<metadata::NodeRecord> nodes;  // the initial members
         NodeId certificate{};                     // the number in the name of this node's certificate; 0: its id
         Duration election_timeout;
         Duration ping_interval;
@@ -61,11 +61,11 @@ public:
     // Calls `handler` from the loop, and from within ping() and keys_changed().
     PeerLinks(Env& env, Options options, PeerLinksHandler& handler);
 
-    // Dials the configured peers. `uuid` is that of this node's disk; the peers remember it.
+    // Dials the initial members. `uuid` is that of this node's disk; the peers remember it.
     void connect(const NodeUuid& uuid);
     // Makes, moves or ends the link to this node, as its record says; ends it, too, unless it is `needed`. Not before
     // connect().
-    void set_node(const metadata::NodeRecord& record, bool needed = true);
+    void set_node(const metadata::NodeRecord& node, bool needed = true);
     // Notes that the cluster's keys have changed. With `anew` all links are closed and made again.
     void keys_changed(bool anew);
 

@@ -27,7 +27,7 @@ TEST_F(HostedGroupsTest, groups_start_once_and_where_the_catalogue_places_them) 
     ASSERT_TRUE(here);
     SnapshotExchange snapshots(env, parts->links, NodeId(1), Duration::seconds(1));
     Membership membership(*parts, parts->options, parts->groups, parts->links, snapshots, [] {});
-    membership.start();
+    membership.start(1);
     for (int i = 0; i < 4; ++i) {  // the node has to register its disk first
         ping();
         membership.every_ping();

@@ -204,6 +204,7 @@ struct NodeParts : OneVoter {
             with.nodes.push_back(node);
             if (id > 1) add_follower(id);
         }
+        with.own = with.nodes.front();
         open();
     }
     // Opens the node. After parts.reset() it finds again what is on the disk.

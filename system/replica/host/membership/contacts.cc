@@ -9,6 +9,22 @@
 
 namespace quern::replica {
 
+link::Link::Options anonymous_link(const Tuning& tuning, const ClusterId& cluster, const ClusterKeys& keys,
+                                   const NodeUuid& uuid, const Endpoint& at) {
+    link::Link::Options options;
+    options.endpoint = at;
+    options.port = wire::Port::peer;
+    options.name = link::to_string({NodeId{}, uuid});
+    options.certificate = link::certificate_name(cluster, NodeId{});
+    options.secret = keys.current().peer;
+    options.software = "quernd";
+    options.frame_bytes_max = limits::frame_bytes_max_peer;
+    options.backoff_min = std::min(tuning.peer_redial_min, tuning.join_retry_pause);
+    options.backoff_max = tuning.join_retry_pause;
+    options.handshake_timeout = tuning.join_answer_timeout;
+    return options;
+}
+
 Contacts::Contacts(Env& env, const ClusterId& cluster, const ClusterKeys& keys, const NodeUuid& uuid,
                    Callback<void()> changed)
     : env_(env), cluster_(cluster), keys_(keys), uuid_(uuid), changed_(std::move(changed)), timer_(env.timers) {}
@@ -20,17 +36,7 @@ Contacts::~Contacts() = default;
 void Contacts::add(const Endpoint& at, bool founder) {
     const auto is_there = [&](const Contact& contact) { return contact.link->options().endpoint == at; };
     if (std::ranges::any_of(contacts_, is_there)) return;
-    link::Link::Options options;
-    options.endpoint = at;
-    options.port = wire::Port::peer;
-    options.name = link::to_string({NodeId{}, uuid_});
-    options.certificate = link::certificate_name(cluster_, NodeId{});
-    options.secret = keys_.current().peer;
-    options.software = "quernd";
-    options.frame_bytes_max = limits::frame_bytes_max_peer;
-    options.backoff_min = std::min(env_.tuning.peer_redial_min, env_.tuning.join_retry_pause);
-    options.backoff_max = env_.tuning.join_retry_pause;
-    options.handshake_timeout = env_.tuning.join_answer_timeout;
+    link::Link::Options options = anonymous_link(env_.tuning, cluster_, keys_, uuid_, at);
     link::LinkHandler& handler = *this;
     contacts_.push_back({std::make_unique<link::Link>(env_, std::move(options), handler), founder});
     contacts_.back().link->start();

@@ -14,6 +14,10 @@
 
 namespace quern::replica {
 
+// Returns the options of a link to a peer port that logs in without a node id.
+link::Link::Options anonymous_link(const Tuning& tuning, const ClusterId& cluster, const ClusterKeys& keys,
+                                   const NodeUuid& uuid, const Endpoint& at);
+
 class Contacts final : private link::LinkHandler, private link::AcceptorHandler, private link::FrameHandler {
 public:
     struct Contact {

@@ -43,13 +43,8 @@ Error is_no_founder(NodeId node) {
 
 }  // namespace
 
-Joiner::Joiner(Env& env, HostOptions options, std::vector<Endpoint> addresses, Callback<void()> waits)
-    : env_(env),
-      options_(std::move(options)),
-      addresses_(std::move(addresses)),
-      waits_(std::move(waits)),
-      log_(env.log),
-      timer_(env.timers) {}
+Joiner::Joiner(Env& env, HostOptions options, Callback<void()> waits)
+    : env_(env), options_(std::move(options)), waits_(std::move(waits)), log_(env.log), timer_(env.timers) {}
 
 void Joiner::start(Done done) {
     done_ = std::move(done);
@@ -136,7 +131,7 @@ void Joiner::ask_others() {
     for (const metadata::NodeRecord& node : options_.nodes) {
         if (node.id != options_.self) contacts_->add({node.host, node.peer_port}, true);
     }
-    for (const Endpoint& at : addresses_) {
+    for (const Endpoint& at : options_.join) {
         if ((!uuid_ && !id_) || at != Endpoint{options_.own.host, options_.own.peer_port}) contacts_->add(at, false);
     }
     if (!contacts_->all().empty() && waits_) waits_();
@@ -168,7 +163,7 @@ void Joiner::decide() {
         if (!waits_for_members()) return take_id(options_.self, true);
         return timer_.start(began_ + options_.founding_pause, [this] { decide(); });
     }
-    if (hindered) ask_again_later();
+    if (hindered || std::ranges::any_of(contacts_->all(), &Contacts::Contact::has_data)) ask_again_later();
     if (Result<void> hopeful = check_refusals(hindered); !hopeful) finish(fail(std::move(hopeful.error())));
 }
 

@@ -30,9 +30,8 @@ public:
         std::vector<metadata::NodeRecord> known;  // see HostOptions
     };
     using Done = Callback<void(Result<Identity>)>;
-    // `options.self` is the id of the configuration, or 0. `addresses` are asked beside those of the list. `waits` runs
-    // when other nodes are asked first.
-    Joiner(Env& env, HostOptions options, std::vector<Endpoint> addresses, Callback<void()> waits);
+    // `options.self` is the id of the configuration, or 0. `waits` runs when other nodes are asked first.
+    Joiner(Env& env, HostOptions options, Callback<void()> waits);
 
     // `done` may destroy this object. The errors are those of the data directory and the port, and the reasons why the
     // cluster does not take this node.
@@ -61,7 +60,6 @@ private:
 
     Env& env_;
     HostOptions options_;
-    std::vector<Endpoint> addresses_;
     Callback<void()> waits_;
     Done done_;
     NodeUuid uuid_;  // 0: only nodes are looked for

@@ -1,6 +1,8 @@
 // This node's part in a cluster whose nodes come and go. It only puts its parts together, and calls them when the view
 // has changed, with each round of pings, and often while one of them has something under way:
 //   view          what is known of nodes and groups                     cluster_view.h
+//   book          the address at which each node is dialled             address_book.h
+//   search        finds nodes whose addresses have changed              address_search.h
 //   calls         the way to the leader of group 0                      catalogue_calls.h
 //   watch         reads that keep the view fresh                        placement_watch.h
 //   registration  what the catalogue has to know of this node           registration.h
@@ -11,6 +13,7 @@
 //   news          tells links, file and peers of the nodes              node_news.h
 #pragma once
 
+#include "system/replica/host/membership/address_search.h"
 #include "system/replica/host/membership/node_news.h"
 #include "system/replica/host/membership/placing.h"
 #include "system/replica/host/membership/planner_seat.h"
@@ -25,20 +28,25 @@ public:
     Membership(GroupHost& host, const HostOptions& options, HostedGroups& groups, PeerLinks& links,
                SnapshotExchange& snapshots, Callback<void()> nodes_changed);
 
-    // Begins, once the links are connected and the groups on disk have started.
-    void start();
+    // Begins, once the links are connected and the groups on disk have started. `process` is HelloReply::process.
+    void start(uint64_t process);
     // Does nothing more, since the node stops.
     void stop() { running_ = false; }
     void every_ping();
     void on_pong() { registration_.bootstrap_if_needed(); }
     void on_peer_met(NodeId peer) { news_.tell(peer); }
+    void session_began(NodeId peer) { search_.session_began(peer); }
     void on_stranger(const link::Link& link);
     void status_changed(GroupId group);
     void catalogue_changed();
-    // Takes what a peer knows of nodes, unless that shows it to be of another cluster.
-    void meet(const std::vector<metadata::NodeRecord>& nodes);
+    // Answers a Meet query. already_exists: it claims an address for a node that is running at another one.
+    // unavailable: see check_addresses().
+    Result<AddressBook::Records> meet(const AddressBook::Records& nodes);
+    // Fails while the recorded addresses must not be passed on, since they may be those of another copy of the cluster.
+    Result<void> check_addresses() const;
 
     const ClusterView& view() const { return view_; }
+    AddressBook::Records addresses() const { return book_.nodes(); }
     const PlannerSeat& seat() const { return seat_; }
     PlannerSeat& seat() { return seat_; }
     const LoadMeter& meter() const { return meter_; }
@@ -48,14 +56,18 @@ public:
     void describe(wire::GroupStatusAnswer& status) const;
 
 private:
+    Result<void> take(AddressBook::Records nodes);
     void view_taken(bool changed);
     void act_soon(Duration after);
     void act();
 
     GroupHost& host_;
     HostedGroups& groups_;
+    PeerLinks& links_;
     const uint32_t level_max_;
     ClusterView view_;
+    AddressBook book_;
+    AddressSearch search_;
     CatalogueCalls calls_;
     PlacementWatch watch_;
     Registration registration_;
@@ -64,6 +76,7 @@ private:
     LoadMeter meter_;
     PlannerSeat seat_;
     NodeNews news_;
+    SeldomLog refusals_;
     bool running_ = false;
     OwnedTimer timer_;
     LifeGuard guard_;

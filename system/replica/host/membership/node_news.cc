@@ -16,8 +16,8 @@ void NodeNews::follow_view() {
 
 void NodeNews::set_links() {
     const auto needed = needed_peers(view_, host_.self(), host_.env().tuning.linked_nodes_min);
-    for (const auto& [id, node] : view_.nodes())
-        links_.set_node(node, out_of_touch_ || !needed || needed->contains(id));
+    for (const metadata::NodeRecord& node : book_.nodes())
+        links_.set_node(node, out_of_touch_ || !needed || needed->contains(node.id));
 }
 
 void NodeNews::every_ping(bool out_of_touch) {
@@ -26,14 +26,14 @@ void NodeNews::every_ping(bool out_of_touch) {
 }
 
 void NodeNews::tell(NodeId peer) {
-    if (links_.level(peer).first < elastic_level) return;
+    if (links_.level(peer).first < elastic_level || !book_.is_confirmed()) return;
     const Instant deadline = host_.env().clock.now() + links_.ping_patience();
     links_.ask(peer, wire::FrameKind::query, wire::encode(wire::Query(wire::Meet{view_.node_list()})), deadline,
                [](const Result<wire::Frame>&) {});
 }
 
 void NodeNews::tell_stranger(const link::Link& link) {
-    introductions_.call(link, host_.storage().superblock().node_uuid);
+    if (book_.is_confirmed()) introductions_.call(link, host_.storage().superblock().node_uuid);
 }
 
 bool NodeNews::believes(const std::vector<metadata::NodeRecord>& nodes) {

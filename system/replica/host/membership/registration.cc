@@ -1,15 +1,17 @@
 #include "system/replica/host/membership/registration.h"
 
-#include <algorithm>
-
 namespace quern::replica {
 
-void Registration::bootstrap_if_needed() {
+bool Registration::leads_catalogue() const {
     const GroupReplica* replica = groups_.replica(metadata_group);
-    if (bootstrapping_ || replica == nullptr || groups_.catalogue().bootstrapped()) return;
+    return replica != nullptr && replica->status().leader_ready;
+}
+
+void Registration::bootstrap_if_needed() {
+    if (bootstrapping_ || groups_.catalogue().bootstrapped()) return;
     Env& env = host_.env();
     // Without an agreed time the catalogue would refuse it, and the pong that brings the time would find it under way.
-    if (!replica->status().leader_ready || !links_.clock().time(env.clock.now())) return;
+    if (!leads_catalogue() || !links_.clock().time(env.clock.now())) return;
     bootstrapping_ = true;
     metadata::Bootstrap bootstrap;
     bootstrap.cluster = options_.cluster;
@@ -31,7 +33,7 @@ void Registration::bootstrap_if_needed() {
     }));
 }
 
-void Registration::register_node(const ClusterView& view, Callback<void()> done) {
+void Registration::register_node(const ClusterView& view, bool confirmed, Callback<void()> done) {
     const metadata::NodeRecord* known = view.node(options_.self);
     if (known == nullptr || !known->version) return;
     metadata::NodeRecord record = *known;
@@ -39,20 +41,29 @@ void Registration::register_node(const ClusterView& view, Callback<void()> done)
     if (known->uuid && known->uuid != record.uuid) return host_.storage_failed(has_another_disk(options_.self));
     if (known->state == metadata::NodeStateKind::removed) return host_.storage_failed(was_removed(options_.self));
     if (view.level() >= elastic_level) record.zone = options_.own.zone;
-    if (std::ranges::count(options_.nodes, options_.self, &metadata::NodeRecord::id) == 0) {
-        record.host = options_.own.host;
-        record.peer_port = options_.own.peer_port;
-        record.client_port = options_.own.client_port;
+    record.host = options_.own.host;
+    record.peer_port = options_.own.peer_port;
+    record.client_port = options_.own.client_port;
+    if (record == *known || (!confirmed && !leads_catalogue())) return;
+    for (auto [id, other] : view.nodes()) {
+        if (confirmed || id == options_.self || !other.version || other.state == metadata::NodeStateKind::removed)
+            continue;
+        other.client_port = 0;
+        if (std::exchange(other.peer_port, uint16_t{0}) != 0) return update(std::move(other), std::move(done));
     }
-    if (record == *known || known->version == replaced_ || std::exchange(registering_, true)) return;
-    calls_.change(
-        metadata::UpdateNode{std::move(record)},
-        guard_.wrap([this, version = known->version, done = std::move(done)](const Result<void>& changed) mutable {
-            registering_ = false;
-            if (!changed) return;
-            replaced_ = version;
-            done();
-        }));
+    update(std::move(record), std::move(done));
+}
+
+void Registration::update(metadata::NodeRecord record, Callback<void()> done) {
+    const std::pair replaced(record.id, record.version);
+    if (replaced == replaced_ || std::exchange(registering_, true)) return;
+    calls_.change(metadata::UpdateNode{std::move(record)},
+                  guard_.wrap([this, replaced, done = std::move(done)](const Result<void>& changed) mutable {
+                      registering_ = false;
+                      if (!changed) return;
+                      replaced_ = replaced;
+                      done();
+                  }));
 }
 
 }  // namespace quern::replica

@@ -17,11 +17,17 @@ public:
     // second one.
     void bootstrap_if_needed();
     // Records the uuid of this node's disk in the catalogue, once. From then on peers refuse another disk under this
-    // node's id. Records its zone, too, and its address unless the configuration lists that for all nodes. `done` runs
-    // if a change has succeeded. Stops the node if the view says that it is no part of the cluster.
-    void register_node(const ClusterView& view, Callback<void()> done);
+    // node's id. Records its zone and address, too. `done` runs if a change has succeeded. Stops the node if the view
+    // says that it is no part of the cluster.
+    //
+    // Unless the recorded addresses are `confirmed` (address_book.h), only the leader of group 0 acts. It first withdraws
+    // those of all other nodes, one with each call.
+    void register_node(const ClusterView& view, bool confirmed, Callback<void()> done);
 
 private:
+    bool leads_catalogue() const;
+    void update(metadata::NodeRecord record, Callback<void()> done);
+
     GroupHost& host_;
     const HostOptions& options_;
     HostedGroups& groups_;
@@ -29,7 +35,7 @@ private:
     CatalogueCalls& calls_;
     bool bootstrapping_ = false;
     bool registering_ = false;
-    CatalogueVersion replaced_;  // the version of the record that was changed last; the view may show it for long
+    std::pair<NodeId, CatalogueVersion> replaced_;  // the record that was changed last; the view may show it for long
     LifeGuard guard_;
 };
 

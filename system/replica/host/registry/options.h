@@ -48,6 +48,7 @@ struct HostOptions {
     // The cluster's first nodes, which found the metadata group. The list is the same on all of them. It is empty on
     // other nodes.
     std::vector<metadata::NodeRecord> nodes;
+    std::vector<Endpoint> join;               // further peer ports at which to look for the cluster
     std::vector<metadata::NodeRecord> known;  // nodes that this one has heard of before it started
     metadata::NodeRecord own;                 // its address, zone and certificate
     Duration founding_pause{};                // see joiner.h
@@ -69,6 +70,7 @@ struct HostOptions {
     TableSizes tables{};
     size_t greetings_max = limits::greetings_max;    // on the peer port
     std::function<void(const UserChange&)> audit{};  // runs on the leader of group 0; may be null
+    std::function<void()> nodes_changed{};           // runs when Membership::addresses() has changed; may be null
     ReplicaObserver* observer = nullptr;
 };
 
