@@ -49,6 +49,9 @@ void PeerService::receive_raft(std::vector<wire::RaftMessage> messages) {
             turn_.schedule_flush();
             continue;
         }
+        // An unknown sender may be of an earlier founding, which only its Meet will show. A relay has seen that already.
+        const NodeId from = message.message.from;
+        if (!links_.has(from) && !message.message.relayed && membership_.view().node(from) == nullptr) continue;
         GroupReplica* group = started_replica(message.message.group);
         if (group == nullptr || group->incarnation() != message.incarnation) continue;
         group->receive(std::move(message.message));

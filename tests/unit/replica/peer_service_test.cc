@@ -77,6 +77,19 @@ TEST_F(PeerServiceTest, a_message_for_another_life_of_the_group_is_dropped) {
     EXPECT_EQ(group.status().term, Term(100));
 }
 
+// Group 0 has the same incarnation in each founding.
+TEST_F(PeerServiceTest, a_message_from_an_unknown_node_is_dropped) {
+    const GroupReplica& group = parts->metadata_replica();
+    wire::RaftMessage heartbeat;
+    heartbeat.incarnation = group.incarnation();
+    heartbeat.message.kind = raft::MessageKind::heartbeat_request;
+    heartbeat.message.from = NodeId(7);
+    heartbeat.message.to = NodeId(1);
+    heartbeat.message.term = Term(100);
+    service->receive_raft({heartbeat});
+    EXPECT_LT(group.status().term, Term(100));
+}
+
 TEST_F(PeerServiceTest, groups_are_reported_before_there_is_a_catalogue) {
     const wire::QueryReply status = ask(wire::GroupStatus{});
     EXPECT_EQ(status.cluster, with.cluster);
