@@ -67,7 +67,9 @@ CertificateWatch::CertificateWatch(os::OsEnv& os, const DaemonConfig& config, co
       }) {
     const auto watch = [this](const std::optional<os::TlsFiles>& files, const char* name,
                               const os::CertificateFacts& facts) {
-        if (files) watched_.push_back({*files, name, facts.expires, facts.stamps, facts.stamps});
+        if (!files) return;
+        watched_.push_back({*files, name, facts.expires, facts.stamps, facts.stamps});
+        watched_.back().reader = std::make_unique<os::BackgroundRead>(os_, name);
     };
     watch(config.tls, "certificate", in_use.of_node);
     watch(config.client_tls.public_files, "public certificate", in_use.of_clients);
@@ -80,26 +82,42 @@ CertificateWatch::CertificateWatch(os::OsEnv& os, const DaemonConfig& config, co
 // Polling also sees what inotify would miss: a symbolic link that is swapped further up, and network file systems.
 void CertificateWatch::poll() {
     for (Watched& watched : watched_) {
-        const os::FileStamps now = os::stamps_of(watched.files);
-        if (std::exchange(watched.seen, now) != now) continue;  // the next file may be about to change
-        if (now != watched.tried) {
-            reload(watched, Cause::change);
-        } else if (!watched.refusal.empty() && watched.retry_at <= env_.clock.now()) {
-            reload(watched, Cause::retry);
-        }
+        if (watched.reader->is_running()) continue;
+        watched.reader->start([this, &watched, files = watched.files] {
+            return [this, &watched, now = os::stamps_of(files)] { on_stamps(watched, now); };
+        });
     }
     poll_timer_.start(env_.clock.now() + certificate_poll_interval, [this] { poll(); });
 }
 
+void CertificateWatch::on_stamps(Watched& watched, const os::FileStamps& now) {
+    if (std::exchange(watched.seen, now) != now) return;  // the next file may be about to change
+    if (now != watched.tried) {
+        reload(watched, Cause::change);
+    } else if (!watched.refusal.empty() && watched.retry_at <= env_.clock.now()) {
+        reload(watched, Cause::retry);
+    }
+}
+
 void CertificateWatch::reload(Watched& watched, Cause cause) {
-    watched.tried = os::stamps_of(watched.files);
-    watched.retry_at = env_.clock.now() + certificate_retry_interval;
-    const Result<os::CertificateFacts> taken = os_.renew_tls(watched.files, [&](const os::CertificateFacts& facts) {
-        return watched.files.use == os::TlsFiles::Use::node ? check_node_certificate(config_, facts) : Result<void>();
+    watched.reader->start([this, &watched, cause, files = watched.files] {
+        const os::FileStamps before = os::stamps_of(files);
+        return [this, &watched, cause, before, loaded = os::load_tls(files)] {
+            watched.tried = before;
+            on_loaded(watched, cause, loaded);
+        };
     });
+}
+
+void CertificateWatch::on_loaded(Watched& watched, Cause cause, const Result<os::LoadedTls>& loaded) {
+    watched.retry_at = env_.clock.now() + certificate_retry_interval;
+    const Result<void> taken = loaded.and_then([this](const os::LoadedTls& tls) {
+        return tls.use == os::TlsFiles::Use::node ? check_node_certificate(config_, tls.facts) : Result<void>();
+    });
+    if (taken) os_.renew_tls(*loaded);
     const std::string earlier = std::exchange(watched.refusal, taken ? std::string() : taken.error().to_string());
     const char* why = cause == Cause::signal ? "SIGHUP" : "files have changed";
-    if (taken) watched.expires = taken->expires;
+    if (taken) watched.expires = loaded->facts.expires;
     publish();
     if (taken) {
         env_.log.write(LogLevel::info, {"quernd", "certificate_taken"},

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "system/daemon/config_file.h"
-#include "system/os/os_env.h"
+#include "system/os/background_read.h"
 #include "system/os/process/signals.h"
 
 namespace quern::daemon {
@@ -39,11 +39,14 @@ private:
         os::FileStamps tried;   // when the files were last read
         std::string refusal{};  // why they could not be used then
         Instant retry_at{};
+        std::unique_ptr<os::BackgroundRead> reader{};
     };
     enum class Cause : uint8_t { signal, change, retry };
 
     void poll();
+    void on_stamps(Watched& watched, const os::FileStamps& now);
     void reload(Watched& watched, Cause cause);
+    void on_loaded(Watched& watched, Cause cause, const Result<os::LoadedTls>& loaded);
     void publish();
     void warn_of_expiry();
 

@@ -29,6 +29,7 @@ Result<storage::Superblock> identity_in(const std::string& directory) {
             return storage::Superblock{};
         return fail(ErrorCode::corrupt, "there is a log, but no superblock");
     }
+    if (std::filesystem::is_other(path, error)) return fail(ErrorCode::corrupt, "the superblock is not a regular file");
     std::ifstream file(path, std::ios::binary);
     std::vector<uint8_t> bytes(storage::superblock_file_bytes);
     file.read(reinterpret_cast<char*>(bytes.data()), std::ssize(bytes));

@@ -2,6 +2,8 @@
 
 #include <cstdlib>
 
+#include "system/os/line_writer.h"
+
 namespace quern::daemon {
 
 namespace {
@@ -16,6 +18,7 @@ LoopWatch::LoopWatch(Env& env, bool is_child)
       notifier_(is_child || std::getenv("WATCHDOG_USEC") == nullptr ? os::ServiceNotifier("")
                                                                     : os::ServiceNotifier::from_environment()),
       turns_(env.metrics.histogram("loop_turn_seconds")),
+      dropped_lines_(env.metrics.counter("log_lines_dropped_total")),
       timer_(env.timers) {
     look(env.clock.now());
 }
@@ -23,6 +26,7 @@ LoopWatch::LoopWatch(Env& env, bool is_child)
 void LoopWatch::look(Instant due) {
     const Instant now = env_.clock.now();
     turns_.record(now - due);
+    dropped_lines_.value = os::dropped_line_count();
     if (now >= next_sign_) {
         (void)notifier_.watchdog();  // the next sign makes up for one that is lost
         next_sign_ = now + sign_interval;

@@ -1,5 +1,6 @@
 // Shows that the event loop turns. Ten times a second it measures how late the loop comes to a timer, which is the rest
 // of the turn that was under way. If the service manager keeps a watchdog, this tells it that the process lives.
+// It also publishes how many log lines were dropped to keep the loop turning.
 #pragma once
 
 #include "system/io/env.h"
@@ -18,6 +19,7 @@ private:
     Env& env_;
     const os::ServiceNotifier notifier_;
     TimeBuckets& turns_;
+    Counter& dropped_lines_;
     Instant next_sign_;
     OwnedTimer timer_;
 };

@@ -11,6 +11,7 @@
 #include "system/daemon/cores.h"
 #include "system/daemon/exit_status.h"
 #include "system/daemon/loop_watch.h"
+#include "system/os/background_read.h"
 #include "system/os/process/ready_pipe.h"
 #include "system/os/process/sd_notify.h"
 #include "system/os/process/signals.h"
@@ -50,6 +51,7 @@ public:
           config_(config),
           program_(std::move(program)),
           patience_(env_.timers),
+          reader_(os, "configuration"),
           stop_signals_(os, [this](int) { stop(); }),
           reload_signal_(os, [this] { reload(); }) {}
 
@@ -166,8 +168,11 @@ private:
 
     // SIGHUP would end a child that has no handler yet, so it waits until the child is ready.
     void reload() {
-        if (const Result<DaemonConfig> fresh = load_config(config_.file, config_.overrides))
-            os_.log().set_style(fresh->log_level, fresh->log_format);
+        reader_.start([this, file = config_.file, overrides = config_.overrides] {
+            return [this, fresh = load_config(file, overrides)] {
+                if (fresh) os_.log().set_style(fresh->log_level, fresh->log_format);
+            };
+        });
         for (Child& child : children_) {
             if (child.ready) child.process->signal(SIGHUP);
             child.reload_due = !child.ready;
@@ -188,6 +193,7 @@ private:
     std::deque<Child> children_;
     bool stopping_ = false;
     OwnedTimer patience_;
+    os::BackgroundRead reader_;
     os::StopSignals stop_signals_;
     os::ReloadSignal reload_signal_;
 };

@@ -33,6 +33,7 @@
 #include "system/os/audit_file.h"
 #include "system/os/freed_memory.h"
 #include "system/os/os_env.h"
+#include "system/os/process/bounded_exit.h"
 #include "system/os/process/process_limits.h"
 #include "system/os/process/signals.h"
 #include "system/os/process/usable_cores.h"
@@ -119,7 +120,7 @@ void log_warnings(const DaemonConfig& config, Log& log) {
 
 void print_warnings(const DaemonConfig& config) {
     for (const Setting& setting : config.settings) {
-        if (!setting.warning.empty()) fmt::print(stderr, "quernd: warning: {}\n", setting.warning);
+        if (!setting.warning.empty()) os::print_to_stderr("quernd: warning: " + setting.warning + "\n");
     }
 }
 
@@ -139,8 +140,15 @@ void log_start(const DaemonConfig& config, const node::Node& node, Log& log) {
     }
 }
 
+// Nothing that was acknowledged depends on the writes that are abandoned.
+void limit_exit(os::ExitDeadline& deadline, int status) {
+    deadline.start(std::chrono::seconds(20), status == 0 ? status_failed : status,
+                   "quernd: exiting without waiting any longer for the disk\n");
+}
+
 // Runs the node until a signal or a fatal error, and returns the exit status.
 int serve(const DaemonConfig& config, const Certificates& certificates, const Supervision& supervision) {
+    os::ExitDeadline exit_deadline;  // outlives the environment, which waits for its disk threads
     Result<std::unique_ptr<os::OsEnv>> opened = os::OsEnv::open(os_options(config, supervision));
     if (!opened) return supervision.failed(opened.error(), Phase::starting, config);
     os::OsEnv& os_env = **opened;
@@ -156,11 +164,12 @@ int serve(const DaemonConfig& config, const Certificates& certificates, const Su
     env.metrics.gauge("descriptors_max").set(static_cast<int64_t>(node_config.descriptors_max));
     env.metrics.gauge("files_exposed").set(count_exposed(config, env.log));
     const CertificateWatch watch(os_env, config, certificates);
-    os::AuditFile audit(os_env, config.audit_file.empty() ? config.log_file : config.audit_file);
-    TraceFile trace(os_env);
-    Result<void> writable = audit.check();
-    if (writable) writable = trace.use(config.trace_file);
+    Result<void> writable = os::check_appendable(config.audit_file);
+    if (writable) writable = os::check_appendable(config.trace_file);
     if (!writable) return supervision.failed(writable.error(), Phase::starting, config);
+    os::AuditFile audit(env.log, config.audit_file.empty() ? config.log_file : config.audit_file);
+    TraceFile trace(env.log);
+    trace.use(config.trace_file);
     node_config.audit = &audit;
     node_config.spans = &trace;
     node_config.notes_key_uses = true;
@@ -181,7 +190,9 @@ int serve(const DaemonConfig& config, const Certificates& certificates, const Su
         node.drain(config.drain_limit, [&] { os_env.stop(); });
     });
     node::AdminSecretCheck admin_secret(env, node);
-    os::ReloadSignal hang_up(os_env, [&] { reload(config, node, os_env.log(), trace, admin_secret); });
+    os::BackgroundRead reader(os_env, "configuration");
+    os::ReloadSignal hang_up(os_env,
+                             [&] { reader.start(reload_job(config, node, os_env.log(), trace, admin_secret)); });
     // Whoever starts the first nodes one after another must not wait for each of them.
     const auto waits = [&] { supervision.ready(); };
     const auto ready = [&](Result<void> started) {
@@ -201,6 +212,7 @@ int serve(const DaemonConfig& config, const Certificates& certificates, const Su
     node.start(ready, waits);
     FoundingWatch founding(env, config, node);
     os_env.run();
+    limit_exit(exit_deadline, status);
     return status;
 }
 
@@ -311,6 +323,7 @@ int start(const CommandLine& line, const Supervision& supervision) {
         }
     }
     os::give_back_freed_memory();
+    os::flush_logs_on_crash();
     if (supervision.is_child()) return serve_as_child(*config, *certificates, supervision);
     if (count == 1) return serve(*config, *certificates, supervision);
     const Result<int> status = run_parent(*config, count);

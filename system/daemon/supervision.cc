@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <cstdio>
-
 #include "system/daemon/child_data.h"
+#include "system/os/process/bounded_exit.h"
 #include "system/os/process/ready_pipe.h"
 #include "system/os/process/sd_notify.h"
 
@@ -61,7 +60,7 @@ void Supervision::stopping() const {
 }
 
 int Supervision::complain(const Error& error, int status) const {
-    fmt::print(stderr, "{}quernd: {}\n", is_child() ? "[" + speaker() + "] " : "", error.to_string());
+    os::print_to_stderr(fmt::format("{}quernd: {}\n", is_child() ? "[" + speaker() + "] " : "", error.to_string()));
     return status;
 }
 

@@ -1,10 +1,8 @@
 #include "system/os/log.h"
 
-#include <spdlog/logger.h>
-#include <spdlog/sinks/base_sink.h>
-#include <spdlog/sinks/stdout_sinks.h>
-#include <unistd.h>
+#include <spdlog/pattern_formatter.h>
 
+#include <atomic>
 #include <mutex>
 
 #include "system/base/assert.h"
@@ -23,31 +21,6 @@ spdlog::level::level_enum level_of(LogLevel level) {
     }
     QUERN_UNREACHABLE();
 }
-
-// The file may be moved away at any time: the next line goes to a new one of its name.
-class FileSink final : public spdlog::sinks::base_sink<std::mutex> {
-public:
-    FileSink(std::string path, int file) : path_(std::move(path)), file_(file) {}
-    ~FileSink() override { ::close(file_); }
-    FileSink(const FileSink&) = delete;
-    FileSink& operator=(const FileSink&) = delete;
-
-private:
-    void sink_it_(const spdlog::details::log_msg& message) override {
-        if (!is_at(path_, file_)) {
-            const Result<int> other = open_to_append(path_);
-            if (other) ::close(std::exchange(file_, *other));  // else the old one still takes lines
-        }
-        spdlog::memory_buf_t line;
-        formatter_->format(message, line);
-        std::string text(line.data(), line.size());
-        (void)append(file_, text);
-    }
-    void flush_() override {}
-
-    const std::string path_;
-    int file_;
-};
 
 // Returns the text as the inside of a JSON string. Whatever a line holds, the result is valid.
 std::string escaped_for_json(std::string_view text) {
@@ -70,46 +43,54 @@ std::string members_of(const LogEvent::Fields& fields) {
 
 class SpdLog final : public ProcessLog {
 public:
-    SpdLog(LogLevel level, spdlog::sink_ptr sink, std::string speaker)
-        : logger_("quern", std::move(sink)), speaker_(std::move(speaker)) {
-        logger_.flush_on(spdlog::level::info);
+    SpdLog(LogLevel level, const std::string& file, std::string speaker)
+        : speaker_(std::move(speaker)),
+          writer_(appender_to({.path = file, .name = "log", .falls_back = true}),
+                  {.log = this, .module = "log", .name = "log"}) {
         set_style(level, LogFormat::text);
     }
 
     void set_style(LogLevel level, LogFormat format) override {
+        const std::lock_guard lock(mutex_);
+        level_ = level;
         format_ = format;
-        logger_.set_level(level_of(level));
-        logger_.set_pattern(format == LogFormat::json ? R"({"time":"%Y-%m-%dT%H:%M:%S.%fZ","level":"%l",%v})"
-                                                      : "%Y-%m-%dT%H:%M:%S.%fZ %-7l %v",
-                            spdlog::pattern_time_type::utc);
+        formatter_.set_pattern(format == LogFormat::json ? R"({"time":"%Y-%m-%dT%H:%M:%S.%fZ","level":"%l",%v})"
+                                                         : "%Y-%m-%dT%H:%M:%S.%fZ %-7l %v");
     }
-    bool enabled(LogLevel level) const override { return logger_.should_log(level_of(level)); }
+    bool enabled(LogLevel level) const override { return level >= level_; }
     void write(LogLevel level, const LogEvent& event, std::string_view text) override {
         if (!enabled(level)) return;
-        if (format_ == LogFormat::text) {
-            return logger_.log(level_of(level), "{}{}: {}", speaker_.empty() ? "" : "[" + speaker_ + "] ", event.room,
-                               text);
-        }
-        logger_.log(level_of(level), R"({}"room":"{}","event":"{}","text":"{}","fields":{{{}}})",
-                    speaker_.empty() ? "" : R"("process":")" + speaker_ + R"(",)", event.room, event.name,
-                    escaped_for_json(text), members_of(event.fields));
+        const std::lock_guard lock(mutex_);
+        const std::string message = message_of(event, text);
+        spdlog::memory_buf_t line;
+        formatter_.format(spdlog::details::log_msg("quern", level_of(level), message), line);
+        // An error may be the reason why the process is about to end.
+        writer_.write({line.data(), line.size()},
+                      level == LogLevel::error ? LineWriter::Priority::high : LineWriter::Priority::normal);
     }
 
 private:
-    spdlog::logger logger_;
+    std::string message_of(const LogEvent& event, std::string_view text) const {
+        if (format_ == LogFormat::text)
+            return fmt::format("{}{}: {}", speaker_.empty() ? "" : "[" + speaker_ + "] ", event.room, text);
+        return fmt::format(R"({}"room":"{}","event":"{}","text":"{}","fields":{{{}}})",
+                           speaker_.empty() ? "" : R"("process":")" + speaker_ + R"(",)", event.room, event.name,
+                           escaped_for_json(text), members_of(event.fields));
+    }
+
     const std::string speaker_;
+    std::atomic<LogLevel> level_ = LogLevel::info;
+    std::mutex mutex_;  // guards the format and the formatter
     LogFormat format_ = LogFormat::text;
+    spdlog::pattern_formatter formatter_{spdlog::pattern_time_type::utc};
+    LineWriter writer_;  // last, since it reports to this log until it is destroyed
 };
 
 }  // namespace
 
 Result<std::unique_ptr<ProcessLog>> make_log(LogLevel level, const std::string& file, const std::string& speaker) {
-    if (file.empty()) {
-        return std::make_unique<SpdLog>(level, std::make_shared<spdlog::sinks::stderr_sink_mt>(), speaker);
-    }
-    const Result<int> opened = open_to_append(file);
-    if (!opened) return fail(opened.error());
-    return std::make_unique<SpdLog>(level, std::make_shared<FileSink>(file, *opened), speaker);
+    if (Result<void> writable = check_appendable(file); !writable) return fail(std::move(writable.error()));
+    return std::make_unique<SpdLog>(level, file, speaker);
 }
 
 }  // namespace quern::os

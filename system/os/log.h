@@ -1,4 +1,4 @@
-// Log through spdlog, to stderr or a file.
+// The log of a process, formatted by spdlog and written to stderr or a file by a LineWriter. Any thread may use it.
 #pragma once
 
 #include <memory>

@@ -57,18 +57,9 @@ Env OsEnv::env() {
     return Env{p.clock, p.timers, p.network, p.disk, p.entropy, p.loop, *p.log, p.metrics, p.faults};
 }
 
-Result<CertificateFacts> OsEnv::renew_tls(const TlsFiles& files, CertificateCheck check) {
-    Result<std::shared_ptr<const TlsContext>> loaded = TlsContext::load(files);
-    if (!loaded) return fail(std::move(loaded.error()));
-    const CertificateFacts facts = (*loaded)->facts();
-    if (Result<void> accepted = check ? check(facts) : Result<void>(); !accepted)
-        return fail(std::move(accepted.error()));
-    if (files.use == TlsFiles::Use::public_server) {
-        parts_->network.set_public_tls(std::move(*loaded));
-    } else {
-        parts_->network.renew_tls(std::move(*loaded));
-    }
-    return facts;
+void OsEnv::renew_tls(const LoadedTls& loaded) {
+    if (loaded.use == TlsFiles::Use::public_server) return parts_->network.set_public_tls(loaded.context);
+    parts_->network.renew_tls(loaded.context);
 }
 
 void OsEnv::run() { parts_->loop.run(); }

@@ -1,7 +1,7 @@
 // The real world as an Env: one event loop run by the calling thread, TCP, files below one data
 // directory, the system's clocks and random bits. Whatever uses env() is destroyed before this.
 //
-// Threads: the loop's, which all callbacks run in, and disk threads and a name resolver that never
+// Threads: the loop's, which all callbacks run in, and those for the disk, the log and names, which never
 // run callbacks. Several OsEnv in one process share nothing.
 #pragma once
 
@@ -60,12 +60,10 @@ public:
     Env env();
     ProcessLog& log();
 
-    // Reads these files again, for all connections made from now on. Older connections go on, but those end whose
-    // peer's certificate is from an authority that is no longer trusted. After an error (see check_tls()) all stays as
-    // it was. That includes an error of `check`, which sees the very certificate that would be used. Files for a
-    // public_server replace the public certificate.
-    using CertificateCheck = Callback<Result<void>(const CertificateFacts&)>;
-    Result<CertificateFacts> renew_tls(const TlsFiles& files, CertificateCheck check = {});
+    // Uses these certificates for all connections made from now on. Older connections go on, but those end whose
+    // peer's certificate is from an authority that is no longer trusted. Those for a public_server replace the public
+    // certificate.
+    void renew_tls(const LoadedTls& loaded);
 
     // Runs callbacks until stop(); may be called again afterwards.
     void run();

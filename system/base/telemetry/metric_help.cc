@@ -17,6 +17,7 @@ constexpr std::pair<std::string_view, std::string_view> help_texts[] = {
     {"request_seconds", "Response time; for a receive, measured at the leader from when messages were available."},
     {"commit_seconds", "Time from proposing an entry until a majority has it and it is applied."},
     {"sync_seconds", "Time to make a log write durable."},
+    {"log_lines_dropped_total", "Log, audit and trace lines dropped because their reader or disk was too slow."},
     {"loop_turn_seconds", "Event loop timer lag, sampled ten times per second."},
     {"messages", "Messages in the queues that this node leads."},
     {"messages_total", "Message events while this node led their queues."},

@@ -211,10 +211,14 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsFiles& files
     return std::shared_ptr<const TlsContext>(std::move(context));
 }
 
+Result<LoadedTls> load_tls(const TlsFiles& files) {
+    const Result<std::shared_ptr<const TlsContext>> context = TlsContext::load(files);
+    if (!context) return fail(context.error());
+    return LoadedTls{*context, files.use, (*context)->facts()};
+}
+
 Result<CertificateFacts> check_tls(const TlsFiles& files) {
-    Result<std::shared_ptr<const TlsContext>> context = TlsContext::load(files);
-    if (!context) return fail(std::move(context.error()));
-    return (*context)->facts();
+    return load_tls(files).map([](const LoadedTls& loaded) { return loaded.facts; });
 }
 
 }  // namespace quern::os

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -53,6 +54,15 @@ struct CertificateFacts {
 // certificate_refused for a certificate that has expired, is not valid yet or not for its use,
 // invalid_argument for the rest, each naming the file. Facts are empty without a certificate of our own.
 Result<CertificateFacts> check_tls(const TlsFiles& files);
+
+class TlsContext;
+struct LoadedTls {
+    std::shared_ptr<const TlsContext> context;
+    TlsFiles::Use use = TlsFiles::Use::any;
+    CertificateFacts facts;
+};
+// Like check_tls(), but keeps what it has read, for OsEnv::renew_tls(). Any thread may call it.
+Result<LoadedTls> load_tls(const TlsFiles& files);
 
 // "2027-01-31 12:00 UTC"
 std::string date_text(int64_t seconds);

@@ -9,6 +9,8 @@
 #include <fstream>
 #include <iterator>
 
+#include "system/os/append_file.h"
+#include "system/os/os_env.h"
 #include "tests/conformance/temporary_folder.h"
 
 namespace quern::os {
@@ -42,8 +44,8 @@ protected:
 };
 
 TEST_F(AuditFileTest, a_file_that_was_moved_away_is_made_anew) {
-    AuditFile audit(*env_, folder_ / "audit");
-    EXPECT_TRUE(audit.check().has_value());
+    AuditFile audit(env_->log(), folder_ / "audit");
+    EXPECT_TRUE(check_appendable(folder_ / "audit").has_value());
     audit.write("{\"a\":1}");
     ASSERT_TRUE(comes("audit", "{\"a\":1}\n"));
     std::filesystem::rename(folder_ / "audit", folder_ / "audit.1");
@@ -54,7 +56,7 @@ TEST_F(AuditFileTest, a_file_that_was_moved_away_is_made_anew) {
 
 TEST_F(AuditFileTest, what_waits_is_written_at_the_end) {
     {
-        AuditFile audit(*env_, folder_ / "audit");
+        AuditFile audit(env_->log(), folder_ / "audit");
         for (int i = 0; i < 1000; ++i) audit.write("{\"a\":" + std::to_string(i) + "}");
     }
     const std::string text = read("audit");
@@ -64,9 +66,9 @@ TEST_F(AuditFileTest, what_waits_is_written_at_the_end) {
 
 // A missing folder stands in for a full disk.
 TEST_F(AuditFileTest, what_cannot_be_written_waits_and_what_is_lost_is_counted) {
-    AuditFile audit(*env_, folder_ / "later" / "audit");
-    EXPECT_FALSE(audit.check().has_value());
-    const std::string long_line = "{\"a\":\"" + std::string(AuditFile::bytes_max / 2, 'x') + "\"}";
+    AuditFile audit(env_->log(), folder_ / "later" / "audit");
+    EXPECT_FALSE(check_appendable(folder_ / "later" / "audit").has_value());
+    const std::string long_line = "{\"a\":\"" + std::string(LineWriter::bytes_max / 2, 'x') + "\"}";
     audit.write("{\"first\":1}");
     ASSERT_TRUE(comes("log", "cannot be opened"));
     for (int i = 0; i < 5; ++i) audit.write(long_line);

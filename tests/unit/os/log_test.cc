@@ -18,22 +18,28 @@ std::string read(const std::string& path) {
     return {std::istreambuf_iterator<char>(file), {}};
 }
 
+bool arrives(const std::string& path, std::string_view text) {
+    for (int tries = 0; tries < 60 && read(path).find(text) == std::string::npos; ++tries) await_line_writers();
+    return read(path).find(text) != std::string::npos;
+}
+
 TEST(LogFile, may_be_moved_away_at_any_time) {
     const conformance::TemporaryFolder folder;
     const std::string path = folder.path() + "/quern.log";
     auto log = make_log(LogLevel::info, path);
     ASSERT_TRUE(log.has_value());
     (*log)->write(LogLevel::info, {"test", "line"}, "first");
+    ASSERT_TRUE(arrives(path, "test: first"));
     std::filesystem::rename(path, path + ".1");
     (*log)->write(LogLevel::info, {"test", "line"}, "second");
+    ASSERT_TRUE(arrives(path, "test: second"));
     EXPECT_NE(read(path + ".1").find("test: first"), std::string::npos);
     EXPECT_EQ(read(path + ".1").find("second"), std::string::npos);
-    EXPECT_NE(read(path).find("test: second"), std::string::npos);
     // No new file can be created, so the old one gets the lines.
     std::filesystem::rename(path, path + ".2");
     std::filesystem::create_directory(path);
     (*log)->write(LogLevel::info, {"test", "line"}, "third");
-    EXPECT_NE(read(path + ".2").find("test: third"), std::string::npos);
+    EXPECT_TRUE(arrives(path + ".2", "test: third"));
 }
 
 TEST(LogFile, that_cannot_be_written_is_found_before_the_start) {

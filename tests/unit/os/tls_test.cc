@@ -41,6 +41,10 @@ protected:
         return both;
     }
 
+    Result<void> renew(const TlsFiles& files) {
+        return load_tls(files).map([this](const LoadedTls& loaded) { server_->renew_tls(loaded); });
+    }
+
     void serve(std::optional<TlsFiles> tls) {
         server_ = &process(std::move(tls));
         auto listener = server_->env().network.listen({"127.0.0.1", 0}, [this](ConnectionPtr connection) {
@@ -229,12 +233,12 @@ TEST_F(Tls, new_certificates_are_for_new_connections) {
 
     // A broken file changes nothing.
     std::ofstream(files.certificate) << "not a certificate\n";
-    EXPECT_FALSE(server_->renew_tls(files).has_value());
+    EXPECT_FALSE(renew(files).has_value());
     EXPECT_ERROR(talk(client_process), ok, "");
     EXPECT_EQ(client_->channel().peer_names, std::vector<std::string>{"old.example"});
 
     authority_.sign("node", {"127.0.0.1", "new.example"});
-    ASSERT_TRUE(server_->renew_tls(files).has_value());
+    ASSERT_TRUE(renew(files).has_value());
     EXPECT_ERROR(talk(client_process), ok, "");
     EXPECT_EQ(client_->channel().peer_names, std::vector<std::string>{"new.example"});
 
@@ -261,9 +265,9 @@ TEST_F(Tls, who_shows_a_certificate_of_a_removed_authority_is_cut_off) {
     ASSERT_EQ(talk(of_ours).code, ErrorCode::ok);
     const ConnectionPtr ours = std::move(client_);
 
-    ASSERT_TRUE(server_->renew_tls(files).has_value());  // the certificate from before
+    ASSERT_TRUE(renew(files).has_value());  // the certificate from before
     files.authority = client().authority;
-    ASSERT_TRUE(server_->renew_tls(files).has_value());
+    ASSERT_TRUE(renew(files).has_value());
     const std::array<std::pair<size_t, ErrorCode>, 2> expected{
         {{0, ErrorCode::certificate_refused}, {1, ErrorCode::ok}}};
     for (const auto& [at, code] : expected) {
@@ -295,7 +299,7 @@ TEST_F(Tls, a_handshake_that_began_under_a_removed_authority_fails) {
     // The server answers the client's first message and waits for its certificate.
     server_->run_until([] { return false; }, server_->env().clock.now() + Duration::milliseconds(50));
     files.authority = client().authority;
-    ASSERT_TRUE(server_->renew_tls(files).has_value());
+    ASSERT_TRUE(renew(files).has_value());
     EXPECT_ERROR(server_error(late), certificate_refused, "no longer trusted");
 }
 
@@ -305,7 +309,7 @@ TEST_F(Tls, a_client_that_runs_on_learns_of_another_authority) {
     OsEnv& client_process = process(client());
     EXPECT_ERROR(talk(client_process), ok, "");
     const TestAuthority other(folder_.path(), "other");
-    ASSERT_TRUE(server_->renew_tls(other.sign("node", {"127.0.0.1"})).has_value());
+    ASSERT_TRUE(renew(other.sign("node", {"127.0.0.1"})).has_value());
     EXPECT_ERROR(talk(client_process), certificate_refused, "is not signed by a trusted CA");
 
     std::ofstream(client().authority, std::ios::app) << std::ifstream(other.path("other", ".crt")).rdbuf();
