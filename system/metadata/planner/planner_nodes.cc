@@ -36,24 +36,31 @@ std::string outage(const PlannerInput& input) {
     return {};
 }
 
-// Returns the node that has joined at this one's address; null if there is none.
+// Returns the node that has joined at this one's address, preferring one that is still a member; null if there is none.
+// A removed one counts only if this node has stayed lost ever since.
 const NodeRecord* successor_of(const PlannerInput& input, const NodeRecord& node) {
     if (node.peer_port == 0) return nullptr;  // its address was withdrawn
-    const auto found = std::ranges::find_if(input.nodes, [&](const NodeRecord& other) {
-        return other.id > node.id && other.state != NodeStateKind::removed && other.has_address_of(node);
-    });
-    return found == input.nodes.end() ? nullptr : &*found;
+    const NodeRecord* removed = nullptr;
+    for (const NodeRecord& other : input.nodes) {
+        if (other.id <= node.id || !other.has_address_of(node)) continue;
+        if (other.state != NodeStateKind::removed) return &other;
+        if (other.version > node.version) removed = &other;
+    }
+    return removed;
 }
 
 void plan_lost_node(const PlannerInput& input, const NodeRecord& node, Plan& plan) {
+    // A successor may have been removed to let this node return, and a new planner has not heard every node yet.
+    constexpr int64_t return_patience_ms = 10'000;
     const NodeRecord* successor = successor_of(input, node);
-    if (successor == nullptr) {
-        if (input.reports.at(node.id).silent_ms > 0) return;
+    const int64_t silent_ms = input.reports.at(node.id).silent_ms;
+    if (successor == nullptr || (successor->state == NodeStateKind::removed && silent_ms < return_patience_ms)) {
+        if (silent_ms > 0) return;
         return plan.steps.push_back({SetNodeState{node.id, NodeStateKind::active},
                                      fmt::format("node {} is active again: it answers", node.id.value)});
     }
     // Somebody may have started the node once without its disk.
-    if (input.reports.at(node.id).silent_ms == 0 && input.reports.at(successor->id).silent_ms > 0) {
+    if (silent_ms == 0 && input.reports.at(successor->id).silent_ms > 0) {
         return plan.waits.push_back(
             fmt::format("node {0} answers again, but node {1} has replaced it at its address; `quern cluster remove "
                         "{1} --lost` makes node {0} active again",

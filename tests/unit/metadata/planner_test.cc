@@ -327,6 +327,23 @@ TEST_F(Planner, a_removed_node_has_not_replaced_anybody) {
     ASSERT_TRUE(make(5, draining) == ok && make(5, removed) == ok);
     run_to_rest();
     EXPECT_EQ(node(4).state, active);
+    silence({4}, long_ms);
+    run_to_rest();
+    EXPECT_EQ(node(4).state, lost);
+}
+
+TEST_F(Planner, a_replaced_node_is_removed_even_after_its_successor) {
+    begin(4, 4);
+    NodeRecord successor = make_node(4);
+    successor.uuid = Uuid{9, 9};
+    ASSERT_EQ(code(Join{successor}), ok);
+    ASSERT_TRUE(make(5, draining) == ok && make(5, removed) == ok);
+    silence({4}, 1);
+    run_to_rest();
+    EXPECT_EQ(node(4).state, lost) << "it may be about to answer";
+    silence({4}, 10'000);
+    run_to_rest();
+    EXPECT_EQ(node(4).state, removed);
 }
 
 TEST_F(Planner, plans_nothing_at_level_1) {
