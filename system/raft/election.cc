@@ -6,8 +6,10 @@ namespace quern::raft {
 
 // Servers outside the configuration do not start elections, except that one whose removal may not be
 // committed still does (thesis 4.2.2): it may be the only one whose log can win. It does not count its
-// own vote. Nor do servers that may have lost entries they acknowledged.
+// own vote. Nor do servers that may have lost entries they acknowledged, or whose committed entries were
+// contradicted.
 bool Raft::is_electable() const {
+    if (contradicted_) return false;
     if (recovering_ && !PLANTED(damaged_replica_campaigns)) return false;
     if (is_voter(configuration(), options_.self)) return true;
     return configurations_.latest_index() > commit_ && configurations_.voter_since(commit_, options_.self);

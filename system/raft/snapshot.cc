@@ -20,6 +20,7 @@ void Raft::compacted(const SnapshotMeta& meta) {
 }
 
 bool Raft::wants_snapshot(const SnapshotMeta& meta, NodeId from, Term term) const {
+    if (contradicted_) return false;  // the log may have the only copy of committed entries
     return from && from != options_.self && term >= hard_.term && meta.index > commit_ && meta.term <= term &&
            is_valid(meta.configuration) && !is_too_old_for_newcomer(meta);
 }

@@ -444,5 +444,22 @@ TEST_F(Follower, learns_from_a_heartbeat_that_it_lost_what_it_acknowledged) {
     EXPECT_FALSE(raft->status().recovering);
 }
 
+TEST_F(Follower, that_was_contradicted_neither_campaigns_nor_takes_a_snapshot) {
+    SnapshotMeta meta;
+    meta.index = LogIndex(9);
+    meta.term = Term(3);
+    meta.configuration = raft->configuration();
+    step(append(2, 5, 2, {}, 5));
+    ASSERT_TRUE(raft->wants_snapshot(meta, leader, Term(3)));
+    step(append(3, 4, 2, {3}, 5));
+    ASSERT_TRUE(raft->contradicted());
+    EXPECT_FALSE(raft->wants_snapshot(meta, leader, Term(3)));
+    EXPECT_EQ(raft->next_deadline(), Instant::never());
+    raft->on_deadline(now + Duration::seconds(60));
+    raft->campaign(now + Duration::seconds(60));
+    EXPECT_EQ(raft->role(), Role::follower);
+    EXPECT_TRUE(raft->take_output().messages.empty());
+}
+
 }  // namespace
 }  // namespace quern::raft::testing
