@@ -45,7 +45,8 @@ void NodeStorage::on_file_lost(const ExpectedFile& file, bool is_news) {
 }
 
 void NodeStorage::restore_superblock() {
-    read_superblock_file(env_, guard_.wrap([this](const Result<PickedSuperblock>& picked) {
+    read_superblock_file(env_, guard_.wrap([this](Result<PickedSuperblock> picked) {
+        if (picked) picked->degraded = false;  // the watch has reported it
         if (picked) return repair_superblock(env_, *picked, [](const Result<void>&) {});
         if (picked.error().code == ErrorCode::not_found || picked.error().code == ErrorCode::corrupt)
             on_directory_lost(Error(ErrorCode::not_found, "the superblock has been deleted or overwritten"));

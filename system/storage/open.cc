@@ -28,6 +28,7 @@ private:
     }
     void on_repaired(const Result<void>& done) {
         if (!done) return finish(fail(done.error()));
+        picked_.degraded = false;
         if (picked_.wal_began) return read_wal();
         // Format may have been killed before its last sync: no WAL without a superblock.
         env_.disk.sync_directory("", [self = shared_from_this()](const Result<void>& synced) {

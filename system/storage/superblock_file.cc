@@ -98,7 +98,6 @@ private:
         if (!file) return finish(fail(file.error()));
         auto picked = pick_superblock(file->bytes.span());
         if (!picked) return finish(fail(picked.error()));
-        if (picked->degraded) report_damage(env_, {"superblock", "copies_damaged"}, "some copies are damaged");
         if (picked->superblock.node) return finish(std::move(*picked));
         // A node starts its WAL only once it has an ID.
         env_.disk.list(wal_folder, [self = shared_from_this(), picked](const Result<std::vector<std::string>>& names) {
@@ -192,6 +191,11 @@ private:
     size_t halves_left_ = 2;
 };
 
+// A start reads the file several times, so damage counts when it is overwritten.
+void report_damaged_copies(Env& env, const PickedSuperblock& picked) {
+    if (picked.degraded) report_damage(env, {"superblock", "copies_damaged"}, "some copies are damaged");
+}
+
 }  // namespace
 
 void format_superblock(Env& env, const Superblock& identity, Callback<void(Result<void>)> done) {
@@ -203,10 +207,12 @@ void read_superblock_file(Env& env, Callback<void(Result<PickedSuperblock>)> don
 }
 
 void rewrite_superblock(Env& env, const PickedSuperblock& picked, Callback<void(Result<void>)> done) {
+    report_damaged_copies(env, picked);
     std::make_shared<Rewrite>(env, picked, std::move(done))->start();
 }
 
 void repair_superblock(Env& env, const PickedSuperblock& picked, Callback<void(Result<void>)> done) {
+    report_damaged_copies(env, picked);
     env.disk.open(superblock_path, OpenMode::existing,
                   [repair = std::make_shared<Repair>(picked, std::move(done))](Result<std::unique_ptr<File>> file) {
                       repair->start(std::move(file));

@@ -1,5 +1,7 @@
 // Tests that damage is never taken for absence: it is reported with its place, and damaged data is neither dropped
 // nor served (invariants.md R10, R15).
+#include "system/storage/damage.h"
+#include "system/storage/superblock_file.h"
 #include "tests/unit/storage/damage_fixture.h"
 
 namespace quern::test {
@@ -284,6 +286,15 @@ TEST_F(Damage, any_single_flipped_bit_is_survived_or_told) {
             EXPECT_EQ(payload->text(), std::string(300, static_cast<char>('a' + i - 1))) << at;
         }
     }
+}
+
+TEST_F(Damage, to_the_superblock_counts_once_however_often_it_is_read) {
+    stop();
+    world.disk.flip(superblock_path, 20);
+    read_superblock_file(world.env, [](const Result<PickedSuperblock>&) {});
+    world.run();
+    ASSERT_EQ(restart(), ErrorCode::ok);
+    EXPECT_EQ(damage_counter(world.env).value, 1U);
 }
 
 }  // namespace
