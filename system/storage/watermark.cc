@@ -17,37 +17,34 @@ static_assert(watermark_head_bytes + watermark_groups_max * committed_entry_byte
 BufferChain encode_watermark(const Watermark& watermark, const Uuid& node_uuid) {
     QUERN_ASSERT(watermark.committed.size() <= watermark_groups_max);
     const size_t size = watermark_head_bytes + watermark.committed.size() * committed_entry_bytes;
-    MutableBuffer bytes(size);
-    store_le<uint32_t>(bytes.data() + 4, static_cast<uint32_t>(watermark.committed.size()));
-    store_le<uint64_t>(bytes.data() + 8, node_tag(node_uuid));
-    store_le<uint64_t>(bytes.data() + 16, watermark.end.sequence);
-    store_le<uint64_t>(bytes.data() + 24, watermark.end.segment);
-    uint8_t* at = bytes.data() + watermark_head_bytes;
+    ByteWriter out;
+    out.reserve(size);
+    out.u32(0);  // the checksum
+    out.u32(static_cast<uint32_t>(watermark.committed.size()));
+    out.u64(node_tag(node_uuid));
+    out.u64(watermark.end.sequence);
+    out.u64(watermark.end.segment);
     for (const CommittedEntry& entry : watermark.committed) {
-        store_le<uint32_t>(at, entry.group.value);
-        store_le<uint64_t>(at + 4, entry.index.value);
-        store_le<uint64_t>(at + 12, entry.term.value);
-        at += committed_entry_bytes;
+        out.u32(entry.group.value);
+        out.u64(entry.index.value);
+        out.u64(entry.term.value);
     }
-    store_le<uint32_t>(bytes.data(), crc32c({bytes.data() + 4, size - 4}));
-    BufferChain block(std::move(bytes).freeze());
+    store_le<uint32_t>(out.data(), crc32c(out.span().subspan(sizeof(uint32_t))));
+    BufferChain block(out.take());
     block.append(Buffer::zeros(watermark_bytes - size));
     return block;
 }
 
 std::optional<Watermark> decode_watermark(ByteSpan bytes, const Uuid& node_uuid) {
-    if (bytes.size() < watermark_head_bytes) return std::nullopt;
-    const size_t groups = load_le<uint32_t>(bytes.data() + 4);
-    const size_t size = watermark_head_bytes + groups * committed_entry_bytes;
-    if (groups > watermark_groups_max || size > bytes.size()) return std::nullopt;
-    if (load_le<uint64_t>(bytes.data() + 8) != node_tag(node_uuid)) return std::nullopt;
-    if (load_le<uint32_t>(bytes.data()) != crc32c(bytes.subspan(4, size - 4))) return std::nullopt;
-    Watermark watermark{{load_le<uint64_t>(bytes.data() + 16), load_le<uint64_t>(bytes.data() + 24)}, {}};
-    for (size_t offset = watermark_head_bytes; offset < size; offset += committed_entry_bytes) {
-        const uint8_t* at = bytes.data() + offset;
-        watermark.committed.push_back(
-            {GroupId(load_le<uint32_t>(at)), LogIndex(load_le<uint64_t>(at + 4)), Term(load_le<uint64_t>(at + 12))});
-    }
+    ByteReader in(bytes);
+    const uint32_t checksum = in.u32();
+    const size_t groups = in.u32();
+    if (groups > watermark_groups_max || in.u64() != node_tag(node_uuid)) return std::nullopt;
+    Watermark watermark{{in.u64(), in.u64()}, {}};
+    for (size_t i = 0; i < groups; ++i)
+        watermark.committed.push_back({GroupId(in.u32()), LogIndex(in.u64()), Term(in.u64())});
+    const ByteSpan read = bytes.first(bytes.size() - in.left());
+    if (!in.ok() || checksum != crc32c(read.subspan(sizeof checksum))) return std::nullopt;
     return watermark;
 }
 
