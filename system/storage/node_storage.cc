@@ -222,6 +222,14 @@ void NodeStorage::drop_unused_segments() {
     if (space() != SpaceState::ok) writer_.segments().keep_old(false);
 }
 
+uint64_t NodeStorage::releasable_bytes() const {
+    return free_bytes() < writer_.segments().slack_bytes() ? writer_.releasable_bytes() : 0;
+}
+
+void NodeStorage::release_reserve() {
+    if (releasable_bytes() > 0) writer_.release_slack();
+}
+
 // At least half of the room is reported, however little it is, so that users who hold next to nothing may go on until
 // the end.
 uint64_t NodeStorage::room_bytes() const {

@@ -169,6 +169,10 @@ public:
     void compact_bodies(bool on) { bodies_.compact(on ? free_bytes() : 0); }
     // The answer may be a few seconds old.
     uint64_t free_bytes() const { return space_.free_bytes(); }
+    // On a disk with next to nothing free, the WAL gives up a part of its reserve for snapshots that will free more.
+    // The first returns how many bytes the second adds to the free space, a moment later.
+    uint64_t releasable_bytes() const;
+    void release_reserve();
     // False if no more WAL segments can be made, and entries of this size would nearly use up those that are left.
     bool log_has_room_for(uint64_t payload_bytes) const { return writer_.has_room_for(payload_bytes); }
     SpaceState space() const;

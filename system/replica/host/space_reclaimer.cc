@@ -71,7 +71,7 @@ void SpaceReclaimer::block_snapshots_that_do_not_fit() {
 }
 
 void SpaceReclaimer::truncate_log() {
-    const storage::NodeStorage& storage = host_.storage();
+    storage::NodeStorage& storage = host_.storage();
     std::vector<SnapshotCandidate> candidates;
     for (const auto& [id, replica] : groups_.replicas()) {
         const LogIndex snapshot = may_snapshot(*replica) ? replica->applied_meta().index : LogIndex{};
@@ -83,9 +83,14 @@ void SpaceReclaimer::truncate_log() {
                               .unneeded_after_bytes = storage.wal_bytes_unneeded_by(id, snapshot),
                               .written_bytes = copied_bytes(id) + state_bytes});
     }
-    const SnapshotBudget budget{.free_bytes = storage.free_bytes(), .gain_bytes_min = segment_bytes_ / 4};
-    if (budget.free_bytes == 0) return;
-    for (const GroupId id : choose_snapshots(std::move(candidates), budget)) {
+    const auto choose = [&](uint64_t free_bytes) {
+        if (free_bytes == 0) return std::vector<GroupId>();
+        return choose_snapshots(candidates, {.free_bytes = free_bytes, .gain_bytes_min = segment_bytes_ / 4});
+    };
+    // A later round finds the space free.
+    if (const uint64_t more = storage.releasable_bytes(); more > 0 && !choose(storage.free_bytes() + more).empty())
+        storage.release_reserve();
+    for (const GroupId id : choose(storage.free_bytes())) {
         groups_.replica(id)->set_snapshot_fits(true);
         groups_.replica(id)->take_snapshot();
     }

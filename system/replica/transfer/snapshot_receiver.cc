@@ -13,6 +13,7 @@ SnapshotReceiver::SnapshotReceiver(storage::NodeStorage& storage, GroupReplica& 
 
 void SnapshotReceiver::start(Done done) {
     QUERN_ASSERT(writer_ == nullptr);
+    storage_.release_reserve();
     had_bodies_ = storage_.stores_bodies(group_.group()) && !PLANTED(snapshot_from_zero);
     writer_ = storage_.write_snapshot(group_.group(), offer_.meta.index);
     append(encode_snapshot_header(offer_.meta), std::move(done));

@@ -66,18 +66,42 @@ void SegmentSet::fill_reserve() {
 
 void SegmentSet::make_spare() {
     making_ = true;
-    if (!old_.empty()) {
-        in_making_ = std::move(old_.front());
-        old_.pop_front();
+    if (!suspects_.empty()) return hide_suspect();
+    if (std::deque<Segment>& reused = hidden_.empty() ? old_ : hidden_; !reused.empty()) {
+        in_making_ = std::move(reused.front());
+        reused.pop_front();
         path_in_making_ = segment_new_path(std::exchange(in_making_.number, ++highest_number_));
         in_making_.batch_sequence = 0;
         blanked_bytes_ = 0;
-        return blank_next({});
+        if (in_making_.file != nullptr) return blank_next({});
+        return env_.disk.open_log(
+            path_in_making_, OpenMode::create_or_open,
+            guard_.wrap([this](Result<std::unique_ptr<File>> file) { on_reopened(std::move(file)); }));
     }
     in_making_ = Segment{++highest_number_, nullptr, segment_bytes_};
     path_in_making_ = segment_new_path(in_making_.number);
     env_.disk.open_log(path_in_making_, OpenMode::create_or_open,
                        guard_.wrap([this](Result<std::unique_ptr<File>> file) { on_opened(std::move(file)); }));
+}
+
+void SegmentSet::hide_suspect() {
+    const uint64_t number = suspects_.front().number;
+    env_.disk.rename(segment_path(number), segment_new_path(number),
+                     guard_.wrap([this, number](const Result<void>& renamed) {
+                         if (renamed) {
+                             hidden_.push_back(suspects_.front());
+                         } else {
+                             env_.disk.remove(segment_path(number), [](const Result<void>&) {});
+                         }
+                         suspects_.pop_front();
+                         make_spare();
+                     }));
+}
+
+void SegmentSet::on_reopened(Result<std::unique_ptr<File>> file) {
+    if (!file) return give_up(file.error());
+    in_making_.file = std::move(*file);
+    in_making_.file->truncate(segment_bytes_, guard_.wrap([this](Result<void> done) { blank_next(std::move(done)); }));
 }
 
 void SegmentSet::blank_next(Result<void> done) {
@@ -137,10 +161,29 @@ void SegmentSet::give_up(Error error) {
 
 void SegmentSet::promote_spare(uint64_t bytes) {
     QUERN_ASSERT(!spares_.empty());
+    spares_.front().has_slack = bytes < spares_.front().bytes;
     spares_.front().bytes = bytes;
     add_used(std::move(spares_.front()));
     spares_.pop_front();
     fill_reserve();
+}
+
+bool SegmentSet::has_slack() const { return std::ranges::any_of(used_, &Segment::has_slack); }
+
+bool SegmentSet::release_slack() {
+    bool released = false;
+    for (Segment& segment : used_) {
+        // Until its first batch has recorded its size, a short file would look like a damaged spare.
+        if (segment.batch_sequence == 0 || !std::exchange(segment.has_slack, false)) continue;
+        segment.file->truncate(segment.bytes, guard_.wrap([this, file = segment.file](const Result<void>&) {
+            // A file system frees the blocks only once the new size is durable.
+            file->sync(guard_.wrap([this, file](const Result<void>& synced) {
+                if (!synced) listener_.on_spare(fail(ErrorCode::io_failed, synced.error().detail));
+            }));
+        }));
+        released = true;
+    }
+    return released;
 }
 
 std::shared_ptr<File> SegmentSet::file_of(uint64_t number) const {
@@ -221,11 +264,12 @@ void SegmentSet::list_files(std::vector<ExpectedFile>& files) const {
 void SegmentSet::distrust_files() {
     for (Segment& segment : used_) segment.distrusted = true;
     for (Segment& segment : doomed_) segment.distrusted = true;
-    for (const Segment& segment : spares_) env_.disk.remove(segment_path(segment.number), [](const Result<void>&) {});
+    for (const Segment& segment : spares_) suspects_.push_back({segment.number, nullptr, segment_bytes_});
     spares_.clear();
     const bool kept_old = keeps_old_;
     keep_old(false);
     keeps_old_ = kept_old;
+    retry_.cancel();
     fill_reserve();
 }
 

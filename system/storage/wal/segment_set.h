@@ -34,6 +34,7 @@ struct Segment {
     uint64_t batch_sequence = 0;
     uint64_t batch_offset_bytes = 0;
     bool distrusted = false;  // its name may lead to another file
+    bool has_slack = false;   // its file is longer than `bytes`
 };
 
 class SegmentSet {
@@ -62,6 +63,12 @@ public:
     const Segment& next_spare() const { return spares_.front(); }
     // Makes the first spare the current segment, `bytes` long.
     void promote_spare(uint64_t bytes);
+    // A segment that begins on a full disk leaves so much of its file unused. This slack can be given back to the file
+    // system, for the snapshots without which no segment is ever freed.
+    uint64_t slack_bytes() const { return segment_bytes_ / 8 / log_block_bytes * log_block_bytes; }
+    bool has_slack() const;
+    // Returns false if there was none to give back yet.
+    bool release_slack();
 
     bool empty() const { return used_.empty(); }
     const Segment& current() const { return used_.back(); }
@@ -75,7 +82,8 @@ public:
     // Notes that this batch of the current segment is durable.
     void note_batch(uint64_t sequence, uint64_t offset_bytes);
     void list_files(std::vector<ExpectedFile>& files) const;
-    // Replaces the spares, and uses no present file again, since their names may lead to other files.
+    // Uses no open file again, since its name may lead to another. The spares are made again from the files that have
+    // their names by now, so that the reserve keeps its space.
     void distrust_files();
     uint64_t used_bytes() const;
     // Returns the bytes that remove_below(number) would give up.
@@ -83,7 +91,7 @@ public:
     // Returns the bytes of the segments that the log does not use: spares, and those that wait to become one.
     uint64_t unused_bytes() const {
         uint64_t bytes = making_ ? segment_bytes_ : 0;
-        for (const std::deque<Segment>* segments : {&spares_, &doomed_, &old_}) {
+        for (const std::deque<Segment>* segments : {&spares_, &doomed_, &old_, &suspects_, &hidden_}) {
             for (const Segment& segment : *segments) bytes += segment.bytes;
         }
         return bytes;
@@ -96,6 +104,8 @@ public:
 
 private:
     void make_spare();
+    void hide_suspect();
+    void on_reopened(Result<std::unique_ptr<File>> file);
     void blank_next(Result<void> done);
     void on_opened(Result<std::unique_ptr<File>> file);
     void on_allocated(Result<void> done);
@@ -117,6 +127,8 @@ private:
     std::deque<Segment> doomed_;      // lowest number first
     std::optional<Segment> renamed_;  // not durably yet
     std::deque<Segment> old_;         // named N.new, to be filled with zeros
+    std::deque<Segment> suspects_;    // distrusted spares, closed
+    std::deque<Segment> hidden_;      // the same, once they are named N.new
     bool keeps_old_ = true;
     bool removing_ = false;
     bool making_ = false;

@@ -59,6 +59,11 @@ void WalRecovery::on_read(Result<WholeFile> file) {
         parse_segment(std::move(file->bytes), found.number, node_tag(node_uuid_), file->unreadable_end);
     found.has_batches = !parsed.batches.empty();
     found.blank = !found.has_batches && !parsed.more_follows;
+    if (parsed.batches.size() > 1) {
+        for (const Record& record : parsed.batches.front().head.records) {
+            if (const auto* start = record.as<SegmentRecord>()) found.recorded_bytes = start->segment_bytes;
+        }
+    }
     if (auto added = replay_.add(std::move(parsed)); !added) return finish(fail(added.error()));
     read_next();
 }
@@ -117,18 +122,18 @@ void WalRecovery::on_unused_removed(Result<void> done) {
 
 // Builds the start of the new segment: the checkpoint, and behind it the last batch found, once more. That batch may be
 // in the cache of the kernel or of the device alone, where a killed process left it, and nothing may rest on that.
-void WalRecovery::build_start() {
+void WalRecovery::build_start(uint64_t segment_bytes) {
     next_ledger_ = recovered_.ledger;
     next_cursor_ = recovered_.cursor;
     next_cursor_.segment = fresh_.number;
-    ChangeRecords again = replay_.take_unproven();
+    ChangeRecords again = unproven_;
     auto records = make_checkpoint(recovered_.groups, node_uuid_, options_.segment_bytes, options_.segment_bytes);
     const auto copies = next_ledger_.take(true);
     uint64_t needed = 2 * head_bytes(records) + head_bytes(again.records) + 4 * block_bytes;
     for (const Buffer& copy : copies) needed += copy.size();
     for (const Buffer& p : again.payloads) needed += p.size() + payload_align_bytes;
     // The size is part of what is written: ask for more only if it takes more.
-    fresh_.bytes = std::max(options_.segment_bytes, round_up(needed, block_bytes));
+    fresh_.bytes = std::max(segment_bytes, round_up(needed, block_bytes));
     std::get<SegmentRecord>(records.front().fields).segment_bytes = fresh_.bytes;
     start_ = build_batch(next_cursor_, next_ledger_, std::move(records), {}, copies).bytes;
     if (again.records.empty()) return;
@@ -146,7 +151,8 @@ void WalRecovery::begin_segment(Result<void> done) {
     cursor.previous_hash = replay_.last_hash();
     fresh_.number = replay_.last_segment() + 1;
     recovered_.ledger.restore(replay_.recent_heads());
-    build_start();
+    unproven_ = replay_.take_unproven();
+    build_start(options_.segment_bytes);
     if (recovered_.spares.empty()) return on_new_named({});
     // Taken out of sight while it is written: a crash meanwhile must not look like a begun roll.
     const uint64_t spare = recovered_.spares.front().number;
@@ -172,8 +178,29 @@ void WalRecovery::on_new_opened(Result<std::unique_ptr<File>> file) {
 }
 
 void WalRecovery::on_new_allocated(Result<void> done) {
+    const bool is_full = !done && done.error().code == ErrorCode::no_space;
+    if (is_full && !recovered_.used.empty() && !std::exchange(tried_short_, true)) return try_short_segment();
     if (!done) return without_segment(done.error());
     fresh_.file->write_at(0, start_, to(&WalRecovery::on_new_written));
+}
+
+// Without any segment the node could not record the snapshots that free the others. This one fits into the slack of
+// the last.
+void WalRecovery::try_short_segment() {
+    build_start(round_up(options_.segment_bytes / 16, block_bytes));
+    Segment& last = recovered_.used.back();
+    const uint64_t recorded_bytes = std::ranges::find(found_, last.number, &Found::number)->recorded_bytes;
+    if (recorded_bytes != 0) last.bytes = std::min(last.bytes, recorded_bytes);
+    last.file->truncate(last.bytes, [self = shared_from_this()](const Result<void>& released) {
+        if (!released) return self->without_segment(released.error());
+        self->fresh_.file->truncate(0, [self](const Result<void>& emptied) {
+            if (!emptied) return self->without_segment(emptied.error());
+            self->recovered_.used.back().file->sync([self](const Result<void>& synced) {
+                if (!synced) return self->finish(fail(synced.error()));
+                self->fresh_.file->allocate(self->fresh_.bytes, self->to(&WalRecovery::on_new_allocated));
+            });
+        });
+    });
 }
 
 void WalRecovery::on_new_written(Result<void> done) {

@@ -36,6 +36,7 @@ private:
         uint64_t number = 0;
         std::shared_ptr<File> file;
         uint64_t bytes = 0;
+        uint64_t recorded_bytes = 0;  // by a first batch that is known to be durable; else 0
         bool has_batches = false;
         bool blank = false;  // all zero: a spare
     };
@@ -48,12 +49,13 @@ private:
     void sort_found();
     void on_end_synced(Result<void> done);
     void on_unused_removed(Result<void> done);
-    void build_start();
+    void build_start(uint64_t segment_bytes);
     void begin_segment(Result<void> done);
     void on_spare_renamed(Result<void> done);
     void on_new_named(Result<void> done);
     void on_new_opened(Result<std::unique_ptr<File>> file);
     void on_new_allocated(Result<void> done);
+    void try_short_segment();
     void on_new_written(Result<void> done);
     void on_new_renamed(Result<void> done);
     void on_folder_synced(Result<void> done);
@@ -77,6 +79,8 @@ private:
     size_t next_found_ = 0;
     std::vector<std::string> unused_;
     RecoveredWal recovered_;
+    ChangeRecords unproven_;
+    bool tried_short_ = false;
     Segment fresh_;
     BufferChain start_;  // of the new segment
     Batch again_;        // the last batch found

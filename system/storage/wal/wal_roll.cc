@@ -17,6 +17,8 @@ void WalWriter::begin_roll(const WriteQueue::Choice& next) {
     // The next batch repeats this one's head.
     const uint64_t needed = round_up(checkpoint_bytes() + checkpoint_head_bytes() + next.bytes, block_bytes);
     const Segment& spare = segments_.next_spare();
+    const uint64_t slack_bytes = wants_slack_ || segments_.short_of_space() ? segments_.slack_bytes() : 0;
+    if (needed + slack_bytes <= spare.bytes) return write_first_batch(spare.bytes - slack_bytes, next.count);
     if (needed <= spare.bytes) return write_first_batch(spare.bytes, next.count);
     state_ = State::rolling;
     spare.file->allocate(needed, guard_.wrap([this, needed, count = next.count](Result<void> grown) {
@@ -59,6 +61,20 @@ void WalWriter::write_first_batch(uint64_t segment_bytes, size_t count) {
     for (auto& [group, log] : groups_) log.lowest_cut = LogIndex{};
     may_free_ = true;
     write_batch(count, std::move(checkpoint));
+}
+
+// A segment that is short already is not left early: if another program takes all that is released, the reserve would
+// be gone within seconds.
+uint64_t WalWriter::releasable_bytes() const {
+    const bool may_roll = segments_.has_spare() && segments_.current().bytes >= segments_.spare_bytes();
+    return segments_.has_slack() || may_roll ? segments_.slack_bytes() : 0;
+}
+
+void WalWriter::release_slack() {
+    if (releasable_bytes() == 0 || segments_.release_slack()) return;
+    wants_slack_ = true;
+    must_roll_ = must_roll_ || !segments_.has_slack();
+    pump();
 }
 
 void WalWriter::distrust_files(bool current_too) {

@@ -63,7 +63,9 @@ uint64_t WalWriter::room_for_entries_bytes() const {
 // The margin of half a segment is for the eighth that ordinary writes may not use, and for entries that were accepted
 // in this turn and are not queued yet.
 bool WalWriter::has_room_for(uint64_t payload_bytes) const {
-    if (!segments_.short_of_space()) return true;
+    // A short segment shows that the disk is full even before the first attempt to make a spare has failed.
+    const bool is_last = !segments_.has_spare() && segments_.current().bytes < segments_.spare_bytes();
+    if (!segments_.short_of_space() && !is_last) return true;
     const uint64_t left = room_bytes() + segments_.spare_count() * segments_.spare_bytes();
     return left >= queue_.payload_bytes() + payload_bytes + segments_.spare_bytes() / 2;
 }
@@ -144,6 +146,7 @@ void WalWriter::on_written(Result<void> done) {
     in_flight_.clear();
     state_ = State::idle;
     segments_.note_batch(written_end().sequence, batch_offset_bytes_);
+    if (!must_roll_ && std::exchange(wants_slack_, false)) segments_.release_slack();
     cache_.trim();
     if (may_free_) remove_unneeded_segments();
     if (queue_.empty()) {

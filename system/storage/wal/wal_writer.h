@@ -51,6 +51,10 @@ public:
     bool holds_writes() const { return holds_; }
     // See NodeStorage::log_has_room_for.
     bool has_room_for(uint64_t payload_bytes) const;
+    // Returns how many bytes release_slack() would give back at least.
+    uint64_t releasable_bytes() const;
+    // Gives the segments' slack back to the file system soon. If they have none, it first begins one that has.
+    void release_slack();
     // Ends all writing: every write, pending and later, gets io_failed.
     void fail_for_good(const Error& error);
 
@@ -107,7 +111,8 @@ private:
     uint64_t batch_offset_bytes_ = 0;  // of the last batch
     bool holds_ = false;
     bool must_roll_ = false;
-    bool closed_ = true;  // nothing acknowledged lies in the last batch
+    bool wants_slack_ = false;  // until the next segment has begun
+    bool closed_ = true;        // nothing acknowledged lies in the last batch
     bool may_free_ = false;
     bool fresh_segment_ = true;  // holds nothing but its first batch
     OwnedTimer closing_timer_;

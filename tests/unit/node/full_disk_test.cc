@@ -273,6 +273,29 @@ TEST_P(FullFollower, catches_up_after_a_purge) {
     EXPECT_EQ(cluster.host_on(small)->messages(), 1u);
 }
 
+TEST_P(FullFollower, catches_up_after_a_purge_though_another_program_took_the_last_byte) {
+    Machine& small = *nodes()[2];
+    wait(3);
+    small.disk().platter().set_quota(small.disk().platter().used());
+    wait(10);
+    for (int batch = 0; batch < GetParam(); ++batch, wait(1)) ASSERT_EQ(send_batch("orders"), ErrorCode::ok);
+    ASSERT_EQ(call("orders", wire::PurgeRequest{}), ErrorCode::ok);
+    wait(60);
+    ASSERT_EQ(send_batch("orders", 1), ErrorCode::ok);
+    wait(2);
+    EXPECT_EQ(cluster.host_on(small)->messages(), 1u);
+}
+
+TEST_F(FullDisks, free_their_logs_after_a_purge_though_another_program_took_the_last_byte) {
+    for (int batch = 0; batch < 16; ++batch) ASSERT_EQ(send_batch("orders"), ErrorCode::ok);
+    wait(3);
+    for (Machine* node : nodes()) node->disk().platter().set_quota(node->disk().platter().used());
+    wait(10);
+    ASSERT_EQ(call("orders", wire::PurgeRequest{}), ErrorCode::ok);
+    wait(30);
+    for (const Machine* node : nodes()) EXPECT_GT(storage_of(*node).free_bytes(), 128 * mib);
+}
+
 // The others commit its entries, which wait for room here. It must still be able to truncate that group's log.
 TEST_F(FullDisks, recover_on_a_node_that_led_the_catalogue_until_its_log_ran_out) {
     Machine& small = *nodes()[2];

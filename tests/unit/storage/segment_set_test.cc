@@ -73,5 +73,17 @@ TEST_F(Segments, give_their_room_back_when_it_is_scarce) {
     EXPECT_EQ(world.disk.used_bytes(), 3 * segment_size);
 }
 
+TEST_F(Segments, that_are_distrusted_spares_keep_their_space_and_become_blank) {
+    use_next();
+    const uint64_t created = world.disk.created;
+    world.disk.inode(segment_path(segments.next_spare().number)).bytes.assign(segment_size + 1, 'x');
+    segments.distrust_files();
+    world.run();
+    EXPECT_EQ(world.disk.created, created);
+    EXPECT_EQ(world.disk.used_bytes(), 3 * segment_size);
+    ASSERT_EQ(segments.spare_count(), 2U);
+    EXPECT_TRUE(all_zero(content(*segments.next_spare().file).span()));
+}
+
 }  // namespace
 }  // namespace quern::test

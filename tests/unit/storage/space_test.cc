@@ -215,5 +215,43 @@ TEST_F(Space, a_node_starts_on_a_full_disk_and_deletes_nothing) {
     EXPECT_TRUE(write());
 }
 
+TEST_F(Space, the_reserve_is_released_once_even_if_others_take_it) {
+    ASSERT_TRUE(write());
+    EXPECT_EQ(node->releasable_bytes(), 0U);
+    const uint64_t expected = world.disk.used_bytes() - world.options.segment_bytes / 8;
+    for (int round = 0; round < 3; ++round) {
+        world.disk.capacity_bytes = world.disk.used_bytes();
+        world.run_for(Duration::seconds(6));
+        node->release_reserve();
+        EXPECT_TRUE(write());
+        EXPECT_EQ(world.disk.used_bytes(), expected);
+    }
+    node.reset();
+    world.forget();
+    open();
+    EXPECT_EQ(node->take_recovered().at(0).entries.size(), 4U);
+}
+
+TEST(FullDisk, a_node_that_restarts_without_a_spare_can_record_a_snapshot) {
+    MemWorld world;
+    world.options.segment_bytes = 1 << 20;
+    ASSERT_TRUE(world.format().has_value());
+    std::unique_ptr<NodeStorage> node = std::move(*world.open());
+    ASSERT_TRUE(world.commit(*node, {create_group(1)}).has_value());
+    world.disk.capacity_bytes = world.disk.used_bytes();
+    uint64_t last = 0;
+    while (last < 1000 && node->log_has_room_for(0))
+        ASSERT_TRUE(world.commit(*node, {entries(1, ++last, 1, {std::string(20'000, 'x')})}).has_value());
+    for (int round = 0; round < 3; ++round) {
+        node.reset();
+        world.forget();
+        node = std::move(*world.open());
+        EXPECT_EQ(node->take_recovered().at(0).entries.size(), last);
+    }
+    ASSERT_TRUE(world.commit(*node, {snapshot_at(1, last)}).has_value());
+    world.run_for(Duration::seconds(2));
+    EXPECT_TRUE(node->log_has_room_for(20'000));
+}
+
 }  // namespace
 }  // namespace quern::test
