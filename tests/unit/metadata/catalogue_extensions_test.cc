@@ -31,7 +31,7 @@ struct CatalogueExtensions : testing::Test {
 };
 
 TEST_F(CatalogueExtensions, survive_a_snapshot) {
-    ASSERT_EQ(apply(SetCluster{Setting::level, lossless_level}), ErrorCode::ok);
+    ASSERT_EQ(apply(SetCluster{Setting::level, newest_level}), ErrorCode::ok);
     ASSERT_EQ(apply(SetCluster{Setting::encrypted_disks, 1}), ErrorCode::ok);
     ASSERT_EQ(apply(SetCluster{Setting::late_deletes, 1}), ErrorCode::ok);
     ASSERT_EQ(apply(with_everything()), ErrorCode::ok);
@@ -43,7 +43,7 @@ TEST_F(CatalogueExtensions, survive_a_snapshot) {
 }
 
 TEST_F(CatalogueExtensions, keep_each_setting_apart_and_their_format_in_a_snapshot) {
-    ASSERT_EQ(apply(SetCluster{Setting::level, lossless_level}), ErrorCode::ok);
+    ASSERT_EQ(apply(SetCluster{Setting::level, newest_level}), ErrorCode::ok);
     for (const QueueSettings wanted : {QueueSettings{true, false}, QueueSettings{false, true}, QueueSettings{}}) {
         ASSERT_EQ(apply(SetCluster{Setting::encrypted_disks, wanted.encrypted_disks ? 1 : 0}), ErrorCode::ok);
         ASSERT_EQ(apply(SetCluster{Setting::late_deletes, wanted.accepts_late_deletes ? 1 : 0}), ErrorCode::ok);
@@ -56,7 +56,7 @@ TEST_F(CatalogueExtensions, keep_each_setting_apart_and_their_format_in_a_snapsh
 }
 
 TEST_F(CatalogueExtensions, change_the_snapshot_format_only_once_they_are_used) {
-    ASSERT_EQ(apply(SetCluster{Setting::level, lossless_level}), ErrorCode::ok);
+    ASSERT_EQ(apply(SetCluster{Setting::level, newest_level}), ErrorCode::ok);
     QueuePolicies policies;
     policies.encryption.managed = Encryption::Managed::off;
     ASSERT_EQ(apply(CreateQueue{queue_name("off"), {}, {}, policies}), ErrorCode::ok);

@@ -136,7 +136,7 @@ TEST_F(QueueParts, follow_the_load_and_rest_in_between) {
 struct MinimumOfParts : QueueParts {
     void SetUp() override {
         QueueParts::SetUp();
-        ASSERT_EQ(code(SetCluster{Setting::level, lossless_level}), ok);
+        ASSERT_EQ(code(SetCluster{Setting::level, newest_level}), ok);
     }
 };
 
