@@ -82,8 +82,12 @@ class Emptied(Fixture):
         self.lose_data(two, three, record=True)
         self.start(two, three)
         self.waits(two, f"{one.host}:7500 has not answered")
-        # The first release kept no file of nodes.
+        # The first release kept no file of nodes, and no watermark, up to which the log would be applied.
         (one.folder / "data/nodes").unlink()
+        with open(one.folder / "data/superblock", "r+b") as superblock:
+            for slot in 4 << 10, 260 << 10:
+                superblock.seek(slot)
+                superblock.write(bytes(4096))
         self.start(one)
         self.waits(three, f"{one.host}:7500 has data of this cluster")
         self.put_back(two)
