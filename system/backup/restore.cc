@@ -214,6 +214,10 @@ Result<void> Restore::fill(std::vector<queue::SavedMessage>& messages) {
         filling.last = filling.last.next();
         message.id = {filling.id, filling.last};
         message.target = {};
+        // The old cluster's time may have been ahead, after wrong clocks.
+        const int64_t lead_ms = std::max<int64_t>(cut_.ms - filling.created.ms, 0);
+        for (ClusterTime* time : {&message.sent, &message.first_received, &message.due})
+            time->ms -= std::min(time->ms, lead_ms);
         message.sent = filling.new_send_time(message.sent);
         if (message.receive_count > 0) message.first_received = filling.new_send_time(message.first_received);
         queue::append_saved(message, pages[filling.id]);

@@ -137,10 +137,12 @@ Outgoing Resend::outgoing_of(const queue::SavedMessage& message, uint64_t number
         label = {label.group, id,
                  std::min(label.priority, static_cast<uint8_t>(target.attributes.priority_levels - 1))};
     }
+    // The old cluster's time may have been ahead, after wrong clocks.
+    const int64_t lead_ms = std::max<int64_t>(contents_.manifest().cut.ms - now_.ms, 0);
     Outgoing outgoing{
         .content = std::string(as_text(message.content.first(message.content.size() - message.label_bytes))),
         .body_bytes = message.body_bytes,
-        .due = message.due,
+        .due = {std::max<int64_t>(message.due.ms - lead_ms, 0)},
         .is_dead_letter = static_cast<bool>(message.source)};
     outgoing.label_bytes = queue::append_label(label, outgoing.content);
     return outgoing;
