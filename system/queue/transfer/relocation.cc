@@ -82,6 +82,11 @@ Reply GroupState::Impl::adopt(const Command& command, const AdoptQueue& operatio
         return {Error(ErrorCode::overloaded, "the group's time is behind that of the queue", image->state.time.ms,
                       time.ms)};
     }
+    // Time may have jumped since, and the image would lack the restart of retention that its group has made.
+    if (level >= evidence_level && !image->is_precopy() &&
+        time.ms - image->state.time.ms > limits::request_horizon_ms_max) {
+        return {Error(ErrorCode::overloaded, "the queue's image is too old")};
+    }
     // A pre-copy counts as closed just before the move. So no earlier decision drops it, and the image replaces it.
     const CatalogueVersion closed_by = image->is_precopy() && !PLANTED(precopy_counts_as_image) ? move.prev() : move;
     // Of two pre-copies the later one stays. It has whatever the image of either mover leaves out.

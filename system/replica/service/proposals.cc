@@ -123,7 +123,9 @@ void Proposals::fill(Batch& batch) {
 // An entry's sweep comes before its commands, so retention is restarted by an entry of its own that lets no time pass.
 Result<void> Proposals::spare_from_jump(ClusterTime now) {
     const ClusterTime jump = clock_.correction().jumped_after();
-    if (std::max(applied_time_, retention_restarted_) >= jump || now < jump) return {};
+    const ClusterTime last = std::max(applied_time_, retention_restarted_);
+    // A peer may report a jump that this node has not made yet, or a start that it puts a little earlier.
+    if (last >= jump || (now < jump && now.ms - last.ms < TimeCorrection::jump_min.to_milliseconds())) return {};
     if (std::max(level_, applied_level_) < evidence_level) {
         if (!clock_.correction().holds_expiry()) return {};
         return fail(ErrorCode::unavailable,
