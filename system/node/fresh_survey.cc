@@ -3,6 +3,7 @@
 #include <set>
 
 #include "system/balancer/requests/observation.h"
+#include "system/replica/host/monitor/reporter.h"
 #include "system/replica/host/registry/cluster_view.h"
 
 namespace quern::node {
@@ -15,6 +16,10 @@ void FreshSurvey::take(replica::ReplicaHost& host, Done done) {
     for (const NodeId id : nodes) {
         host.ask_status(id, guard_.wrap([this, &host, id, count = nodes.size()](Result<wire::QueryReply> reply) {
             auto* answer = reply ? std::get_if<wire::GroupStatusAnswer>(&reply->answer) : nullptr;
+            // A node of an earlier release gives no evidence, and says only in its pongs that it is impaired.
+            if (answer != nullptr && !answer->evidence &&
+                host.reporter().health().survey().evidence[id].impairments != 0)
+                answer = nullptr;
             reports_[id] = answer == nullptr ? std::nullopt : std::optional(std::move(*answer));
             if (reports_.size() == count) finish(host);
         }));

@@ -417,7 +417,10 @@ Result<void> Node::start_door() {
     options.limits.idle_time = config_.http_idle_time;
     options.trusted_proxies = config_.trusted_proxies;
     if (config_.emulator) options.emulator_key_id = config_.admin_key_id;
-    options.is_ready = [this] { return reason_not_ready().empty(); };
+    options.is_ready = [this] {
+        if (storing()) host_->reporter().health().disk().probe();
+        return reason_not_ready().empty();
+    };
     options.strangers_max = greetings(env_, config_);
     door_ = std::make_unique<door::Door>(env_, std::move(options), balancer_->access());
     return door_->start();

@@ -123,7 +123,7 @@ private:
     void answer() {
         const metadata::MetadataCache& cache = context_.catalogue.cache();
         wire::ClusterStatusResponse status =
-            merge_status(cache.nodes(), cache.groups(), reports_, context_.catalogue.time());
+            merge_status(cache.nodes(), cache.groups(), reports_, context_.catalogue.time_of_day());
         status.cluster = context_.options.cluster;
         status.version = cache.version();
         wire::Response response;
