@@ -65,7 +65,9 @@ std::optional<Error> CatalogueState::begin_restore(const ChangeUpkeep& command) 
     const int64_t used = settings.level >= evidence_level
                              ? std::max(command.number, static_cast<int64_t>(version.value))
                              : command.number;
-    version = std::max(version, CatalogueVersion((used / ids_left_out + 2) * ids_left_out));
+    // This keeps apart the IDs of two clusters that restore one backup.
+    const int64_t own = settings.level >= evidence_level ? static_cast<int64_t>(version.value) % ids_left_out : 0;
+    version = std::max(version, CatalogueVersion((used / ids_left_out + 2) * ids_left_out + own));
     return std::nullopt;
 }
 
