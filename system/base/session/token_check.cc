@@ -5,6 +5,8 @@
 
 namespace quern {
 
+constexpr const char* beyond_horizon_text = "the token expires too far ahead, in milliseconds of cluster time";
+
 std::optional<Error> check_token(const Token& token, ClusterTime now) {
     if (!token.session) return std::nullopt;
     if (token.acked_below > token.seq && !PLANTED(sessions_without_bound)) {
@@ -16,12 +18,12 @@ std::optional<Error> check_token(const Token& token, ClusterTime now) {
     const ClusterTime latest = now.plus_ms(limits::request_horizon_ms_max);
     if (token.expires == ClusterTime::never() || token.expires <= latest) return std::nullopt;
     if (PLANTED(expiry_beyond_horizon)) return std::nullopt;
-    return Error(ErrorCode::invalid_argument, "the token expires too far ahead, in milliseconds of cluster time",
-                 limits::request_horizon_ms_max, token.expires.ms - now.ms);
+    return Error(ErrorCode::invalid_argument, beyond_horizon_text, limits::request_horizon_ms_max,
+                 token.expires.ms - now.ms);
 }
 
 bool is_beyond_horizon(const Error& error) {
-    return error.code == ErrorCode::invalid_argument && error.detail.starts_with("the token expires too far ahead");
+    return error.code == ErrorCode::invalid_argument && error.detail == beyond_horizon_text;
 }
 
 }  // namespace quern
