@@ -7,7 +7,7 @@ import socket
 import unittest
 
 from documents_test import blocks
-from site_of_nodes import Node, SiteTest, address, until
+from site_of_nodes import PROGRAMS, Node, SiteTest, address, until
 
 
 class Fixture(SiteTest):
@@ -187,6 +187,24 @@ class Foundings(Fixture):
         self.assertEqual(self.site.quern("delete", "jobs", receipts[0], check=False).returncode, 1)
         self.assertEqual(self.site.counters("jobs")["deleted"], 0)
         self.site.quern("delete", "jobs", receipts[1])
+
+    def test_a_backup_from_the_future_keeps_its_delays_and_each_restore_gets_its_own_ids(self):
+        self.begin((1,))
+        site = self.site
+        self.stop(1)
+        self.node(1).set_clock(365 * 86_400_000)
+        self.node(1).start(PROGRAMS / "quernd-chaos")
+        site.until_ok("queue", "purge", "jobs")
+        site.quern("send", "jobs", "late", "--delay", "6s")
+        site.quern("backup", "create", "ahead")
+        ids = set()
+        for _ in range(2):
+            self.found_again()
+            site.quern("backup", "restore", "ahead", "--without-users")
+            ids.add(site.json("queue", "show", "jobs")["id"])
+        site.quern("backup", "send", "ahead", "jobs", "--to", "jobs")
+        until(lambda: site.counters("jobs")["ready"] == 2, "both copies are due")
+        self.assertEqual(len(ids), 2)
 
     def test_the_next_cluster_neither_follows_nor_prunes_a_backup(self):
         self.begin((1,))

@@ -379,5 +379,12 @@ TEST_P(Relocation, a_snapshot_keeps_closed_copies_homes_and_that_a_copy_was_drop
     EXPECT_EQ(GroupState().absence(orders), ErrorCode::queue_does_not_exist);
 }
 
+TEST_P(Relocation, an_image_from_before_a_jump_of_time_is_refused) {
+    a.ensure(orders, {});
+    ASSERT_EQ(at(a, 10, SealQueue{}), ok);
+    b.now += 3'600'000;
+    EXPECT_EQ(adopt(b, image_of(a), 10), GetParam() >= evidence_level ? ErrorCode::overloaded : ok);
+}
+
 }  // namespace
 }  // namespace quern::queue::test

@@ -192,7 +192,9 @@ TEST(PeerRoundTrip, leading) {
 TEST(PeerRoundTrip, ping_and_pong) {
     const Ping ping{Instant{123}};
     EXPECT_EQ(decode_ping(samples::frame_of(FrameKind::ping, encode(ping)))->sent, ping.sent);
-    const Pong pong{Instant{-5}, {WallTime{10}, WallTime{20}}, {NodeId(3), NodeId(5)}, {7, 8}, true, 9, false, 11, 12};
+    const Pong pong{
+        Instant{-5},     {WallTime{10}, WallTime{20}}, {NodeId(3), NodeId(5)}, {7, 8}, true, 9, false, 11, 12, 13,
+        {{14}, 15, {16}}};
     const Pong out = decode_pong(samples::frame_of(FrameKind::pong, encode(pong))).value();
     EXPECT_EQ(out.sent, pong.sent);
     EXPECT_EQ(out.wall.earliest, pong.wall.earliest);
@@ -204,6 +206,8 @@ TEST(PeerRoundTrip, ping_and_pong) {
     EXPECT_FALSE(out.ready);
     EXPECT_EQ(out.messages_max, 11u);
     EXPECT_EQ(out.messages_held, 12u);
+    EXPECT_EQ(out.impairments, 13u);
+    EXPECT_EQ(std::tuple(out.time.time_of_day.ms, out.time.lead_ms, out.time.jumped_after.ms), std::tuple(14, 15, 16));
     Pong many;
     many.reaches.resize(limits::nodes_max);
     EXPECT_TRUE(decode_pong(samples::frame_of(FrameKind::pong, encode(many))));
