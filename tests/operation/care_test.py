@@ -112,7 +112,7 @@ class Doctor(SiteTest):
         site.quern("send", "PLANTED-queue", "PLANTED body")
         node = site.nodes[2]
         node.stop(signal.SIGTERM)
-        until(lambda: wrong() == {"nodes", "queues"}, "a node is missed, and a queue waits")
+        until(lambda: wrong() == {"nodes", "hosts", "zones", "queues"}, "a node is missed, and a queue waits")
         bundle = (site.folder / "bundle.json").read_text()
         for private in "PLANTED", key, secret, *((site.cluster / name).read_text().strip() for name in ("cluster.secret", "admin.secret")):
             self.assertNotIn(private, bundle)

@@ -123,7 +123,7 @@ std::vector<Check> check_up(const wire::ClusterStatusResponse& status, ClusterTi
         {"hosts", "any one machine may fail",
          "run at least three working machines, with `quern cluster set replication=3`",
          cluster.needed("host", &metadata::NodeRecord::host)},
-        {"zones", "any one zone may fail", "set `zone` in each node.toml, using three different zones",
+        {"zones", "any one zone may fail", "set `zone` in each node.toml, and run working nodes in three zones",
          cluster.needed("zone", &metadata::NodeRecord::zone)},
         {"ports", "the nodes reach each other", "open the peer ports between all nodes, in both directions",
          cluster.of_nodes([](const Report& r) {

@@ -458,8 +458,11 @@ TEST(BackupRestore, messages_that_expire_in_a_closed_queue_are_reported) {
     BackedUp fresh;
     const auto rest = [&fresh](uint64_t done) {
         if (done < 1000) return;
-        for (sim::Machine* machine : fresh.site.cluster().machines())
+        for (sim::Machine* machine : fresh.site.cluster().machines()) {
+            machine->kill();
             machine->clock().jump_wall(Duration::milliseconds(15 * one_day_ms));
+            machine->start();
+        }
         fresh.pass(Duration::seconds(60));
     };
     const Result<Restored> restored = restore(fresh.calls, Contents::open(old.store, {}).value(), {nullptr, rest});

@@ -174,6 +174,7 @@ TEST_F(DoorRetries, a_retry_succeeds_once_the_cause_of_a_refusal_has_passed) {
     const std::string stored = send("a", 4);
     set({.paused = sends_paused});
     EXPECT_EQ(send("a", 5), stored);
+    EXPECT_EQ(send("a", 1), stored);
     EXPECT_EQ(attempt("a", 1, "SendMessage", R"("MessageBody":"x")").status, 503) << "another call";
     EXPECT_EQ(status().counters.sent, 1u);
 }

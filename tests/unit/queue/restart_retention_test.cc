@@ -4,9 +4,7 @@ namespace quern::queue::test {
 namespace {
 
 TEST(RestartedRetention, survives_a_snapshot_and_ends_at_its_time) {
-    GroupFixture f(newest_level);
-    f.entry();
-    f.ensure(orders, {.retention_ms = 1000});
+    GroupFixture f(newest_level, {.retention_ms = 1000});
     f.send_many(1, 5);
     f.apply({}, RestartRetention{{f.now + 5000}});
     f.group = GroupState::restore(snapshot(f.group)).value();

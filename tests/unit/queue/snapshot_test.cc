@@ -228,7 +228,7 @@ TEST_AT_EACH_LEVEL(Snapshot, of_version_1_with_too_many_sessions_and_a_floor_far
     EXPECT_EQ(f.send(10, -1, {SessionId{1u << 20}, 1, 0, ClusterTime{f.now + 1000}}).seq.value, 1u);
 }
 
-TEST_AT_EACH_LEVEL(Snapshot, empty_group_has_golden_bytes) {
+std::string empty_group_as_hex(uint32_t level) {
     GroupState group;
     group.begin_entry(LogIndex{1}, ClusterTime{0x0102}, level);
     std::string hex;
@@ -237,6 +237,10 @@ TEST_AT_EACH_LEVEL(Snapshot, empty_group_has_golden_bytes) {
         hex += digits[static_cast<uint8_t>(c) >> 4];
         hex += digits[static_cast<uint8_t>(c) & 15];
     }
+    return hex;
+}
+
+TEST(Snapshot, empty_group_has_golden_bytes) {
     const std::string head =
         "012c000000"         // group, 44 bytes
         "03000000"           // version
@@ -248,14 +252,17 @@ TEST_AT_EACH_LEVEL(Snapshot, empty_group_has_golden_bytes) {
         "0000000000000000"  // forgotten expiry
         "0708000000"
         "0200000000000000";  // the end; 2 items, this one included
-    const std::string newest_rest =
+    const std::string level_7_rest =
         "498e79f93390b0f3"  // rolling hash
         "0000000000000000"  // forgotten expiry
         "0c04000000"
         "07000000"  // feature level
         "0708000000"
         "0300000000000000";  // the end; 3 items
-    EXPECT_EQ(hex, head + (level == old_level ? old_rest : newest_rest));
+    const std::string level_8_rest = "ac742e26b5809bb000000000000000000c040000000800000007080000000300000000000000";
+    EXPECT_EQ(empty_group_as_hex(old_level), head + old_rest);
+    EXPECT_EQ(empty_group_as_hex(7), head + level_7_rest);
+    EXPECT_EQ(empty_group_as_hex(8), head + level_8_rest);
 }
 
 TEST(StoredReply, comes_back) {

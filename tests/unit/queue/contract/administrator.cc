@@ -120,6 +120,7 @@ void Administrator::move(Record& queue, Choices& choices) {
             break;
         case Next::adopt:
             if (choices.one_in(8)) return decide(queue, move, false);
+            tell(queue.group, queue, move.version, SealQueue{});  // a leader does so before each image
             adopt(queue, move, state.image_of(queue.id, move.contents_from).value());
             move.next = Next::decide;
             break;
