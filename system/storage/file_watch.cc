@@ -13,6 +13,7 @@ namespace {
 
 constexpr uint64_t head_sequence_offset = 8;  // docs/formats/wal.md
 constexpr size_t batch_samples_max = 16;
+constexpr std::string_view superblock_start = "QERNSBLK";
 
 }  // namespace
 
@@ -86,6 +87,11 @@ void FileWatch::on_opened(Result<std::unique_ptr<File>> file) {
 void FileWatch::on_size(const Result<uint64_t>& size) {
     const ExpectedFile& expected = unchecked_.front();
     if (size && *size < expected.bytes_min) return failed("has been truncated, or replaced by an older copy");
+    if (expected.kind == ExpectedFile::Kind::superblock) {
+        return file_->read_at(0, superblock_start.size(), [this](const Result<Buffer>& start) {
+            !start || start->text() == superblock_start ? passed() : failed("has been overwritten");
+        });
+    }
     if (expected.batch_sequence == 0) return passed();
     // A segment that has lost one batch may still have the others.
     if (lost_.contains(expected.path)) return failed("is still lost");

@@ -4,6 +4,7 @@
 
 #include "system/base/tuning.h"
 #include "system/storage/superblock_file.h"
+#include "system/storage/wal/segment_set.h"
 
 namespace quern::storage {
 
@@ -50,8 +51,22 @@ void WatermarkWriter::note_committed(const CommittedEntry& entry) {
     flush();
 }
 
+// The WAL may be on another disk, or deleted, so its current segment is looked up and synced too.
 void WatermarkWriter::probe(Callback<void()> done) {
-    probe_ = std::move(done);
+    auto opened = [this, done = std::move(done)](Result<std::unique_ptr<File>> file) mutable {
+        if (!file && (file.error().code != ErrorCode::not_found || end_.segment == 0)) return done();
+        if (!file) {
+            return sync_timer_.start(env_.clock.now() + env_.tuning.watermark_sync_delay,
+                                     [this, done = std::move(done)]() mutable { probe(std::move(done)); });
+        }
+        const std::shared_ptr<File> segment = std::move(*file);
+        segment->sync(guard_.wrap([this, segment, done = std::move(done)](const Result<void>& synced) mutable {
+            synced ? done() : failed_(synced.error());
+        }));
+    };
+    probe_ = [this, opened = std::move(opened)]() mutable {
+        env_.disk.open(segment_path(end_.segment), OpenMode::existing, guard_.wrap(std::move(opened)));
+    };
     outdated_ = true;
     flush();
 }

@@ -31,6 +31,12 @@ class LostFiles(SiteTest):
         self.assertNotEqual(started.returncode, 0)
         self.assertIn(f"wal/{newest.name} is truncated, damaged or an older copy", started.stderr)
 
+    def test_a_superblock_that_is_overwritten_in_place_is_repaired(self):
+        with (self.data / "superblock").open("r+b") as file:
+            file.write(bytes(4096))
+        until(lambda: "superblock has been overwritten" in self.node.log(), "the node notices")
+        until(lambda: (self.data / "superblock").read_bytes().startswith(b"QERNSBLK"), "it is repaired")
+
     def test_a_replaced_directory_stops_the_node(self):
         (self.data / "LOCK").unlink()
         self.refused(self.site.run("quern-disk", "check", self.data, check=False), 1, "stop the node first")
