@@ -199,7 +199,7 @@ Impairments reported_impairments(const HealthReport& report, ClusterTime now) {
     const bool may_hang = report.sync_p99_us >= 3'000'000;
     return (report.disk_state >= 2 ? impairment::disk_full : 0) | (report.lacks_time != 0 ? impairment::no_time : 0) |
            (has_expired ? impairment::certificate_expired : 0) | (is_off ? impairment::clock_off : 0) |
-           (may_hang ? impairment::disk_slow : 0);
+           (may_hang ? impairment::disk_unconfirmed : 0);
 }
 
 ReplicaEvidence reported_replica(NodeId leader, LogIndex applied, LogIndex commit) {

@@ -279,7 +279,9 @@ void ReplicaHost::ask_status(NodeId node, Callback<void(Result<wire::QueryReply>
     if (node == self())
         return requests().query(wire::GroupStatus{},
                                 [done = std::move(done)](wire::QueryReply reply) mutable { done(std::move(reply)); });
-    impl_->links_.ask(node, wire::FrameKind::query, wire::encode(wire::Query(wire::GroupStatus{})),
+    // An earlier release shows a disk that hangs only in its report.
+    const wire::GroupStatus status{.look = std::make_shared<metadata::Look>()};
+    impl_->links_.ask(node, wire::FrameKind::query, wire::encode(wire::Query(status)),
                       env().clock.now() + env().tuning.node_answer_patience,
                       [done = std::move(done)](const Result<wire::Frame>& frame) mutable {
                           done(frame.and_then(wire::decode_query_reply));
