@@ -9,6 +9,8 @@ int status_after(const Error& error, Phase phase) {
     // to a node that was removed before it learned its id. Under other codes the words may be a stranger's.
     const bool proved = error.code == ErrorCode::data_foreign || error.code == ErrorCode::invalid_argument;
     if (proved && error.detail.find(" was removed from the cluster") != std::string::npos) return status_removed;
+    // A copy that is started again and again would take the node's place as soon as that restarts.
+    if (proved && error.detail.find(" has a copy of its data directory") != std::string::npos) return status_usage;
     switch (error.code) {
         case ErrorCode::data_foreign:
         case ErrorCode::data_version_unknown: return status_hopeless;

@@ -13,7 +13,8 @@ constexpr int status_hopeless = 4;  // of a child: it would fail again in the sa
 
 enum class Phase : uint8_t { starting, running };
 
-// Returns the status with which a child ends after this error. A node without a parent takes only status_removed from it.
+// Returns the status with which a child ends after this error. A node without a parent ends with status_failed
+// in place of status_hopeless.
 int status_after(const Error& error, Phase phase);
 // True if a child that nobody has asked to stop should be started again.
 bool is_worth_a_restart(os::ChildExit how);

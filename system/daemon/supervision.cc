@@ -70,7 +70,8 @@ int Supervision::failed(const Error& error, Phase phase, const DaemonConfig& con
         if (is_child()) note_removal(config.data_directory);
         return was_removed(config);
     }
-    return complain(with_advice_on_data(error, config, *this), is_child() ? status : status_failed);
+    return complain(with_advice_on_data(error, config, *this),
+                    is_child() || status == status_usage ? status : status_failed);
 }
 
 // A node is removed only once all of its groups have settled without it, so its data is provably elsewhere.

@@ -14,6 +14,8 @@ bool restarts(const Error& error, Phase phase) { return is_worth_a_restart({stat
 TEST(ExitStatus, only_a_removal_counts_as_one) {
     EXPECT_EQ(status_after(replica::was_removed(NodeId(4)), Phase::running), status_removed);
     EXPECT_EQ(status_after(replica::has_another_disk(NodeId(4)), Phase::running), status_hopeless);
+    const Error copy(ErrorCode::data_foreign, "so this process has a copy of its data directory");
+    EXPECT_EQ(status_after(copy, Phase::running), status_usage);
     const Error refused_join(ErrorCode::invalid_argument, "node 4 was removed from the cluster, and never comes back");
     EXPECT_EQ(status_after(refused_join, Phase::starting), status_removed);
     const Error strangers_words(ErrorCode::unauthenticated, replica::was_removed(NodeId(4)).detail);
