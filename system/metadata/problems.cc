@@ -7,6 +7,7 @@
 
 #include "system/base/number_text.h"
 #include "system/base/size_text.h"
+#include "system/metadata/held_expiry.h"
 
 namespace quern::metadata {
 
@@ -252,10 +253,20 @@ void find_clock_jump(const Survey& survey, Findings& findings) {
     if (report == survey.reports.end()) return;
     findings.add(ProblemCode::clocks_jumped,
                  fmt::format("The clocks have jumped {} by {}{}.", report->clock_jump_ms > 0 ? "ahead" : "back",
-                             age_text(std::abs(report->clock_jump_ms)),
+                             age_text(std::abs(report->clock_jump_ms) + 500),
                              report->time_lead_ms > 0
                                  ? "; cluster time runs on " + age_text(report->time_lead_ms) + " ahead of them"
                                  : ""));
+}
+
+void find_held_expiry(const Survey& survey, Findings& findings) {
+    for (const auto& [node, evidence] : survey.evidence) {
+        if ((evidence.impairments & impairment::awaits_level) == 0) continue;
+        findings.add(ProblemCode::sends_refused,
+                     fmt::format("Node {} refuses sends and receives, because {}.", node.value, held_expiry_advice),
+                     node);
+        findings.refuses_clients(ProblemCode::sends_refused);
+    }
 }
 
 void find_old_backup(const Survey& survey, Findings& findings) {
@@ -321,6 +332,7 @@ std::vector<Problem> find_problems(const Survey& survey) {
     for (const HealthReport& report : survey.reports) find_of_node(report, survey.time, findings);
     find_other_versions(survey, findings);
     find_clock_jump(survey, findings);
+    find_held_expiry(survey, findings);
     find_old_backup(survey, findings);
     if (const int64_t cut = survey.upkeep.restoring.ms; cut != 0)
         findings.add(ProblemCode::restore_unfinished,

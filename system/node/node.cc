@@ -9,6 +9,7 @@
 #include "system/door/door.h"
 #include "system/door/local_client.h"
 #include "system/link/node_name.h"
+#include "system/metadata/held_expiry.h"
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
 #include "system/node/admin_reset.h"
@@ -477,12 +478,12 @@ std::string Node::reason_not_ready() const {
                    : "storage: a group on this node has no leader; if this persists, a majority of its replicas is "
                      "unreachable";
     }
-    if (host_ != nullptr &&
-        (host_->reporter().health().impairments() &
-         (metadata::impairment::disk_stuck | metadata::impairment::disk_full)) == metadata::impairment::disk_stuck)
-        return "storage: the disk completes no writes";
+    using namespace metadata::impairment;
+    const metadata::Impairments found = host_ == nullptr ? 0 : host_->reporter().health().impairments();
+    if ((found & (disk_stuck | disk_full)) == disk_stuck) return "storage: the disk completes no writes";
     if (host_ != nullptr && host_->reporter().is_without_time())
         return "clock: there is no cluster time without a majority of clocks that agree";
+    if ((found & awaits_level) != 0) return metadata::held_expiry_advice;
     if (balancer_ != nullptr && !balancer_->stats().catalogue_fresh) {
         return "balancer: the metadata group cannot be reached";
     }

@@ -243,6 +243,9 @@ void GroupCall::judge(const AttemptEnd& ended, NodeId hint, const Error* error, 
     last_error_ = error != nullptr
                       ? *error
                       : Error(ended.code, fmt::format("node {} said {}", asked_.node.value, error_name(ended.code)));
+    if (const std::string& reason = reply.answer.summary.error.detail;
+        !reason.empty() && ended.code == ErrorCode::unavailable)
+        last_error_.detail += ": " + reason;
     if (hurried && next != NextStep::give_up) return wait_then_ask();
     next_attempt(next, hint);
 }

@@ -63,6 +63,8 @@ std::optional<int64_t> ClusterClock::agreed_offset(const std::vector<NodeId>& vo
         }
     }
     if (best <= voters.size() / 2) return std::nullopt;
+    // A logged time after the year 2200 would leave no room for a lead.
+    if (low > INT64_MAX / 100 * 79 - now.ns) return std::nullopt;
     return low + (high - low) / 2;
 }
 

@@ -4,6 +4,7 @@
 
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
+#include "system/metadata/held_expiry.h"
 #include "system/wire/command_codec.h"
 
 namespace quern::replica {
@@ -128,8 +129,7 @@ Result<void> Proposals::spare_from_jump(ClusterTime now) {
     if (last >= jump || (now < jump && now.ms - last.ms < TimeCorrection::jump_min.to_milliseconds())) return {};
     if (std::max(level_, applied_level_) < evidence_level) {
         if (!clock_.correction().holds_expiry()) return {};
-        return fail(ErrorCode::unavailable,
-                    "hold_expiry needs feature level 8: run `quern cluster set level=8`, or start without it");
+        return fail(ErrorCode::unavailable, metadata::held_expiry_advice);
     }
     queue::Command restart;
     restart.operation = queue::RestartRetention{now};

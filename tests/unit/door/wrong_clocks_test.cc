@@ -1,6 +1,8 @@
 // SQS clients with the right time are served after all clocks of the cluster were wrong.
 #include "tests/unit/door/door_site.h"
 
+#include "system/replica/peers/time_correction.h"
+
 namespace quern::sim {
 namespace {
 
@@ -58,6 +60,37 @@ TEST_F(WrongClocks, hold_expiry_keeps_a_backlog_through_a_long_outage) {
     jump(one_day * 30, true);
     ask("q", send_request("x"));
     EXPECT_EQ(counters().ready, 2U);
+}
+
+TEST_F(WrongClocks, a_time_that_leaves_no_room_for_a_lead_is_never_logged) {
+    const Duration to_2250 = one_day * 365 * 280 - Duration{world.wall_now().ns};
+    for (Machine* one : cluster.machines()) one->clock().jump_wall(to_2250);
+    world.run_for(Duration::seconds(10));
+    jump(Duration{} - to_2250, true);
+    expect_service();
+}
+
+TEST(RestartedMajority, learns_of_the_jump_from_a_peer_that_has_not_followed_it_yet) {
+    const ClusterTime right{one_day.to_milliseconds()};
+    for (const bool hears_peer_first : {true, false}) {
+        replica::TimeCorrection correction;
+        if (hears_peer_first) correction.on_report(NodeId(1), {right, 0, {}}, {});
+        correction.on_agreement(one_day * 31, {});
+        correction.on_report(NodeId(1), {right, 0, {}}, {});
+        EXPECT_EQ(correction.jumped_after(), right.plus_ms(30'000));
+    }
+}
+
+TEST(HeldExpiry, at_an_earlier_level_is_reported_with_its_remedy) {
+    ClusterShape shape{.balancers = 0};
+    shape.first_level = lossless_level;
+    DoorSite site(shape);
+    for (Machine* one : site.cluster.machines()) site.cluster.config_of(*one).hold_expiry = true;
+    site.restart({1, 2, 3});
+    site.world.run_for(Duration::seconds(10));
+    const auto status = std::get<wire::ClusterStatusResponse>(
+        site.ask("", wire::ClusterStatusRequest{std::make_shared<metadata::Look>()}).body);
+    EXPECT_NE(status.observation->sentence.find("level=8"), std::string::npos) << status.observation->sentence;
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "system/replica/host/monitor/node_health.h"
 
+#include "system/metadata/held_expiry.h"
 #include "system/metadata/replica_count.h"
 
 namespace quern::replica {
@@ -32,6 +33,7 @@ metadata::Impairments NodeHealth::impairments() const {
     if (host_.disk_full(host_.self())) found |= disk_full;
     if (links_.lacks_time(host_.self())) found |= no_time;
     if (!links_.clock().own_clock_agrees(now())) found |= clock_off;
+    if (links_.clock().correction().holds_expiry() && view_.level() < evidence_level) found |= awaits_level;
     if (expires > 0 && expires <= env.clock.wall().latest.ns / 1'000'000'000) found |= certificate_expired;
     return found;
 }
