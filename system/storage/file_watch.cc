@@ -18,9 +18,17 @@ constexpr std::string_view superblock_start = "QERNSBLK";
 }  // namespace
 
 void FileWatch::wait() {
-    timer_.start(env_.clock.now() + env_.tuning.file_watch_interval, [this] {
-        env_.disk.space(guard_.wrap([this](const Result<DiskSpace>& directory) { begin_round(directory); }));
-    });
+    timer_.start(env_.clock.now() + env_.tuning.file_watch_interval, [this] { check_directory(); });
+}
+
+void FileWatch::check_now() {
+    if (!timer_.pending()) return;
+    timer_.cancel();
+    check_directory();
+}
+
+void FileWatch::check_directory() {
+    env_.disk.space(guard_.wrap([this](const Result<DiskSpace>& directory) { begin_round(directory); }));
 }
 
 void FileWatch::begin_round(const Result<DiskSpace>& directory) {

@@ -29,6 +29,8 @@ public:
 
     FileWatch(Env& env, Owner& owner) : env_(env), owner_(owner), timer_(env.timers) {}
     void start() { wait(); }
+    // Begins a round now, unless one is running.
+    void check_now();
     // Notes a durable batch. An older copy may be written over the current segment, and the next batches then go into
     // that copy. So a round also checks a sample of the batches since the last one.
     void note_batch(uint64_t segment, uint64_t sequence, uint64_t offset_bytes);
@@ -41,6 +43,7 @@ private:
     };
 
     void wait();
+    void check_directory();
     void add_samples(const std::vector<ExpectedFile>& files);
     void begin_round(const Result<DiskSpace>& directory);
     void check_next();

@@ -69,6 +69,7 @@ public:
 
     // Begins to look for files that are lost while the node runs. `handler` outlives this object's work.
     void watch_files(LossHandler& handler);
+    void check_files_now() { file_watch_.check_now(); }
     // Remembers soon, also for the next start, that this entry is committed.
     void note_committed(const CommittedEntry& entry) { watermark_.note_committed(entry); }
     CommittedEntry committed(GroupId group) const { return watermark_.committed(group); }

@@ -31,6 +31,12 @@ class LostFiles(SiteTest):
         self.assertNotEqual(started.returncode, 0)
         self.assertIn(f"wal/{newest.name} is truncated, damaged or an older copy", started.stderr)
 
+    def test_a_log_that_is_lost_just_before_a_clean_stop_is_reported(self):
+        first = min((self.data / "wal").glob("*.seg"))
+        first.unlink()
+        self.node.stop(15)
+        self.assertIn(f"wal/{first.name} is missing", self.node.log())
+
     def test_a_superblock_that_is_overwritten_in_place_is_repaired(self):
         with (self.data / "superblock").open("r+b") as file:
             file.write(bytes(4096))

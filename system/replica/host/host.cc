@@ -251,7 +251,10 @@ PeerRequests& ReplicaHost::requests() { return impl_->requests_; }
 void ReplicaHost::watch_leading(Callback<void(const wire::Leading&)> told) {
     impl_->port_.watch_leading(std::move(told));
 }
-void ReplicaHost::drain() { impl_->leadership_.leave_all(); }
+void ReplicaHost::drain() {
+    impl_->leadership_.leave_all();
+    if (impl_->storage_ != nullptr) impl_->storage_->check_files_now();  // a lost file is still open
+}
 bool ReplicaHost::failed() const { return impl_->turn_.stopped(); }
 const Endpoint& ReplicaHost::peer_endpoint() const { return impl_->port_.local(); }
 RecentUsers& ReplicaHost::recent_users() { return impl_->groups_.recent_users(); }
