@@ -113,6 +113,7 @@ void PeerLinks::on_pong(NodeId node, Instant sent, wire::Pong pong) {
     peer.impairments = pong.impairments | (pong.lacks_time ? metadata::impairment::no_time : 0) |
                        (pong.room.disk_bytes == 0 ? metadata::impairment::disk_full : 0);
     peer.ready = pong.ready;
+    peer.alive_at = sent;
     peer.answers.add(now - sent, now);
     reachability_.on_pong(node, std::move(pong.reaches), now);
     clock_.sample(node, sent, now, pong.wall, pong.time);

@@ -112,6 +112,8 @@ public:
     std::pair<uint32_t, Instant> level(NodeId peer) const;
     const Reachability& reachability() const { return reachability_; }
     ClusterClock& clock() { return clock_; }
+    // Returns when the last ping that the peer has responded to was sent.
+    Instant alive_at(NodeId peer) const { return peers_.at(peer).alive_at; }
     Outbox& outbox() { return outbox_; }
     // How long a peer may take to answer a ping. After that, no answer is expected.
     Duration ping_patience() const { return options_.ping_interval * 3; }
@@ -136,6 +138,7 @@ private:
         PeerMemory memory{};
         metadata::Impairments impairments = 0;
         bool ready = false;
+        Instant alive_at{};
         uint32_t level = 0;
         Instant up_since{};
         // See look_for_death().

@@ -129,15 +129,14 @@ void AddressSearch::on_answer(const Endpoint& at, const Result<wire::Frame>& fra
     met_(first_hand);
 }
 
-// The peer may not have noticed yet that the earlier process has ended. If it dials this process, both addresses lead
-// here.
+// The peer may not have noticed yet that the earlier process has ended, so that must have responded since the first
+// refusal. If the peer dials this process, both addresses lead here.
 void AddressSearch::on_refusal(Contact& contact, const Error& refusal) {
     if (dialled_by_.contains(contact.node)) return;
     const Instant now = host_.env().clock.now();
-    const Instant since = contact.refuses_since.value_or(now);
+    const int64_t since = contact.refuses_since.value_or(refusal.limit);
     contact.refuses_since = since;
-    if (has_moved_ && now - since >= host_.env().tuning.address_taken_patience)
-        return host_.storage_failed(is_second_process(refusal));
+    if (has_moved_ && refusal.actual > since) return host_.storage_failed(is_second_process(refusal));
     log_.write(now, LogLevel::warning, {"host", "id_in_use"},
                fmt::format("{} refuses this node: {}", contact.link->options().endpoint.to_string(), refusal.detail));
 }

@@ -41,8 +41,8 @@ public:
 private:
     struct Contact {
         std::unique_ptr<link::Link> link;
-        NodeId node;  // who answers there; 0: nobody who can be asked
-        std::optional<Instant> refuses_since;
+        NodeId node;                           // who answers there; 0: nobody who can be asked
+        std::optional<int64_t> refuses_since;  // by its own clock
     };
     std::set<Endpoint> wanted() const;
     void dial(const Endpoint& at);
@@ -71,7 +71,8 @@ private:
     LifeGuard guard_;
 };
 
-// Returns the refusal of a claim for a node that is running at this other address.
+// Returns the refusal of a claim for a node that is running at this other address. A peer adds two readings of its
+// monotonic clock: the present as `limit`, and the last time at which that node was surely alive as `actual`.
 Error runs_elsewhere(NodeId node, const Endpoint& at);
 
 }  // namespace quern::replica

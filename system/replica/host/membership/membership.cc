@@ -90,7 +90,9 @@ Result<void> Membership::take(AddressBook::Records nodes) {
         const Instant now = host_.env().clock.now();
         const link::Link* running = links_.connected(claim->id);
         if (running != nullptr && running->options().endpoint != peer_address(*claim)) {
-            const Error refusal = runs_elsewhere(claim->id, running->options().endpoint);
+            Error refusal = runs_elsewhere(claim->id, running->options().endpoint);
+            refusal.limit = now.ns;
+            refusal.actual = links_.alive_at(claim->id).ns;
             refusals_.write(
                 now, LogLevel::warning, {"host", "id_in_use"},
                 "refused the process at " + printable(peer_address(*claim).to_string()) + ": " + refusal.detail);
