@@ -126,7 +126,7 @@ const std::vector<Room>& door_rooms() {
         {"system/json",
          {"system/base"},
          {QUERN_METADATA_TYPES, "system/io/network.h", "system/wire/client_messages.h",
-          "system/wire/message_attributes.h", "system/queue/counter_table.h"},
+          "system/wire/message_attributes.h", "system/wire/status_health.h", "system/queue/counter_table.h"},
          {"nlohmann/"}},
         {"system/console",
          {"system/base", "system/io", "system/http", "system/json"},
@@ -294,6 +294,8 @@ const std::vector<Room>& run_layers() {
                        "system/storage/wal/wal_parse.h", "system/queue/group_state.h", "system/wire/command_codec.h",
                        // For the fault that sets the watermark back.
                        "system/storage/superblock.h", "system/storage/watermark.h",
+                       // For the verdict that `safe-to-stop` gives.
+                       "system/wire/status_health.h",
                        // For how long the product takes to recover.
                        "system/client/options.h", "system/replica/peers/cluster_clock.h"},
                       {"malloc.h"}};

@@ -43,7 +43,7 @@ class NodeStorage;
 namespace wire {
 struct Leading;
 struct QueryReply;
-}
+}  // namespace wire
 }  // namespace quern
 
 namespace quern::replica {

@@ -8,6 +8,8 @@ namespace quern::replica {
 
 namespace {
 
+constexpr Duration replay_lag_max = Duration::seconds(1);
+
 ClusterTime time_at(Instant now, Duration offset) { return {(now.ns + offset.ns) / 1'000'000}; }
 Duration offset_of(ClusterTime time, Instant now) { return Duration::milliseconds(time.ms) - Duration{now.ns}; }
 bool is_jump(Duration change) { return std::abs(change.ns) > TimeCorrection::jump_min.ns; }
@@ -56,7 +58,7 @@ void TimeCorrection::on_agreement(Duration wall_offset, Instant now) {
     wall_offset_ = wall_offset;
     if (!is_representable(logged_.ms)) return;
     const Duration behind = offset_of(logged_, now) - (wall_offset + lead_);
-    if (behind <= (now < follows_logs_until_ && lead_ > Duration{} ? Duration::seconds(1) : jump_min)) return;
+    if (behind <= (now < follows_logs_until_ && lead_ > Duration{} ? replay_lag_max : jump_min)) return;
     set(wall_offset, lead_ + behind, now);
     jump_ = Duration{} - lead_;
     jump_at_ = now;

@@ -5,6 +5,12 @@
 
 namespace quern::replica {
 
+namespace {
+
+constexpr Duration announcement_pause = Duration::seconds(60);
+
+}  // namespace
+
 bool QueueAlarms::is_silenced(QueueId queue) const {
     const std::optional<QueueNames::Known> known = names_.find(queue);
     return known && known->alert_after_ms == metadata::observed_number_max;
@@ -42,7 +48,7 @@ void QueueAlarms::update(const std::map<QueueId, uint64_t>& stuck, ClusterTime t
         const std::string text = " had " + counted_text(expired.unannounced, "message") + " expire unreceived";
         if (!announce(queue, "queue_messages_expired", text, time)) continue;
         expired.unannounced = 0;
-        expired.next_announcement = now + Duration::seconds(60);
+        expired.next_announcement = now + announcement_pause;
     }
     if (!unnamed_.empty()) names_.want(std::exchange(unnamed_, {}));
 }
