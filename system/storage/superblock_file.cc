@@ -91,8 +91,13 @@ private:
     }
     void on_listed(const Result<std::vector<std::string>>& names) {
         if (!names) return finish(fail(names.error()));
-        if (names->empty()) return finish(fail(ErrorCode::not_found, "not formatted"));
-        finish(fail(ErrorCode::corrupt, "there is a WAL but no superblock"));
+        if (!names->empty()) return finish(fail(ErrorCode::corrupt, "there is a WAL but no superblock"));
+        // A new node would delete them.
+        env_.disk.list("snapshots", [self = shared_from_this()](const Result<std::vector<std::string>>& snapshots) {
+            if (!snapshots) return self->finish(fail(snapshots.error()));
+            if (snapshots->empty()) return self->finish(fail(ErrorCode::not_found, "not formatted"));
+            self->finish(fail(ErrorCode::corrupt, "there are snapshots but no superblock"));
+        });
     }
     void on_read(const Result<WholeFile>& file) {
         if (!file) return finish(fail(file.error()));

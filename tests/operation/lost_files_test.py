@@ -37,6 +37,15 @@ class LostFiles(SiteTest):
         self.node.stop(15)
         self.assertIn(f"wal/{first.name} is missing", self.node.log())
 
+    def test_a_directory_with_only_snapshots_left_is_not_taken_for_an_empty_one(self):
+        min((self.data / "wal").glob("*.seg")).unlink()
+        until(lambda: list(self.data.glob("snapshots/*.snap")), "there is a snapshot")
+        self.node.stop()
+        shutil.rmtree(self.data / "wal")
+        (self.data / "superblock").unlink()
+        started = self.site.run("timeout", 20, "quernd", "--config", self.node.folder / "node.toml", check=False)
+        self.assertIn("there are snapshots but no superblock", started.stderr)
+
     def test_a_superblock_that_is_overwritten_in_place_is_repaired(self):
         with (self.data / "superblock").open("r+b") as file:
             file.write(bytes(4096))
