@@ -24,7 +24,7 @@ bool QueueAlarms::announce(QueueId queue, const char* kind, const std::string& t
     }
     const std::string sentence = "Queue " + metadata::shown_name(known->name) + text;
     traffic_.events.add({time, kind, sentence});
-    env_.log.write(LogLevel::warning, {"host", "queue_alarm"}, sentence);
+    env_.log.write(LogLevel::info, {"host", "queue_alarm"}, sentence);
     return true;
 }
 
