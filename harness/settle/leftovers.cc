@@ -28,6 +28,7 @@ std::string bodies_kept(sim::Cluster& cluster, const std::vector<sim::Machine*>&
     for (const sim::Machine* machine : storage) {
         for (const std::string& path : machine->disk().platter().paths()) {
             if (sim::file_class(path) != "bodies" || is_of_cancelled_copy(cluster, *machine, path)) continue;
+            if (machine->disk().platter().find(path)->lost()) continue;
             return fmt::format("{} still has {} ({} bytes)", machine->name(), path,
                                machine->disk().platter().find(path)->size());
         }

@@ -29,15 +29,16 @@ bool has_intact_copy(sim::Machine& machine, std::string_view folder, std::string
     });
 }
 
-// Returns the start of the superblock's first copy, after flipping a bit of it if `flips`.
-uint8_t first_superblock_byte(sim::Machine& machine, bool flips = false) {
+// Returns a byte of the superblock's first copy that only the scrub reads, after flipping a bit of it if `flips`.
+uint8_t superblock_byte(sim::Machine& machine, bool flips = false) {
+    constexpr size_t cluster_id_offset = 32;
     const sim::InodeRef file = machine.disk().platter().find("superblock");
     std::array<uint8_t, sim::sector_bytes> sector{};
     if (file->read(0, sector) && flips) {
-        sector[0] ^= 1;
+        sector[cluster_id_offset] ^= 1;
         file->replace_sector(0, sector);
     }
-    return sector[0];
+    return sector[cluster_id_offset];
 }
 
 // Returns the voters of the group that have applied all that its leader has committed.
@@ -91,16 +92,16 @@ void check_scrub_repairs(TestBed& bed, FaultInjector& faults, Supervisor& superv
     }
     const std::string_view text = thing == Scrubbed::snapshot ? scrubbed_name : scrubbed_body;
     const std::string_view folder = thing == Scrubbed::snapshot ? "snapshots/" : "bodies/";
-    const uint8_t magic = first_superblock_byte(victim);
+    const uint8_t original = superblock_byte(victim);
     const auto is_intact = [&] {
-        return thing == Scrubbed::superblock ? first_superblock_byte(victim) == magic
+        return thing == Scrubbed::superblock ? superblock_byte(victim) == original
                                              : has_intact_copy(victim, folder, text);
     };
     if (thing != Scrubbed::entry && !is_intact()) return;
     faults.note_damage(victim);
     const uint64_t findings = scrub_findings(victim);
     const bool damaged =
-        thing == Scrubbed::superblock ? first_superblock_byte(victim, true) != magic : rot_copies(victim, text) > 0;
+        thing == Scrubbed::superblock ? superblock_byte(victim, true) != original : rot_copies(victim, text) > 0;
     if (!damaged || is_intact()) return;  // a file that is being written is spared
 
     const std::string what = fmt::format("{} of {}", scrubbed_things[static_cast<size_t>(thing)], victim.name());
