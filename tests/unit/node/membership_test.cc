@@ -84,8 +84,15 @@ TEST_F(Members, a_node_of_another_cluster_does_not_join) {
 }
 
 TEST_F(Members, a_node_with_the_address_of_a_running_one_does_not_join) {
-    cluster.config_of(machine(4)).advertised_host = "s2";
-    expect_refusal(ErrorCode::already_exists, "node 2 is running at s2:9000");
+    const uint32_t follower = cluster.leader_of(metadata_group)->self().value % 3 + 1;
+    cluster.config_of(machine(4)).advertised_host = machine(follower).name();
+    expect_refusal(ErrorCode::already_exists, fmt::format("node {0} is running at s{0}:9000", follower));
+}
+
+TEST_F(Members, a_node_with_the_address_of_the_leader_does_not_join) {
+    const uint32_t leader = cluster.leader_of(metadata_group)->self().value;
+    cluster.config_of(machine(4)).advertised_host = machine(leader).name();
+    expect_refusal(ErrorCode::already_exists, fmt::format("node {0} is running at s{0}:9000", leader));
 }
 
 // The cluster takes a machine out of service only for the very sentence of was_removed().

@@ -261,8 +261,19 @@ NodeId PlannerSeat::lacks_level(uint32_t level, Instant since) const {
 }
 
 std::optional<Error> PlannerSeat::objection(const metadata::Command& command) const {
-    if (!leads()) return std::nullopt;
     const metadata::Catalogue& catalogue = groups_.catalogue();
+    const GroupReplica* own = groups_.replica(metadata_group);
+    if (const auto* join = std::get_if<metadata::Join>(&command.operation); join != nullptr && own != nullptr) {
+        for (const metadata::NodeRecord& node : catalogue.nodes()) {
+            if (node.uuid == join->node.uuid || !node.has_address_of(join->node) || !is_heard(node.id)) continue;
+            // A joining node never dials its own address, so a follower must refuse that of the leader.
+            if (!leads() && node.id != own->status().leader) continue;
+            return Error(ErrorCode::already_exists,
+                         fmt::format("node {} is running at {}: give this node its own address, or stop that one",
+                                     node.id.value, Endpoint{node.host, node.peer_port}.to_string()));
+        }
+    }
+    if (!leads()) return std::nullopt;
     const auto* set = std::get_if<metadata::SetCluster>(&command.operation);
     if (set != nullptr && set->setting == metadata::Setting::level && set->value > catalogue.settings().level) {
         if (set->value > level_max_) {
@@ -280,14 +291,6 @@ std::optional<Error> PlannerSeat::objection(const metadata::Command& command) co
     // A node of an earlier version would stop at such an entry.
     const uint32_t needed = set != nullptr ? elastic_level : metadata::level_needed(command);
     if (catalogue.settings().level < needed) return metadata::level_too_low(needed);
-    const auto* join = std::get_if<metadata::Join>(&command.operation);
-    if (join == nullptr) return std::nullopt;
-    for (const metadata::NodeRecord& node : catalogue.nodes()) {
-        if (node.uuid == join->node.uuid || !node.has_address_of(join->node) || !is_heard(node.id)) continue;
-        return Error(ErrorCode::already_exists,
-                     fmt::format("node {} is running at {}: give this node its own address, or stop that one",
-                                 node.id.value, Endpoint{node.host, node.peer_port}.to_string()));
-    }
     return std::nullopt;
 }
 
