@@ -168,11 +168,12 @@ void QueueWatch::take_news(Instant now) {
 void QueueWatch::measure(Instant now, ClusterTime time) {
     take_news(now);
     Candidates candidates;
-    for (const auto& [id, queue] : watched_) {
+    for (auto& [id, queue] : watched_) {
         const Summary summary = *groups_.led_state(queue.group)->summary(id);
         Candidate& candidate = candidates[id] = candidate_of(queue.group, summary, time);
         // A queue that is served makes room for one that may be stuck, however old its messages are.
-        if (queue.last.queue && summary.counters.received != queue.last.counters.received) candidate.ranks[overdue] = 0;
+        if (queue.last.queue && summary.counters.received != queue.last.counters.received) queue.received_at = now;
+        if (was_lately(queue.received_at, now)) candidate.ranks[overdue] = 0;
         candidate.ranks[asked_for] = was_lately(queue.asked_at, now);
         candidate.ranks[refusing] = was_lately(queue.refused_at, now) || was_lately(queue.unstored_at, now);
         candidate.ranks[deleting_late] = late_deletes_of(id, queue, now);

@@ -45,6 +45,7 @@ private:
         std::optional<Instant> refused_at;
         std::optional<Instant> unstored_at;
         std::optional<Instant> asked_at;
+        std::optional<Instant> received_at;
         RecentCount refused;  // see Traffic::QueueNews
         RecentCount unstored;
         RecentCount dead_letters;
