@@ -37,7 +37,7 @@ class Scrub(SiteTest):
         for harm, thing in ((lambda: spoil(data.glob("bodies/*"), b"body-03-"), "a body of entry"),
                             (lambda: spoil(data.glob("wal/*.seg"), b"body-23-"), r"scrub: entry \d+ of group 1"),
                             (lambda: spoil(data.glob("snapshots/g000001*.snap"), b"(?s).(?=.{100}\\Z)"), "the snapshot of group 1"),
-                            (lambda: spoil([data / "superblock"], b"(?s)\\A."), "a copy of the superblock")):
+                            (lambda: spoil([data / "superblock"], b"(?s)(?<=\\A.{24})."), "a copy of the superblock")):
             harm()
             found += 1
             until(lambda: re.search(thing + ".* is damaged.*all data on this node is intact", node.log(), re.S), f"{thing} is repaired")

@@ -219,6 +219,7 @@ TEST_F(FullDisks, with_space_keep_a_short_log) {
 
 TEST_F(FullDisks, with_space_replace_the_snapshot_of_a_drained_backlog_once) {
     for (int batch = 0; batch < 4; ++batch) ASSERT_EQ(send_batch("orders", 1000, 1), ErrorCode::ok);
+    wait(1);  // until the followers have applied the last batch
     for (Machine* node : nodes()) {
         for (const auto& [id, group] : cluster.host_on(*node)->groups()) group->take_snapshot();
     }
