@@ -43,7 +43,9 @@ public:
         Store disk;
         Store memory;
 
-        bool answers() const { return report.silent_ms == 0 && report.writes; }
+        bool answers() const { return report.silent_ms == 0 && (report.impairments & impairment::disk_stuck) == 0; }
+        // True if the health model would count a replica on this node.
+        bool counts() const { return report.silent_ms == 0 && report.impairments == 0; }
         // Groups that come or go take room that is no part of the capacity, so the node looks fuller than it will be.
         bool is_in_flux() const { return receives > 0 || neighbours_receive > 0 || erases; }
         // True if the node stays within so many per cent of its disk and memory with this group. Null: not known.

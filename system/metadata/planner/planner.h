@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "system/metadata/command.h"
+#include "system/metadata/evidence.h"
 #include "system/metadata/load.h"
 
 namespace quern::metadata {
@@ -22,7 +23,7 @@ namespace quern::metadata {
 struct NodeReport {
     int64_t silent_ms = 0;  // 0: it answers; otherwise for how long no node has heard it
     bool has_room = true;   // for further replicas
-    bool writes = true;     // its disk is not stuck
+    Impairments impairments = 0;
     bool operator==(const NodeReport&) const = default;
 };
 

@@ -24,7 +24,7 @@ Nodes nodes_for_a_group(const Layout& layout, const std::map<NodeId, int64_t>& a
         const Layout::Members others = layout.members(nodes);
         const auto cost = [&](const Layout::Node& node) {
             const auto more = added.find(node.id);
-            return std::tuple(Layout::closeness(node, others),
+            return std::tuple(!node.counts(), Layout::closeness(node, others),
                               node.burden.groups + (more == added.end() ? 0 : more->second), node.burden.load);
         };
         const Layout::Node* best = nullptr;

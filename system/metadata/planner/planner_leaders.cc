@@ -37,7 +37,7 @@ std::vector<HandOver> plan_leaders(const PlannerInput& input) {
         const auto rank = [&](NodeId id) { return std::pair(load > 0 ? burdens[id].load : 0, burdens[id].groups); };
         NodeId best;
         for (const NodeId id : report->load.fit_to_lead) {
-            if (!has(group.replicas, id) || id == report->leader) continue;
+            if (!has(group.replicas, id) || id == report->leader || !layout.node(id).counts()) continue;
             if (layout.node(id).state != NodeStateKind::active || !layout.node(id).reported) continue;
             if (reason_to_even_out(rest, burdens[id], load, true) && (!best || rank(id) < rank(best))) best = id;
         }

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "system/base/planted/planted_bug.h"
+#include "system/metadata/health.h"
 #include "system/metadata/planner/layout.h"
 
 namespace quern::metadata {
@@ -40,13 +41,13 @@ auto place_cost(const Layout& layout, const GroupRecord& group, const Layout::No
     return std::tuple(Layout::closeness(node, others), busy ? burden.load : 0, burden.groups);
 }
 
-// Returns the node that the group does best without: a silent one, or else the most costly.
+// Returns the node that the group does best without: a silent or impaired one, or else the most costly.
 NodeId worst_of(const Layout& layout, const GroupRecord& group, const Nodes& nodes) {
     const bool busy = layout.load_of(group.id) > 0;
     return *std::ranges::max_element(nodes, {}, [&](NodeId id) {
         const bool first = layout.node(id).answers() == PLANTED(live_voter_leaves_first);
-        return std::tuple(first, place_cost(layout, group, layout.node(id), layout.members(without(nodes, id)), busy),
-                          id);
+        return std::tuple(first, layout.node(id).report.impairments != 0,
+                          place_cost(layout, group, layout.node(id), layout.members(without(nodes, id)), busy), id);
     });
 }
 
@@ -74,7 +75,7 @@ NodeId best_within(const Layout& layout, const GroupRecord& group, const Nodes& 
     const GroupLoad* load = layout.input().loads.of(group.id);
     const bool busy = layout.load_of(group.id) > 0;
     const auto rank = [&](const Layout::Node& node) {
-        return std::tuple(!node.answers(), has_stalled(layout, group, node.id),
+        return std::tuple(!node.answers(), !node.counts(), has_stalled(layout, group, node.id),
                           layout.input().stalled_lately.contains(node.id) && !has(group.replicas, node.id),
                           place_cost(layout, group, node, members, busy), !has(group.replicas, node.id));
     };
@@ -96,10 +97,10 @@ NodeId best_for(const Layout& layout, const GroupRecord& group, const Nodes& oth
     return best_within(layout, group, others, in_its_turn, must_fill ? brimful_percent : Layout::full_percent);
 }
 
-// True if a copy to this node stands still, or did so lately.
+// True if a replica on this node would not count, or a copy to it stands still or did so lately.
 bool is_doubtful(const Layout& layout, const GroupRecord& group, NodeId node) {
-    return !has(group.replicas, node) &&
-           (has_stalled(layout, group, node) || layout.input().stalled_lately.contains(node));
+    return !has(group.replicas, node) && (!layout.node(node).counts() || has_stalled(layout, group, node) ||
+                                          layout.input().stalled_lately.contains(node));
 }
 
 // Returns the node that the group gets now; 0 if there is none, or a sound one is worth waiting for.
@@ -114,6 +115,7 @@ std::string reason_for_no_place(const Layout& layout, const GroupRecord& group, 
     for (const Layout::Node& node : layout.nodes()) {
         const uint32_t id = node.id.value;
         if (has(others, node.id) || node.state != NodeStateKind::active) continue;
+        if (!node.answers() && node.report.silent_ms == 0) return impairment_text(node.id, node.report.impairments);
         if (!node.answers() && node.report.silent_ms < layout.input().newcomer_patience_ms / 10)
             return fmt::format("node {} has not answered yet", id);
         if (!node.answers())

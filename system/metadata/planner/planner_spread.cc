@@ -57,7 +57,7 @@ private:
                           : apart                                        ? "its replicas share a zone"
                           : crowds_ && node.host != host_                ? "a node is more than 80 % full"
                                                           : reason_to_even_out(burden_, node.burden, load_, !rests_);
-        if (why == nullptr || !node.reported || has(group_.replicas, node.id)) return nullptr;
+        if (why == nullptr || !node.reported || !node.counts() || has(group_.replicas, node.id)) return nullptr;
         if (layout_.input().stalled_lately.contains(node.id)) return nullptr;
         return layout_.may_take(node, group_, &size_, apart ? Layout::full_percent : roomy_percent) ? why : nullptr;
     }

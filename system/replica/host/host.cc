@@ -76,6 +76,7 @@ public:
     void on_expelled(const Error& reason) override { storage_failed(was_expelled(options_.self, reason)); }
     bool heard_from(NodeId peer, Instant since) const override { return port_.heard_from(peer, since); }
     MemoryUse own_memory() const override { return groups_.message_room().use(); }
+    metadata::Impairments own_impairments() const override { return reporter_.health().impairments(); }
 
     Env& env_;
     const HostOptions options_;

@@ -44,6 +44,7 @@ public:
     // True if a connection that the peer made to this node has brought anything since then.
     virtual bool heard_from(NodeId peer, Instant since) const = 0;
     virtual MemoryUse own_memory() const { return {}; }
+    virtual metadata::Impairments own_impairments() const { return 0; }
 };
 
 class PeerLinks final : public link::LinkHandler {
@@ -106,8 +107,11 @@ public:
     bool is_ready(NodeId peer) const {
         return has(peer) && reachability_.reaches(peer, env_.clock.now()) && peers_.at(peer).ready;
     }
-    // Returns what the peer said of itself in its last pong.
-    metadata::Impairments impairments(NodeId peer) const { return has(peer) ? peers_.at(peer).impairments : 0; }
+    // Returns what a peer said of itself in its last pong, or what this node would say.
+    metadata::Impairments impairments(NodeId node) const {
+        if (node == options_.self) return handler_.own_impairments();
+        return has(node) ? peers_.at(node).impairments : 0;
+    }
     // Returns the highest level that the peer can work at, and since when its link is up. Level 0: it has not answered.
     std::pair<uint32_t, Instant> level(NodeId peer) const;
     const Reachability& reachability() const { return reachability_; }

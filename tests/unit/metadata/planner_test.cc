@@ -58,6 +58,28 @@ TEST_F(Planner, a_silent_node_is_lost_and_replaced_and_may_come_back) {
     EXPECT_EQ(load(4), 4u);
 }
 
+TEST_F(Planner, an_impaired_node_gets_replicas_only_if_a_group_has_no_other_place) {
+    begin(3, 4);
+    ASSERT_EQ(set(Setting::metadata_replicas, 3), ok);
+    for (const uint32_t id : {4u, 5u}) {
+        NodeRecord joining = make_node(id);
+        joining.uuid = Uuid{9, id};
+        ASSERT_EQ(code(Join{joining}), ok);
+    }
+    reports[4].impairments = impairment::certificate_expired;
+    ASSERT_EQ(make(3, draining), ok);
+    run_to_rest();
+    EXPECT_EQ(load(3), 0u);
+    EXPECT_EQ(load(4), 0u);
+    reports[4].impairments = impairment::disk_stuck;
+    ASSERT_EQ(make(2, draining), ok);
+    run_to_rest();
+    EXPECT_TRUE(waits_for("the disk of node 4 hangs")) << waits();
+    reports[4].impairments = impairment::clock_off;
+    run_to_rest();
+    EXPECT_EQ(load(2), 0u);
+}
+
 TEST_F(Planner, a_node_that_was_replaced_at_its_address_is_removed) {
     begin(3, 4);
     NodeRecord successor = make_node(3);

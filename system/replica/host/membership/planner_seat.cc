@@ -247,7 +247,7 @@ std::map<NodeId, metadata::NodeReport> PlannerSeat::reports(const std::vector<me
             report.silent_ms = std::max<int64_t>(1, (now - heard).to_milliseconds());
         }
         report.has_room = host_.room(node.id).disk_bytes == Room::plenty;
-        report.writes = (links_.impairments(node.id) & metadata::impairment::disk_stuck) == 0;
+        report.impairments = links_.impairments(node.id);
     }
     return reports;
 }

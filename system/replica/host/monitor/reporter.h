@@ -23,6 +23,7 @@ public:
     // Returns what this node knows of the cluster without asking anybody.
     metadata::Survey survey();
     NodeHealth& health() { return health_; }
+    const NodeHealth& health() const { return health_; }
     // Says which requests the cluster refuses now, as far as this node knows; empty if none.
     std::string refusals() const;
     // True if neither this node nor the leader of any of its data groups has a cluster time.
