@@ -57,10 +57,14 @@ bool need_their_partition(const SdkCallImage& calls) {
     return false;
 }
 
+// Releases before evidence_level refuse a larger image.
+constexpr size_t earlier_image_bytes_max = size_t{8} * 1024 * 1024;
+
 // Lists the bodies of the state's one queue from `contents_from` on.
 Result<QueueImageParts> encode_parts(GroupImage state, MessageSeq contents_from) {
     const Shared<QueueData> queue = state.queues[0].data;
-    const Buffer encoded = make_frozen(std::move(state))->next_chunk(limits::queue_image_bytes_max);
+    const size_t bytes_max = state.level >= evidence_level ? limits::queue_image_bytes_max : earlier_image_bytes_max;
+    const Buffer encoded = make_frozen(std::move(state))->next_chunk(bytes_max);
     uint64_t bytes = state_size_bytes + encoded.size();
     std::string head;
     ByteWriter(head).u32(static_cast<uint32_t>(encoded.size()));
@@ -71,9 +75,8 @@ Result<QueueImageParts> encode_parts(GroupImage state, MessageSeq contents_from)
         parts.bodies.push_back(queue->delivery_of(seq, *table.find(seq)).content);
         bytes += parts.bodies.back().size_bytes;
     }
-    if (bytes > limits::queue_image_bytes_max) {
-        return fail(
-            too_long_to_move("bytes with the replies that are remembered", limits::queue_image_bytes_max, bytes));
+    if (bytes > bytes_max) {
+        return fail(too_long_to_move("bytes with the replies that are remembered", bytes_max, bytes));
     }
     return parts;
 }

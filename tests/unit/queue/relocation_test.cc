@@ -348,7 +348,9 @@ TEST_P(Relocation, too_many_remembered_replies_make_no_image) {
         a.group.apply({orders, a.version, alice, {SessionId(1 + n / 1000), 1 + n}, invalid}, a.payload());
     }
     ASSERT_EQ(at(a, 10, SealQueue{}), ok);
-    EXPECT_EQ(a.group.image_of(orders).error().code, ErrorCode::over_limit);
+    const Error refusal = a.group.image_of(orders).error();
+    EXPECT_EQ(refusal.code, ErrorCode::over_limit);
+    EXPECT_EQ(refusal.limit, (GetParam() >= evidence_level ? 9 : 8) << 20);
 }
 
 TEST_P(Relocation, a_damaged_image_is_refused_or_valid) {
