@@ -385,9 +385,12 @@ std::string health_sentence(const Survey& survey, const std::vector<Problem>& pr
     if (!problems.empty() && problems.front().queue.name.empty()) return problems.front().text;
     if (survey.groups.empty()) return "The cluster has not been created yet.";
     const Nodes needed = needed_nodes(survey);
-    if (!needed.empty())
-        return fmt::format("Working, but queues would stop without {}{}.", needed.size() == 1 ? "" : "any of ",
-                           named("node", needed));
+    if (!needed.empty()) {
+        const std::vector<StoppedGroup> stopped = groups_stopped_by(survey, {needed.front()});
+        const std::string cause = stopped.empty() ? "" : stopped.front().cause;
+        return fmt::format("Working, but queues would stop without {}{}{}.", needed.size() == 1 ? "" : "any of ",
+                           named("node", needed), cause.empty() ? "" : ", because " + cause);
+    }
     if (std::ranges::any_of(survey.groups, &GroupHealth::moves)) return "Working. Replicas are moving between nodes.";
     return fmt::format("Healthy. Any one of the {} nodes may fail.", survey.reports.size());
 }

@@ -71,7 +71,9 @@ TEST_F(Problems, a_cluster_is_not_healthy_unless_it_can_spare_each_node) {
     survey.groups[1].impaired = {{NodeId(3), impairment::no_leader}};
     EXPECT_EQ(said(), "A replica of group 7 has no contact with its leader.");
     survey.groups[1].target = all;
-    EXPECT_EQ(said(), "Working, but queues would stop without any of nodes 1, 2.");
+    EXPECT_EQ(
+        said(),
+        "Working, but queues would stop without any of nodes 1, 2, because node 3 has no contact with the leader.");
     survey.groups[1] = {GroupId(7), {NodeId(2)}, {}, true};
     EXPECT_EQ(said(), "Working, but queues would stop without node 2.");
 }
