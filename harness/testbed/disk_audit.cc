@@ -8,6 +8,16 @@
 
 namespace quern::harness {
 
+namespace {
+
+// A killed process leaves its last write in the page cache. If that began a segment, the log does not end before it.
+bool shows_first_batch(const sim::Inode& inode) {
+    std::vector<uint8_t> bytes(inode.size());
+    return !inode.lost() && inode.read(0, bytes) && storage::decode_head(bytes).has_value();
+}
+
+}  // namespace
+
 void check_no_damage_found(TestBed& bed, const sim::Machine& machine) {
     const replica::ReplicaHost* host = bed.cluster().host_on(machine);
     if (host == nullptr) return;
@@ -26,7 +36,8 @@ bool has_lost_end_of_log(sim::Machine& machine) {
     if (!superblock || superblock->damage_count() > 0) return false;
     for (auto file = platter.files().rbegin(); file != platter.files().rend(); ++file) {
         const auto& [path, inode] = *file;
-        if (!path.ends_with(".seg") || !path.starts_with("wal/") || inode->durable_end() == 0) continue;
+        if (!path.ends_with(".seg") || !path.starts_with("wal/")) continue;
+        if (inode->durable_end() == 0 && !(inode->dirty() && shows_first_batch(*inode))) continue;
         if (!inode->lost()) return false;
         const Result<Buffer> image = platter.durable_image(path, true);
         const auto first = image ? storage::decode_head(image->span()) : std::nullopt;
