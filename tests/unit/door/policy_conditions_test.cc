@@ -71,6 +71,18 @@ TEST_F(DoorConditions, a_permission_ends_on_time_though_it_was_cached) {
     EXPECT_SAYS(send_to(team), "aws:CurrentTime");
 }
 
+TEST_F(DoorConditions, dates_go_by_the_time_of_day_after_clocks_that_were_ahead) {
+    for (const int64_t seconds : {86'400, -86'400}) {
+        for (Machine* one : site.cluster.machines()) one->clock().jump_wall(Duration::seconds(seconds));
+        site.world.run_for(Duration::seconds(10));
+    }
+    const int64_t end_s = site.world.wall_now().ns / 1'000'000'000 + 6;
+    set(policy("Deny", fmt::format(R"({{"DateGreaterThan":{{"aws:CurrentTime":{}}}}})", end_s)));
+    EXPECT_EQ(send_to(team).status, 200);
+    site.world.run_for(Duration::seconds(8));
+    EXPECT_SAYS(send_to(team), "aws:CurrentTime");
+}
+
 TEST_F(DoorConditions, a_waiting_poll_without_tls_gets_nothing_once_that_is_denied) {
     forward(team, "http");
     team.begin("ReceiveMessage", R"("WaitTimeSeconds":20)");

@@ -68,5 +68,14 @@ TEST_F(HealthModel, a_group_that_moves_needs_a_majority_of_each_configuration) {
     EXPECT_EQ(needed(), nodes({4, 5, 6}));
 }
 
+TEST_F(HealthModel, a_node_of_an_earlier_release_does_not_count_while_its_disk_may_hang) {
+    HealthReport report;
+    for (const int64_t sync_us : {200'000, 3'000'000}) {
+        report.sync_p99_us = sync_us;
+        evidence[NodeId(6)].impairments = reported_impairments(report, {});
+        EXPECT_EQ(needed(), sync_us < 3'000'000 ? Nodes() : nodes({4, 5}));
+    }
+}
+
 }  // namespace
 }  // namespace quern::metadata

@@ -44,6 +44,13 @@ TEST_F(Verdicts, a_disk_that_hangs_is_found_in_an_idle_cluster) {
     EXPECT_EQ(page(1, "/safe-to-stop"), "200 safe to stop\n");
 }
 
+TEST_F(Verdicts, a_node_whose_log_was_deleted_does_not_count_in_an_idle_cluster) {
+    for (const auto& [path, file] : machine(3).disk().platter().files()) {
+        if (path.starts_with("wal/")) file->lose();
+    }
+    EXPECT_TRUE(page(1, "/safe-to-stop").starts_with("503"));
+}
+
 TEST_F(Verdicts, a_full_node_does_not_count) {
     machine(3).disk().set_full(true);
     world.run_for(Duration::seconds(15));
