@@ -81,7 +81,7 @@ TEST(PlanText, a_mistake_is_named_with_its_line_and_the_remedy) {
         {"chaos_ms 5KiB", "is not a time"},
         {"chaos_ms 500us", "whole number of milliseconds"},
         {"fifo 2", "on or off"},
-        {"drill 26", "0 to 25"},
+        {"drill 28", "0 to 27"},
         {"drill overlaod", "did you mean overload?"},
         {"limit_users_max 5", "give 6 to"},
         {"seed 2", "already set in line 1"},
