@@ -45,17 +45,6 @@ Result<void> check_level(const metadata::Catalogue& catalogue, uint32_t level) {
     return {};
 }
 
-// Returns how far the cluster's clocks have lately jumped ahead, if that time does not count for retention.
-int64_t uncounted_jump_ms(const wire::Response& response) {
-    const auto* status = std::get_if<wire::ClusterStatusResponse>(&response.body);
-    if (status == nullptr || status->observation == nullptr) return 0;
-    if (!status->settings || status->settings->level < evidence_level) return 0;
-    int64_t jump_ms = 0;
-    for (const metadata::HealthReport& node : status->observation->nodes)
-        jump_ms = std::max(jump_ms, node.clock_jump_ms);
-    return jump_ms;
-}
-
 Result<void> without_answers(const Result<Calls::Answers>& answers) {
     return answers ? Result<void>() : fail(answers.error());
 }
@@ -243,15 +232,13 @@ Result<void> Restore::fill(std::vector<queue::SavedMessage>& messages) {
 // Nobody could receive from a queue while it was closed. If that has used up much of what its oldest message had left, the
 // queue gets that time back.
 Result<void> Restore::make_up_for_waiting() {
-    const Result<wire::Response> answer = calls_.ask(wire::ClusterStatusRequest{std::make_shared<metadata::Look>()});
+    const Result<wire::Response> answer = calls_.ask(wire::ClusterStatusRequest{});
     if (!answer) return fail(answer.error());
-    const int64_t jump_ms = uncounted_jump_ms(*answer);
     for (auto& [id, filling] : fillings_) {
         const metadata::QueueRecord& record = *catalogue_.find_queue(id);
         const int64_t retention_ms = record.attributes.retention_ms;
-        const int64_t now_ms = answer->time.ms - (answer->time.ms - filling.created.ms >= jump_ms ? jump_ms : 0);
-        const int64_t closed_ms = now_ms - filling.created.ms;
-        const int64_t left_ms = filling.new_send_time(filling.backlog.oldest).ms + retention_ms - now_ms;
+        const int64_t closed_ms = answer->time.ms - filling.created.ms;
+        const int64_t left_ms = filling.new_send_time(filling.backlog.oldest).ms + retention_ms - answer->time.ms;
         if (left_ms <= closed_ms)
             filling.longer_ms = std::min((closed_ms / 1000 + 1) * 1000, metadata::retention_ms_max - retention_ms);
         if (filling.is_closed && left_ms + filling.longer_ms <= 0) restored_.queues_expired.push_back(record.name.name);
