@@ -81,6 +81,7 @@ private:
     Result<void> fill(std::vector<queue::SavedMessage>& messages);
     void take_record(const metadata::QueueRecord& was, const metadata::QueueRecord& is, bool opens);
     Result<void> make_up_for_waiting();
+    Result<void> confirm_expiry(const std::vector<QueueId>& queues);
 
     Calls& calls_;
     const Contents& contents_;
@@ -234,6 +235,7 @@ Result<void> Restore::fill(std::vector<queue::SavedMessage>& messages) {
 Result<void> Restore::make_up_for_waiting() {
     const Result<wire::Response> answer = calls_.ask(wire::ClusterStatusRequest{});
     if (!answer) return fail(answer.error());
+    std::vector<QueueId> overdue;
     for (auto& [id, filling] : fillings_) {
         const metadata::QueueRecord& record = *catalogue_.find_queue(id);
         const int64_t retention_ms = record.attributes.retention_ms;
@@ -241,8 +243,29 @@ Result<void> Restore::make_up_for_waiting() {
         const int64_t left_ms = filling.new_send_time(filling.backlog.oldest).ms + retention_ms - answer->time.ms;
         if (left_ms <= closed_ms)
             filling.longer_ms = std::min((closed_ms / 1000 + 1) * 1000, metadata::retention_ms_max - retention_ms);
-        if (filling.is_closed && left_ms + filling.longer_ms <= 0) restored_.queues_expired.push_back(record.name.name);
+        if (!filling.is_closed || left_ms + filling.longer_ms > 0) continue;
+        overdue.push_back(filling.id);
+        restored_.queues_expired.push_back(record.name.name);
     }
+    return overdue.empty() ? Result<void>() : confirm_expiry(overdue);
+}
+
+// Time that the clocks have jumped over does not count for retention, so only the queues know whether messages expired.
+// The first round waits for their leaders, and the pause lets those sweep. A long sweep may not have reached every queue,
+// so one expired message confirms the whole list.
+Result<void> Restore::confirm_expiry(const std::vector<QueueId>& queues) {
+    std::vector<wire::Request> requests;
+    for (const QueueId queue : queues) requests.push_back(request_of(wire::QueueStatusRequest{}, queue));
+    if (Result<void> led = without_answers(calls_.ask_all(requests)); !led) return led;
+    calls_.wait(Duration::seconds(5));
+    const Result<Calls::Answers> answers = calls_.ask_all(std::move(requests));
+    if (!answers) return fail(answers.error());
+    for (const wire::Response& answer : *answers) {
+        const auto status = body_of<wire::QueueStatusResponse>(answer);
+        if (!status) return fail(status.error());
+        if (status->counters.expired > 0) return {};
+    }
+    restored_.queues_expired.clear();
     return {};
 }
 

@@ -470,5 +470,23 @@ TEST(BackupRestore, messages_that_expire_in_a_closed_queue_are_reported) {
     EXPECT_TRUE(fresh.bodies("jobs").empty());
 }
 
+TEST(BackupRestore, a_jump_of_the_clocks_is_not_reported_as_a_loss) {
+    BackedUp old;
+    old.make("jobs", {});
+    old.send_all("jobs", numbered_bodies(1100));
+    old.back_up();
+    BackedUp fresh;
+    bool has_jumped = false;
+    const auto jump = [&](uint64_t done) {
+        if (done < 1000 || std::exchange(has_jumped, true)) return;
+        for (sim::Machine* machine : fresh.site.cluster().machines())
+            machine->clock().jump_wall(Duration::milliseconds(15 * one_day_ms));
+        fresh.pass(Duration::seconds(60));
+    };
+    const Restored restored = restore(fresh.calls, Contents::open(old.store, {}).value(), {nullptr, jump}).value();
+    EXPECT_EQ(restored.queues_expired, Bodies{});
+    EXPECT_EQ(fresh.bodies("jobs").size(), 1100U);
+}
+
 }  // namespace
 }  // namespace quern::backup
