@@ -100,6 +100,15 @@ bool Layout::may_take(const Node& node, const GroupRecord& group, const GroupLoa
     return has(group.replicas, node.id) || (node.answers() && node.report.has_room && node.fits(load, percent));
 }
 
+bool Layout::may_take_queues(const GroupRecord& group) const {
+    size_t counted = 0;
+    for (const NodeId id : group.wanted()) {
+        if (!node(id).report.has_room) return false;
+        if (node(id).counts()) ++counted;
+    }
+    return 2 * counted > group.wanted().size();
+}
+
 void Layout::count(const GroupRecord& group, const Nodes& target, int64_t by) {
     const GroupLoad* load = input_.loads.of(group.id);
     for (const NodeId id : target) {

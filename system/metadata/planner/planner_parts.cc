@@ -74,12 +74,9 @@ const GroupRecord* PartChanges::best_taker(const PartedQueue& queue) const {
         if (group.id == metadata_group || group.state != GroupStateKind::active || groups.contains(group.id)) continue;
         if (report == input_.loads.groups.end() || !report->second.leader) continue;
         const GroupLoad& load = report->second.load;
-        bool fit = fullness(load, load.work) < full / 2;
+        const bool fit = fullness(load, load.work) < full / 2 && layout_.may_take_queues(group);
         int64_t of_nodes = 0;
-        for (const NodeId node : group.wanted()) {
-            fit = fit && layout_.node(node).report.has_room;
-            of_nodes += layout_.node(node).burden.load;
-        }
+        for (const NodeId node : group.wanted()) of_nodes += layout_.node(node).burden.load;
         const std::tuple cost(leaders.count(report->second.leader), of_nodes, load.work);
         if (!fit || (best != nullptr && cost >= least)) continue;
         best = &group;
@@ -105,8 +102,7 @@ const GroupRecord* PartChanges::taker_for_minimum(const PartedQueue& queue) cons
         const auto report = input_.loads.groups.find(group.id);
         if (report == input_.loads.groups.end() || !report->second.leader) continue;
         if (is_used) leaders.insert(report->second.leader);
-        const auto has_room = [this](NodeId node) { return layout_.node(node).report.has_room; };
-        if (std::ranges::all_of(group.wanted(), has_room)) usable.emplace_back(&group, &report->second);
+        if (layout_.may_take_queues(group)) usable.emplace_back(&group, &report->second);
     }
     const auto cost = [&](const auto& candidate) {
         const auto& [group, report] = candidate;
@@ -136,7 +132,7 @@ void PartChanges::reach_minimum(const PartedQueue& queue) {
     const GroupRecord* taker = taker_for_minimum(queue);
     if (taker == nullptr) {
         return plan_.waits.push_back(
-            fmt::format("queue {} has {} of at least {} partitions, and waits for a group with a leader and free space",
+            fmt::format("queue {} has {} of at least {} partitions, and waits for a healthy group with free space",
                         queue.name, queue.parts.size(), queue.min_partitions));
     }
     plan_.steps.push_back({AddPart{queue.parts.front().id, taker->id, queue.version},

@@ -45,7 +45,7 @@ const Loads::Group* QueueMoves::report_of(GroupId group) const {
 bool QueueMoves::may_take(const GroupRecord& group) const {
     if (group.id == metadata_group || group.state != GroupStateKind::active || report_of(group.id) == nullptr)
         return false;
-    return std::ranges::all_of(group.wanted(), [this](NodeId node) { return layout_.node(node).report.has_room; });
+    return layout_.may_take_queues(group);
 }
 
 // `cost` returns nothing for a group that is out of the question.

@@ -177,6 +177,14 @@ TEST_F(MinimumOfParts, waits_for_groups_with_free_space) {
     EXPECT_TRUE(reasons.at(0).starts_with("queue hot has 1 of at least 2 partitions"));
 }
 
+TEST_F(MinimumOfParts, waits_for_a_group_that_can_commit) {
+    ASSERT_EQ(set_minimum(2), ok);
+    for (const uint32_t id : {1u, 2u, 3u}) reports[id].impairments = impairment::disk_stuck;
+    EXPECT_EQ(plan_for(1000), 0u);
+    reports.clear();
+    EXPECT_EQ(plan_for(0), 1u);
+}
+
 TEST_F(QueueParts, are_not_put_into_busy_groups) {
     for (const uint32_t number : {2u, 3u, 4u}) group_loads[number].work = 500;
     EXPECT_EQ(plan_for(1000), 0u);

@@ -194,6 +194,14 @@ TEST_F(PlannerLoad, leadership_goes_only_to_active_nodes_that_are_fit_and_not_to
     EXPECT_EQ(led_by(3), 1u);
 }
 
+TEST_F(PlannerLoad, leadership_does_not_go_to_an_impaired_node) {
+    begin(3, 6);
+    for (uint32_t id = 1; id <= 6; ++id) leaders[id] = NodeId(1);
+    reports[2].impairments = impairment::certificate_expired;
+    EXPECT_EQ(hand_over(), 3u);
+    EXPECT_EQ(led_by(2), 0u);
+}
+
 TEST_F(PlannerLoad, absurd_reports_do_no_harm) {
     begin(4, 4);
     PlannerInput absurd = input();

@@ -163,6 +163,29 @@ TEST_F(QueuePlanner, no_queue_goes_to_a_group_whose_node_has_no_room) {
     EXPECT_EQ(steps_to_rest(), 1u);
 }
 
+TEST_F(QueuePlanner, no_queue_goes_to_a_group_whose_majority_is_impaired) {
+    begin(3, 2);
+    add_queue(1, 300);
+    add_queue(1, 300);
+    reports[2].impairments = reports[3].impairments = impairment::disk_stuck;
+    EXPECT_EQ(steps_to_rest(), 0u);
+    reports[2].impairments = 0;
+    EXPECT_EQ(steps_to_rest(), 1u);
+}
+
+TEST_F(QueuePlanner, a_new_group_avoids_an_impaired_node) {
+    for (uint32_t impaired = 1; impaired <= 4; ++impaired) {
+        begin(4, 1);
+        queue_loads.clear();
+        reports.clear();
+        reports[impaired].impairments = impairment::clock_off;
+        add_queue();
+        add_queue();
+        steps_to_rest();
+        EXPECT_EQ(std::ranges::count(group(2).replicas, NodeId(impaired)), 0) << impaired;
+    }
+}
+
 TEST_F(QueuePlanner, it_rests_under_any_constant_load) {
     for (uint64_t seed = 0; seed < 100; ++seed) {
         Prng random(seed);
