@@ -57,7 +57,8 @@ protected:
                 }
                 Buffer said = Buffer::copy_of({server_space_, *size});
                 if (!answer_.empty()) said = Buffer::copy_of(answer_);
-                one.write(std::move(said), [](Result<void>) {});
+                ++server_writes_;
+                one.write(std::move(said), [this](Result<void>) { --server_writes_; });
             });
         });
         ASSERT_TRUE(listener.has_value());
@@ -78,7 +79,7 @@ protected:
                 if (size) heard_.assign(reinterpret_cast<const char*>(space), *size);
             });
         });
-        both_until(client, [&] { return outcome.has_value(); });
+        both_until(client, [&] { return outcome.has_value() && server_writes_ == 0; });
         EXPECT_TRUE(outcome.has_value());
         return outcome.value_or(Error(ErrorCode::timed_out));
     }
@@ -103,6 +104,7 @@ protected:
     std::unique_ptr<Listener> listener_;
     std::vector<ConnectionPtr> accepted_;
     ConnectionPtr client_;
+    int server_writes_ = 0;  // in flight; the client may have the bytes before a write has completed
     Error server_error_;
     std::string answer_;  // the server's answer; empty: what it received
     std::string heard_;
