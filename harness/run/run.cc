@@ -182,8 +182,8 @@ bool Run::settle() {
     if (moves_ && plan_.partitions != 0) moves_->settle();
     if (!bed_.clock().time_left()) return false;
     settling_.leaders().check_stability();
-    maybe_try_partitions_ahead(bed_, supervisor_, administrator);
     if (library_) library_->settle(administrator);
+    maybe_try_partitions_ahead(bed_, supervisor_, administrator);  // cuts a group off, so other clients must be done
     if (tours_) tours_->clear_up(administrator);
     if (members_ && members_->waited_for_room()) members_->settle();
     if (plan_.fills_disk != 0) fill_and_purge_disks(bed_, supervisor_, crew_);
