@@ -401,7 +401,7 @@ void Call::go_on_in_parts(const wire::PartsResponse& told) {
     if (receive != nullptr && receive->wait_ms > 0) shorten_wait(now);
     request_.queue = {};
     options_.timeout = std::max(Duration::milliseconds(1), last_moment() - now);
-    context_.call_in_parts(id_, {request_, contents_, std::move(done_), options_}, told);
+    context_.call_in_parts(id_, {request_, contents_, std::move(done_), options_, outcome_.in_doubt()}, told);
 }
 
 // --- retries ------------------------------------------------------------------------------------------
@@ -474,7 +474,10 @@ void Call::succeed(wire::Response response) {
     if (retries_ > 0) context_.budget().retried_call_succeeded();
     context_.links().served_by(response.group ? response.leader : NodeId{});
     const auto* received = std::get_if<wire::ReceiveResponse>(&response.body);
-    if (postponed_ && received != nullptr && received->messages.empty()) return go_on_in_parts(postponed_->told);
+    if (received != nullptr && received->messages.empty()) {
+        if (postponed_) return go_on_in_parts(postponed_->told);
+        if (request_.parts_known && outcome_.in_doubt()) response.error.outcome = Outcome::unknown;
+    }
     QueueIds& ids = context_.queue_ids();
     if (std::holds_alternative<wire::DeleteQueueRequest>(request_.operation)) {
         ids.forget(request_.queue_name);

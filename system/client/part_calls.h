@@ -15,6 +15,7 @@ struct Asked {
     BufferChain contents;  // of a send
     Done done;
     CallOptions options;
+    bool in_doubt = false;  // a receive has come back empty, but another attempt of it may have leased messages
 };
 
 class PartedCall;

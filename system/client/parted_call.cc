@@ -97,7 +97,7 @@ void PartedCall::give_up() {
 
 void PartedCall::finish(Result<wire::Response> result) {
     Error& error = result ? result->error : result.error();
-    if (error.code != ErrorCode::ok && has_changed_something_) error.outcome = Outcome::unknown;
+    if (error.code != ErrorCode::ok && (has_changed_something_ || asked_.in_doubt)) error.outcome = Outcome::unknown;
     Asked::Done done = std::move(asked_.done);
     // The client may be destroyed in `done`, so this object goes first.
     calls_.end_parted(id_).reset();

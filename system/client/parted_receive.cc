@@ -73,6 +73,7 @@ private:
         const auto* body = std::get_if<wire::ReceiveResponse>(&response.body);
         if (body == nullptr) return misunderstood();
         has_changed_something_ = false;
+        if (std::exchange(response.error, {}).outcome == Outcome::unknown) asked_.in_doubt = true;
         tell_desk(body->messages.size() >= receive_.messages_max ? ReceiveDesk::Yield::full : ReceiveDesk::Yield::less);
         if (!body->messages.empty()) {
             finish(std::move(response));

@@ -234,9 +234,10 @@ Encoded encode(const Response& response) {
     FlatBufferBuilder builder(head_bytes_estimate(response));
     const EncodedBody body = std::visit([&](const auto& b) { return make_body(builder, b); }, response.body);
     const auto error = make_error(builder, response.error);
+    const bool in_doubt = response.error.code == ErrorCode::ok && response.error.outcome == Outcome::unknown;
     const auto root =
         fb::CreateResponse(builder, error, response.queue.value, response.group.value, response.index.value,
-                           response.time.ms, response.leader.value, body.kind, body.table);
+                           response.time.ms, response.leader.value, body.kind, body.table, in_doubt);
     Encoded encoded{finish(builder, root, client_response_identifier), {}};
     if (const auto* receive = std::get_if<ReceiveResponse>(&response.body)) {
         for (const ReceivedMessage& message : receive->messages) {
@@ -264,6 +265,7 @@ Result<Response> decode_response(const Buffer& body, uint32_t head_bytes) {
     Reader reader(head_bytes);
     Response response;
     response.error = read_error(reader, from.error());
+    if (from.in_doubt()) response.error.outcome = Outcome::unknown;
     response.queue = QueueId(from.queue());
     response.group = GroupId(from.group());
     response.index = LogIndex(from.index());

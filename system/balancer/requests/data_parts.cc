@@ -50,4 +50,15 @@ Duration DataRequest::leader_patience() const {
     return Duration::milliseconds(request.leader_patience_ms);
 }
 
+// Another attempt may have leased messages. The client goes on to other partitions, and must not pass on a refusal from
+// there as not_applied.
+void DataRequest::mark_empty_receive_in_doubt(Answer& answer) {
+    if (answer.summary.error.code != ErrorCode::ok || answer.summary.hands_out) return;
+    const Buffer& head = answer.message.head;
+    Result<wire::Response> response = wire::decode_response(head, static_cast<uint32_t>(head.size()));
+    if (!response || !std::holds_alternative<wire::ReceiveResponse>(response->body)) return;
+    response->error.outcome = Outcome::unknown;
+    answer.message = wire::encode(*response);
+}
+
 }  // namespace quern::balancer

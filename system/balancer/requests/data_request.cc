@@ -283,6 +283,7 @@ void DataRequest::replied(Result<GroupReply> result) {
         return send_record();
     }
     if (call_.ambiguous() && refuses_only_this_attempt(arrived_.request, result->answer)) return refuse(error);
+    if (call_.ambiguous() && arrived_.request.parts_known) mark_empty_receive_in_doubt(result->answer);
     if (outdated(result->answer)) {
         state_ = State::delivering;
         answer_ = std::make_unique<Answer>(std::move(result->answer));

@@ -42,6 +42,7 @@ private:
     void refer_to(QueueId queue);
     void ask();
     bool check_parts();
+    static void mark_empty_receive_in_doubt(Answer& answer);
     Duration leader_patience() const;
     void plan_poll();
     wire::ForwardHeader header() const;

@@ -72,6 +72,37 @@ TEST_F(ToldOfParts, a_receive_that_was_in_doubt_goes_on_if_its_own_part_has_too_
     EXPECT_EQ(call(wire::ReceiveRequest{1, 20'000}).queue, QueueId(9));
 }
 
+TEST_F(ToldOfParts, a_refusal_after_an_empty_retry_has_an_unknown_outcome) {
+    bool loses_response = false;
+    Outcome of_balancer = Outcome::not_applied;
+    script = [&](const Seen& seen) {
+        if (seen.request.queue == QueueId(9)) {
+            balancer.answer_error(seen, Error(ErrorCode::over_limit), LogIndex(3));
+        } else if (std::exchange(loses_response, false)) {
+            w.later({}, [this] { balancer.drop_connections(); });
+        } else {
+            wire::Response empty;
+            empty.error.outcome = of_balancer;
+            empty.queue = QueueId(5);
+            empty.body = wire::ReceiveResponse{};
+            balancer.answer(seen, empty);
+        }
+        return true;
+    };
+    const auto outcome = [&] {
+        const Error error = call(wire::ReceiveRequest{1, 0}).error;
+        EXPECT_EQ(error.code, ErrorCode::over_limit);
+        return error.outcome;
+    };
+    drops = true;
+    EXPECT_EQ(outcome(), Outcome::unknown) << "retried before the client knew of partitions";
+    EXPECT_EQ(outcome(), Outcome::not_applied);
+    loses_response = true;
+    EXPECT_EQ(outcome(), Outcome::unknown) << "retried by the client";
+    of_balancer = Outcome::unknown;
+    EXPECT_EQ(outcome(), Outcome::unknown) << "retried by the balancer";
+}
+
 TEST_F(ToldOfParts, a_send_in_doubt_does_not_begin_anew_by_name) {
     int attempts = 0;
     script = [&](const Seen& seen) {
