@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "system/base/planted/planted_bug.h"
+#include "system/metadata/majority.h"
 
 namespace quern::metadata {
 
@@ -101,12 +102,12 @@ bool Layout::may_take(const Node& node, const GroupRecord& group, const GroupLoa
 }
 
 bool Layout::may_take_queues(const GroupRecord& group) const {
-    size_t counted = 0;
-    for (const NodeId id : group.wanted()) {
-        if (!node(id).report.has_room) return false;
-        if (node(id).counts()) ++counted;
-    }
-    return 2 * counted > group.wanted().size();
+    const auto has_majority = [this](const Nodes& voters) {
+        const auto impaired = std::ranges::count_if(voters, [this](NodeId id) { return !node(id).counts(); });
+        return !blocks_majority(static_cast<size_t>(impaired), voters.size());
+    };
+    return has_majority(group.replicas) && has_majority(group.wanted()) &&
+           std::ranges::all_of(group.wanted(), [this](NodeId id) { return node(id).report.has_room; });
 }
 
 void Layout::count(const GroupRecord& group, const Nodes& target, int64_t by) {

@@ -75,7 +75,7 @@ public:
     }
     // True if the node may be in the group's target, as far as it is not filled beyond `percent` by that.
     bool may_take(const Node& node, const GroupRecord& group, const GroupLoad* load, uint64_t percent) const;
-    // True if all of the group's nodes have room, and a majority of them count.
+    // True if all of the group's nodes have room, and a majority of them count, before and after any move.
     bool may_take_queues(const GroupRecord& group) const;
 
     void decide(const GroupRecord& group, Nodes target, const std::string& why, Plan& plan);

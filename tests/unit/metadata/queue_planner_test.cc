@@ -173,6 +173,25 @@ TEST_F(QueuePlanner, no_queue_goes_to_a_group_whose_majority_is_impaired) {
     EXPECT_EQ(steps_to_rest(), 1u);
 }
 
+TEST_F(QueuePlanner, a_moving_group_takes_queues_only_with_a_majority_of_its_old_and_new_voters) {
+    begin(4, 2);
+    add_queue(1, 300);
+    add_queue(1, 300);
+    const auto moves_without = [this](uint32_t first, uint32_t second) {
+        reports.clear();
+        reports[first].impairments = reports[second].impairments = impairment::disk_stuck;
+        PlannerInput known = with_queues();
+        known.groups.back().replicas = {NodeId(1), NodeId(2), NodeId(3)};
+        known.groups.back().target = {NodeId(2), NodeId(3), NodeId(4)};
+        Plan plan;
+        plan_queue_moves(known, picture(), plan);
+        return plan.steps.size();
+    };
+    EXPECT_EQ(moves_without(1, 2), 0u);
+    EXPECT_EQ(moves_without(3, 4), 0u);
+    EXPECT_EQ(moves_without(1, 4), 1u);
+}
+
 TEST_F(QueuePlanner, a_new_group_avoids_an_impaired_node) {
     for (uint32_t impaired = 1; impaired <= 4; ++impaired) {
         begin(4, 1);
