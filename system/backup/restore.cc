@@ -67,11 +67,16 @@ private:
         ClusterTime created{};
         MessageSeq last{};
         int64_t younger_ms = 0;
-        ClusterTime earliest{};  // no message counts as sent before this
-        int64_t longer_ms = 0;   // is added to its retention
-        bool is_closed = false;  // no earlier run has opened it
+        int64_t lead_ms = 0;      // by which the old cluster's time was ahead, after wrong clocks
+        ClusterTime earliest{};   // no message counts as sent before this
+        int64_t longer_ms = 0;    // is added to its retention
+        bool is_closed = false;   // no earlier run has opened it
+        bool is_overdue = false;  // no retention makes up for the time that it was closed
 
-        ClusterTime new_send_time(ClusterTime sent) const { return std::max(sent.plus_ms(younger_ms), earliest); }
+        ClusterTime without_lead(ClusterTime time) const { return time.plus_ms(-std::min(time.ms, lead_ms)); }
+        ClusterTime new_send_time(ClusterTime sent) const {
+            return std::max(without_lead(sent).plus_ms(younger_ms), earliest);
+        }
     };
     Result<std::vector<wire::Request>> user_requests();
     Result<void> look_at_cluster();
@@ -81,7 +86,7 @@ private:
     Result<void> fill(std::vector<queue::SavedMessage>& messages);
     void take_record(const metadata::QueueRecord& was, const metadata::QueueRecord& is, bool opens);
     Result<void> make_up_for_waiting();
-    Result<void> confirm_expiry(const std::vector<QueueId>& queues);
+    Result<void> confirm_expiry();
 
     Calls& calls_;
     const Contents& contents_;
@@ -170,7 +175,8 @@ void Restore::take_record(const metadata::QueueRecord& was, const metadata::Queu
     filling.is_closed = is.attributes.paused == (sends_paused | receives_paused) &&
                         is.attributes.retention_ms == metadata::retention_ms_max;
     filling.earliest = is.created.plus_ms(least_life_ms(was.attributes) - retention_ms);
-    if (filling.backlog.oldest >= filling.earliest) return;
+    filling.lead_ms = std::max<int64_t>(cut_.ms - is.created.ms, 0);
+    if (filling.without_lead(filling.backlog.oldest) >= filling.earliest) return;
     filling.younger_ms = std::max<int64_t>(is.created.ms - cut_.ms, 0);
     ++restored_.queues_made_younger;
 }
@@ -215,12 +221,10 @@ Result<void> Restore::fill(std::vector<queue::SavedMessage>& messages) {
         filling.last = filling.last.next();
         message.id = {filling.id, filling.last};
         message.target = {};
-        // The old cluster's time may have been ahead, after wrong clocks.
-        const int64_t lead_ms = std::max<int64_t>(cut_.ms - filling.created.ms, 0);
-        for (ClusterTime* time : {&message.sent, &message.first_received, &message.due})
-            time->ms -= std::min(time->ms, lead_ms);
+        message.due = filling.without_lead(message.due);
         message.sent = filling.new_send_time(message.sent);
-        if (message.receive_count > 0) message.first_received = filling.new_send_time(message.first_received);
+        message.first_received = message.receive_count > 0 ? filling.new_send_time(message.first_received)
+                                                           : filling.without_lead(message.first_received);
         queue::append_saved(message, pages[filling.id]);
     }
     std::vector<wire::Request> requests;
@@ -235,27 +239,29 @@ Result<void> Restore::fill(std::vector<queue::SavedMessage>& messages) {
 Result<void> Restore::make_up_for_waiting() {
     const Result<wire::Response> answer = calls_.ask(wire::ClusterStatusRequest{});
     if (!answer) return fail(answer.error());
-    std::vector<QueueId> overdue;
     for (auto& [id, filling] : fillings_) {
-        const metadata::QueueRecord& record = *catalogue_.find_queue(id);
-        const int64_t retention_ms = record.attributes.retention_ms;
+        const int64_t retention_ms = catalogue_.find_queue(id)->attributes.retention_ms;
         const int64_t closed_ms = answer->time.ms - filling.created.ms;
         const int64_t left_ms = filling.new_send_time(filling.backlog.oldest).ms + retention_ms - answer->time.ms;
         if (left_ms <= closed_ms)
             filling.longer_ms = std::min((closed_ms / 1000 + 1) * 1000, metadata::retention_ms_max - retention_ms);
-        if (!filling.is_closed || left_ms + filling.longer_ms > 0) continue;
-        overdue.push_back(filling.id);
-        restored_.queues_expired.push_back(record.name.name);
+        filling.is_overdue = filling.is_closed && left_ms + filling.longer_ms <= 0;
     }
-    return overdue.empty() ? Result<void>() : confirm_expiry(overdue);
+    return {};
 }
 
 // Time that the clocks have jumped over does not count for retention, so only the queues know whether messages expired.
 // The first round waits for their leaders, and the pause lets those sweep. A long sweep may not have reached every queue,
 // so one expired message confirms the whole list.
-Result<void> Restore::confirm_expiry(const std::vector<QueueId>& queues) {
+Result<void> Restore::confirm_expiry() {
     std::vector<wire::Request> requests;
-    for (const QueueId queue : queues) requests.push_back(request_of(wire::QueueStatusRequest{}, queue));
+    std::vector<std::string> names;
+    for (const auto& [id, filling] : fillings_) {
+        if (!filling.is_overdue) continue;
+        requests.push_back(request_of(wire::QueueStatusRequest{}, filling.id));
+        names.push_back(catalogue_.find_queue(id)->name.name);
+    }
+    if (requests.empty()) return {};
     if (Result<void> led = without_answers(calls_.ask_all(requests)); !led) return led;
     calls_.wait(Duration::seconds(5));
     const Result<Calls::Answers> answers = calls_.ask_all(std::move(requests));
@@ -263,10 +269,9 @@ Result<void> Restore::confirm_expiry(const std::vector<QueueId>& queues) {
     for (const wire::Response& answer : *answers) {
         const auto status = body_of<wire::QueueStatusResponse>(answer);
         if (!status) return fail(status.error());
-        if (status->counters.expired > 0) return {};
+        if (status->counters.expired > 0 && restored_.queues_expired.empty()) restored_.queues_expired = names;
     }
-    restored_.queues_expired.clear();
-    return {};
+    return make_up_for_waiting();  // the other queues have waited too
 }
 
 Result<Restored> Restore::run() {
@@ -284,6 +289,7 @@ Result<Restored> Restore::run() {
     if (done) done = contents_.visit([this](std::vector<queue::SavedMessage>& messages) { return fill(messages); });
     if (done) done = make_queues(false, true);
     if (done) done = make_up_for_waiting();
+    if (done) done = confirm_expiry();
     if (done) done = make_queues(true, true);
     if (done) done = tell(Step::end_restore);
     if (done) return restored_;

@@ -193,8 +193,8 @@ Result<int> restore_backup(const Work& work) {
     if (!restored->queues_expired.empty()) {
         return fail(
             Error(ErrorCode::timed_out,
-                  fmt::format("the restore has finished, but took so long that messages expired in these queues: "
-                              "{}; restore into a new cluster, or purge them and use `quern backup send`",
+                  fmt::format("the restore has finished, but took so long that messages expired in some or all of "
+                              "these queues: {}; restore into a new cluster, or purge them and use `quern backup send`",
                               fmt::join(restored->queues_expired, ", ")))
                 .with_outcome(Outcome::applied)
                 .with_advice());

@@ -1,93 +1,11 @@
 // A restore and `backup send` together with each feature of a queue.
 #include "system/metadata/validate.h"
-#include "tests/unit/backup/place.h"
+#include "tests/unit/backup/backed_up.h"
 
 namespace quern::backup {
 namespace {
 
-using Bodies = std::vector<std::string>;
-
-constexpr int64_t one_day_ms = 24LL * 3600 * 1000;
-const sim::ClusterShape single_node{.storage_nodes = 1};
 const sim::ClusterShape single_node_at_level_6{.storage_nodes = 1, .first_level = upkeep_level};
-
-// Returns bodies that differ, and whose lengths go up and down.
-Bodies numbered_bodies(size_t count) {
-    Bodies bodies;
-    for (size_t i = 0; i < count; ++i) bodies.push_back(std::to_string(i) + std::string(i % 100 == 0 ? 300 : 0, 'x'));
-    return bodies;
-}
-
-// A cluster and the place where its backups go.
-struct BackedUp : Place {
-    explicit BackedUp(const sim::ClusterShape& shape = single_node) : Place(shape) {}
-
-    wire::QueueStatusResponse status(const std::string& queue) {
-        return get<wire::QueueStatusResponse>(queue, wire::QueueStatusRequest{});
-    }
-    void set(const std::string& queue, std::string_view attribute, const QueueAttributes& from) {
-        ASSERT_EQ(code(queue, wire::SetAttributesRequest{from, metadata::attribute_bit(attribute)}), ErrorCode::ok);
-    }
-    void purge(const std::string& queue) { ASSERT_EQ(code(queue, wire::PurgeRequest{}), ErrorCode::ok); }
-    void send_all(const std::string& queue, const Bodies& bodies, const queue::Label& label = {}) {
-        for (size_t from = 0; from < bodies.size(); from += limits::batch_entries_max) {
-            std::vector<client::OutgoingMessage> kept;
-            wire::SendRequest request;
-            for (size_t i = from; i < std::min(bodies.size(), from + limits::batch_entries_max); ++i) {
-                const client::OutgoingMessage& one = kept.emplace_back(client::OutgoingMessage::of(bodies[i], label));
-                request.entries.push_back({one.content.span(), one.body_bytes, -1, one.label_bytes});
-            }
-            for (const queue::SendResult& result : get<wire::SendResponse>(queue, request).results)
-                ASSERT_EQ(result.error, ErrorCode::ok);
-        }
-    }
-    Bodies bodies(const std::string& queue) {
-        Bodies all;
-        for (MessageSeq last;;) {
-            const auto page =
-                body_of<wire::PeekResponse>(ask_as(calls, queue, wire::PeekRequest{last.next(), 1000})).value();
-            if (page.messages.empty()) return all;
-            for (const wire::PeekResponse::Message& one : page.messages) all.emplace_back(one.message.body());
-            last = page.messages.back().message.seq;
-        }
-    }
-    std::vector<wire::ReceivedMessage> receive(const std::string& queue, int64_t visibility_ms, uint32_t count = 1) {
-        return get<wire::ReceiveResponse>(queue, wire::ReceiveRequest{count, 0, visibility_ms}).messages;
-    }
-    // Makes "jobs" and its dead-letter queue "dead", and lets one message fail with the error "broken".
-    void make_dead_letter(const QueueAttributes& of_dead = {}) {
-        make("dead", {of_dead, {}});
-        make("jobs", {{.receives_max = 1, .retention_ms = 60'000}, {}, metadata::QueuePolicies{"dead"}});
-        send("jobs", "poison");
-        const wire::ReceiptBytes receipt = receive("jobs", 5000).at(0).receipt;
-        ASSERT_EQ(code("jobs", wire::ChangeVisibilityRequest{{{receipt, 0, "broken"}}}), ErrorCode::ok);
-        ASSERT_TRUE(receive("jobs", 0).empty());
-    }
-    Manifest back_up() { return create(calls, store, {.lead = Duration::milliseconds(300)}).value().manifest; }
-    Result<SentAgain> resend(const std::string& from, const std::string& to, const SendAgainOptions& options = {}) {
-        const Contents contents = Contents::open(store, {}).value();
-        const metadata::QueueName name{metadata::default_account, from};
-        return send_again(asker ? *asker : calls, contents, *contents.catalogue().find_queue(name), to, on_progress,
-                          options);
-    }
-    // Runs `action` once, when a send has stored its first batch.
-    void after_first_batch(const std::function<void()>& action) {
-        on_progress = [action, is_first = true](uint64_t) mutable {
-            if (std::exchange(is_first, false)) action();
-        };
-    }
-    void expect_refusal(const std::string& from, const std::string& to, std::string_view sentence) {
-        const uint64_t before = status(to).counters.sent;
-        const Result<SentAgain> sent = resend(from, to);
-        ASSERT_FALSE(sent) << sentence;
-        EXPECT_TRUE(sent.error().detail.starts_with("nothing was sent")) << sent.error().detail;
-        EXPECT_NE(sent.error().detail.find(sentence), std::string::npos) << sent.error().detail;
-        EXPECT_EQ(status(to).counters.sent, before);
-    }
-
-    harness::MemoryStore store;
-    OnProgress on_progress = [](uint64_t) {};
-};
 
 TEST(BackupSend, a_fifo_queue_that_was_exactly_full_gets_all_its_messages_back) {
     for (const Overflow overflow : {Overflow::reject, Overflow::drop_oldest}) {
@@ -448,44 +366,6 @@ TEST(BackupRestore, the_users_are_counted_alike_wherever_an_earlier_run_was_inte
         ASSERT_FALSE(restore(interrupted, Contents::open(old.store, {}).value(), {&keys}));
         EXPECT_EQ(fresh.restore_from(old.store).value().users_kept, Bodies{"admin"}) << has_queue;
     }
-}
-
-TEST(BackupRestore, messages_that_expire_in_a_closed_queue_are_reported) {
-    BackedUp old;
-    old.make("jobs", {{.retention_ms = metadata::retention_ms_max}, {}});
-    old.send_all("jobs", numbered_bodies(1100));
-    old.back_up();
-    BackedUp fresh;
-    const auto rest = [&fresh](uint64_t done) {
-        if (done < 1000) return;
-        for (sim::Machine* machine : fresh.site.cluster().machines()) {
-            machine->kill();
-            machine->clock().jump_wall(Duration::milliseconds(15 * one_day_ms));
-            machine->start();
-        }
-        fresh.pass(Duration::seconds(60));
-    };
-    const Result<Restored> restored = restore(fresh.calls, Contents::open(old.store, {}).value(), {nullptr, rest});
-    EXPECT_EQ(restored.value().queues_expired, Bodies{"jobs"});
-    EXPECT_TRUE(fresh.bodies("jobs").empty());
-}
-
-TEST(BackupRestore, a_jump_of_the_clocks_is_not_reported_as_a_loss) {
-    BackedUp old;
-    old.make("jobs", {});
-    old.send_all("jobs", numbered_bodies(1100));
-    old.back_up();
-    BackedUp fresh;
-    bool has_jumped = false;
-    const auto jump = [&](uint64_t done) {
-        if (done < 1000 || std::exchange(has_jumped, true)) return;
-        for (sim::Machine* machine : fresh.site.cluster().machines())
-            machine->clock().jump_wall(Duration::milliseconds(15 * one_day_ms));
-        fresh.pass(Duration::seconds(60));
-    };
-    const Restored restored = restore(fresh.calls, Contents::open(old.store, {}).value(), {nullptr, jump}).value();
-    EXPECT_EQ(restored.queues_expired, Bodies{});
-    EXPECT_EQ(fresh.bodies("jobs").size(), 1100U);
 }
 
 }  // namespace
