@@ -54,8 +54,7 @@ Duration DataRequest::leader_patience() const {
 // there as not_applied.
 void DataRequest::mark_empty_receive_in_doubt(Answer& answer) {
     if (answer.summary.error.code != ErrorCode::ok || answer.summary.hands_out) return;
-    const Buffer& head = answer.message.head;
-    Result<wire::Response> response = wire::decode_response(head, static_cast<uint32_t>(head.size()));
+    Result<wire::Response> response = answer.decode_head();
     if (!response || !std::holds_alternative<wire::ReceiveResponse>(response->body)) return;
     response->error.outcome = Outcome::unknown;
     answer.message = wire::encode(*response);

@@ -27,8 +27,7 @@ bool refuses_only_this_attempt(const wire::Request& request, const Answer& answe
     const ErrorCode code = answer.summary.error.code;
     if (request.token.sdk_call) return code == ErrorCode::over_limit || code == ErrorCode::cancelled;
     if (code != ErrorCode::over_limit) return false;
-    const Buffer& head = answer.message.head;
-    const Result<wire::Response> response = wire::decode_response(head, static_cast<uint32_t>(head.size()));
+    const Result<wire::Response> response = answer.decode_head();
     return response && !response->index;
 }
 
@@ -398,8 +397,7 @@ void DataRequest::deliver(Answer answer) {
 bool DataRequest::was_displaced(const Answer& answer) const {
     if (!poll_ || answer.summary.error.code != ErrorCode::ok || answer.summary.hands_out) return false;
     if (context_.env.clock.now() >= call_.poll_until()) return false;
-    const Buffer& head = answer.message.head;
-    const Result<wire::Response> response = wire::decode_response(head, static_cast<uint32_t>(head.size()));
+    const Result<wire::Response> response = answer.decode_head();
     const auto* received = response ? std::get_if<wire::ReceiveResponse>(&response->body) : nullptr;
     return received != nullptr && received->ready == 0;
 }
@@ -430,8 +428,7 @@ void DataRequest::deliver_after_courier(Answer answer) {
 }
 
 void DataRequest::deliver_status(const Answer& answer) {
-    const auto head_bytes = static_cast<uint32_t>(answer.message.head.size());
-    Result<wire::Response> response = wire::decode_response(answer.message.head, head_bytes);
+    Result<wire::Response> response = answer.decode_head();
     if (!response) return refuse(std::move(response.error()));
     deliver_with_record(std::move(*response));
 }

@@ -27,6 +27,11 @@ namespace quern::balancer {
 struct Answer {
     wire::Encoded message;
     wire::ResponseSummary summary;
+
+    // Only for a response that carries no messages.
+    Result<wire::Response> decode_head() const {
+        return wire::decode_response(message.head, static_cast<uint32_t>(message.head.size()));
+    }
 };
 
 // Which node is asked, and through which other node, if any.

@@ -205,6 +205,8 @@ TEST(Refusals, sdks_repeat_what_may_pass_or_may_have_been_done) {
     EXPECT_TRUE(says(after(Error(ErrorCode::overloaded)), "403 RequestThrottled;Sender"));
     EXPECT_TRUE(says(after(Error(ErrorCode::over_limit)), "403 OverLimit;Sender"));
     EXPECT_TRUE(
+        says(after(Error(ErrorCode::over_limit).with_outcome(Outcome::unknown)), "500 InternalFailure;Receiver"));
+    EXPECT_TRUE(
         says(after(Error(ErrorCode::access_denied).with_outcome(Outcome::unknown)), "500 InternalFailure;Receiver"));
 }
 
