@@ -33,9 +33,14 @@ void Ticks::due() {
 }
 
 void Ticks::follow_jump() {
-    if (under_way_ || !proposals_.leading() || state_.time() >= clock_.correction().jumped_after()) return;
-    timer_.cancel();
-    propose();
+    if (under_way_ || !proposals_.leading()) return;
+    if (state_.time() < clock_.correction().jumped_after()) {
+        timer_.cancel();
+        return propose();
+    }
+    constexpr Duration usual_error = Duration::milliseconds(100);  // the agreed time varies a little with each ping
+    const Instant due = clock_.instant_of(state_.next_deadline(), env_.clock.now());
+    if (timer_.pending() && timer_.deadline() - usual_error > due) schedule();
 }
 
 void Ticks::propose() {

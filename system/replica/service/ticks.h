@@ -16,7 +16,8 @@ public:
 
     // Sets the timer to what is due next. Call it when that may have changed, on the group's leader alone.
     void schedule();
-    // Proposes a tick if cluster time has jumped since the last entry. The timer was set by the old time.
+    // Proposes a tick if cluster time has jumped since the last entry. Otherwise corrects the timer, which was set by
+    // the old time. Call it regularly.
     void follow_jump();
     // Notes that a tick was applied, whoever proposed it.
     void applied() { under_way_ = false; }

@@ -54,6 +54,13 @@ TEST_F(WrongClocks, a_jump_ahead_restarts_retention_and_is_reported) {
     EXPECT_EQ(counters().expired, 1U);
 }
 
+TEST_F(WrongClocks, a_lease_ends_by_the_new_time_after_a_small_jump) {
+    ask("q", send_request("x"));
+    ask("q", wire::ReceiveRequest{1, 0, 100'000});
+    for (int i = 0; i < 4; ++i) jump(Duration::seconds(25), false);
+    EXPECT_EQ(counters().ready, 1U);
+}
+
 TEST_F(WrongClocks, hold_expiry_keeps_a_backlog_through_a_long_outage) {
     ask("q", send_request("x"));
     for (Machine* one : cluster.machines()) cluster.config_of(*one).hold_expiry = true;
