@@ -14,7 +14,6 @@ namespace {
 // Entries go on being applied while a snapshot is written. A backup puts snapshots off.
 bool lacks_snapshot(const replica::ReplicaHost& host, uint64_t snapshot_entries) {
     return std::ranges::any_of(host.groups(), [&](const auto& group) {
-        if (!group.second->status().applied) return false;  // storage may not know the group yet
         const LogIndex snapshot = host.node_storage()->log_of(group.first).snapshot_index;
         return !group.second->body_hold().holds() &&
                group.second->status().applied > snapshot.plus(2 * snapshot_entries + 300);

@@ -8,6 +8,7 @@ namespace quern::storage {
 
 void NodeStorage::watch_files(LossHandler& handler) {
     loss_handler_ = &handler;
+    if (failed()) return on_failed(Error(ErrorCode::io_failed, "a write failed during the start"));
     file_watch_.start();
 }
 

@@ -34,10 +34,15 @@ void NodeStorage::recover(RecoveredWal recovered) {
     writer_.start(recovered.cursor, std::move(recovered.ledger));
 }
 
+void NodeStorage::on_failed(const Error& error) {
+    if (loss_handler_ != nullptr) loss_handler_->stop(Error(ErrorCode::io_failed, "the disk failed: " + error.detail));
+}
+
 RecoveredGroup NodeStorage::log_of(GroupId group) const {
-    const GroupLog& log = groups_.at(group);
     RecoveredGroup r;
     r.group = group;
+    if (!groups_.contains(group)) return r;
+    const GroupLog& log = groups_.at(group);
     r.incarnation = log.incarnation;
     r.term = log.term;
     r.voted_for = log.voted_for;

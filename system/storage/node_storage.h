@@ -43,7 +43,7 @@ public:
         virtual void replace_snapshot(GroupId group) = 0;
         virtual void compact_log(GroupId group) = 0;
         virtual void fetch_missing_bodies(GroupId group) = 0;
-        // The loss cannot be repaired. Must not destroy the caller.
+        // The loss cannot be repaired, or the disk has failed. Must not destroy the caller.
         virtual void stop(const Error& error) = 0;
     };
 
@@ -87,7 +87,7 @@ public:
         reader_.entry(group, index, std::move(done));
     }
 
-    // Returns what recovery would find of the group's log now, without payloads.
+    // Returns what recovery would find of the group's log now, without payloads. It is empty until its first write has begun.
     RecoveredGroup log_of(GroupId group) const;
     // Entries of the log that are damaged here: index and term (0: not known), the first few of
     // them. Writing them again as they were heals the log (GroupChange::entries).
@@ -209,6 +209,7 @@ private:
         std::optional<Uuid> ended;  // the incarnation whose bodies may go
     };
     void on_batch_durable(const WalEnd& end) override;
+    void on_failed(const Error& error) override;
     void on_segment_begun(const WalEnd& end, Callback<void(Result<void>)> done) override;
     void on_bodies_failed(const Error& error) override;
     void on_durable(Result<void> done, std::vector<Marker> markers, Callback<void(Result<void>)> durable);

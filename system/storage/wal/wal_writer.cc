@@ -178,6 +178,7 @@ void WalWriter::fail_for_good(const Error& error) {
     in_flight_.clear();
     std::vector<Callback<void(Result<void>)>> queued = queue_.take(queue_.all().most).durable;
     std::move(queued.begin(), queued.end(), std::back_inserter(callbacks));
+    listener_.on_failed(error);
     for (auto& callback : callbacks) callback(fail(ErrorCode::io_failed, "the disk failed"));
 }
 

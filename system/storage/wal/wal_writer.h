@@ -32,6 +32,8 @@ public:
         virtual void on_batch_durable(const WalEnd& end) = 0;
         // Called before that for the first batch of a segment, which counts as durable only once `done` has run.
         virtual void on_segment_begun(const WalEnd& end, Callback<void(Result<void>)> done) = 0;
+        // Called once, before the callbacks of all writes. There may be none, as when a spare segment is prepared.
+        virtual void on_failed(const Error& error) = 0;
     };
 
     // The log goes on at `cursor`, in the current segment of segments(), which may be none yet.

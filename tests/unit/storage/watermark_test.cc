@@ -47,6 +47,23 @@ TEST_F(LostEnd, a_missing_spare_does_no_harm) {
     EXPECT_EQ(groups.at(0).entries.size(), 3U);
 }
 
+TEST_F(LostEnd, a_failed_sync_that_no_write_waits_for_stops_the_node) {
+    struct : NodeStorage::LossHandler {
+        void replace_snapshot(GroupId) override {}
+        void compact_log(GroupId) override {}
+        void fetch_missing_bodies(GroupId) override {}
+        void stop(const Error& error) override { stopped_by = error.code; }
+        ErrorCode stopped_by = ErrorCode::ok;
+    } handler;
+    node->watch_files(handler);
+    world.disk.fail_next_sync = true;
+    node->probe([] {});
+    world.run_for(Duration::seconds(1));
+    EXPECT_EQ(handler.stopped_by, ErrorCode::io_failed);
+}
+
+TEST_F(LostEnd, a_group_has_an_empty_log_before_its_first_write) { EXPECT_EQ(node->log_of(GroupId(77)).term, Term{}); }
+
 TEST_F(LostEnd, the_watermark_keeps_the_groups_that_committed_last) {
     for (uint32_t group = 1; group <= watermark_groups_max + 1; ++group) {
         node->note_committed({GroupId(group), LogIndex(group), Term(4)});
