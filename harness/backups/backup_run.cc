@@ -117,7 +117,9 @@ void BackupRun::work(sim::SimTime start, sim::SimTime end) {
 void BackupRun::back_up() {
     bed_.tell("backup", "begins");
     backup::CreateOptions options{.cutter = 1, .lead = Duration::milliseconds(prng_.chance(1, 4) ? 2000 : 500)};
-    if (prng_.chance(1, 2)) options.bytes_per_second = live_bytes() + 10'000;
+    // Hostile clients can leave megabytes in the catalogue.
+    if (prng_.chance(1, 2))
+        options.bytes_per_second = live_bytes() + (bed_.plan().attacks.empty() ? 10'000 : 1'000'000);
     if (prng_.chance(1, 2)) options.interval_ms = 3'600'000;
     options.on_setback = [this](const Error& why) {
         ++bed_.tallies()["backups.points_lost"];

@@ -207,8 +207,13 @@ class Layouts(SiteTest):
             site.quern("queue", "create", name)
             site.quern("send", name, "in " + name)
         data = site.nodes[0].folder / "data"
-        until(lambda: any(b"in queue-" in file.read_bytes() for file in data.glob("child-2/[wb]*/*.seg")),
-              "the second node holds a message")
+
+        def has_moved():
+            status = site.json("cluster", "status", check=False)
+            holders = [[replica["node"] for replica in group["replicas"]] for group in status["groups"]]
+            # A node's count includes the replicas that it has yet to erase.
+            return [2] in holders[1:] and status["nodes"][0]["replicas"] == sum(1 in nodes for nodes in holders)
+        until(has_moved, "only the second node holds one of the data groups")
         site.await_health()
         site.nodes[0].stop(signal.SIGTERM)
         self.assertEqual(salvage(site, data, data / "child-2").returncode, 0)
