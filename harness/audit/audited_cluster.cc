@@ -7,7 +7,8 @@ namespace quern::harness {
 AuditedCluster::AuditedCluster(sim::World& world, Verdict& verdict)
     : world_(world),
       verdict_(verdict),
-      rules_([this](const char* invariant, std::string text) { found(invariant, std::move(text)); }) {}
+      rules_([this](const char* invariant, std::string text) { found(invariant, std::move(text)); }),
+      decisions_([this](const char* invariant, std::string text) { found(invariant, std::move(text)); }) {}
 
 void AuditedCluster::watch(sim::Cluster& cluster) {
     cluster_ = &cluster;

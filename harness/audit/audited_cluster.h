@@ -9,17 +9,11 @@
 #include <vector>
 
 #include "harness/history/verdict.h"
+#include "harness/invariants/decision_rules.h"
 #include "harness/invariants/durable_log.h"
-#include "harness/invariants/raft_rules.h"
 #include "sim/cluster.h"
 
 namespace quern::harness {
-
-struct LogPosition {
-    Term term;
-    LogIndex index;
-    auto operator<=>(const LogPosition&) const = default;
-};
 
 // What the auditor remembers of a replica.
 struct ReplicaRecord {
@@ -69,6 +63,7 @@ public:
     // as holding everything, since nobody can tell any more.
     bool durable_on(NodeId node, GroupId group, LogIndex index, Term term, Look how);
 
+    DecisionRules& decisions() { return decisions_; }
     RaftRules& rules() { return rules_; }
     const RaftRules& rules() const { return rules_; }
     // Returns whether the entry at that position is committed.
@@ -82,6 +77,7 @@ private:
     Verdict& verdict_;
     sim::Cluster* cluster_ = nullptr;
     RaftRules rules_;
+    DecisionRules decisions_;
     std::map<std::pair<NodeId, GroupId>, ReplicaRecord> records_;
     std::vector<std::unique_ptr<DurableLog>> disks_;  // in the order of the machines
 };

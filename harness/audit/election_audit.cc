@@ -64,11 +64,8 @@ void ElectionAudit::check_pre_vote(NodeId self, const raft::Message& message) {
 }
 
 void ElectionAudit::check_vote(NodeId self, const raft::Message& message) {
-    Group& g = groups_[message.group];
-    const bool own = message.kind == raft::MessageKind::vote_request;
-    g.voters[{message.term, own ? self : message.to}].insert(self);
-    if (!own) return check_voter(self, message);
-    g.candidates[{message.term, self}] = {message.log_term, message.index};
+    if (message.kind != raft::MessageKind::vote_request) return check_voter(self, message);
+    groups_[message.group].candidates[{message.term, self}] = {message.log_term, message.index};
 }
 
 // R11: no node votes for a candidate that lacks a committed entry which the node itself acknowledged.
@@ -101,21 +98,6 @@ void ElectionAudit::check_damaged_voter(NodeId self, const raft::Message& messag
                                       "ended at {} (term {})",
                                       replica_name(self, message.group), message.to.value, candidate.index.value,
                                       candidate.term.value, had.index.value, had.term.value));
-}
-
-// R1: before a leader sends its first message, a majority of voters has voted for it. Each is counted once.
-void ElectionAudit::check_election(NodeId self, const raft::Message& message) {
-    const raft::Raft* raft = cluster_.core(self, message.group);
-    if (raft == nullptr || raft->term() != message.term) return;
-    const std::set<NodeId>& gave = groups_[message.group].voters[{message.term, self}];
-    for (const auto* voters : {&raft->configuration().voters, &raft->configuration().voters_old}) {
-        if (voters->size() < 2) continue;
-        const auto count =
-            std::count_if(voters->begin(), voters->end(), [&gave](NodeId id) { return gave.contains(id); });
-        if (static_cast<size_t>(count) > voters->size() / 2) continue;
-        cluster_.found("R1", fmt::format("{} leads term {} with the votes of {} out of {}",
-                                         replica_name(self, message.group), message.term.value, count, voters->size()));
-    }
 }
 
 }  // namespace quern::harness

@@ -1,4 +1,4 @@
-// Checks who stands for election and who votes for whom: a leader has a majority (R1), a term has a candidate (R8), and
+// Checks who stands for election and who votes for whom: a term has a candidate (R8), and
 // nobody helps to elect a leader that lacks what is committed (R11).
 #pragma once
 
@@ -23,15 +23,12 @@ public:
     void check_pre_vote(NodeId self, const raft::Message& message);
     // Checks a vote, which a candidate gives itself by asking for others.
     void check_vote(NodeId self, const raft::Message& message);
-    // Checks a leader that is seen for the first time in its term.
-    void check_election(NodeId self, const raft::Message& message);
 
 private:
     using Candidate = std::pair<Term, NodeId>;
     struct Group {
         std::set<Term> terms;       // for which somebody stood
         std::set<Candidate> asked;  // who may stand: they asked for pre-votes, or their leader told them to
-        std::map<Candidate, std::set<NodeId>> voters;
         std::map<Candidate, LogPosition> candidates;      // where their logs ended
         std::map<Candidate, LogPosition> pre_candidates;  // the farthest end that their logs had
     };

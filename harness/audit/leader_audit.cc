@@ -13,7 +13,6 @@ void LeaderAudit::check_leader(NodeId self, const raft::Message& message) {
         trace.line(fmt::format("s{}", self.value), "leader",
                    fmt::format("of group {} in term {}", message.group.value, message.term.value));
     }
-    if (fresh) elections_.check_election(self, message);
     const raft::Raft* raft = cluster_.core(self, message.group);
     if (raft == nullptr) return;
     ReplicaRecord& record = cluster_.record(self, message.group);

@@ -3,14 +3,12 @@
 #pragma once
 
 #include "harness/audit/audited_cluster.h"
-#include "harness/audit/election_audit.h"
 
 namespace quern::harness {
 
 class LeaderAudit {
 public:
-    // Both must outlive this object.
-    LeaderAudit(AuditedCluster& cluster, ElectionAudit& elections) : cluster_(cluster), elections_(elections) {}
+    explicit LeaderAudit(AuditedCluster& cluster) : cluster_(cluster) {}
 
     // Checks a message that only a leader may send.
     void check_leader(NodeId self, const raft::Message& message);
@@ -23,7 +21,6 @@ private:
     void check_commit_rule(NodeId self, const raft::Message& message, const raft::Raft& raft);
 
     AuditedCluster& cluster_;
-    ElectionAudit& elections_;
 };
 
 }  // namespace quern::harness

@@ -54,46 +54,18 @@ void MembershipAudit::check_append(NodeId self, const raft::Message& message) {
     if (groups_[message.group].committed.learners.empty()) return;
     const raft::Raft* raft = cluster_.core(self, message.group);
     if (raft == nullptr || raft->term() != message.term || message.entries.back().index <= message.commit) return;
-    if (!raft::contains(raft->configuration().learners, message.to)) return;
+    if (!raft::contains(cluster_.decisions().configuration({self, message.group}).learners, message.to)) return;
     cluster_.found("R25", fmt::format("{} sends entry {} to the learner s{}, and has committed {}",
                                       replica_name(self, message.group), message.entries.back().index.value,
                                       message.to.value, message.commit.value));
 }
 
-void MembershipAudit::check_order(NodeId self, GroupId group, const raft::Raft& raft) {
-    const LogIndex index = raft.configuration_index();
-    std::vector<NodeId> changed;
-    std::ranges::set_symmetric_difference(raft.configuration().voters, raft.configuration_at(index.prev()).voters,
-                                          std::back_inserter(changed));
-    const LogIndex commit = raft.status().commit;
-    const Term commit_term = raft.term_at(commit) == raft.term() ? raft.term() : Term{};
-    cluster_.rules().configuration({self, group}, raft.term(), {index, changed.size(), raft.configuration().joint()},
-                                   commit, commit_term);
-}
-
-void MembershipAudit::check_majorities(NodeId self, GroupId group, const raft::Raft& raft) {
-    std::vector<NodeId> heard{self};
-    for (const raft::PeerStatus& peer : raft.peers()) {
-        if (peer.active) heard.push_back(peer.id);
-    }
-    for (const std::vector<NodeId>* voters : {&raft.configuration().voters, &raft.configuration().voters_old}) {
-        const auto live = std::ranges::count_if(heard, [&](NodeId node) { return raft::contains(*voters, node); });
-        if (voters->empty() || static_cast<size_t>(live) > voters->size() / 2) continue;
-        cluster_.found("R25", fmt::format("{} proposes {} voters of whom {} answer", replica_name(self, group),
-                                          voters->size(), live));
-    }
-}
-
-void MembershipAudit::changes_members(NodeId self, GroupId group) {
-    const raft::Raft* raft = cluster_.core(self, group);
-    if (raft == nullptr) return;
-    check_order(self, group, *raft);
-    check_majorities(self, group, *raft);
-    if (!raft->configuration().joint()) return;
+void MembershipAudit::proposes(NodeId self, GroupId group, const raft::Configuration& members) {
+    if (!members.joint()) return;
     ++swaps_;
     const LogIndex needed = groups_[group].committed_at;
-    for (const NodeId voter : raft->configuration().voters) {
-        if (raft::contains(raft->configuration().voters_old, voter)) continue;
+    for (const NodeId voter : members.voters) {
+        if (raft::contains(members.voters_old, voter)) continue;
         if (cluster_.durable_on(voter, group, needed, Term{}, AuditedCluster::Look::thorough)) continue;
         cluster_.found("R25", fmt::format("{} makes s{} a voter, which does not hold entry {}",
                                           replica_name(self, group), voter.value, needed.value));

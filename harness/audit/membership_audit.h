@@ -1,6 +1,5 @@
 // Checks how replicas come and go: newcomers have no past (R23), a replica is erased only when its group has settled
 // without it (R24), and a learner gets only what is committed, and votes only once it holds the log (R25).
-// Members change one step at a time (R12), and only while those who decide on it answer (R25).
 #pragma once
 
 #include <map>
@@ -20,7 +19,8 @@ public:
     void recovered(NodeId self, GroupId group, const raft::Restored& restored);
     void restored(NodeId self, GroupId group, LogIndex index);
     void message_leaves(NodeId self, const raft::Message& message);
-    void changes_members(NodeId self, GroupId group);
+    // A leader has appended this configuration.
+    void proposes(NodeId self, GroupId group, const raft::Configuration& members);
     // Notes which groups have ended.
     void catalogue_applied(const metadata::Catalogue& catalogue);
     void erases(NodeId self, GroupId group, Term term);
@@ -41,8 +41,6 @@ private:
         Term erased_in;
         LogIndex erased_after;  // the group's latest configuration then
     };
-    void check_order(NodeId self, GroupId group, const raft::Raft& raft);
-    void check_majorities(NodeId self, GroupId group, const raft::Raft& raft);
     void check_append(NodeId self, const raft::Message& message);
 
     AuditedCluster& cluster_;

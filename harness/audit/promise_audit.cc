@@ -63,11 +63,9 @@ void PromiseAudit::check_against_leader(NodeId self, const raft::Message& messag
 // R9: a client hears of an entry only when a majority would still have it after a power cut of all nodes.
 void PromiseAudit::check_answer(NodeId self, GroupId group, LogIndex index) {
     ++promises_;
-    const raft::Raft* raft = cluster_.core(self, group);
-    if (raft == nullptr) return;
-    // The answer leaves while its entry is being applied, so the rules may not know the entry yet.
-    const Term known = cluster_.rules().term_at(group, index);
-    const Term term = known ? known : raft->term_at(index);
+    const LogTree& tree = cluster_.decisions().tree(group);
+    const LogPosition end = cluster_.decisions().end({self, group});
+    const Term term = tree.at(end, index).term;
     const auto count = [&](const std::vector<NodeId>& voters) {
         const auto durable = [&](Look how) {
             const auto holds = [&](NodeId node) { return cluster_.durable_on(node, group, index, term, how); };
@@ -78,13 +76,11 @@ void PromiseAudit::check_answer(NodeId self, GroupId group, LogIndex index) {
     };
     // The leader may have counted by any configuration from the entry's own on.
     std::vector<RaftRules::Voters> halves;
-    for (LogIndex at = std::max(index, raft->status().first.prev());; at = at.next()) {
-        const raft::Configuration& members = raft->configuration_at(at);
+    tree.any_configuration(end, index, [&](const raft::Configuration& members) {
         halves = {count(members.voters)};
         if (members.joint()) halves.push_back(count(members.voters_old));
-        const bool held = std::ranges::all_of(halves, [](const auto& half) { return half.durable > half.size / 2; });
-        if (held || at >= raft->configuration_index()) break;
-    }
+        return std::ranges::all_of(halves, [](const auto& half) { return half.durable > half.size / 2; });
+    });
     cluster_.rules().answer({self, group}, index, halves);
 }
 

@@ -5,11 +5,42 @@
 
 namespace quern::harness {
 
+namespace {
+
+class CoreView final : public DecisionRules::View {
+public:
+    CoreView(AuditedCluster& cluster, RaftRules::Who who, const raft::Raft& core)
+        : cluster_(cluster), who_(who), core_(core) {}
+
+    Term term_at(LogIndex index) const override { return core_.term_at(index); }
+    std::optional<raft::Configuration> configuration_in(LogIndex index) const override {
+        const raft::Entry entry = core_.entry_at(index);
+        if (entry.kind != raft::EntryKind::configuration) return std::nullopt;
+        return raft::decode_configuration(entry.payload.span()).value();
+    }
+    const raft::Configuration& believed_configuration(LogIndex index) const override {
+        return index == core_.status().last ? core_.configuration() : core_.configuration_at(index);
+    }
+    bool is_on_disk(LogPosition entry) const override {
+        return cluster_.durable_on(who_.node, who_.group, entry.index, entry.term, AuditedCluster::Look::thorough);
+    }
+    bool is_recent(Instant time) const override {
+        return cluster_.machine(who_.node).clock().now() <= time + cluster_.shape().election_timeout;
+    }
+
+private:
+    AuditedCluster& cluster_;
+    RaftRules::Who who_;
+    const raft::Raft& core_;
+};
+
+}  // namespace
+
 ReplicaAuditor::ReplicaAuditor(sim::World& world, Verdict& verdict, uint64_t deep_per_million)
     : cluster_(world, verdict),
       reads_([this](const char* invariant, std::string text) { cluster_.found(invariant, std::move(text)); }),
       elections_(cluster_),
-      leaders_(cluster_, elections_),
+      leaders_(cluster_),
       promises_(cluster_, deep_per_million),
       models_(cluster_, verdict),
       periodic_(cluster_, leaders_, promises_),
@@ -20,6 +51,7 @@ ReplicaAuditor::ReplicaAuditor(sim::World& world, Verdict& verdict, uint64_t dee
 void ReplicaAuditor::message_leaves(NodeId self, const raft::Message& message) {
     if (!cluster_.watching()) return;
     messages_.leaves(message);
+    cluster_.decisions().leaves(message);
     members_.message_leaves(self, message);
     elections_.check_term(self, message);
     promises_.check_kept(self, message.group);
@@ -57,6 +89,7 @@ void ReplicaAuditor::judge_message(NodeId self, const raft::Message& message) {
 void ReplicaAuditor::message_arrives(NodeId self, const raft::Message& message) {
     if (!cluster_.watching()) return;
     messages_.arrives(self, message);
+    cluster_.decisions().arrives(message, cluster_.machine(self).clock().now());
     if (message.kind != raft::MessageKind::heartbeat_response) return;
     reads_.answers({message.from, message.group}, self, message.term, message.context);
 }
@@ -111,6 +144,7 @@ void ReplicaAuditor::answers_applied(NodeId self, GroupId group, LogIndex index)
 void ReplicaAuditor::recovered(NodeId self, GroupId group, const raft::Restored& restored) {
     if (!cluster_.watching()) return;
     cluster_.record(self, group);
+    cluster_.decisions().starts({self, group}, restored.snapshot.configuration);
     promises_.check_recovery(self, group, restored);
     members_.recovered(self, group, restored);
 }
@@ -119,10 +153,19 @@ void ReplicaAuditor::erases(NodeId self, GroupId group, Term term) {
     if (!cluster_.watching()) return;
     members_.erases(self, group, term);
     bodies_.erased(self, group);
+    cluster_.decisions().erased({self, group});
 }
 
-void ReplicaAuditor::changes_members(NodeId self, GroupId group) {
-    if (cluster_.watching()) members_.changes_members(self, group);
+void ReplicaAuditor::stepped(NodeId self, GroupId group, const raft::Raft& core) {
+    if (!cluster_.watching()) return;
+    const raft::Status status = core.status();
+    const LogPosition end{core.term_at(status.last), status.last};
+    const CoreView view(cluster_, {self, group}, core);
+    if (status.role == raft::Role::leader && end > cluster_.decisions().end({self, group})) {
+        if (const auto members = view.configuration_in(end.index)) members_.proposes(self, group, *members);
+    }
+    cluster_.decisions().stepped({self, group}, {status.role, status.term, status.first.prev(), status.commit, end},
+                                 view);
 }
 
 void ReplicaAuditor::restored(NodeId self, GroupId group, LogIndex index, uint64_t rolling_hash) {
@@ -150,11 +193,10 @@ uint64_t ReplicaAuditor::read_begins(GroupId group) {
 
 void ReplicaAuditor::read_ends(NodeId self, GroupId group, uint64_t read, LogIndex index) {
     if (!cluster_.watching()) return;
-    const raft::Raft* raft = cluster_.core(self, group);
-    const raft::Configuration newest = raft != nullptr ? raft->configuration() : raft::Configuration{};
-    const bool changes = raft != nullptr && raft->configuration_index() > index && raft->status().first.prev() <= index;
-    reads_.ends({self, group}, read, index, cluster_.rules().term_at(group, index),
-                changes ? raft->configuration_at(index) : newest, newest);
+    DecisionRules& logs = cluster_.decisions();
+    const Term term = cluster_.rules().term_at(group, index);
+    reads_.ends({self, group}, read, index, term, logs.tree(group).configuration({term, index}).members,
+                logs.configuration({self, group}));
 }
 
 void ReplicaAuditor::activity(NodeId self, GroupId group, replica::Activity activity, bool on) {

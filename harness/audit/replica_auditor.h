@@ -1,8 +1,9 @@
 // Watches every storage node from the inside (replica/observer.h) and checks each of its actions at once against the
-// invariants of Raft and storage: R1–R11, R13–R17, R19, R20, R23–R25. It knows all nodes and their disks, and changes nothing.
+// invariants of Raft and storage: R1–R17, R19, R20, R23–R25. It knows all nodes and their disks, and changes nothing.
 //
 // It only passes on what it observes. Its parts do the checks:
 //   cluster     what all parts share                             audited_cluster.h
+//   decisions   whether each step has its quorum                 invariants/decision_rules.h
 //   elections   who stands, and who votes for whom               election_audit.h
 //   messages    whether what arrives is what left                message_audit.h
 //   links       which peers are taken for dead                   link_audit.h
@@ -17,6 +18,7 @@
 #pragma once
 
 #include "harness/audit/body_audit.h"
+#include "harness/audit/election_audit.h"
 #include "harness/audit/link_audit.h"
 #include "harness/audit/loss_ledger.h"
 #include "harness/audit/membership_audit.h"
@@ -45,6 +47,7 @@ public:
     void excuse_disks(Callback<bool(NodeId)> damaged) { bodies_.excuse(std::move(damaged)); }
     MessageAudit& messages() { return messages_; }
     const MembershipAudit& members() const { return members_; }
+    DecisionRules& decisions() { return cluster_.decisions(); }
     LossLedger& losses() { return losses_; }
     // Sets a callback for the activities that replicas begin and end.
     using ActivityWatch = Callback<void(NodeId, GroupId, replica::Activity, bool on)>;
@@ -75,7 +78,7 @@ private:
     void applied(NodeId self, GroupId group, const raft::Entry& entry, uint64_t rolling_hash) override;
     void recovered(NodeId self, GroupId group, const raft::Restored& restored) override;
     void erases(NodeId self, GroupId group, Term term) override;
-    void changes_members(NodeId self, GroupId group) override;
+    void stepped(NodeId self, GroupId group, const raft::Raft& core) override;
     void body_left_out(NodeId self, GroupId group, const BodyRef& body) override;
     void known_committed(NodeId self, GroupId group, LogIndex index, Term term) override;
     void restored(NodeId self, GroupId group, LogIndex index, uint64_t rolling_hash) override;

@@ -190,26 +190,6 @@ void RaftRules::identity(Who who, uint64_t disk) {
     r.disk = disk;
 }
 
-void RaftRules::configuration(Who who, Term term, Members members, LogIndex commit, Term commit_term) {
-    Group& g = groups_[who.group];
-    // That of an earlier term may have been overwritten. If it was not, the next rule covers it.
-    if (std::exchange(g.configuration_term, term) == term && g.configuration > commit &&
-        g.configuration < members.index) {
-        found("R12", fmt::format("{} appends a configuration at {} while that at {} is not committed",
-                                 replica_name(who), members.index.value, g.configuration.value));
-    }
-    if (commit_term != term) {
-        found("R12", fmt::format("{} appends a configuration in term {} before it committed an entry of "
-                                 "that term",
-                                 replica_name(who), term.value));
-    }
-    if (!members.joint && members.changed > 1) {
-        found("R12", fmt::format("{} changes {} voters at once without a joint configuration", replica_name(who),
-                                 members.changed));
-    }
-    g.configuration = members.index;
-}
-
 LogIndex RaftRules::last(GroupId group) const {
     const auto found = groups_.find(group);
     return found == groups_.end() ? LogIndex{} : LogIndex(found->second.entries.size());

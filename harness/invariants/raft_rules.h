@@ -1,4 +1,4 @@
-// The rules of Raft and storage (R1–R12, R14–R16 of docs/testing/invariants.md; R13 is in read_rules.h). They judge records of
+// The rules of Raft and storage (R1–R11, R14–R16 of docs/testing/invariants.md; R13 is in read_rules.h). They judge records of
 // what servers did, which the auditor of a simulated run or a test provides, and know all servers at once.
 //
 // Which rule a differing entry breaks depends on the difference. Another term at an index that others have applied:
@@ -42,11 +42,6 @@ public:
         size_t size = 0;     // of the configuration, or of its old half
         size_t durable = 0;  // how many of them have the entry on their disk
     };
-    struct Members {
-        LogIndex index;      // of the entry that holds them
-        size_t changed = 0;  // how many voters came or went since the configuration before
-        bool joint = false;
-    };
 
     // A replica's process was started again. What it has applied counts from its snapshot.
     void restarted(Who who);
@@ -74,8 +69,6 @@ public:
     void recovered(Who who, LogIndex snapshot, LogIndex first, LogIndex last, LogIndex durable);
     // Checks R11: a server keeps its promises on one disk. `disk` is a number that a wiped disk loses.
     void identity(Who who, uint64_t disk);
-    // Checks R12: a leader appends a configuration, and knows that entries up to `commit` are committed.
-    void configuration(Who who, Term term, Members members, LogIndex commit, Term commit_term);
 
     // These describe the committed log, as far as any server has applied it.
     LogIndex last(GroupId group) const;
@@ -101,8 +94,6 @@ private:
         std::vector<Payload> payloads;
         std::map<std::pair<LogIndex, Term>, uint64_t> other_payloads;
         std::map<Term, NodeId> leaders;
-        LogIndex configuration;  // the latest that was appended
-        Term configuration_term;
     };
     struct Replica {
         LogIndex applied;

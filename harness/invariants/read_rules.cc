@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "harness/invariants/log_tree.h"
+
 namespace quern::harness {
 
 void ReadRules::asks(Who leader, Term term, uint64_t context) {
@@ -30,11 +32,7 @@ bool ReadRules::confirmed_by(const Rounds& rounds, const raft::Configuration& me
         const auto left = rounds.left.find(answered->second);
         return left != rounds.left.end() && left->second > began;
     };
-    for (const auto* voters : {&members.voters, &members.voters_old}) {
-        const auto count = std::count_if(voters->begin(), voters->end(), has);
-        if (!voters->empty() && static_cast<size_t>(count) <= voters->size() / 2) return false;
-    }
-    return true;
+    return has_quorum(members, has);
 }
 
 void ReadRules::ends(Who who, uint64_t read, LogIndex index, Term term, const raft::Configuration& applied,

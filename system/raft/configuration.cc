@@ -39,7 +39,10 @@ void ConfigurationHistory::append(LogIndex index, Configuration configuration) {
 
 void ConfigurationHistory::truncate(LogIndex from) {
     QUERN_ASSERT(from > changes_.front().index);
-    while (changes_.back().index >= from) changes_.pop_back();
+    while (changes_.back().index >= from) {
+        if (PLANTED(truncated_configuration_stays)) changes_[changes_.size() - 2].configuration = latest();
+        changes_.pop_back();
+    }
 }
 
 void ConfigurationHistory::compact(LogIndex base) {
@@ -48,6 +51,7 @@ void ConfigurationHistory::compact(LogIndex base) {
 }
 
 void ConfigurationHistory::reset(LogIndex base, Configuration configuration) {
+    if (PLANTED(snapshot_keeps_old_members) && !latest().voters.empty()) configuration = latest();
     changes_.clear();
     changes_.push_back({base, std::move(configuration)});
 }
@@ -66,7 +70,8 @@ Result<LogIndex> Raft::propose_configuration(Configuration target, Instant now) 
     if (!own_term_committed() || configurations_.latest_index() > commit_ || configuration().joint()) {
         return fail(ErrorCode::unavailable, "another membership change is in progress");
     }
-    if (target.voters != configuration().voters) target.voters_old = configuration().voters;
+    if (target.voters != configuration().voters && !PLANTED(joint_step_skipped))
+        target.voters_old = configuration().voters;
     if (!majority_answers(target) && !PLANTED(change_without_majority)) {
         note_activity();  // a sleeping group has asked nobody
         return fail(ErrorCode::unavailable, "no majority of the old or of the new voters answers");

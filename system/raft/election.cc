@@ -12,6 +12,7 @@ bool Raft::is_electable() const {
     if (contradicted_) return false;
     if (recovering_ && !PLANTED(damaged_replica_campaigns)) return false;
     if (is_voter(configuration(), options_.self)) return true;
+    if (PLANTED(learner_campaigns) && contains(configuration().learners, options_.self)) return true;
     return configurations_.latest_index() > commit_ && configurations_.voter_since(commit_, options_.self);
 }
 

@@ -96,10 +96,16 @@ void Raft::on_heartbeat_response(const Message& response) {
 // itself only for what its own disk holds.
 void Raft::maybe_commit() {
     LogIndex index{quorum_value(configuration(), [this](NodeId id) -> uint64_t {
+        if (PLANTED(commit_ignores_old_voters) && !contains(configuration().voters, id)) return log_.last().value;
+        if (PLANTED(commit_ignores_new_voters) && configuration().joint() && !contains(configuration().voters_old, id))
+            return log_.last().value;
         if (const Progress* peer = find_peer(id)) return peer->match.value;
         if (id != options_.self || PLANTED(commit_waits_for_all)) return 0;
         return (PLANTED(leader_counts_unsynced) ? log_.last() : persisted_).value;
     })};
+    if (PLANTED(joint_waits_for_all) && configuration().joint()) {
+        for (const Progress& peer : peers_) index = peer.learner ? index : std::min(index, peer.match);
+    }
     if (index <= commit_) return;
     if (log_.term_at(index) != hard_.term && !PLANTED(commit_of_old_term)) return;
     commit_as_leader(index);
@@ -115,7 +121,8 @@ void Raft::commit_as_leader(LogIndex index) {
     if (!configuration().learners.empty()) appends_due_ = true;
     if (!own_term_committed()) return;
     if (reads_.waits_for_round()) start_read_round();
-    if (configurations_.latest_index() <= commit_) configuration_committed();
+    if (configurations_.latest_index() <= commit_ || (PLANTED(joint_left_early) && configuration().joint()))
+        configuration_committed();
 }
 
 // Puts the quorum check off once if we come to it late: we have not read yet what the peers sent meanwhile. Followers

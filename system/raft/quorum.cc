@@ -70,6 +70,7 @@ void VoteTally::record(NodeId from, bool granted) {
 }
 
 VoteResult VoteTally::result(const Configuration& configuration) const {
+    if (PLANTED(election_ignores_old_voters) && configuration.joint()) return result({configuration.voters, {}, {}});
     if (PLANTED(votes_counted_not_voters) && granted_.size() > configuration.voters.size() / 2) return VoteResult::won;
     // A majority granted; else a majority at least has not refused; else lost.
     auto granted = [this](NodeId id) -> uint64_t { return has(granted_, id) ? 1 : 0; };

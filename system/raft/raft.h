@@ -246,6 +246,7 @@ public:
     // The configuration in force at `index`, from the snapshot's index on.
     const Configuration& configuration_at(LogIndex index) const;
     Term term_at(LogIndex index) const { return log_.term_at(index); }  // 0 outside [first-1, last]
+    Entry entry_at(LogIndex index) const { return log_.entry(index); }  // a command may lack its payload
     size_t cached_bytes() const { return log_.cached_bytes(); }
 
     // Asserts what must hold now, and against the state at the previous call (R2, R6, R8, R12).

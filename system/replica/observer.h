@@ -42,8 +42,9 @@ public:
     virtual void recovered(NodeId /*self*/, GroupId /*group*/, const raft::Restored& /*restored*/) {}
     // Reports that the replica is about to be erased. Its term is to stay.
     virtual void erases(NodeId /*self*/, GroupId /*group*/, Term /*term*/) {}
-    // Reports that a leader has appended a configuration of its own choice.
-    virtual void changes_members(NodeId /*self*/, GroupId /*group*/) {}
+    // Reports that the replica's Raft core may have changed. At least one call follows each input that changes its log,
+    // term or commit index, before the next input.
+    virtual void stepped(NodeId /*self*/, GroupId /*group*/, const raft::Raft& /*core*/) {}
     // Reports that the entries up to `index` are committed, since a peer had a snapshot of them.
     virtual void known_committed(NodeId /*self*/, GroupId /*group*/, LogIndex /*index*/, Term /*term*/) {}
     // Reports that a snapshot replaced the state machine's state.

@@ -426,6 +426,24 @@
       "a learner is sent entries that are not committed") \
     X(change_without_majority, "raft", \
       "a configuration is proposed whose voters do not answer") \
+    X(commit_ignores_old_voters, "raft", \
+      "a joint configuration commits with its new voters alone") \
+    X(commit_ignores_new_voters, "raft", \
+      "a joint configuration commits with its old voters alone") \
+    X(election_ignores_old_voters, "raft", \
+      "a joint configuration elects with its new voters alone") \
+    X(joint_step_skipped, "raft", \
+      "voters are replaced without a joint configuration") \
+    X(joint_left_early, "raft", \
+      "a leader leaves a joint configuration before that is committed") \
+    X(truncated_configuration_stays, "raft", \
+      "a configuration stays in force after its entry was truncated") \
+    X(snapshot_keeps_old_members, "raft", \
+      "a replica keeps its own configuration when it installs a snapshot") \
+    X(learner_campaigns, "raft", \
+      "a learner runs for election") \
+    X(joint_waits_for_all, "raft", \
+      "a joint configuration commits only what every voter has") \
     X(newcomer_founds, "replica", \
       "a node that a group moves to starts as one of its founders") \
     X(erased_vote_forgotten, "replica", \

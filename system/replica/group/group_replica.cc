@@ -103,6 +103,8 @@ void GroupReplica::note_restored() {
 }
 
 void GroupReplica::mark_dirty() {
+    if (ReplicaObserver* observer = host_.observer(); observer != nullptr && raft_)
+        observer->stepped(host_.self(), group(), *raft_);
     if (dirty_) return;
     dirty_ = true;
     host_.mark_dirty(*this);
@@ -141,10 +143,9 @@ Result<GroupReplica::Position> GroupReplica::propose(Buffer payload) {
 }
 
 Result<void> GroupReplica::propose_configuration(raft::Configuration configuration) {
-    mark_dirty();
     Result<LogIndex> index = raft_->propose_configuration(std::move(configuration), now());
+    mark_dirty();
     if (!index) return fail(std::move(index.error()));
-    if (ReplicaObserver* observer = host_.observer()) observer->changes_members(host_.self(), group());
     return {};
 }
 

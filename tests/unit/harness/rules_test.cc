@@ -222,21 +222,6 @@ TEST(RaftRules, who_lost_its_disk_is_somebody_else) {
     EXPECT_TRUE(t.only("R11"));
 }
 
-TEST(RaftRules, one_change_of_members_at_a_time) {
-    RaftRulesTest t;
-    t.rules.configuration(t.who(1), Term(2), {LogIndex(5), 1, false}, LogIndex(4), Term(2));
-    t.rules.configuration(t.who(1), Term(2), {LogIndex(8), 2, true}, LogIndex(7), Term(2));
-    EXPECT_TRUE(t.good());
-    t.rules.configuration(t.who(1), Term(2), {LogIndex(9), 1, false}, LogIndex(7), Term(2));
-    EXPECT_TRUE(t.only("R12"));
-    RaftRulesTest early;
-    early.rules.configuration(t.who(1), Term(3), {LogIndex(5), 1, false}, LogIndex(4), Term(2));
-    EXPECT_TRUE(early.only("R12"));
-    RaftRulesTest two;
-    two.rules.configuration(t.who(1), Term(2), {LogIndex(5), 2, false}, LogIndex(4), Term(2));
-    EXPECT_TRUE(two.only("R12"));
-}
-
 TEST(RaftRules, a_snapshot_is_the_state_at_its_index) {
     RaftRulesTest t;
     t.apply(1, 1, 1);
