@@ -44,7 +44,7 @@ bool holds_nothing(const QueueJournal& journal, const QueueJournal::State& state
 // True if a status can have reported these counts. Partitions are asked one after the other, and one that was being
 // added or removed may count as empty. Bytes and late deletes have too many possible sums, so only their range is
 // checked.
-bool may_have_counts(const std::vector<const QueueJournal*>& partitions, const Operation& op, bool is_being_deleted) {
+bool may_have_counts(const std::vector<const QueueJournal*>& partitions, const Operation& op) {
     const LiveCounts reported{op.counters.ready, op.counters.delayed, op.counters.leased};
     std::set<LiveCounts> sums{LiveCounts{}};
     SumRange bytes;
@@ -53,7 +53,7 @@ bool may_have_counts(const std::vector<const QueueJournal*>& partitions, const O
         const bool is_first = journal == partitions.front();
         const auto states = states_during(*journal, during(op));
         std::set<LiveCounts> own;
-        if (!is_first && (is_being_deleted || states.empty() || states.front().at_ns >= op.invoked_ns)) own.emplace();
+        if (!is_first && (states.empty() || states.front().at_ns >= op.invoked_ns)) own.emplace();
         std::vector<queue::Counters> counters(own.size());
         for (const QueueJournal::State& state : states) {
             if (!state.open && (is_first || !holds_nothing(*journal, state))) continue;
@@ -196,11 +196,8 @@ void EffectCheck::check_attributes(const QueueAttributes& attributes, const Oper
 }
 
 void EffectCheck::check_status(const Operation& op) const {
-    // The catalogue deletes a partition before its group does, and clients skip it from then on.
-    const bool is_being_deleted = index_.may_happen(story_.deletions, during(op));
     const bool good = std::ranges::any_of(incarnations_, [&](const auto& incarnation) {
-        return (op.is_sqs() || incarnation.first == op.at.queue) &&
-               may_have_counts(incarnation.second, op, is_being_deleted);
+        return (op.is_sqs() || incarnation.first == op.at.queue) && may_have_counts(incarnation.second, op);
     });
     if (!good) report("Q14", "the queue had these counts at no time during the call", op);
 }
@@ -210,8 +207,7 @@ void EffectCheck::check_purge(const Operation& op) const {
     for (const auto& [first, journals] : incarnations_) {
         const auto purges = applied_during(journals.front()->purges, during(op));
         if (purges.empty() || (!op.is_sqs() && first != op.at.queue)) continue;
-        if (!std::ranges::all_of(journals, [&op](const QueueJournal* one) { return was_emptied(*one, op); }) &&
-            !index_.may_happen(story_.deletions, during(op))) {
+        if (!std::ranges::all_of(journals, [&op](const QueueJournal* one) { return was_emptied(*one, op); })) {
             wrong = "an acknowledged purge has missed a partition";
             continue;
         }

@@ -241,11 +241,7 @@ void EffectCheck::check_receipt(const Operation& op, const ReceiptUse& use) {
     // The receipts of a deleted queue or a removed partition are invalid.
     const auto states = states_during(*own->journal, during(op));
     const bool closed = !std::ranges::all_of(states, &QueueJournal::State::open);
-    // The catalogue deletes a partition before its group does. A client then takes the receipts to the first partition,
-    // whose leader refuses them without a log entry.
-    const bool is_further = own->journal->name && own->journal->name->first != own->journal->id;
-    const bool deleted = is_further && index_.may_happen(story_.deletions, during(op));
-    if (use.result == ErrorCode::receipt_invalid && (closed || deleted)) return;
+    if (use.result == ErrorCode::receipt_invalid && closed) return;
     report("Q32", fmt::format("no log gave {} the result {} during the call", which(), error_name(use.result)), op);
 }
 

@@ -369,7 +369,7 @@ bool Call::take_parts(wire::Response& response) {
     const bool closing = stores && !outcome_.in_doubt() && told->parts.is_closing(response.queue);
     // Another attempt of an SDK's send may have gone to a partition that this one has not asked yet.
     const bool must_ask_others = stores && request_.token.sdk_call;
-    if (!needs_one_part || closing || must_ask_others) {
+    if (!needs_one_part || closing || must_ask_others || request_.parts_known == outdated_list) {
         response.error.outcome = outcome_.honest(Outcome::not_applied);
         response.error.detail = closing ? "the partition is closing" : "the queue's partitions have changed";
         if (outcome_.in_doubt()) response.error.detail += ", and the request may have been applied before that";

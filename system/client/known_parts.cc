@@ -24,12 +24,6 @@ void QueueParts::learn(const wire::PartsResponse& told) {
     desk_.parts_changed();
 }
 
-void QueueParts::lose(QueueId part) {
-    QUERN_ASSERT(part != id_);
-    std::erase_if(known_.parts.all, [part](const metadata::Parts::Part& one) { return one.id == part; });
-    desk_.parts_changed();
-}
-
 bool QueueParts::is_avoided(QueueId part, Instant now) const {
     const auto found = avoided_.find(part);
     return found != avoided_.end() && now < found->second;

@@ -19,8 +19,6 @@ public:
     ReceiveDesk& desk() { return desk_; }
 
     void learn(const wire::PartsResponse& told);
-    // Notes that a part other than the first does not exist any more.
-    void lose(QueueId part);
     // Notes that the group of the first part has answered a request with this version of the parts, or that no balancer
     // can still use a list that lacks one of them.
     void confirm(CatalogueVersion version) { confirmed_ = std::max(confirmed_, version); }

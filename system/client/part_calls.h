@@ -18,6 +18,9 @@ struct Asked {
     bool in_doubt = false;  // a receive has come back empty, but another attempt of it may have leased messages
 };
 
+// No list of partitions has this version. So a request with it is never applied, and gets the current list.
+constexpr CatalogueVersion outdated_list{1};
+
 class PartedCall;
 
 class PartCalls {

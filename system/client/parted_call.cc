@@ -5,6 +5,8 @@
 
 namespace quern::client {
 
+constexpr const char* kept_changing = "the queue's partitions kept changing, or did not all answer in time";
+
 PartedCall::PartedCall(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue, Asked asked)
     : calls_(calls), queue_(std::move(queue)), asked_(std::move(asked)), id_(id) {
     timeout_ = asked_.options.timeout > Duration::zero() ? asked_.options.timeout : calls.options().request_timeout;
@@ -54,7 +56,12 @@ void PartedCall::answered(QueueId part, Result<wire::Response> result) {
     const bool gone = error.code == ErrorCode::queue_does_not_exist;
     const bool did_nothing = error.outcome == Outcome::not_applied || looks_up_;
     const bool not_there = error.code == (looks_up_ ? ErrorCode::not_found : ErrorCode::already_exists);
-    if (gone && part != queue_->id()) queue_->lose(part);
+    if (gone && did_nothing && part != queue_->id() && queue_->parts().find(part) != nullptr) {
+        if (!PLANTED(refusal_hides_partition)) return ask_for_list(part);
+        std::erase(const_cast<metadata::Parts&>(queue_->parts()).all,
+                   metadata::Parts::Part(*queue_->parts().find(part)));
+        queue_->desk().parts_changed();
+    }
     if (error.code == ErrorCode::ok) {
         has_changed_something_ = wire::mutates(asked_.request.operation);
         if (!took(part, std::move(*result))) return;
@@ -66,11 +73,7 @@ void PartedCall::answered(QueueId part, Result<wire::Response> result) {
         return calls.call_by_name(id_, std::move(asked_));
     } else if (did_nothing && ((gone && part != queue_->id()) || error.code == ErrorCode::parts_changed || not_there)) {
         lost(part);
-        if (now() >= deadline_) {
-            Error late(ErrorCode::unavailable, "the queue's partitions kept changing, or did not all answer in time");
-            if (asked_.options.repeats) late.outcome = Outcome::unknown;
-            return finish(fail(std::move(late)));
-        }
+        if (now() >= deadline_) return give_up(kept_changing);
     } else if (PLANTED(doubt_tries_another_part) && !did_nothing && now() < deadline_) {
         lost(part);
     } else {
@@ -79,6 +82,31 @@ void PartedCall::answered(QueueId part, Result<wire::Response> result) {
         return failed(part, std::move(result));
     }
     go_on();
+}
+
+// A partition also "does not exist" if the request is refused to another account, or the whole queue is deleted. Only a
+// newer list shows that it was removed. The call's own request asks for that, since the user may be allowed no other.
+void PartedCall::ask_for_list(QueueId missing) {
+    Asked asked{asked_.request, asked_.contents, {}, {time_left(), asked_.options.endpoint}};
+    asked.request.queue = queue_->id();
+    asked.request.parts_known = outdated_list;
+    if (auto* receive = std::get_if<wire::ReceiveRequest>(&asked.request.operation)) receive->wait_ms = 0;
+    asked.done = guard_.wrap([this, missing](Result<wire::Response> result) {
+        part_call_ = 0;
+        Error& error = result ? result->error : result.error();
+        if (error.code == ErrorCode::ok) return void(misunderstood());
+        const bool is_refused = error.code == ErrorCode::queue_does_not_exist || error.code == ErrorCode::access_denied;
+        error.outcome = asked_.options.repeats && !is_refused ? Outcome::unknown : Outcome::not_applied;
+        if (error.code == ErrorCode::queue_does_not_exist) return answered(queue_->id(), std::move(result));
+        if (error.code != ErrorCode::parts_changed) return finish(std::move(result));
+        const bool is_listed = queue_->parts().find(missing) != nullptr;
+        const Duration pause = is_listed ? calls_.env().tuning.call_backoff_max : Duration::zero();
+        list_timer_.start(std::min(deadline_, now() + pause), [this, missing, is_listed] {
+            is_listed ? unanswered(missing) : lost(missing);
+            now() < deadline_ ? go_on() : give_up(kept_changing);
+        });
+    });
+    part_call_ = calls_.call_part(std::move(asked));
 }
 
 void PartedCall::pass_over(QueueId part) {
@@ -90,8 +118,8 @@ void PartedCall::pass_over(QueueId part) {
 
 Instant PartedCall::next_try() const { return std::min(deadline_, now() + calls_.env().tuning.avoided_part_time); }
 
-void PartedCall::give_up() {
-    Error error(ErrorCode::unavailable, "no partition could serve the request in time: a group has no leader");
+void PartedCall::give_up(const char* why) {
+    Error error(ErrorCode::unavailable, why);
     finish(fail(std::move(error).with_outcome(asked_.options.repeats ? Outcome::unknown : Outcome::not_applied)));
 }
 

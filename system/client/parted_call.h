@@ -37,11 +37,13 @@ protected:
     // Returns when partitions without a leader are tried again, or else the deadline.
     Instant next_try() const;
     // Ends the call, which has reached its deadline without a partition that could serve it.
-    void give_up();
+    void give_up(const char* why = "no partition could serve the request in time: a group has no leader");
     // Takes the answer of a part. Returns false if this has ended the call.
     virtual bool took(QueueId part, wire::Response response) = 0;
     // Notes that the part has done nothing, since it is gone or closes, or leaves an SDK call to another part.
     virtual void lost(QueueId) {}
+    // Notes that the partition has done nothing, and has to be asked again.
+    virtual void unanswered(QueueId) {}
     virtual void failed(QueueId, Result<wire::Response> result) { finish(std::move(result)); }
     // Takes the time that has passed out of the request, which is about to begin anew.
     virtual void shorten(wire::Request&) const {}
@@ -59,6 +61,7 @@ protected:
 
 private:
     void start_part_call(QueueId part, wire::Operation operation, ClusterTime expires, Duration patience);
+    void ask_for_list(QueueId missing);
     void pass_over(QueueId part);
     void answered(QueueId part, Result<wire::Response> result);
     Duration time_left() const { return std::clamp(deadline_ - now(), Duration::milliseconds(1), timeout_); }
@@ -68,6 +71,7 @@ private:
     bool looks_up_ = false;  // that call
     bool is_offer_ = false;
     CatalogueVersion confirms_if_leaderless_;
+    OwnedTimer list_timer_{calls_.env().timers};
     LifeGuard guard_;
 };
 

@@ -82,6 +82,7 @@ private:
         confirms_ = {};
         leaderless_.insert(part);
     }
+    void unanswered(QueueId part) override { fenced_.erase(part); }
     void lost(QueueId) override {
         is_diverted_ = is_diverted_ || !confirms_;
         queue_->confirm(std::exchange(confirms_, {}));

@@ -83,6 +83,11 @@ private:
         return true;
     }
     void lost(QueueId) override { tell_desk(ReceiveDesk::Yield::less); }
+    void unanswered(QueueId part) override {
+        tell_desk(ReceiveDesk::Yield::refused);
+        looked_up_.erase(part);
+        swept_.erase(part);
+    }
     void leaderless(QueueId) override {
         tell_desk(ReceiveDesk::Yield::refused);
         missed_one_ = missed_one_ || !swept_.empty();

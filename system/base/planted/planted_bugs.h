@@ -444,6 +444,8 @@
       "a learner runs for election") \
     X(joint_waits_for_all, "raft", \
       "a joint configuration commits only what every voter has") \
+    X(refusal_hides_partition, "client", \
+      "a client forgets a partition at which a request was refused") \
     X(newcomer_founds, "replica", \
       "a node that a group moves to starts as one of its founders") \
     X(erased_vote_forgotten, "replica", \

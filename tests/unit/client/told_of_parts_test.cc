@@ -9,6 +9,7 @@ namespace {
 struct ToldOfParts : testing::Test {
     using Seen = FakeBalancer::Seen;
     void serve(const Seen& seen) {
+        if (is_deleted) return balancer.answer_error(seen, Error(ErrorCode::queue_does_not_exist));
         if (script && seen.request.parts_known == parts.version && script(seen)) return;
         if (std::exchange(drops, false)) return w.later({}, [this] { balancer.drop_connections(); });
         if (seen.request.parts_known == parts.version) {
@@ -31,12 +32,12 @@ struct ToldOfParts : testing::Test {
         parts = {CatalogueVersion(11), {{QueueId(5)}, {QueueId(9)}}};
         return true;
     }
-    wire::Response call(wire::Operation operation) {
+    wire::Response call(wire::Operation operation, const CallOptions& how = {}) {
         wire::Request request;
         request.queue_name = "q";
         request.operation = std::move(operation);
         Answer<wire::Response> answer;
-        client.call(std::move(request), answer.callback());
+        client.call(std::move(request), answer.callback(), how);
         EXPECT_TRUE(w.wait([&] { return answer.done(); }));
         wire::Response response = answer.result.value().value_or(wire::Response{});
         if (!*answer.result) response.error = answer.error();
@@ -45,6 +46,7 @@ struct ToldOfParts : testing::Test {
     static wire::SendRequest one() { return {{queue::SendEntry{as_bytes(std::string_view("x")), 1}}}; }
 
     std::function<bool(const Seen&)> script;  // for requests that know the parts; returns true if it has dealt with one
+    bool is_deleted = false;
     ClientWorld w;
     FakeBalancer balancer{w.b1, [this](FakeBalancer&, const FakeBalancer::Seen& seen) { serve(seen); }};
     Client client{w.host.env(), w.options()};
@@ -101,6 +103,35 @@ TEST_F(ToldOfParts, a_refusal_after_an_empty_retry_has_an_unknown_outcome) {
     EXPECT_EQ(outcome(), Outcome::unknown) << "retried by the client";
     of_balancer = Outcome::unknown;
     EXPECT_EQ(outcome(), Outcome::unknown) << "retried by the balancer";
+}
+
+TEST_F(ToldOfParts, a_partition_is_forgotten_only_on_a_newer_list) {
+    int refusals = 2;
+    bool removes = false;
+    script = [&](const Seen& seen) {
+        if (seen.request.queue == QueueId(9) && (removes || refusals-- > 0)) {
+            balancer.answer_error(seen, Error(ErrorCode::queue_does_not_exist));
+            if (removes) parts = {parts.version.next(), {{QueueId(5)}}};
+        } else {
+            balancer.answer_body(seen, wire::PurgeResponse{1}, seen.request.queue);
+        }
+        return true;
+    };
+    const auto purged = [this] { return std::get<wire::PurgeResponse>(call(wire::PurgeRequest{}).body).purged; };
+    EXPECT_EQ(purged(), 2U);
+    EXPECT_EQ(purged(), 2U);
+    removes = true;
+    EXPECT_EQ(purged(), 1U);
+}
+
+TEST_F(ToldOfParts, a_retry_learns_that_the_queue_was_deleted_between_two_partitions) {
+    script = [&](const Seen& seen) {
+        balancer.answer_body(seen, wire::PeekResponse{}, seen.request.queue);
+        return is_deleted = true;
+    };
+    const Error error = call(wire::PeekRequest{}, {.repeats = true}).error;
+    EXPECT_EQ(error.code, ErrorCode::queue_does_not_exist);
+    EXPECT_EQ(error.outcome, Outcome::not_applied);
 }
 
 TEST_F(ToldOfParts, a_send_in_doubt_does_not_begin_anew_by_name) {

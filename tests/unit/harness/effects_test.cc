@@ -280,8 +280,8 @@ TEST(ReceiptEffects, each_result_and_visibility_is_that_of_the_log) {
     EXPECT_EQ(h.violated(), "Q32 Q13");
 }
 
-TEST(ReceiptEffects, a_receipt_of_a_further_partition_is_invalid_once_the_deletion_has_begun) {
-    for (const auto& [queue, deleted_at, expected] : {std::tuple{9, 25, ""}, {9, 40, "Q32"}, {7, 25, "Q32"}}) {
+TEST(ReceiptEffects, a_receipt_of_a_further_partition_is_not_called_invalid_during_a_deletion) {
+    for (const auto& [queue, deleted_at, expected] : {std::tuple{9, 25, "Q32"}, {9, 40, "Q32"}, {7, 25, "Q32"}}) {
         LoggedHistory h;
         h.open(2, 9);
         ReceiptUse& use = LoggedHistory::over_sqs(h.remove(30, 1, 1)).receipts[0];
@@ -322,8 +322,8 @@ TEST(StatusEffects, counts_are_sums_of_what_the_partitions_had_during_the_call) 
     }
 }
 
-TEST(StatusEffects, a_status_or_purge_may_skip_a_partition_once_the_deletion_has_begun) {
-    for (const auto& [deleted_at, expected] : {std::pair{25, ""}, {40, "Q14 Q17"}}) {
+TEST(StatusEffects, a_status_or_purge_skips_no_partition_during_a_deletion) {
+    for (const auto& [deleted_at, expected] : {std::pair{25, "Q14 Q17"}, {40, "Q14 Q17"}}) {
         LoggedHistory h;
         h.open(2, 9);
         h.log_send(11, "a", 1, 9);
