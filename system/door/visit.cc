@@ -346,9 +346,9 @@ void Visit::take(sqs::Exchange::Step step) {
     if (work_->polls && draining_) return refuse(stopping());
     if (work_->polls && connection_.input_closed()) return connection_.end();
     client::CallOptions options;
-    // A change that expects a version does no harm if it comes twice, and its next attempt may be another change.
+    // The attempts of an edit differ. Below evidence_level the catalogue would refuse them under one token.
     const auto* set = std::get_if<wire::SetAttributesRequest>(&request.operation);
-    if (set == nullptr || !set->expected) {
+    if (set == nullptr || !set->expected || (work_->attempt.id() != 0 && !PLANTED(permission_changed_twice))) {
         options.session = work_->invocation.session;
         options.repeats = work_->invocation.repeats;
         options.sdk_call = work_->invocation.is_kept_apart;

@@ -33,26 +33,35 @@ public:
         const Checked<std::string> document = adds_ ? with_permission(before, permission_, caller_.arn_of(queue_))
                                                     : without_permission(before, permission_.label);
         if (!document && caller_.retries && is_done(before)) return Done{};
-        if (!document) return document.error();
+        if (!document) return refuse_unless_applied(document.error());
         // A policy from a lower level keeps its meaning, so that its conditional statements do not come into force.
         Caller reader = caller_;
         if (!says_what_holds(*status->record.policies, reader)) reader.level = lossless_level - 1;
         if (!says_what_holds(*status->record.policies, reader)) {
-            return Fault{
-                FaultKind::invalid_attribute_value,
-                "The text of the queue's policy differs from what is enforced. Do not trust it; write a new one."};
+            return refuse_unless_applied(
+                {FaultKind::invalid_attribute_value,
+                 "The text of the queue's policy differs from what is enforced. Do not trust it; write a new one."});
         }
         metadata::QueuePolicies policies;
-        if (std::optional<Fault> fault = read_policy(*document, reader, queue_, policies)) return std::move(*fault);
+        if (std::optional<Fault> fault = read_policy(*document, reader, queue_, policies))
+            return refuse_unless_applied(std::move(*fault));
         return ask(queue_,
                    wire::SetAttributesRequest{{}, metadata::policy_bit, std::move(policies), status->record.version});
     }
     Step refused(const Error& error) override {
+        if (error.code == ErrorCode::queue_changed && refusal_) return *refusal_;
         if (error.code != ErrorCode::queue_changed || ++tries_ == permission_tries_max) return fault_of(error);
         return ask(queue_, wire::queue_record_request);
     }
 
 private:
+    // No queue has version 1. So this change has no effect, and succeeds only if the catalogue remembers the call.
+    Step refuse_unless_applied(Fault refusal) {
+        if (!caller_.retries || caller_.level < evidence_level) return refusal;
+        refusal_ = std::move(refusal);
+        return ask(queue_, wire::SetAttributesRequest{{}, metadata::policy_bit, {}, CatalogueVersion(1)});
+    }
+
     // True if the policy is as this call would have left it.
     bool is_done(const std::string& document) const {
         const Checked<std::string> without = without_permission(document, permission_.label);
@@ -94,6 +103,7 @@ private:
     const bool adds_;
     Permission permission_;
     size_t tries_ = 0;
+    std::optional<Fault> refusal_;
 };
 
 }  // namespace

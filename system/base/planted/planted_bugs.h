@@ -446,6 +446,8 @@
       "a joint configuration commits only what every voter has") \
     X(refusal_hides_partition, "client", \
       "a client forgets a partition at which a request was refused") \
+    X(permission_changed_twice, "door", \
+      "AddPermission and RemovePermission carry no token of the SDK call") \
     X(newcomer_founds, "replica", \
       "a node that a group moves to starts as one of its founders") \
     X(erased_vote_forgotten, "replica", \

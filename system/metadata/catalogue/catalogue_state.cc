@@ -29,6 +29,13 @@ bool is_one_of(const Command& command) {
     return (std::holds_alternative<Operations>(command.operation) || ...);
 }
 
+// AddPermission and RemovePermission read a policy and write it back. Each attempt may write another text, and the call
+// goes on after a conflict. Its session already stands for the whole SQS request.
+bool is_sdk_edit(const Command& command) {
+    const auto* set = std::get_if<SetQueueAttributes>(&command.operation);
+    return set != nullptr && set->expected && command.token.attempt.id() != 0;
+}
+
 const QueuePolicies* policies_of(const Command& command) {
     if (const auto* create = std::get_if<CreateQueue>(&command.operation)) return &*create->policies;
     if (const auto* set = std::get_if<SetQueueAttributes>(&command.operation)) return &*set->policies;
@@ -128,7 +135,8 @@ std::optional<Error> CatalogueState::held_up(const Command& command) const {
 }
 
 Reply CatalogueState::apply(const Command& command) {
-    const uint64_t asked = command.token.session ? fingerprint(command) : 0;
+    const bool is_edit = settings.level >= evidence_level && is_sdk_edit(command);
+    const uint64_t asked = command.token.session ? fingerprint(command, is_edit) : 0;
     const Token token = claim_token(command);
     if (std::optional<Reply> known = recall(command.principal, token, asked)) {
         hash_reply(*known);
@@ -156,7 +164,9 @@ Reply CatalogueState::apply(const Command& command) {
         reply.result = std::visit(run_it, command.operation);
     }
     reply.version = version;
-    if (command.token.session && !comes_again(command, reply) && !PLANTED(catalogue_forgets_tokens)) {
+    const auto* error = std::get_if<Error>(&reply.result);
+    const bool is_conflict = is_edit && error != nullptr && error->code == ErrorCode::queue_changed;
+    if (command.token.session && !is_conflict && !comes_again(command, reply) && !PLANTED(catalogue_forgets_tokens)) {
         sessions.remember(command.principal, token, asked, time, store_reply(reply));
     }
     hash_reply(reply);

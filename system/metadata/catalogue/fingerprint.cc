@@ -10,6 +10,7 @@ namespace {
 // Names come as clients wrote them, of any length.
 struct AddAsked {
     RollingHash& hash;
+    bool ignores_values;
 
     void operator()(const Bootstrap&) const {}
     void operator()(const CreateQueue& c) const {
@@ -22,6 +23,7 @@ struct AddAsked {
     void operator()(const ForgetQueue& c) const { hash.add(c.queue.value); }
     void operator()(const SetQueueAttributes& c) const {
         add(c.name);
+        if (ignores_values) return;
         add(c.attributes);
         hash.add(uint64_t{c.mask});
         add(c.policies);
@@ -154,10 +156,10 @@ struct AddAsked {
 
 }  // namespace
 
-uint64_t fingerprint(const Command& command) {
+uint64_t fingerprint(const Command& command, bool ignores_values) {
     RollingHash hash;
     hash.add(command.operation.index());
-    std::visit(AddAsked{hash}, command.operation);
+    std::visit(AddAsked{hash, ignores_values}, command.operation);
     return hash.value();
 }
 

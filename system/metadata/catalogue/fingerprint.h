@@ -7,6 +7,7 @@
 
 namespace quern::metadata {
 
-uint64_t fingerprint(const Command& command);
+// With `ignores_values`, the values that a change of attributes sets do not count.
+uint64_t fingerprint(const Command& command, bool ignores_values = false);
 
 }  // namespace quern::metadata

@@ -214,6 +214,26 @@ TEST_F(DoorRetries, a_change_of_permissions_succeeds_again) {
         EXPECT_EQ(attempt("remove", number, "RemovePermission", R"("Label":"l")").status, 200);
 }
 
+TEST_F(DoorRetries, a_change_of_permissions_takes_effect_once) {
+    const auto add = [this](const std::string& id, int number, const std::string& label) {
+        return attempt(id, number, "AddPermission",
+                       R"("AWSAccountIds":["111122223333"],"Actions":["SendMessage"],"Label":")" + label + '"')
+            .status;
+    };
+    const auto remove = [this](int number) {
+        return attempt("remove", number, "RemovePermission", R"("Label":"a")").status;
+    };
+    ASSERT_EQ(add("first", 1, "a"), 200);
+    ASSERT_EQ(add("second", 1, "b"), 200);
+    EXPECT_EQ(add("first", 2, "a"), 200);
+    ASSERT_EQ(remove(1), 200);
+    EXPECT_EQ(add("first", 3, "a"), 200);
+    EXPECT_EQ(status().record.policies->statements.size(), 1U);
+    ASSERT_EQ(add("third", 2, "a"), 200);
+    EXPECT_EQ(remove(2), 200);
+    EXPECT_EQ(status().record.policies->statements.size(), 2U);
+}
+
 TEST_F(DoorRetries, first_attempts_with_one_invocation_id_are_separate_calls) {
     for (const bool partitioned : {false, true}) {
         if (partitioned) grow();
