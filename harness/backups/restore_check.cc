@@ -134,6 +134,8 @@ Result<void> compare_catalogues(const metadata::Catalogue& was, const metadata::
             now->share != user->share ||
             !std::ranges::equal(now->keys, user->keys, {}, &metadata::AccessKey::id, &metadata::AccessKey::id))
             return wrong("user " + user->name + " is missing, or differs");
+        if (now->id != user->id && user->name != "admin")
+            return wrong("user " + user->name + " has another aws:userid");
     }
     size_t queues = 0;
     for (const QueueRecord* queue : was.queues_after({}, SIZE_MAX)) {

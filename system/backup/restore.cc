@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include "system/base/partial_failure.h"
+#include "system/base/typed_words.h"
+#include "system/metadata/conditions.h"
 #include "system/metadata/restored_ids.h"
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
@@ -45,6 +47,16 @@ Result<void> check_level(const metadata::Catalogue& catalogue, uint32_t level) {
     return {};
 }
 
+std::vector<metadata::Condition> conditions_on_user_ids(const metadata::QueueRecord& queue) {
+    std::vector<metadata::Condition> found;
+    for (const metadata::Statement& statement : queue.policies->statements) {
+        for (const metadata::Condition& condition : statement.conditions) {
+            if (to_lower_ascii(condition.key) == "aws:userid") found.push_back(condition);
+        }
+    }
+    return found;
+}
+
 Result<void> without_answers(const Result<Calls::Answers>& answers) {
     return answers ? Result<void>() : fail(answers.error());
 }
@@ -80,7 +92,8 @@ private:
     };
     Result<std::vector<wire::Request>> user_requests();
     Result<void> look_at_cluster();
-    Result<void> find_kept_users(UserId last);
+    Result<std::map<std::string, UserId>> list_users();
+    Result<void> find_outdated_policies();
     Result<void> tell(metadata::ChangeUpkeep::Step step);
     Result<void> make_queues(bool with_messages, bool opens);
     Result<void> fill(std::vector<queue::SavedMessage>& messages);
@@ -118,21 +131,58 @@ Result<void> Restore::look_at_cluster() {
     if (options_.old_keys == nullptr) return {};
     const uint64_t gap = metadata::ids_left_out;
     const uint64_t in_gap = std::max(catalogue_.version().value + 2 * gap, status->version.value) - gap;
-    return find_kept_users(UserId(resumes ? in_gap : UINT64_MAX));
+    const auto users = list_users();
+    if (!users) return fail(users.error());
+    // Users whom an earlier run has created count as restored. They have their old IDs, or ones above the gap.
+    // Each cluster creates its own admin, who may have the same ID.
+    const bool keeps_ids = !status->settings || status->settings->level >= evidence_level;
+    for (const auto& [name, id] : *users) {
+        const metadata::UserRecord* old = catalogue_.find_user(name);
+        if (old != nullptr && !(resumes && (id.value > in_gap || (keeps_ids && id == old->id && name != "admin"))))
+            restored_.users_kept.push_back(name);
+    }
+    return {};
 }
 
-// Users whom an earlier run of this restore has created count as restored. Their IDs are above `last`.
-Result<void> Restore::find_kept_users(UserId last) {
+Result<std::map<std::string, UserId>> Restore::list_users() {
+    std::map<std::string, UserId> users;
     for (wire::ListUsersRequest list;;) {
         const auto page = body_of<wire::ListUsersResponse>(calls_.ask(list));
         if (!page) return fail(page.error());
-        for (const wire::ListUsersResponse::User& user : page->users) {
-            if (user.id <= last && catalogue_.find_user(user.name) != nullptr)
-                restored_.users_kept.push_back(user.name);
-        }
-        if (!page->more || page->users.empty()) return {};
+        for (const wire::ListUsersResponse::User& user : page->users) users[user.name] = user.id;
+        if (!page->more || page->users.empty()) return users;
         list.after = page->users.back().name;
     }
+}
+
+Result<void> Restore::find_outdated_policies() {
+    std::vector<const metadata::QueueRecord*> queues = catalogue_.queues_after({}, SIZE_MAX);
+    std::erase_if(queues, [](const metadata::QueueRecord* queue) {
+        return queue->state != metadata::QueueStateKind::active || queue->is_further_part() ||
+               conditions_on_user_ids(*queue).empty();
+    });
+    if (queues.empty()) return {};
+    auto users = list_users();
+    if (!users) return fail(users.error());
+    // A user whom one of the clusters lacks has the ID 0 there.
+    for (const metadata::UserRecord* old : catalogue_.list_users("", SIZE_MAX)) users->try_emplace(old->name);
+    std::vector<std::array<metadata::UserRecord, 2>> changes;
+    for (const auto& [name, id] : *users) {
+        const metadata::UserRecord* found = catalogue_.find_user(name);
+        const metadata::UserRecord old = found != nullptr ? *found : metadata::UserRecord{};
+        if (old.id != id) changes.emplace_back(std::array{old, old})[1].id = id;
+    }
+    for (const metadata::QueueRecord* queue : queues) {
+        const auto decides_otherwise = [&](const metadata::Condition& condition) {
+            return std::ranges::any_of(changes, [&](const auto& user) {
+                return metadata::evaluate(condition, user[0], *queue, {}) !=
+                       metadata::evaluate(condition, user[1], *queue, {});
+            });
+        };
+        if (std::ranges::any_of(conditions_on_user_ids(*queue), decides_otherwise))
+            restored_.queues_with_old_user_ids.push_back(queue->name.name);
+    }
+    return {};
 }
 
 Result<std::vector<wire::Request>> Restore::user_requests() {
@@ -269,9 +319,13 @@ Result<void> Restore::confirm_expiry() {
     for (const wire::Response& answer : *answers) {
         const auto status = body_of<wire::QueueStatusResponse>(answer);
         if (!status) return fail(status.error());
-        if (status->counters.expired > 0 && restored_.queues_expired.empty()) restored_.queues_expired = names;
+        if (status->counters.expired > 0 && restored_.queues_expired.size() < names.size())
+            restored_.queues_expired = names;
     }
-    return make_up_for_waiting();  // the other queues have waited too
+    // The other queues have waited too, and some may be overdue only now.
+    Result<void> done = make_up_for_waiting();
+    const auto overdue = std::ranges::count_if(fillings_, [](const auto& one) { return one.second.is_overdue; });
+    return done && overdue > std::ssize(names) ? confirm_expiry() : done;
 }
 
 Result<Restored> Restore::run() {
@@ -285,6 +339,7 @@ Result<Restored> Restore::run() {
     Result<void> done = tell(Step::begin_restore);
     if (!done) return fail(done.error());
     done = without_answers(calls_.ask_all(std::move(*users)));
+    if (done) done = find_outdated_policies();
     if (done) done = make_queues(true, false);
     if (done) done = contents_.visit([this](std::vector<queue::SavedMessage>& messages) { return fill(messages); });
     if (done) done = make_queues(false, true);

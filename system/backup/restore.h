@@ -24,6 +24,8 @@ struct Restored {
     std::vector<std::string> queues_enlarged;
     // These were on in the old cluster and are off in this one. A restore does not change settings.
     metadata::QueueSettings settings_off;
+    // The policies of these name a user by an aws:userid that the user does not have in this cluster.
+    std::vector<std::string> queues_with_old_user_ids;
 };
 
 // Reads the whole backup before it changes anything. After an error that comes later, each queue is missing, paused or

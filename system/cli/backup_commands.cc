@@ -160,6 +160,8 @@ std::string notes_on(const backup::Restored& restored) {
     note("the restore took so long that the retention of these queues was extended", restored.queues_kept_longer);
     note("these queues held more than their size limit, which was raised so that they drop nothing",
          restored.queues_enlarged);
+    note("update the policies of these queues, since a user whom they name has another aws:userid now",
+         restored.queues_with_old_user_ids);
     if (restored.settings_off.accepts_late_deletes)
         text += "\nthe old cluster accepted late deletes; to do the same, run `quern cluster set late_deletes=accept`";
     if (restored.settings_off.encrypted_disks) {
@@ -210,7 +212,8 @@ Result<int> restore_backup(const Work& work) {
                          {"users_kept", restored->users_kept},
                          {"queues_made_younger", restored->queues_made_younger},
                          {"queues_kept_longer", restored->queues_kept_longer},
-                         {"queues_enlarged", restored->queues_enlarged}},
+                         {"queues_enlarged", restored->queues_enlarged},
+                         {"queues_with_old_user_ids", restored->queues_with_old_user_ids}},
                         text);
 }
 

@@ -448,6 +448,8 @@
       "a client forgets a partition at which a request was refused") \
     X(permission_changed_twice, "door", \
       "AddPermission and RemovePermission carry no token of the SDK call") \
+    X(restore_changes_user_ids, "metadata", \
+      "restored users get new IDs, so conditions on aws:userid miss them") \
     X(newcomer_founds, "replica", \
       "a node that a group moves to starts as one of its founders") \
     X(erased_vote_forgotten, "replica", \

@@ -1,6 +1,7 @@
 // The users and queues of a backup come into an empty catalogue. Each step may come twice, so a restore that was broken
 // off is simply run again.
 #include "system/base/number_text.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/metadata/catalogue/catalogue_state.h"
 #include "system/metadata/record_codec.h"
 #include "system/metadata/restored_ids.h"
@@ -83,7 +84,10 @@ CatalogueState::Result CatalogueState::run(const RestoreUser& command) {
     if (users.size() >= bounds.users_max) return Error(ErrorCode::over_limit, "the cluster has too many users");
     UserRecord user = command.user;
     user.version = raise_version();
-    user.id = UserId(version.value);
+    // Policies name users by aws:userid.
+    const bool keeps_id =
+        settings.level >= evidence_level && user.id && user.id.value < version.value && !user_names.contains(user.id);
+    if (!keeps_id || PLANTED(restore_changes_user_ids)) user.id = UserId(version.value);
     add_user(user);
     return announce(user);
 }

@@ -368,5 +368,24 @@ TEST(BackupRestore, the_users_are_counted_alike_wherever_an_earlier_run_was_inte
     }
 }
 
+TEST(BackupRestore, users_keep_the_ids_that_policies_name_or_the_restore_says_so) {
+    const auto id_in = [](BackedUp& place) {
+        return place.site.cluster().leader_of(metadata_group)->catalogue().find_user("team")->id.value;
+    };
+    BackedUp old;
+    old.make("plain");
+    ASSERT_EQ(old.code("", wire::CreateUserRequest{"team", ""}), ErrorCode::ok);
+    const std::string id = "*00" + std::to_string(id_in(old));
+    const metadata::Statement deny{metadata::Effect::deny, 1, {"*"}, {{"StringLike", "AWS:UserId", {id}}}};
+    old.make("guarded", {{}, {}, metadata::QueuePolicies{.statements = {deny}, .document = id}});
+    old.back_up();
+    for (const uint32_t level : {newest_level, lossless_level}) {
+        BackedUp fresh({.storage_nodes = 1, .first_level = level});
+        EXPECT_EQ(fresh.restore_from(old.store).value().queues_with_old_user_ids,
+                  level == newest_level ? Bodies{} : Bodies{"guarded"});
+        EXPECT_EQ(id_in(fresh) == id_in(old), level == newest_level);
+    }
+}
+
 }  // namespace
 }  // namespace quern::backup
