@@ -11,7 +11,8 @@ namespace quern::harness {
 namespace {
 
 constexpr int64_t backup_pause_ms = 50;
-constexpr std::string_view fact_names = "(hash, size, group, sent, due, receives, first received, source, leaving)";
+constexpr std::array fact_names = {
+    "hash", "size", "group", "send time", "due time", "receive count", "first receive time", "source", "transfer flag"};
 using Facts = std::tuple<uint64_t, uint64_t, std::string, int64_t, int64_t, uint32_t, int64_t, uint64_t, bool>;
 
 Facts facts_of(const ReferenceQueue::Message& m) {
@@ -27,6 +28,15 @@ Facts facts_of(const queue::SavedMessage& m) {
     const std::string group(queue::decode_label(m.content, m.label_bytes)->group);
     return {hash,           m.content.size(), group, m.sent.ms, m.due.ms, m.receive_count, m.first_received.ms,
             m.source.value, m.batch != 0};
+}
+
+// They must differ.
+std::string first_difference(const Facts& found, const Facts& expected) {
+    const auto texts = [](const auto&... facts) { return std::array{fmt::to_string(facts)...}; };
+    const auto is = std::apply(texts, found);
+    const auto should = std::apply(texts, expected);
+    const auto at = static_cast<size_t>(std::ranges::mismatch(is, should).in1 - is.begin());
+    return fmt::format("has the {} {}, not {}", fact_names.at(at), is.at(at), should.at(at));
 }
 
 template <typename Record>
@@ -136,8 +146,7 @@ Result<void> BackupPoints::check(const backup::Contents& contents, bool fault_fr
             const auto live = expected.extract(message.id);
             if (!live) return differs(message.id, "was not there at the backup point, or is in another queue too");
             if (live.mapped() != facts_of(message))
-                return differs(message.id,
-                               fmt::format("has {} = {}, not {}", fact_names, facts_of(message), live.mapped()));
+                return differs(message.id, first_difference(facts_of(message), live.mapped()));
         }
         return {};
     });

@@ -17,18 +17,24 @@ constexpr size_t passes_kept_max = 10'000;
 constexpr size_t violations_shown_max = 3;
 
 std::string violation_lines(const RunResult& run) {
+    std::vector<Violation> shown;
+    for (const Violation& v : run.violations) {
+        if (shown.size() == violations_shown_max || std::ranges::count(shown, v.text, &Violation::text) > 0) continue;
+        const auto last = std::ranges::find(shown.rbegin(), shown.rend(), v.invariant, &Violation::invariant);
+        shown.insert(last == shown.rend() ? shown.end() : last.base(), v);
+    }
     std::string text;
-    for (size_t i = 0; i < run.violations.size() && i < violations_shown_max; ++i) {
-        const Violation& v = run.violations[i];
-        if (&*std::ranges::find(run.violations, v.invariant, &Violation::invariant) == &v) {
+    for (const Violation& v : shown) {
+        if (&*std::ranges::find(shown, v.invariant, &Violation::invariant) == &v) {
             text += fmt::format("broken guarantee {}: {}\n", v.invariant, guarantee_in_words(v.invariant));
         }
         text += fmt::format("  seed {}: {} at {:.3f} s: {}\n", run.seed, v.invariant, seconds(v.at_ns),
                             v.text.substr(0, v.text.find_last_not_of('\n') + 1));
     }
-    if (run.violation_count > violations_shown_max) {
-        text += fmt::format("  … and {} more\n", run.violation_count - violations_shown_max);
-    }
+    if (run.violation_count > shown.size())
+        text += fmt::format("  … and {} more\n", run.violation_count - shown.size());
+    if (text.find(" [q=") != std::string::npos)
+        text += "  (q=: the ID of the queue or partition, g=: its group, ix=: log index, T=: cluster time in ms)\n";
     return text;
 }
 

@@ -1,6 +1,7 @@
 #include "harness/campaign/trial.h"
 
 #include <poll.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <memory>
@@ -37,6 +38,14 @@ std::vector<PlannedOperation> operations_of(const TrialProcess& trial) {
 bool shows(const SeedReport& report, const std::string& target) {
     const auto& all = report.result.violations;
     return std::any_of(all.begin(), all.end(), [&](const Violation& v) { return v.invariant == target; });
+}
+
+// Counts the processes that have ended.
+int64_t children_cpu_ns() {
+    rusage use{};
+    getrusage(RUSAGE_CHILDREN, &use);
+    return (use.ru_utime.tv_sec + use.ru_stime.tv_sec) * 1'000'000'000 +
+           (use.ru_utime.tv_usec + use.ru_stime.tv_usec) * 1'000;
 }
 
 }  // namespace
@@ -79,6 +88,7 @@ std::optional<size_t> Trials::first_failing(const std::vector<RunPlan>& plans, c
         if (failed) best = std::min(best, at);
     };
     while (next < best || !running.empty()) {
+        const int64_t cpu_before_ns = children_cpu_ns();
         // Plans behind the best one found do not matter any more.
         running.erase(running.upper_bound(best), running.end());
         while (next < best && running.size() < options_.jobs && !time_is_up()) {
@@ -103,6 +113,7 @@ std::optional<size_t> Trials::first_failing(const std::vector<RunPlan>& plans, c
             if (ended || slow) settle(at->first, ended && shows(trial.report(), target));
             at = ended || slow ? running.erase(at) : std::next(at);
         }
+        cpu_left_ns_ -= children_cpu_ns() - cpu_before_ns;
     }
     return best < plans.size() ? std::optional<size_t>(best) : std::nullopt;
 }

@@ -38,14 +38,19 @@ public:
     bool fails(const RunPlan& plan, const std::string& target) { return first_failing({plan}, target).has_value(); }
 
     uint64_t count() const { return count_; }  // counts the runs
-    bool time_is_up() const { return monotonic_ns() >= options_.deadline_ns; }
+    bool time_is_up() const { return monotonic_ns() >= options_.deadline_ns && cpu_left_ns_ <= 0; }
     void set_one_max(int64_t ns) { options_.one_ns_max = ns; }
-    // Sets the time after which no trial begins.
-    void set_deadline(int64_t ns) { options_.deadline_ns = ns; }
+    // Sets the time after which no trial begins, once the trials have also had this much CPU time. So a busy machine
+    // takes longer instead of doing less.
+    void set_deadline(int64_t ns, int64_t cpu_ns = 0) {
+        options_.deadline_ns = ns;
+        cpu_left_ns_ = cpu_ns;
+    }
 
 private:
     TrialOptions options_;
     uint64_t count_ = 0;
+    int64_t cpu_left_ns_ = 0;
     std::map<std::string, bool> known_;  // by plan and target: whether the plan violates the target
 };
 

@@ -72,7 +72,7 @@ std::string plan_excerpt(std::string_view plan) {
 ShrunkFailure shrink_failure(const CampaignResult& result, const CampaignOptions& campaign, int64_t seconds) {
     const SeedFailure& failed = result.failed.front();
     const std::string program = campaign.program_path.empty() ? campaign.program : campaign.program_path;
-    const std::string by_hand = fmt::format("{} shrink {} -o small.plan", program, failed.arguments);
+    std::string by_hand = fmt::format("{} shrink {} -o small.plan", program, failed.arguments);
     ShrunkFailure shrunk;
     if (failed.violation.invariant == "time-out" || failed.cpu_ns / 1'000'000'000 > std::max<int64_t>(4, seconds / 3)) {
         shrunk.text = fmt::format("seed {} is too slow to shrink in {} s; try: {}\n", failed.seed, seconds, by_hand);
@@ -95,6 +95,7 @@ ShrunkFailure shrink_failure(const CampaignResult& result, const CampaignOptions
     if (!shrunk.file.empty()) {
         shrunk.text += fmt::format("  saved as {}\n  replay: {} replay --plan {}{}\n", shrunk.file, program,
                                    shell_word(shrunk.file), bug);
+        by_hand = fmt::format("{} shrink --plan {}{} -o small.plan", program, shell_word(shrunk.file), bug);
     }
     if (!small.minimal)
         shrunk.text += fmt::format("  time was up after {} s; to shrink it further: {}\n", seconds, by_hand);

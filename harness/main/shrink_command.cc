@@ -60,7 +60,8 @@ void add_shrink_command(CLI::App& app, Command& chosen) {
     add_plan_options(*shrink, a->source);
     shrink->add_option("-o,--output", a->out_file, "output file for the shrunk plan; default: stdout");
     shrink->add_option("--invariant", a->invariant, "the violation to preserve; default: the first");
-    add_seconds_option(*shrink, "--seconds", a->seconds, "time limit")->capture_default_str();
+    add_seconds_option(*shrink, "--seconds", a->seconds, "time limit; a busy machine gets this much CPU time")
+        ->capture_default_str();
     shrink->add_option("--jobs", a->jobs, "runs in parallel")->capture_default_str();
     shrink->callback([a, &chosen] { chosen = [a] { return shrink_command(*a); }; });
 }

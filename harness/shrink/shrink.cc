@@ -1,9 +1,13 @@
 #include "harness/shrink/shrink.h"
 
 #include <algorithm>
+#include <set>
+#include <sstream>
 
 #include <fmt/format.h>
 
+#include "harness/plan/queue_numbers.h"
+#include "harness/plan/switch_table.h"
 #include "harness/shrink/shrinker.h"
 #include "system/base/telemetry/log.h"
 
@@ -44,7 +48,7 @@ bool Shrinker::find_target() {
     const auto report = trials_.run_one(best_, "", &written);
     const int64_t took = monotonic_ns() - started_ns_;
     trials_.set_one_max(5 * took + 2 * one_second_ns);
-    trials_.set_deadline(started_ns_ + options_.seconds * one_second_ns);
+    trials_.set_deadline(started_ns_ + options_.seconds * one_second_ns, options_.seconds * one_second_ns);
     if (!report) return false;
     const Violation* violation = chosen(*report, options_.invariant);
     if (violation == nullptr) return false;
@@ -92,6 +96,19 @@ bool Shrinker::reduce(size_t count, const std::function<RunPlan(const Selection&
     if (kept.size() == count) return false;
     best_ = plan_of(kept);
     return true;
+}
+
+// Each of these takes one run, and may save hundreds.
+void Shrinker::try_shortcuts() {
+    if (accept_change([](RunPlan& plan) { turn_off(plan, Switch::faults); })) say("no fault is needed");
+    std::set<uint64_t> named;
+    std::istringstream words(text_);
+    for (std::string word; words >> word;) {
+        if (const auto queue = queue_number(word.substr(0, word.find_first_of(",:;")))) named.insert(*queue);
+    }
+    const auto is_of_others = [&named](const PlannedOperation& op) { return !named.contains(op.queue); };
+    if (!named.empty() && accept_change([&](RunPlan& plan) { std::erase_if(plan.operations, is_of_others); }))
+        say("other queues left out");
 }
 
 // Ends the run soon after the violation, or at least when the clients' work ends.
@@ -150,6 +167,7 @@ ShrinkResult Shrinker::run() {
     ShrinkResult result;
     result.failed = find_target();
     if (result.failed) {
+        try_shortcuts();
         cut_time();
         for (int round = 1; round <= rounds_max && !trials_.time_is_up(); ++round) {
             const std::string before = best_.to_short_string();

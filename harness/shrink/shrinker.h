@@ -28,6 +28,7 @@ private:
     void say(const std::string& what);
 
     // shrink.cc
+    void try_shortcuts();
     void cut_time();
     void leave_out();
     void simplify();

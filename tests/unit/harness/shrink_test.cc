@@ -70,7 +70,11 @@ TEST(Shrink, leaves_what_it_takes) {
     plan.weights[static_cast<size_t>(OpKind::send)] = 1;
     plan.weights[static_cast<size_t>(OpKind::receive)] = 1;
     plan.sqs_json = plan.tenants = plan.announce = plan.tours = 1;
-    const ShrinkResult result = shrink(plan, {.invariant = "L3", .seconds = 60});
+    plan.late_answers = 1;
+    std::string steps;
+    const ShrinkResult result = shrink(
+        plan, {.invariant = "L3", .seconds = 60, .progress = [&steps](const std::string& step) { steps += step; }});
+    EXPECT_NE(steps.find(" 3 runs: no fault is needed"), std::string::npos) << steps;
     ASSERT_TRUE(result.failed);
     EXPECT_EQ(result.invariant, "L3");
     ASSERT_EQ(result.plan.operations.size(), 2u) << result.to_file();
