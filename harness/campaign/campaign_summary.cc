@@ -125,7 +125,15 @@ std::vector<std::string> CampaignResult::missing_sqs_actions() const {
 }
 
 std::string CampaignResult::why_it_is_void() const {
-    return void_because.empty() && seeds == 0 ? "no seed ran to its end" : void_because;
+    if (!void_because.empty()) return void_because;
+    constexpr uint64_t long_campaign_seeds = 1'000;
+    const bool is_thorough = seeds >= long_campaign_seeds && plan_file.empty() && pairs.missing().empty();
+    for (const ProtocolState state : short_states) {
+        const auto has_hit = [state](const Coverage::Row& row) { return row[static_cast<size_t>(state)] > 0; };
+        if (is_thorough && std::ranges::none_of(total.coverage.cells, has_hit))
+            return fmt::format("no fault struck in the state {}", protocol_state_name(state));
+    }
+    return seeds == 0 ? "no seed ran to its end" : "";
 }
 
 std::string CampaignResult::failures_text(size_t most) const {

@@ -111,6 +111,7 @@ constexpr auto guarantees = std::to_array<Guarantee>({
     {"L35", "Sends and receives avoid a partition that has no majority."},
     {"L36", "A stop that the cluster approves is safe."},
     {"L37", "Clocks that were wrong leave no damage."},
+    {"L38", "A group needs only a majority of each voter set, also during a membership change."},
     {"H1", "A misbehaving client harms neither a node nor another client's messages."},
     {"H2", "An administrator can always remove a misbehaving user."},
     {"H3", "No request blocks a node's event loop for long."},

@@ -135,6 +135,20 @@ FaultWindow draw_window(const RunPlan& plan, const PlanDraws& w) {
     return {quiet_ms, plan.chaos_ms - quiet_ms};
 }
 
+// Faults at random times would almost never meet these.
+void aim_at_short_states(RunPlan& plan, const PlanDraws& w) {
+    using enum sim::FaultKind;
+    constexpr std::array kinds{kill, power_loss, partition, pause};
+    for (const ProtocolState state : short_states) {
+        const uint64_t key = 100 + 2 * static_cast<uint64_t>(state);
+        const bool can_occur = state == ProtocolState::queue_closed
+                                   ? plan.queue_moves != 0
+                                   : state < ProtocolState::catching_up || plan.founders != 0;
+        if (can_occur && w.chance(key, 50))
+            plan.aims.push_back(make_aim(plan.seed, {kinds[static_cast<size_t>(w.between(key + 1, 0, 3))], state}));
+    }
+}
+
 }  // namespace
 
 void hurry_clients(RunPlan& plan, int64_t request_timeout_ms) {
@@ -173,6 +187,8 @@ void add_swarm_faults(RunPlan& plan, const SwarmWeights& towards) {
     for (sim::Fault& fault : faults) fault.at.ns += Duration::milliseconds(window.from_ms).ns;
     outlast(plan);
     plan.faults.sort();
+    aim_at_short_states(plan, w);
+    if (plan.founders > 0) plan.bare_quorum = w.one_of(34, {1, 2, 2});
     if (plan.founders == 0) plan.lost_syncs = extras.one_of(8, {0, 0, 50, 100});
     // Attacks and drills check times and memory against bounds that hold for the usual limits.
     if (plan.attacks.empty() && plan.drill == 0 && extras.chance(4, 10)) plan.sessions_max = extras.between(5, 1, 3);

@@ -22,6 +22,7 @@ struct PlanSetting {
 };
 
 constexpr ValueRange on_or_off = {Unit::flag, 0, 1};
+constexpr ValueRange on_off_or_auto = {Unit::flag, -1, 1};
 constexpr ValueRange any_weight = {Unit::count, 0, 1'000'000'000};
 
 // In the order in which a plan is printed.
@@ -181,6 +182,18 @@ constexpr PlanSetting plan_settings[] = {
      "Standard queues have this attribute, which clients change, and many have short leases"},
     {"accepts_late_deletes", &RunPlan::accepts_late_deletes, on_or_off, Topic::features,
      "The cluster's default accepts late deletes"},
+    {"state_trial", &RunPlan::state_trial, on_off_or_auto, Topic::scenarios,
+     "Generated commands drive the queue state machine directly"},
+    {"poison_messages", &RunPlan::poison_messages, on_off_or_auto, Topic::scenarios,
+     "After the heal a receive passes over many dead letters"},
+    {"allowed_sources", &RunPlan::allowed_sources, on_off_or_auto, Topic::scenarios,
+     "After the heal each kind of redrive allow policy is tried"},
+    {"policies", &RunPlan::policies, on_off_or_auto, Topic::scenarios,
+     "After the heal users of several accounts work under generated grants and policies"},
+    {"partitions_ahead", &RunPlan::partitions_ahead, on_off_or_auto, Topic::scenarios,
+     "After the drain a queue gets a minimum of partitions, and one loses its majority"},
+    {"bare_quorum", &RunPlan::bare_quorum, {Unit::count, 0, 2}, Topic::phases,
+     "1: at first only the nodes heal that the groups need; 2: this begins within a membership change"},
 };
 // clang-format on
 

@@ -129,6 +129,7 @@ Result<int64_t> parse_value(std::string_view text, const ValueRange& range) {
         range.unit == Unit::flag || (range.unit == Unit::count && range.least == 0 && range.most == 2);
     if (is_switch && (text == "on" || text == "true")) return 1;
     if (is_switch && (text == "off" || text == "false")) return 0;
+    if (is_switch && range.least < 0 && text == "auto") return -1;
     if (range.unit == Unit::drill && text.find_first_not_of("-0123456789") != std::string_view::npos) {
         return parse_drill_name(text);
     }
@@ -136,7 +137,7 @@ Result<int64_t> parse_value(std::string_view text, const ValueRange& range) {
 }
 
 std::string value_text(int64_t value, Unit unit) {
-    if (unit == Unit::flag) return value != 0 ? "on" : "off";
+    if (unit == Unit::flag) return value < 0 ? "auto" : value != 0 ? "on" : "off";
     if (unit == Unit::drill) return drill_word(static_cast<Drill>(value));
     const UnitScale scale = scale_of(unit);
     const __int128 scaled = static_cast<__int128>(value) * scale.stored;
@@ -149,7 +150,7 @@ std::string value_text(int64_t value, Unit unit) {
 }
 
 std::string range_text(const ValueRange& range) {
-    if (range.unit == Unit::flag) return "on or off";
+    if (range.unit == Unit::flag) return range.least < 0 ? "on, off or auto" : "on or off";
     if (range.unit == Unit::drill) return fmt::format("a name, or 0 to {}", range.most);
     return fmt::format("{} to {}", value_text(range.least, range.unit), value_text(range.most, range.unit));
 }

@@ -41,6 +41,14 @@ enum class ProtocolState : uint8_t {
 };
 constexpr size_t protocol_state_count = static_cast<size_t>(ProtocolState::count);
 
+// Default seeds aim faults at these, and a long campaign must have hit each.
+inline constexpr std::array short_states{ProtocolState::snapshot_installing,
+                                         ProtocolState::log_truncation,
+                                         ProtocolState::catching_up,
+                                         ProtocolState::joint,
+                                         ProtocolState::erasing,
+                                         ProtocolState::queue_closed};
+
 std::string_view protocol_state_name(ProtocolState state);
 std::string_view protocol_state_heading(ProtocolState state);
 std::optional<ProtocolState> protocol_state_from(std::string_view name);

@@ -96,11 +96,18 @@ struct RunPlan {
     int64_t late_deletes = 0;     // 1: standard queues have the attribute, which changes, and many have short leases
     int64_t accepts_late_deletes = 0;  // the cluster's default
     int64_t encrypted_disks = 0;       // 1: the cluster declares them, and SQS clients ask for managed encryption
+    // The scenarios of harness/scenarios/scripts.h. -1: some seeds have it.
+    int64_t state_trial = -1;
+    int64_t poison_messages = -1;
+    int64_t allowed_sources = -1;
+    int64_t policies = -1;
+    int64_t partitions_ahead = -1;
     // Phases.
     int64_t chaos_ms = 20'000;   // operations and faults
     int64_t settle_ms = 60'000;  // the core has this long to answer everything
     int64_t drill = 0;           // after the drain; the numbers are those of harness/plan/drill.h; 0: none
     int64_t core_size = 0;       // how many storage nodes heal; 0: drawn
+    int64_t bare_quorum = 0;     // 1: at first only the nodes heal that the groups need; 2: within a membership change
     int64_t stop_ms = 0;         // the run is judged as it stands this long after the clients began; 0: never
     // Of a million events that call for a costly check, so many get one.
     int64_t deep_per_million = 20'000;

@@ -13,6 +13,7 @@ namespace {
 void set_table_knobs(RunPlan& plan, uint64_t switches) {
     const PlanDraws w(plan.seed, Concern::swarm);
     plan.native = 0;
+    plan.state_trial = plan.poison_messages = plan.allowed_sources = plan.policies = plan.partitions_ahead = 0;
     for (const Switch which : switches_in(switches)) {
         const SwitchInfo& info = info_of(which);
         if (info.knob != nullptr) plan.*info.knob = 1;

@@ -50,13 +50,22 @@ const std::array<SwitchInfo, switch_count>& switch_table() {
         {"notes_key_uses", 85, &RunPlan::notes_key_uses},
         {"late_deletes", 35, &RunPlan::late_deletes},
         {"accepts_late_deletes", 20, &RunPlan::accepts_late_deletes},
+        {"state_trial", 21, &RunPlan::state_trial, {}, bit_of(Switch::dead_letters)},
+        {"poison_messages", 21, &RunPlan::poison_messages, {}, bit_of(Switch::dead_letters)},
+        {"allowed_sources", 25, &RunPlan::allowed_sources, {}, bit_of(Switch::dead_letters)},
+        {"policies", 30, &RunPlan::policies},
+        {"partitions_ahead", 50, &RunPlan::partitions_ahead, {}, bit_of(Switch::partitions)},
     }};
     return table;
 }
 
-constexpr std::array<IllegalPair, 2> illegal_pair_table = {{
+constexpr std::array<IllegalPair, 6> illegal_pair_table = {{
     {Switch::attacks, Switch::small_limits, "the bounds on time and memory under attack assume the usual limits"},
     {Switch::drills, Switch::small_limits, "the bounds of drills assume the usual limits"},
+    {Switch::small_limits, Switch::poison_messages, "the scenario assumes the usual limits"},
+    {Switch::small_limits, Switch::allowed_sources, "the scenario assumes the usual limits"},
+    {Switch::small_limits, Switch::policies, "the scenario assumes the usual limits"},
+    {Switch::small_limits, Switch::partitions_ahead, "the scenario assumes the usual limits"},
 }};
 
 bool has_kind(const SwitchInfo& info, OpKind kind) { return std::ranges::count(info.operations, kind) > 0; }
@@ -70,7 +79,7 @@ bool has_switch(const RunPlan& plan, Switch which) {
     const SwitchInfo& info = info_of(which);
     const auto is_drawn = [&plan](OpKind kind) { return plan.weights[static_cast<size_t>(kind)] > 0; };
     const auto is_listed = [&info](const PlannedOperation& op) { return has_kind(info, op.kind); };
-    return (info.knob != nullptr && plan.*info.knob != 0) || std::ranges::any_of(info.operations, is_drawn) ||
+    return (info.knob != nullptr && plan.*info.knob > 0) || std::ranges::any_of(info.operations, is_drawn) ||
            std::ranges::any_of(plan.operations, is_listed);
 }
 
@@ -83,7 +92,7 @@ void use_weights_of(RunPlan& plan, Switch which) {
 void remove_faults(RunPlan& plan) {
     plan.faults.faults.clear();
     plan.aims.clear();
-    plan.fault_points = plan.fault_points_from_ms = plan.late_answers = plan.lost_syncs = 0;
+    plan.fault_points = plan.fault_points_from_ms = plan.late_answers = plan.lost_syncs = plan.bare_quorum = 0;
 }
 
 // Moves the listed operations of a protocol that is off to one that is on.

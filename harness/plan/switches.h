@@ -49,6 +49,11 @@ enum class Switch : uint8_t {
     notes_key_uses,
     late_deletes,
     accepts_late_deletes,
+    state_trial,
+    poison_messages,
+    allowed_sources,
+    policies,
+    partitions_ahead,
     count
 };
 constexpr size_t switch_count = static_cast<size_t>(Switch::count);

@@ -5,12 +5,10 @@
 #include "harness/model/group_judge.h"
 #include "harness/plan/switches.h"
 #include "harness/run/run_state.h"
-#include "harness/scenarios/allowed_sources.h"
 #include "harness/scenarios/calm_watch.h"
 #include "harness/scenarios/disk_filler.h"
-#include "harness/scenarios/partitions_ahead.h"
-#include "harness/scenarios/poison_messages.h"
-#include "harness/scenarios/policy_conditions.h"
+#include "harness/scenarios/scripts.h"
+#include "harness/settle/bare_quorum.h"
 #include "harness/settle/core.h"
 #include "harness/settle/scrub_check.h"
 #include "harness/testbed/client_numbers.h"
@@ -81,7 +79,7 @@ bool Run::prepare() {
     if (plan_.queue_moves > 0) moves_ = std::make_unique<QueueOperator>(bed_, supervisor_, crew_);
     good = good && (!members_ || members_->prepare()) && (!hot_ || hot_->prepare(administrator));
     good = good && (!subscriber_ || subscriber_->prepare(administrator));
-    maybe_run_state_trial(bed_);
+    run_scripts(ScriptPhase::before_faults, {bed_, supervisor_, crew_});
     if (plan_.backups != 0) backups_ = std::make_unique<BackupRun>(bed_, faults_, supervisor_);
     good = good && (!backups_ || backups_->prepare(administrator));
     if (!good && bed_.clock().time_left()) {
@@ -150,6 +148,8 @@ void Run::heal() {
     if (hot_) hot_->rest();
     if (subscriber_) subscriber_->rest();
     if (hostile_) hostile_->rest();
+    if (plan_.bare_quorum == 2 && members_) members_->begin_change();
+    if (plan_.bare_quorum != 0) check_bare_quorum(bed_, faults_, supervisor_);
     std::vector<sim::Machine*> machines = choose_core(bed_, faults_);
     supervisor_.keep_up(machines);
     std::string names;
@@ -171,9 +171,7 @@ bool Run::settle() {
     if (members_) members_->settle_beside_messages();
     if (hot_) hot_->settle(administrator);
     settling_.await_transfers();
-    maybe_send_many_poison_messages(bed_, supervisor_, administrator);
-    maybe_try_allowed_sources(bed_, supervisor_, administrator, crew_.first().library().cluster());
-    maybe_try_policy_conditions(bed_, supervisor_, administrator, crew_.first().library().cluster());
+    run_scripts(ScriptPhase::before_drain, {bed_, supervisor_, crew_});
     // The planner tries again and again to remove a closed partition that has messages, and each try is a move.
     if (moves_ && plan_.partitions == 0) moves_->settle();
     settling_.await_repairs();
@@ -183,7 +181,7 @@ bool Run::settle() {
     if (!bed_.clock().time_left()) return false;
     settling_.leaders().check_stability();
     if (library_) library_->settle(administrator);
-    maybe_try_partitions_ahead(bed_, supervisor_, administrator);  // cuts a group off, so other clients must be done
+    run_scripts(ScriptPhase::after_clients, {bed_, supervisor_, crew_});
     if (tours_) tours_->clear_up(administrator);
     if (members_ && members_->waited_for_room()) members_->settle();
     if (plan_.fills_disk != 0) fill_and_purge_disks(bed_, supervisor_, crew_);

@@ -1,12 +1,9 @@
-#include "harness/scenarios/allowed_sources.h"
+#include "harness/scenarios/scripts.h"
 
 #include <algorithm>
 #include <memory>
 
 #include "harness/plan/concerns.h"
-#include "harness/testbed/awaited_call.h"
-#include "harness/testbed/judging.h"
-#include "harness/workload/sqs/sqs_client.h"
 #include "system/metadata/validate.h"
 
 namespace quern::harness {
@@ -18,23 +15,12 @@ constexpr const char* allowed_queue = "allow-source.fifo";
 // A balancer that has heard nothing for two seconds no longer uses its cache.
 constexpr Duration policy_known_within = Duration::seconds(3);
 
-class AllowedSources {
+class AllowedSources : Script {
 public:
-    AllowedSources(TestBed& bed, Supervisor& supervisor, Administrator& administrator, ClusterId cluster)
-        : bed_(bed),
-          supervisor_(supervisor),
-          administrator_(administrator),
-          random_(draw(bed.plan().seed, Concern::features, 0, 4)) {
-        SqsOptions options{{}, sim::admin_key_id, sim::admin_secret, random_.next()};
-        for (const Endpoint& endpoint : bed.cluster().client_endpoints()) {
-            if (std::ranges::count(supervisor.core(), endpoint.host, &sim::Machine::name) == 0) continue;
-            options.endpoints.push_back({endpoint.host, sim::sqs_port});
-        }
-        options.encrypted_disks = bed.plan().encrypted_disks != 0;
-        options.cluster = [cluster] { return cluster; };
-        options.route = bed.host().sqs_route(1);
-        options.corrupted = bed.host().corruption_counter(1, options.endpoints);
-        if (bed.plan().uses_sqs()) sdk_.emplace(bed.host().client_env(1), std::move(options)).settle();
+    explicit AllowedSources(const Script& script)
+        : Script(script), random_(draw(bed_.plan().seed, Concern::features, 0, 4)) {
+        SqsOptions options = sqs_options(1, {sim::admin_key_id, sim::admin_secret}, random_.next());
+        if (bed_.plan().uses_sqs()) sdk_.emplace(bed_.host().client_env(1), std::move(options)).settle();
     }
 
     void run() {
@@ -47,14 +33,11 @@ public:
                           try_policy({.sources = listed, .listed_sources = {"allow-other.fifo", allowed_queue}});
         if (good) try_dead_letter();
         if (good && sdk_ && try_timestamps()) try_access_policy();
+        sdk_.reset();
+        delete_queues("allow-", "L15");
     }
 
 private:
-    bool expect(bool holds, const char* invariant, const std::string& text) {
-        if (!holds && bed_.clock().time_left()) bed_.found(invariant, "after the heal " + text);
-        return holds;
-    }
-
     // Returns the response if it is ok or invalid_argument.
     std::optional<wire::Response> call(OpKind kind, const char* queue, wire::Operation operation, bool native = false) {
         const wire::Request request = request_by_name(queue, std::move(operation));
@@ -65,21 +48,7 @@ private:
     }
 
     std::optional<wire::Response> call_over_sqs(OpKind kind, const wire::Request& request) {
-        Operation op;
-        op.kind = kind;
-        op.queue = request.queue_name;
-        const bool json = bed_.plan().sqs_query == 0 || (bed_.plan().sqs_json != 0 && random_.chance(1, 2));
-        op.protocol = json ? Protocol::sqs_json : Protocol::sqs_query;
-        const auto result = std::make_shared<std::optional<SqsResult>>();
-        sdk_->call(op, request, random_.next(), [result](SqsResult ended) { result->emplace(std::move(ended)); });
-        while (!*result && bed_.clock().time_left()) {
-            supervisor_.run_until([&result] { return result->has_value(); }, Duration::milliseconds(100));
-        }
-        if (!*result) return std::nullopt;
-        const SqsResult& ended = **result;
-        expect(ended.details.violation.empty(), "Q31", ended.details.violation);
-        wire::Response response = ended.response ? *ended.response : wire::Response{};
-        if (!ended.response) response.error = ended.response.error();
+        wire::Response response = call_sqs(*sdk_, kind, request, random_);
         const ErrorCode code = response.error.code;
         if (code != ErrorCode::ok && code != ErrorCode::invalid_argument) return std::nullopt;
         return response;
@@ -171,22 +140,12 @@ private:
         expect(bed_.now() < limit, "L11", "a dead letter does not move once its source is allowed");
     }
 
-    TestBed& bed_;
-    Supervisor& supervisor_;
-    Administrator& administrator_;
     Prng random_;
     std::optional<SqsClient> sdk_;
 };
 
 }  // namespace
 
-void maybe_try_allowed_sources(TestBed& bed, Supervisor& supervisor, Administrator& administrator, ClusterId cluster) {
-    const RunPlan& plan = bed.plan();
-    if (plan.dead_letters == 0 || plan.seed % 4 != 1 || !has_usual_limits(plan) || plan.sessions_max != 0) return;
-    AllowedSources(bed, supervisor, administrator, cluster).run();
-    if (!administrator.delete_queues("allow-") && bed.clock().time_left()) {
-        bed.found("L15", "after the heal queues with a redrive allow policy cannot be deleted");
-    }
-}
+void try_allowed_sources(const Script& script) { AllowedSources(script).run(); }
 
 }  // namespace quern::harness

@@ -66,6 +66,19 @@ void ClusterOperator::start(Duration within) {
     }
 }
 
+void ClusterOperator::begin_change() {
+    const MembershipAudit& audit = bed_.auditor().members();
+    const auto has_begun = [&audit, before = audit.swaps()] { return audit.swaps() > before; };
+    for (uint64_t more = 0; more < 8 && !has_begun() && bed_.clock().time_left(); ++more) {
+        change(static_cast<uint64_t>(bed_.plan().member_changes) + more);
+        supervisor_.run_until(has_begun, Duration::milliseconds(500));
+    }
+    // The change takes two rounds of replication, and the heal may fall anywhere in them.
+    const auto rounds_us = static_cast<uint64_t>(2 * (2 * bed_.plan().latency_us + bed_.plan().sync_us));
+    supervisor_.wait(Duration::microseconds(
+        static_cast<int64_t>(bounded(draw(bed_.plan().seed, Concern::core, 0, 3), rounds_us + 1))));
+}
+
 // Goes by what any running node believes, which may be old.
 NodeId ClusterOperator::draw_node(uint64_t random, bool active) {
     std::vector<NodeId> nodes;
@@ -238,9 +251,10 @@ bool ClusterOperator::await_targets() {
 }
 
 void ClusterOperator::check_empty(const sim::Machine& machine) {
-    for (const std::string& path : machine.disk().platter().paths()) {
-        if (!path.starts_with("bodies/") && !path.starts_with("snapshots/")) continue;
-        return bed_.found("L29", fmt::format("{} is drained, but still has {}", machine.name(), path));
+    for (const char* folder : {"bodies", "snapshots"}) {
+        const std::vector<std::string> files = machine.disk().platter().list(folder);
+        if (!files.empty())
+            bed_.found("L29", fmt::format("{} is drained, but still has {}/{}", machine.name(), folder, files.front()));
     }
 }
 

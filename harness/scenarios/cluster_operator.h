@@ -22,6 +22,8 @@ public:
     bool prepare();
     // Lets the plan's changes happen within this time from now.
     void start(Duration within);
+    // Asks for a few more changes, and returns as soon as a leader has appended a joint configuration.
+    void begin_change();
     // Waits until the groups are where they should be, and the planner rests. Then removes the nodes that are drained.
     void settle();
     // The same while queues are not drained: a group may wait until a node has memory for its messages. If one does,

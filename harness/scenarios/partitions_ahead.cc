@@ -1,12 +1,10 @@
-#include "harness/scenarios/partitions_ahead.h"
+#include "harness/scenarios/scripts.h"
 
 #include <algorithm>
 #include <set>
 
 #include "harness/plan/concerns.h"
-#include "harness/testbed/awaited_call.h"
 #include "harness/testbed/footprint.h"
-#include "harness/testbed/judging.h"
 
 namespace quern::harness {
 
@@ -16,17 +14,20 @@ constexpr const char* ahead_queue = "ahead";
 constexpr uint8_t ahead_partitions = 3;
 constexpr int ahead_sends = 12;
 
-class PartitionsAhead {
+class PartitionsAhead : Script {
 public:
-    PartitionsAhead(TestBed& bed, Supervisor& supervisor, Administrator& administrator)
-        : bed_(bed),
-          supervisor_(supervisor),
-          administrator_(administrator),
-          random_(draw(bed.plan().seed, Concern::features, 0, 9)) {}
+    explicit PartitionsAhead(const Script& script)
+        : Script(script), random_(draw(bed_.plan().seed, Concern::features, 0, 9)) {}
 
     void run() {
-        if (!create()) return;
-        client::Client early(bed_.host().client_env(1), options());
+        try_outage();
+        delete_queues(ahead_queue, "L34");
+    }
+
+private:
+    void try_outage() {
+        if (!create() || may_lose_attempts()) return;
+        client::Client early(bed_.host().client_env(1), native_options());
         // An idle group would not notice that it is cut off, so each partition gets a send first.
         for (int i = 0; i <= ahead_partitions; ++i) {
             if (!send(early, false)) return;
@@ -43,27 +44,16 @@ public:
         if (expect(used, "L35", "a partition that has a leader again gets no sends")) check_stored_once(early);
     }
 
-private:
-    bool expect(bool holds, const char* invariant, const std::string& text) {
-        if (!holds && bed_.clock().time_left()) bed_.found(invariant, "after the heal " + text);
-        return holds;
-    }
-
-    bool await(Callback<bool()> reached) {
-        const sim::SimTime limit = bed_.now() + Duration::seconds(60);
-        for (; !reached(); supervisor_.wait(Duration::milliseconds(200))) {
-            if (bed_.now() >= limit || !bed_.clock().time_left()) return false;
-        }
-        return true;
-    }
-
-    client::Options options() {
-        client::Options own{{}, sim::admin_key_id, sim::admin_secret};
-        for (const Endpoint& endpoint : bed_.cluster().client_endpoints()) {
-            if (std::ranges::count(supervisor_.core(), endpoint.host, &sim::Machine::name) > 0)
-                own.endpoints.push_back(endpoint);
-        }
-        return own;
+    // A send whose attempt was lost must stay with its partition, or it could be stored twice.
+    bool may_lose_attempts() {
+        const auto is_unhealed = [this](const std::string& name) {
+            return name.starts_with('s') && std::ranges::count(supervisor_.core(), name, &sim::Machine::name) == 0;
+        };
+        return std::ranges::any_of(bed_.plan().faults.faults, [&](const sim::Fault& fault) {
+            return fault.kind == sim::FaultKind::corrupt_bytes &&
+                   fault.end().ns >= Duration::milliseconds(bed_.plan().chaos_ms).ns &&
+                   (std::ranges::any_of(fault.a, is_unhealed) || std::ranges::any_of(fault.b, is_unhealed));
+        });
     }
 
     const metadata::QueueRecord* record(QueueId id) {
@@ -126,12 +116,7 @@ private:
     }
 
     wire::Response call(client::Client& client, wire::Operation operation, const client::CallOptions& how = {}) {
-        AwaitedCall call(client, request_by_name(ahead_queue, std::move(operation)), how);
-        while (!call.answer() && bed_.clock().time_left())
-            supervisor_.run_until([&call] { return call.answer().has_value(); }, Duration::milliseconds(100));
-        wire::Response unanswered;
-        unanswered.error = Error(ErrorCode::timed_out);
-        return call.answer().value_or(unanswered);
+        return call_native(client, request_by_name(ahead_queue, std::move(operation)), how);
     }
 
     static wire::SendRequest one_message() { return {{queue::SendEntry{as_bytes(std::string_view("x")), 1}}}; }
@@ -152,7 +137,7 @@ private:
     // A new client has to learn the partitions during the outage.
     bool serves_without(GroupId group, client::Client& early) {
         bed_.tell("operator", "group " + std::to_string(group.value) + " has lost its majority");
-        client::Client late(bed_.host().client_env(1), options());
+        client::Client late(bed_.host().client_env(1), native_options());
         for (int i = 0; i < ahead_sends; ++i) {
             const bool as_sdk = random_.chance(1, 2);  // compilers evaluate arguments in different orders
             if (!send(random_.chance(1, 2) ? early : late, as_sdk)) return false;
@@ -185,9 +170,6 @@ private:
                "sends that avoided a partition are not stored exactly once");
     }
 
-    TestBed& bed_;
-    Supervisor& supervisor_;
-    Administrator& administrator_;
     Prng random_;
     std::vector<QueueId> ids_;
     std::vector<client::CallOptions> sdk_calls_;
@@ -196,15 +178,6 @@ private:
 
 }  // namespace
 
-void maybe_try_partitions_ahead(TestBed& bed, Supervisor& supervisor, Administrator& administrator) {
-    const RunPlan& plan = bed.plan();
-    if (plan.partitions == 0 || plan.seed % 2 != 1 || !has_usual_limits(plan) || plan.sessions_max != 0) return;
-    // New partitions wait for groups that have a leader and free space.
-    if (plan.disk_mib < RunPlan{}.disk_mib || has_little_memory(plan) || !bed.verdict().good()) return;
-    PartitionsAhead(bed, supervisor, administrator).run();
-    if (!administrator.delete_queues(ahead_queue) && bed.clock().time_left()) {
-        bed.found("L34", "after the heal a queue with a minimum of partitions cannot be deleted");
-    }
-}
+void try_partitions_ahead(const Script& script) { PartitionsAhead(script).run(); }
 
 }  // namespace quern::harness

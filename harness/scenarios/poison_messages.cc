@@ -1,15 +1,9 @@
-#include "harness/scenarios/poison_messages.h"
-
-#include "harness/audit/turn_steps.h"
-#include "harness/plan/concerns.h"
-#include "harness/scenarios/state_trial.h"
-#include "harness/testbed/judging.h"
+#include "harness/scenarios/scripts.h"
 
 namespace quern::harness {
 
 namespace {
 
-constexpr size_t trial_steps = 1500;
 constexpr Duration poison_moves_within = Duration::seconds(240);
 constexpr const char* poisoned_queue = "poison";
 constexpr const char* poison_target = "poison-dead";
@@ -43,22 +37,16 @@ std::string send_many_poison_messages(TestBed& bed, Supervisor& supervisor, Admi
     return "many dead letters have not moved";
 }
 
+struct PoisonMessages : Script {
+    void run() {
+        const std::string wrong = send_many_poison_messages(bed_, supervisor_, administrator_);
+        expect(wrong.empty(), "L11", wrong);
+        delete_queues(poisoned_queue, "L11");
+    }
+};
+
 }  // namespace
 
-void maybe_run_state_trial(TestBed& bed) {
-    const uint64_t seed = draw(bed.plan().seed, Concern::features, 0, 0);
-    if (bed.plan().dead_letters == 0 || seed % 8 != 0) return;
-    run_state_trial(seed, trial_steps, bed.verdict());
-    turn_steps = 0;  // no node has taken these
-}
-
-void maybe_send_many_poison_messages(TestBed& bed, Supervisor& supervisor, Administrator& administrator) {
-    const RunPlan& plan = bed.plan();
-    if (plan.dead_letters == 0 || plan.seed % 8 != 0 || !has_usual_limits(plan)) return;
-    std::string wrong = send_many_poison_messages(bed, supervisor, administrator);
-    if (!administrator.delete_queues(poisoned_queue) && wrong.empty())
-        wrong = "queues with dead letters cannot be deleted";
-    if (!wrong.empty() && bed.clock().time_left()) bed.found("L11", "long after the heal " + wrong);
-}
+void try_poison_messages(const Script& script) { PoisonMessages{script}.run(); }
 
 }  // namespace quern::harness

@@ -27,7 +27,7 @@ std::vector<sim::Machine*> ranked(const std::vector<sim::Machine*>& storage, uin
 // Returns how many storage machines the core has. A plan may name more than there are.
 uint64_t core_size(const RunPlan& plan, uint64_t all, uint64_t sound) {
     if (plan.core_size > 0) return static_cast<uint64_t>(plan.core_size);
-    if (plan.founders > 0) return all;  // nobody knows in advance where the groups will be
+    if (plan.founders > 0) return all;  // moves need their targets; see bare_quorum.h
     if (sound < all && draw(plan.seed, Concern::core, 0, 2) % 2 == 0) return all;
     const auto spare = static_cast<uint64_t>((plan.replication - 1) / 2);
     const uint64_t size = all - bounded(draw(plan.seed, Concern::core, 0, 1), spare + 1);

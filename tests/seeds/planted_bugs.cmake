@@ -9,7 +9,8 @@ add_test(NAME planted_bugs.fast_ones_are_caught
 foreach(bug transfer_drops_oldest dead_letter_expires partitions_lose_sdk_token move_forgets_sdk_calls
             delay_beyond_retention_accepted backup_send_overfills retention_ends_fifo_lease dead_letter_delete_ignored
             create_compares_defaults delayed_never_dropped short_disk_keeps_log invocation_id_trusted
-            disk_taken_on_trust time_waits_for_the_clocks)
+            disk_taken_on_trust time_waits_for_the_clocks refusal_hides_partition restore_changes_user_ids
+            permission_changed_twice)
     add_test(NAME planted_bugs.${bug}_is_caught_by_default_seeds
              COMMAND quern-sim-planted run --seeds 1..200 --stop-at-first --shrink 0 --bug ${bug})
     set_tests_properties(planted_bugs.${bug}_is_caught_by_default_seeds PROPERTIES

@@ -303,6 +303,8 @@ const std::vector<Room>& run_layers() {
         for (const char* folder : {"harness/audit", "harness/testbed", "harness/settle", "harness/scenarios",
                                    "harness/drills", "harness/backups", "harness/run"}) {
             layer.folder = folder;
+            if (layer.folder == "harness/scenarios")
+                layer.folders.emplace_back("system/sqs");  // to set policies natively
             if (layer.folder == "harness/backups") layer.folders.emplace_back("system/backup");
             layers.push_back(layer);
             layer.folders.emplace_back(folder);

@@ -189,8 +189,12 @@ public:
         read_settings(attributes, status.record.attributes);
         status.record.policies = read_policies(attributes, status.record.attributes);
         read_optional(attributes, status.record);
-        read_document(attributes, "Policy",
-                      [&](const Reader& policy) { into.names = read_permissions(policy, request.queue); });
+        if (session_.options.shares_queues) {
+            attributes.optional_text("Policy");
+        } else {
+            read_document(attributes, "Policy",
+                          [&](const Reader& policy) { into.names = read_permissions(policy, request.queue); });
+        }
         attributes.expect_nothing_else();
         into.response->body = std::move(status);
     }

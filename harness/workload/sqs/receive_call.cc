@@ -172,7 +172,9 @@ private:
         received.sent = {take_number("SentTimestamp")};
         received.first_received = {take_number("ApproximateFirstReceiveTimestamp")};
         received.receive_count = static_cast<uint32_t>(take_number("ApproximateReceiveCount"));
-        message.expect(take_text(system, "SenderId") == (wants_sender_ ? account_id : ""), "SenderId is wrong");
+        message.expect(
+            take_text(system, "SenderId") == (wants_sender_ ? account_id : "") || session_.options.shares_queues,
+            "SenderId is wrong");
         message.expect(take_text(system, "SequenceNumber") ==
                            (is_fifo_ && wants_sequence_number_ ? fmt::format("1{:019}", received.seq.value) : ""),
                        "SequenceNumber is not that of the receipt, or was not asked for");

@@ -35,7 +35,7 @@ bool may_follow_success(OpKind kind, ErrorCode error, bool is_same_queue) {
         case ErrorCode::queue_full:
         case ErrorCode::queue_paused:
         case ErrorCode::message_too_large: return !is_same_queue;
-        case ErrorCode::already_exists: return kind != OpKind::redrive;
+        case ErrorCode::already_exists: return !is_same_queue && kind != OpKind::redrive;
         case ErrorCode::invalid_argument: return !is_same_queue && kind != OpKind::cancel_redrive;
         default: return true;
     }

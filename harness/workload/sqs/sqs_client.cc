@@ -123,7 +123,8 @@ public:
         Prng random(is_forked ? 0 : variant);
         Parts parts = parts_of(operation, random);
         parts.done = std::move(done);
-        if (operation.kind == OpKind::send || operation.kind == OpKind::purge)
+        if (operation.kind == OpKind::send || operation.kind == OpKind::purge ||
+            (session_.options.retries_permissions_late && !operation.label.empty()))
             parts.on_late_retry = std::move(on_late_retry);
         if (!session_.options.identifies_all_calls && changes_messages(operation.kind)) parts.invocation.clear();
         if (is_forked) {
@@ -180,7 +181,7 @@ private:
         const bool is_on_messages = conduct.kind <= OpKind::purge;
         conduct.is_impatient = is_on_messages && random.chance(1, 24);
         if (parts.on_late_retry) {
-            conduct.loses_response = random.chance(1, conduct.kind == OpKind::purge ? 2 : 5);
+            conduct.loses_response = random.chance(1, conduct.kind == OpKind::send ? 5 : 2);
             conduct.pause = pause_up_to(random.chance(1, 2) ? aws::late_retry_max : Duration::seconds(2), random);
             return;
         }

@@ -38,6 +38,10 @@ struct SqsOptions {
     bool identifies_all_calls = true;
     bool encrypted_disks = false;  // the cluster declares them
     SqsRoute route{};
+    // Other accounts use the queues under any policy, so SenderId and Policy cannot be checked here.
+    bool shares_queues = false;
+    // AddPermission and RemovePermission get late retries, too. The catalogue remembers a call only for seconds.
+    bool retries_permissions_late = false;
 };
 
 struct SqsResult {

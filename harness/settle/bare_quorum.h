@@ -1,0 +1,12 @@
+// Checks that groups need no more than a majority of each voter set in their logs, also during a membership change (L38).
+#pragma once
+
+#include "harness/testbed/supervisor.h"
+
+namespace quern::harness {
+
+// Ends the faults, heals as few storage nodes as those majorities need, and kills the others. They stay down until every
+// group has a leader, has committed its whole log and has left any joint configuration, or the verdict is given.
+void check_bare_quorum(TestBed& bed, FaultInjector& faults, Supervisor& supervisor);
+
+}  // namespace quern::harness

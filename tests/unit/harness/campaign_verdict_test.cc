@@ -1,0 +1,35 @@
+// What a campaign says about the results of its runs.
+#include <gtest/gtest.h>
+
+#include "harness/campaign/campaign.h"
+#include "harness/plan/switch_table.h"
+
+namespace quern::harness {
+namespace {
+
+TEST(CampaignVerdict, each_violation_stands_once_under_its_own_heading) {
+    SeedReport report;
+    report.result.violations = {{"R7", "<one>"}, {"R7", "<one>"}, {"R9", "<two> [q=3]"}, {"R7", "<three>"}};
+    report.result.violation_count = 4;
+    CampaignResult result;
+    add_report(result, report, {});
+    const std::string text = result.failures_text(1);
+    EXPECT_EQ(text.find("<one>"), text.rfind("<one>")) << text;
+    EXPECT_LT(text.find("<three>"), text.find("broken guarantee R9")) << text;
+    EXPECT_NE(text.find("ix=: log index"), std::string::npos) << text;
+}
+
+TEST(CampaignVerdict, a_long_one_is_void_if_no_fault_hit_a_short_state) {
+    CampaignResult result;
+    result.pairs.add(all_switches);
+    result.total.coverage.cells[0].fill(1);
+    result.seeds = 1000;
+    EXPECT_EQ(result.why_it_is_void(), "");
+    result.total.coverage.cells[0][static_cast<size_t>(ProtocolState::erasing)] = 0;
+    EXPECT_EQ(result.why_it_is_void(), "no fault struck in the state erasing");
+    result.seeds = 999;
+    EXPECT_EQ(result.why_it_is_void(), "");
+}
+
+}  // namespace
+}  // namespace quern::harness
