@@ -5,7 +5,8 @@ quern_library(checks harness/history harness/checkers harness/model harness/host
 quern_library(workload harness/plan harness/workload DEPS checks http LIBS llhttp EXPAT::EXPAT)
 quern_library(run harness/audit harness/testbed harness/gateway/cluster harness/settle harness/scenarios harness/drills
               harness/backups harness/run DEPS workload sim backup)
-quern_library(campaign harness/campaign harness/shrink harness/explain harness/consumer DEPS run os TOOL)
+quern_library(process harness/process DEPS base)
+quern_library(campaign harness/campaign harness/shrink harness/explain harness/consumer DEPS run os process TOOL)
 quern_embed(quern_campaign quern::harness harness/explain/page.css harness/explain/report.css harness/explain/view.css
             harness/explain/view.js harness/explain/view_data.js harness/explain/view_details.js
             harness/explain/view_draw.js harness/explain/view_input.js harness/explain/view_layout.js)
@@ -34,7 +35,7 @@ set(test_daemon quern_adjustable_clock quern_test_fields quern_daemon_main)
 add_executable(quernd-chaos)
 target_link_libraries(quernd-chaos PRIVATE ${test_daemon})
 quern_allocator(quernd-chaos)
-quern_library(chaos harness/stopped harness/chaos EXCEPT disk main planted DEPS workload os cli_job)
+quern_library(chaos harness/stopped harness/chaos EXCEPT disk main planted DEPS workload os process cli_job)
 quern_sources(sources harness/chaos/main)
 add_executable(quern-chaos)
 quern_unity(quern-chaos ${sources})

@@ -6,25 +6,19 @@
 #include <vector>
 
 #include "harness/campaign/result_text.h"
+#include "harness/process/forked_process.h"
 
 namespace quern::harness {
 
-class TrialProcess {
+class TrialProcess : public ForkedProcess {
 public:
     // Starts the process, which calls `work` and reports its result.
     explicit TrialProcess(Callback<RunResult()> work);
-    // Kills the process if it still runs.
-    ~TrialProcess();
-    TrialProcess(const TrialProcess&) = delete;
-    TrialProcess& operator=(const TrialProcess&) = delete;
+    // Returns in both processes. The child ends with finish().
+    TrialProcess();
+    [[noreturn]] static void finish(RunResult result);
 
-    // Sends a line to the parent. Only `work` may call this.
-    static void tell(std::string_view mark, const std::string& line);
-
-    int descriptor() const { return read_end_; }
     int64_t started_ns() const { return started_ns_; }
-    // Reads what the process has written. Returns true once the process has ended.
-    bool read();
     // What the process has taken so far.
     struct Use {
         int64_t cpu_ns = 0;
@@ -39,9 +33,6 @@ public:
 
 private:
     int64_t started_ns_;
-    int process_ = -1;
-    int read_end_ = -1;
-    std::string words_;
 };
 
 }  // namespace quern::harness

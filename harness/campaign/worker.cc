@@ -1,12 +1,10 @@
 #include "harness/campaign/worker.h"
 
-#include <fcntl.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cstdio>
 #include <cstdlib>
 
 #include <fmt/format.h>
@@ -64,64 +62,44 @@ Worker::Worker(const CampaignOptions& options, uint64_t first, uint64_t step, in
     spawn();
 }
 
-Worker::~Worker() { stop(); }
-
 void Worker::spawn() {
     late_seed_ = 0;
     waited_since_ns_ = wall_ns();
-    int results[2];
-    int words[2];
-    QUERN_ASSERT(pipe(results) == 0 && pipe(words) == 0);
-    std::fflush(nullptr);
-    process_ = fork();
-    QUERN_ASSERT_MSG(process_ >= 0, "no process for a worker");
-    if (process_ == 0) {
-        close(results[0]);
-        close(words[0]);
-        fcntl(words[1], F_SETFL, O_NONBLOCK);
-        dup2(words[1], STDERR_FILENO);
-        work(results[1]);
-    }
-    close(results[1]);
-    close(words[1]);
-    read_end_ = results[0];
-    words_end_ = words[0];
-    fcntl(words_end_, F_SETFL, O_NONBLOCK);  // what the pipe cannot hold is lost
+    process_.emplace();
+    QUERN_ASSERT_MSG(process_->id() >= 0, "no process for a worker");
+    if (process_->is_child()) work();
 }
 
-void Worker::work(int write_end) {
+void Worker::work() {
+    process_->capture_errors();
     for (uint64_t seed = next_; seed <= options_.last_seed && wall_ns() <= deadline_ns_; seed += step_) {
         start_watchdog({.deadline_ns = deadline_ns_});
-        const std::string line = to_line(run_seed(options_, seed)) + "\n";
+        const std::string line = to_line(run_seed(options_, seed));
         start_watchdog();  // a finished seed is not cut off
-        size_t at = 0;
-        while (at < line.size()) {
-            const ssize_t written = write(write_end, line.data() + at, line.size() - at);
-            if (written <= 0) _exit(3);
-            at += static_cast<size_t>(written);
-        }
+        ForkedProcess::tell("\n", line);
     }
     _exit(0);
 }
 
 void Worker::take_lines(std::vector<SeedReport>& reports) {
+    std::string& pending = process_->text();
     size_t end = 0;
-    while ((end = pending_.find('\n')) != std::string::npos) {
+    while ((end = pending.find('\n')) != std::string::npos) {
         SeedReport report;
-        if (from_line(pending_.substr(0, end), report)) {
+        if (from_line(pending.substr(0, end), report)) {
             next_ = report.result.seed + step_;
             waited_since_ns_ = wall_ns();
             reports.push_back(std::move(report));
+            words_.clear();
+        } else if (words_.size() < last_words_max) {
+            words_.append(pending, 0, end + 1);
         }
-        pending_.erase(0, end + 1);
+        pending.erase(0, end + 1);
     }
 }
 
 bool Worker::read(std::vector<SeedReport>& reports) {
-    char buffer[65'536];
-    const ssize_t count = ::read(read_end_, buffer, sizeof buffer);
-    if (count > 0) {
-        pending_.append(buffer, static_cast<size_t>(count));
+    if (!process_->read()) {
         take_lines(reports);
         return true;
     }
@@ -133,16 +111,9 @@ bool Worker::read(std::vector<SeedReport>& reports) {
 
 // Handles the end of the process: it is done, or it died of the seed whose result did not come.
 void Worker::reap(std::vector<SeedReport>& reports) {
-    int status = 0;
-    waitpid(process_, &status, 0);
-    process_ = -1;
-    std::string words(last_words_max, '\0');
-    const ssize_t count = ::read(words_end_, words.data(), words.size());
-    words.resize(count > 0 ? static_cast<size_t>(count) : 0);
-    close(read_end_);
-    close(words_end_);
-    read_end_ = words_end_ = -1;
-    pending_.clear();
+    const int status = process_->end();
+    const std::string words = (std::exchange(words_, {}) + process_->text()).substr(0, last_words_max);
+    process_.reset();
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return;
     if (WIFEXITED(status) && WEXITSTATUS(status) == exit_cut_off) {
         cut_off_seed_ = next_;
@@ -171,16 +142,7 @@ void Worker::end_if_late() {
     const int64_t taken_ns = wall_ns() - waited_since_ns_;
     if (late_seed_ != 0 || taken_ns <= options_.seed_limit_s * 1'000'000'000) return;
     late_seed_ = next_;
-    kill(process_, SIGKILL);
-}
-
-void Worker::stop() {
-    if (process_ < 0) return;
-    kill(process_, SIGKILL);
-    waitpid(process_, nullptr, 0);
-    close(read_end_);
-    close(words_end_);
-    process_ = -1;
+    if (process_) kill(process_->id(), SIGKILL);
 }
 
 }  // namespace quern::harness

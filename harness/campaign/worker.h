@@ -6,6 +6,7 @@
 
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/result_text.h"
+#include "harness/process/forked_process.h"
 
 namespace quern::harness {
 
@@ -14,11 +15,8 @@ public:
     // Runs the seeds first, first + step, … up to options.last_seed. After `deadline_ns`, by wall_ns(), it starts no
     // seed, and gives up the current one unless that hangs.
     Worker(const CampaignOptions& options, uint64_t first, uint64_t step, int64_t deadline_ns);
-    ~Worker();
-    Worker(const Worker&) = delete;
-    Worker& operator=(const Worker&) = delete;
 
-    int descriptor() const { return read_end_; }
+    int descriptor() const { return process_ ? process_->descriptor() : -1; }
     // Adds the reports that have come, and starts a new process behind a seed that killed the old one. Returns false
     // once all seeds are done.
     bool read(std::vector<SeedReport>& reports);
@@ -27,11 +25,11 @@ public:
     // Kills the process if its seed takes longer than allowed. read() then reports that seed as failed.
     void end_if_late();
     // Kills the process.
-    void stop();
+    void stop() { process_.reset(); }
 
 private:
     void spawn();
-    [[noreturn]] void work(int write_end);
+    [[noreturn]] void work();
     void reap(std::vector<SeedReport>& reports);
     void take_lines(std::vector<SeedReport>& reports);
 
@@ -40,12 +38,10 @@ private:
     uint64_t step_;
     int64_t deadline_ns_;
     uint64_t cut_off_seed_ = 0;
-    int process_ = -1;
-    int read_end_ = -1;
-    int words_end_ = -1;  // the process's stderr
+    std::optional<ForkedProcess> process_;
     int64_t waited_since_ns_ = 0;
     uint64_t late_seed_ = 0;  // the seed for whose lateness the process was killed
-    std::string pending_;
+    std::string words_;       // the other lines of the process since its last report
 };
 
 // Returns the CPU time that this process has used.

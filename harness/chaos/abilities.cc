@@ -6,7 +6,7 @@
 #include "harness/chaos/delay_line.h"
 #include "harness/chaos/packet_rules.h"
 #include "harness/chaos/power_disk.h"
-#include "harness/chaos/shell.h"
+#include "harness/process/shell.h"
 
 namespace quern::harness::chaos {
 

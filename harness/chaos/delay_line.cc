@@ -19,7 +19,7 @@
 
 #include <fmt/format.h>
 
-#include "harness/chaos/shell.h"
+#include "harness/process/shell.h"
 #include "system/os/clock.h"
 
 namespace quern::harness::chaos {

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "harness/chaos/shell.h"
+#include "harness/process/shell.h"
 
 namespace quern::harness::chaos {
 

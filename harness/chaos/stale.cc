@@ -5,7 +5,7 @@
 #include <sstream>
 
 #include "harness/chaos/namespace_hosts.h"
-#include "harness/chaos/shell.h"
+#include "harness/process/shell.h"
 
 namespace quern::harness::chaos {
 

@@ -1,16 +1,11 @@
 #include "harness/main/canary.h"
 
-#include <fcntl.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
 #include <array>
-#include <cstdio>
-#include <vector>
 
 #include <fmt/format.h>
 
 #include "harness/main/program_beside.h"
+#include "harness/process/shell.h"
 
 namespace quern::harness {
 
@@ -21,36 +16,19 @@ namespace {
 constexpr std::array<const char*, 3> bugs = {"ack_before_sync", "counter_drift", "receipt_without_epoch"};
 constexpr uint64_t seeds_max = 60;
 
-// Runs the program without output. Returns its exit status, or -1.
-int run_quietly(const std::string& program, std::vector<const char*> arguments) {
-    arguments.insert(arguments.begin(), program.c_str());
-    arguments.push_back(nullptr);
-    std::fflush(nullptr);
-    const pid_t child = fork();
-    if (child == 0) {
-        const int nowhere = open("/dev/null", O_WRONLY);
-        dup2(nowhere, STDOUT_FILENO);
-        dup2(nowhere, STDERR_FILENO);
-        execv(program.c_str(), const_cast<char**>(arguments.data()));
-        _exit(127);
-    }
-    int status = 0;
-    if (child < 0 || waitpid(child, &status, 0) != child || !WIFEXITED(status)) return -1;
-    return WEXITSTATUS(status);
-}
-
 }  // namespace
 
 std::string why_canary_cannot_run() {
-    if (run_quietly(planted_program(), {"--version"}) == 0) return {};
+    if (run_program({planted_program(), "--version"})) return {};
     return fmt::format("{} cannot run; build or install it, or pass --no-canary", planted_program());
 }
 
 Canary run_canary(uint64_t first_seed) {
     const std::string bug = bugs[first_seed % bugs.size()];
     const std::string seeds = fmt::format("{}..{}", first_seed, first_seed + seeds_max - 1);
-    const int status = run_quietly(
-        planted_program(), {"run", "--bug", bug.c_str(), "--seeds", seeds.c_str(), "--stop-at-first", "--shrink", "0"});
+    int status = -1;
+    (void)run_program({planted_program(), "run", "--bug", bug, "--seeds", seeds, "--stop-at-first", "--shrink", "0"},
+                      "", &status);
     Canary canary;
     canary.failed = status == 1;
     if (canary.failed) {

@@ -4,7 +4,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -16,6 +15,8 @@
 #include <iostream>
 
 #include <fmt/format.h>
+
+#include "harness/process/forked_process.h"
 
 namespace quern::testing {
 
@@ -58,18 +59,20 @@ Duration reading_of(clockid_t clock) {
 enum class Stall : uint8_t { none, spinning, blocked };
 
 // Reads both pipes until the process has ended or stalls.
-Stall watch(pid_t process, const Heartbeat& heartbeat, Duration spin_limit, Capture& log, Capture& output) {
+Stall watch(harness::ForkedProcess& child, const Heartbeat& heartbeat, Duration spin_limit, Capture& output) {
+    const pid_t process = child.id();
+    fcntl(child.descriptor(), F_SETFL, O_NONBLOCK);
     clockid_t cpu = CLOCK_MONOTONIC;
     clock_getcpuclockid(process, &cpu);
     int64_t seen_ns = 0;
     Duration cpu_then = reading_of(cpu);
     Duration real_then = reading_of(CLOCK_MONOTONIC);
-    std::array<pollfd, 2> pipes{{{log.ends[0], POLLIN, 0}, {output.ends[0], POLLIN, 0}}};
+    std::array<pollfd, 2> pipes{{{child.descriptor(), POLLIN, 0}, {output.ends[0], POLLIN, 0}}};
     for (;;) {
         const int ready = poll(pipes.data(), pipes.size(), 50);
         if (output.take() == 0) pipes[1].fd = -1;
         output.keep_tail();
-        if (log.take() == 0) return Stall::none;
+        if (child.read()) return Stall::none;
         // A process that the test has forked may hold the pipe open.
         siginfo_t ended{};
         if (ready == 0 && waitid(P_PID, process, &ended, WEXITED | WNOHANG | WNOWAIT) == 0 && ended.si_pid != 0) {
@@ -122,9 +125,7 @@ void explain_end(consumer::RunResult& result, Stall stall, int status, const std
     }
 }
 
-void prepare_child(pid_t parent, const Capture& output) {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent) _exit(1);
+void prepare_child(const Capture& output) {
     const rlimit no_core{0, 0};  // shrinking repeats a crash many times
     setrlimit(RLIMIT_CORE, &no_core);
     dup2(output.ends[1], STDOUT_FILENO);
@@ -142,35 +143,30 @@ RunRecord system_failure(const char* call) {
 }  // namespace
 
 RunRecord run_forked(size_t rules, Duration spin_limit, Callback<void(RunLog, Heartbeat&)> run) {
-    Capture log;
     Capture output;
-    if (log.ends[0] < 0 || output.ends[0] < 0) return system_failure("pipe");
+    if (output.ends[0] < 0) return system_failure("pipe");
     void* shared = mmap(nullptr, sizeof(Heartbeat), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (shared == MAP_FAILED) return system_failure("mmap");  // NOLINT(performance-no-int-to-ptr)
     const auto unmap = [](Heartbeat* memory) { munmap(memory, sizeof *memory); };
     const std::unique_ptr<Heartbeat, decltype(unmap)> heartbeat(new (shared) Heartbeat, unmap);
 
     std::cout.flush();
-    std::fflush(nullptr);
-    const pid_t parent = getpid();
-    const pid_t process = fork();
-    if (process < 0) return system_failure("fork");
-    if (process == 0) {
-        prepare_child(parent, output);
-        run(RunLog(log.ends[1]), *heartbeat);
+    harness::ForkedProcess child;
+    if (child.id() < 0) return system_failure("fork");
+    if (child.is_child()) {
+        prepare_child(output);
+        run(RunLog(child.descriptor()), *heartbeat);
         _exit(1);
     }
-    for (Capture* capture : {&log, &output}) close(std::exchange(capture->ends[1], -1));
+    close(std::exchange(output.ends[1], -1));
 
-    const Stall stall = watch(process, *heartbeat, spin_limit, log, output);
-    kill(process, SIGKILL);  // changes nothing if it is exiting already
-    int status = 0;
-    while (waitpid(process, &status, 0) < 0 && errno == EINTR) continue;
-    log.take();  // one read empties a pipe
+    const Stall stall = watch(child, *heartbeat, spin_limit, output);
+    const int status = child.end();
+    child.read();  // one read empties a pipe
     output.take();
     output.keep_tail();
 
-    RunRecord record = collect_records(log.text, rules);
+    RunRecord record = collect_records(child.text(), rules);
     consumer::RunResult& result = record.result;
     result.trace_hash = stall == Stall::none ? heartbeat->trace_hash.load() : heartbeat->now_ns.load();
     if (!record.has_verdict) explain_end(result, stall, status, heartbeat->running.data(), output.text);

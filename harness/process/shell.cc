@@ -1,6 +1,7 @@
-#include "harness/chaos/shell.h"
+#include "harness/process/shell.h"
 
-#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -9,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace quern::harness::chaos {
+namespace quern::harness {
 
 namespace {
 
@@ -17,7 +18,7 @@ constexpr int no_such_program = 127;
 
 // An open temporary file without a name.
 struct Scratch {
-    Scratch() : descriptor(::open("/tmp", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)) {}
+    Scratch() : descriptor(::memfd_create("scratch", MFD_CLOEXEC)) {}
     ~Scratch() {
         if (descriptor >= 0) ::close(descriptor);
     }
@@ -45,6 +46,7 @@ struct Scratch {
     ::dup2(output, STDOUT_FILENO);
     ::dup2(errors, STDERR_FILENO);
     ::setpgid(0, 0);  // keeps Ctrl-C on the terminal from this program
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::signal(SIGPIPE, SIG_DFL);
     sigset_t none;
     sigemptyset(&none);
@@ -61,12 +63,12 @@ std::string command_text(const std::vector<std::string>& arguments) {
     return text;
 }
 
-Result<std::string> run_program(const std::vector<std::string>& arguments, const std::string& input) {
+Result<std::string> run_program(const std::vector<std::string>& arguments, const std::string& input, int* exit_code) {
     const Scratch in;
     const Scratch out;
     const Scratch errors;
     if (in.descriptor < 0 || out.descriptor < 0 || errors.descriptor < 0 || !in.fill(input)) {
-        return fail(ErrorCode::io_failed, "no scratch files in /tmp");
+        return fail(ErrorCode::io_failed, "no scratch files");
     }
     std::vector<char*> pointers;
     for (const std::string& argument : arguments) pointers.push_back(const_cast<char*>(argument.c_str()));
@@ -76,6 +78,7 @@ Result<std::string> run_program(const std::vector<std::string>& arguments, const
     if (child == 0) become(pointers.data(), in.descriptor, out.descriptor, errors.descriptor);
     int status = 0;
     while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {}
+    if (WIFEXITED(status) && exit_code != nullptr) *exit_code = WEXITSTATUS(status);
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return out.text();
     if (WIFEXITED(status) && WEXITSTATUS(status) == no_such_program) {
         return fail(ErrorCode::not_found, "there is no program " + arguments[0]);
@@ -85,4 +88,4 @@ Result<std::string> run_program(const std::vector<std::string>& arguments, const
                 fmt::format("{}: {}", command_text(arguments), complaint.substr(0, complaint.find('\n'))));
 }
 
-}  // namespace quern::harness::chaos
+}  // namespace quern::harness
