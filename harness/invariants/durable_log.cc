@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/invariants/wal_replay.h"
 #include "system/base/checksum.h"
 
 namespace quern::harness {
@@ -27,43 +28,50 @@ uint64_t segment_number(const std::string& path) {
     return number;
 }
 
-void cut(DurableLog::Group& group, LogIndex from) {
-    if (from > group.last()) return;
-    if (from > group.base) {
-        group.terms.resize(from.value - group.base.value - 1);
-        return;
-    }
-    // The cut lies in the part whose terms are not known.
-    group.terms.clear();
-    group.base = std::max(from.prev(), group.snapshot);
-    group.base_term = Term{};
-}
-
-void set_snapshot(DurableLog::Group& group, LogIndex index, Term term, bool keep_suffix) {
-    if (index <= group.snapshot) return;
-    group.snapshot = index;
-    if (index <= group.base && keep_suffix) return;
-    if (keep_suffix && index <= group.last()) {
-        const auto covered = static_cast<std::ptrdiff_t>(index.value - group.base.value);
-        group.terms.erase(group.terms.begin(), group.terms.begin() + covered);
-    } else {
-        group.terms.clear();
-    }
-    group.base = index;
-    group.base_term = term;
-}
-
 // Adds an entry. If it was written again after damage it is the same one; another entry of its index cuts the old
 // log.
 void apply_entry(DurableLog::Group& group, LogIndex index, Term term) {
     const bool may_be_there = !group.base_term || (index < group.base && term <= group.base_term);
     if (index <= group.base && may_be_there) return;
     if (index <= group.last() && group.term_at(index) == term) return;
-    cut(group, index);
+    group.cut(index);
     if (index == group.last().next()) group.terms.push_back(term);
 }
 
 }  // namespace
+
+void DurableLog::Group::cut(LogIndex from) {
+    if (from > last()) return;
+    if (from > base) {
+        terms.resize(from.value - base.value - 1);
+        return;
+    }
+    // The cut lies in the part whose terms are not known.
+    terms.clear();
+    base = std::max(from.prev(), snapshot);
+    base_term = Term{};
+}
+
+void DurableLog::Group::set_snapshot(const storage::SnapshotRecord& r) {
+    if (r.index <= snapshot) return;
+    snapshot = r.index;
+    if (r.index <= base && r.keep_suffix) return;
+    if (r.keep_suffix && r.index <= last()) {
+        const auto covered = static_cast<std::ptrdiff_t>(r.index.value - base.value);
+        terms.erase(terms.begin(), terms.begin() + covered);
+    } else {
+        terms.clear();
+    }
+    base = r.index;
+    base_term = r.term;
+}
+
+void DurableLog::Group::end_at(LogIndex index, Term term) {
+    if (last() >= index) return;
+    terms.clear();
+    base = index;
+    base_term = term;
+}
 
 Term DurableLog::Group::term_at(LogIndex index) const {
     if (index == base) return base_term;
@@ -225,53 +233,11 @@ bool DurableLog::read_batch() {
     }
     sequence_ = head.sequence;
     owner_ = head.tag;
-    if (offset_ == 0) apply_checkpoint(head);
-    apply(head);
+    replay_batch(groups_, head, [](Group& group, const storage::EntryRecord& entry) {
+        if (entry.index > group.snapshot) apply_entry(group, entry.index, entry.term);
+    });
     offset_ += head.batch_bytes;
     return true;
-}
-
-// Takes the end of each group's log from the segment's first batch, which states it.
-void DurableLog::apply_checkpoint(const storage::Head& head) {
-    std::map<GroupId, Group> named;
-    for (const storage::Record& r : head.records) {
-        const auto* checkpoint = r.as<storage::CheckpointRecord>();
-        if (checkpoint == nullptr) continue;
-        Group& group = named[r.group];
-        if (const auto found = groups_.find(r.group); found != groups_.end()) {
-            group = std::move(found->second);
-        }
-        group.hard_state = {checkpoint->current_term, checkpoint->voted_for};
-        set_snapshot(group, checkpoint->snapshot_index, checkpoint->snapshot_term, true);
-        cut(group, checkpoint->last_index.next());
-        if (group.last() < checkpoint->last_index) {
-            group.terms.clear();
-            group.base = checkpoint->last_index;
-            group.base_term = checkpoint->last_term;
-        }
-    }
-    groups_ = std::move(named);
-}
-
-void DurableLog::apply(const storage::Head& head) {
-    for (const storage::Record& record : head.records) apply(record);
-}
-
-void DurableLog::apply(const storage::Record& r) {
-    if (r.is<storage::CreateRecord>()) {
-        groups_[r.group] = Group{};
-    } else if (r.is<storage::RemoveRecord>()) {
-        groups_.erase(r.group);
-    } else if (const auto* truncate = r.as<storage::TruncateRecord>()) {
-        cut(groups_[r.group], truncate->index);
-    } else if (const auto* hard_state = r.as<storage::HardStateRecord>()) {
-        groups_[r.group].hard_state = {hard_state->current_term, hard_state->voted_for};
-    } else if (const auto* snapshot = r.as<storage::SnapshotRecord>()) {
-        set_snapshot(groups_[r.group], snapshot->index, snapshot->term, snapshot->keep_suffix);
-    } else if (const auto* entry = r.as<storage::EntryRecord>()) {
-        Group& group = groups_[r.group];
-        if (entry->index > group.snapshot) apply_entry(group, entry->index, entry->term);
-    }
 }
 
 }  // namespace quern::harness

@@ -34,6 +34,10 @@ public:
             const Term found = term_at(index);
             return !found || !term || found == term;
         }
+        // See replay_batch().
+        void cut(LogIndex from);
+        void set_snapshot(const storage::SnapshotRecord& r);
+        void end_at(LogIndex index, Term term);
     };
 
     // Returns the mark of the disk's owner in its batches (storage::Head::tag); 0 if none was read.
@@ -55,9 +59,6 @@ private:
     bool was_dropped(uint64_t sequence) const;
     // Returns bytes of the segment, valid until the next call; empty if they cannot be read.
     ByteSpan read(uint64_t offset, size_t size);
-    void apply(const storage::Head& head);
-    void apply(const storage::Record& record);
-    void apply_checkpoint(const storage::Head& head);
     struct Later {
         uint64_t number = 0;
         sim::InodeRef inode;

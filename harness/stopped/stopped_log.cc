@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/invariants/wal_replay.h"
 #include "system/base/checksum.h"
 
 namespace quern::harness {
@@ -45,23 +46,6 @@ void forget(Group& group, LogIndex base, Term base_term) {
     group.base_term = base_term;
 }
 
-void cut(Group& group, LogIndex from) {
-    if (from > group.last()) return;
-    if (from > group.base) return group.entries.resize(from.value - group.base.value - 1);
-    forget(group, from.prev(), Term{});
-}
-
-// Sets the group's snapshot. Entries that it covers stay if they are those that led to it.
-void set_snapshot(Group& group, const storage::SnapshotRecord& r) {
-    if (r.index <= group.snapshot) return;
-    const bool led_to_it = group.term_at(r.index) == r.term && !r.distrust_suffix;
-    group.snapshot = r.index;
-    group.snapshot_term = r.term;
-    if (r.index < group.base) return;
-    if (!led_to_it) return forget(group, r.index, r.term);
-    if (!r.keep_suffix) cut(group, r.index.next());
-}
-
 // Adds an entry. If it was written again it is the same one; a different entry of its index cuts the old log.
 void add_entry(Group& group, raft::Entry entry) {
     if (entry.index <= group.snapshot && entry.index <= group.base) return;
@@ -70,12 +54,33 @@ void add_entry(Group& group, raft::Entry entry) {
         group.entries[entry.index.value - group.base.value - 1] = std::move(entry);
         return;
     }
-    cut(group, entry.index);
+    group.cut(entry.index);
     if (entry.index > group.last().next()) forget(group, entry.index.prev(), Term{});
     group.entries.push_back(std::move(entry));
 }
 
 }  // namespace
+
+void StoppedLog::Group::cut(LogIndex from) {
+    if (from > last()) return;
+    if (from > base) return entries.resize(from.value - base.value - 1);
+    forget(*this, from.prev(), Term{});
+}
+
+// Sets the group's snapshot. Entries that it covers stay if they are those that led to it.
+void StoppedLog::Group::set_snapshot(const storage::SnapshotRecord& r) {
+    if (r.index <= snapshot) return;
+    const bool led_to_it = term_at(r.index) == r.term && !r.distrust_suffix;
+    snapshot = r.index;
+    snapshot_term = r.term;
+    if (r.index < base) return;
+    if (!led_to_it) return forget(*this, r.index, r.term);
+    if (!r.keep_suffix) cut(r.index.next());
+}
+
+void StoppedLog::Group::end_at(LogIndex index, Term term) {
+    if (term_at(index) != term) forget(*this, index, term);
+}
 
 const raft::Entry* Group::find(LogIndex index) const {
     if (index <= base || index > last()) return nullptr;
@@ -123,8 +128,10 @@ void StoppedLog::read_segment(StoppedSegment& segment, uint64_t settled_before) 
         if (!whole(head, batch.span())) break;
         check_follows(head);
         sequence_ = head.sequence;
-        if (offset == 0) apply_checkpoint(head);
-        for (const storage::Record& record : head.records) apply(record, batch);
+        replay_batch(groups_, head, [&batch](Group& group, const storage::EntryRecord& entry) {
+            add_entry(group, {entry.index, entry.term, static_cast<raft::EntryKind>(entry.entry_kind),
+                              batch.slice(entry.offset_bytes, entry.size_bytes)});
+        });
         offset += head.batch_bytes;
     }
     // The batch at `offset` was not finished, or recovery dropped it. Then no batch may follow in this segment.
@@ -138,41 +145,6 @@ void StoppedLog::check_follows(const storage::Head& head) {
     if (sequence_ == 0 || head.sequence == sequence_ + 1) return;
     gaps_.push_back(fmt::format("batch {} of its log, at {} of segment {}, follows batch {}", head.sequence,
                                 head.offset_bytes, head.segment, sequence_));
-}
-
-// Takes the end of each group's log from the segment's first batch, which states it.
-void StoppedLog::apply_checkpoint(const storage::Head& head) {
-    std::map<GroupId, Group> named;
-    for (const storage::Record& r : head.records) {
-        const auto* checkpoint = r.as<storage::CheckpointRecord>();
-        if (checkpoint == nullptr) continue;
-        Group& group = named[r.group];
-        if (const auto found = groups_.find(r.group); found != groups_.end()) group = std::move(found->second);
-        group.hard_state = {checkpoint->current_term, checkpoint->voted_for};
-        set_snapshot(group,
-                     {.index = checkpoint->snapshot_index, .term = checkpoint->snapshot_term, .keep_suffix = true});
-        cut(group, checkpoint->last_index.next());
-        if (group.term_at(checkpoint->last_index) != checkpoint->last_term)
-            forget(group, checkpoint->last_index, checkpoint->last_term);
-    }
-    groups_ = std::move(named);
-}
-
-void StoppedLog::apply(const storage::Record& r, const Buffer& batch) {
-    if (r.is<storage::CreateRecord>()) {
-        groups_[r.group] = Group{};
-    } else if (r.is<storage::RemoveRecord>()) {
-        groups_.erase(r.group);
-    } else if (const auto* truncate = r.as<storage::TruncateRecord>()) {
-        cut(groups_[r.group], truncate->index);
-    } else if (const auto* hard_state = r.as<storage::HardStateRecord>()) {
-        groups_[r.group].hard_state = {hard_state->current_term, hard_state->voted_for};
-    } else if (const auto* snapshot = r.as<storage::SnapshotRecord>()) {
-        set_snapshot(groups_[r.group], *snapshot);
-    } else if (const auto* entry = r.as<storage::EntryRecord>()) {
-        add_entry(groups_[r.group], {entry->index, entry->term, static_cast<raft::EntryKind>(entry->entry_kind),
-                                     batch.slice(entry->offset_bytes, entry->size_bytes)});
-    }
 }
 
 }  // namespace quern::harness

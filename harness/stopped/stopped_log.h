@@ -39,6 +39,10 @@ public:
         Term term_at(LogIndex index) const;
         // True if the log has the entry. Entries that a snapshot covers count as held.
         bool holds(LogIndex index, Term term) const;
+        // See replay_batch().
+        void cut(LogIndex from);
+        void set_snapshot(const storage::SnapshotRecord& r);
+        void end_at(LogIndex index, Term term);
     };
 
     // Reads the segments, which must be in the order of their numbers.
@@ -55,8 +59,6 @@ private:
     void read_segment(StoppedSegment& segment, uint64_t settled_before);
     // Reports a gap if the batch does not follow the last one that was read.
     void check_follows(const storage::Head& head);
-    void apply_checkpoint(const storage::Head& head);
-    void apply(const storage::Record& record, const Buffer& batch);
 
     std::map<GroupId, Group> groups_;
     uint64_t sequence_ = 0;
