@@ -26,14 +26,12 @@ std::string last_error_of(std::string_view body) { return "error " + std::to_str
 
 }  // namespace
 
-BackupRun::BackupRun(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor)
-    : bed_(bed),
-      faults_(faults),
-      supervisor_(supervisor),
-      prng_(draw(bed.plan().seed, Concern::backups, 0, 0)),
-      points_(bed),
-      client_(bed.host().client_env(client_numbers::backups),
-              {bed.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret}),
+BackupRun::BackupRun(const Script& script)
+    : Workload(script),
+      prng_(draw(bed_.plan().seed, Concern::backups, 0, 0)),
+      points_(bed_),
+      client_(add_client_machine(client_numbers::backups),
+              {bed_.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret}),
       calls_(
           client_, [this](Callback<bool()> done, Duration within) { wait(std::move(done), within); },
           [this] { return bed_.now() >= end_ || !bed_.clock().time_left(); }) {}
@@ -56,18 +54,16 @@ uint64_t BackupRun::live_bytes() const {
 
 void BackupRun::wait(Callback<bool()> done, Duration within) {
     turn_steps = 0;  // the operator's work is no turn of a node
-    for (const sim::SimTime end = std::min(bed_.now() + within, end_);
-         !done() && bed_.now() < end && bed_.clock().time_left();)
-        supervisor_.run_until([&done] { return done(); }, std::min(Duration::milliseconds(100), end - bed_.now()));
+    supervisor_.await(std::move(done), std::min(within, end_ - bed_.now()));
 }
 
 // Small limits may leave no room for the operator's queues, or for last errors.
-bool BackupRun::prepare(Administrator& administrator) {
+bool BackupRun::prepare() {
     using metadata::Action;
     if (!has_usual_limits(bed_.plan())) return true;
-    return administrator.create_user("backup", sender_) &&
-           administrator.grant("backup", "again", action_bit(Action::send) | action_bit(Action::get_attributes)) &&
-           administrator.create_queue(failed_queue) && administrator.create_queue("backup.fifo") && fill_queues();
+    return administrator_.create_user("backup", sender_) &&
+           administrator_.grant("backup", "again", action_bit(Action::send) | action_bit(Action::get_attributes)) &&
+           administrator_.create_queue(failed_queue) && administrator_.create_queue("backup.fifo") && fill_queues();
 }
 
 // Five messages become dead letters at once. Three more will at the next receive.
@@ -100,12 +96,13 @@ Result<void> BackupRun::fill_queues() {
     return good ? Result<void>() : wrong("the messages cannot be released");
 }
 
-sim::SimTime BackupRun::draw_start() {
+sim::SimTime BackupRun::ask_for_turn() {
     return bed_.now() +
            Duration::milliseconds(bed_.plan().chaos_ms * static_cast<int64_t>(prng_.between(10, 60)) / 100);
 }
 
-void BackupRun::work(sim::SimTime start, sim::SimTime end) {
+void BackupRun::work(sim::SimTime end, sim::SimTime start) {
+    if (start == sim::SimTime::never()) return;
     end_ = end;
     while (bed_.now() < start && live_bytes() < backup_starts_at_bytes && !calls_.interrupted())
         calls_.wait(Duration::milliseconds(100));
@@ -200,7 +197,7 @@ Result<void> BackupRun::check(const backup::Created& created, const backup::Crea
     return is_noted ? Result<void>() : wrong("the cluster has not learnt that it is complete");
 }
 
-void BackupRun::settle(Administrator& administrator) {
+void BackupRun::settle() {
     // Nodes with full disks abandon backups.
     const bool has_space = bed_.plan().disk_mib >= RunPlan{}.disk_mib;
     end_ = bed_.now() + Duration::seconds(has_space ? 120 : 10);
@@ -216,11 +213,15 @@ void BackupRun::settle(Administrator& administrator) {
             wire::Request end = backup::request_of(wire::CutRequest{wire::CutRequest::Step::end, group, cut});
             if (group == metadata_group)
                 end.operation = wire::UpkeepRequest{{metadata::ChangeUpkeep::Step::end_cut, cut}};
-            administrator.ask(end, {ErrorCode::not_found});
+            administrator_.ask(end, {ErrorCode::not_found});
         }
     }
-    if (!sender_.key_id.empty() && !administrator.delete_queues("backup") && bed_.clock().time_left())
-        bed_.found("L15", "the operator's queues cannot be deleted after the heal");
+    if (!sender_.key_id.empty()) delete_queues("backup", "L15");
+}
+
+void BackupRun::check(Stage stage) {
+    if (stage == Stage::probed) settle();
+    if (stage == Stage::finished && bed_.verdict().good() && bed_.clock().time_left()) restore();
 }
 
 // Keeps only the latest backup. With or without what failed attempts have left, exactly its files must remain.

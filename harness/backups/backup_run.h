@@ -6,28 +6,26 @@
 #include "harness/backups/backup_points.h"
 #include "harness/backups/memory_store.h"
 #include "harness/backups/site.h"
-#include "harness/testbed/administrator.h"
+#include "harness/testbed/workload.h"
 
 namespace quern::harness {
 
-class BackupRun {
+class BackupRun final : public Workload {
 public:
-    // All must outlive this object.
-    BackupRun(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor);
+    explicit BackupRun(const Script& script);
 
-    bool prepare(Administrator& administrator);
-    // Returns when the first backup should start, if the clients start now.
-    sim::SimTime draw_start();
+    bool prepare() override;
+    sim::SimTime ask_for_turn() override;
     // Takes one or two backups from `start` on. At `end` the command is interrupted.
-    void work(sim::SimTime start, sim::SimTime end);
-    // After the heal: takes a backup if faults have prevented it, ends abandoned backup points, and deletes the queues.
-    void settle(Administrator& administrator);
-    // Stops the run's cluster for good, and restores one of the backups into a new one.
-    void restore();
-    // Returns the new cluster; null if there is none.
-    sim::Cluster* new_cluster() { return site_ ? &site_->cluster() : nullptr; }
+    void work(sim::SimTime end, sim::SimTime start) override;
+    void check(Stage stage) override;
+    sim::Cluster* new_cluster() override { return site_ ? &site_->cluster() : nullptr; }
 
 private:
+    // After the heal: takes a backup if faults have prevented it, ends abandoned backup points, and deletes the queues.
+    void settle();
+    // Stops the run's cluster for good, and restores one of the backups into a new one.
+    void restore();
     bool is_fault_free() const;
     uint64_t live_bytes() const;
     void wait(Callback<bool()> done, Duration within);
@@ -36,9 +34,6 @@ private:
     void prune();
     Result<void> check(const backup::Created& created, const backup::CreateOptions& options, Duration took);
 
-    TestBed& bed_;
-    const FaultInjector& faults_;
-    Supervisor& supervisor_;
     Prng prng_;
     BackupPoints points_;
     MemoryStore store_;

@@ -25,11 +25,11 @@ bool break_hop(const GroupDrill& drill, sim::Machine& balancer, const sim::Machi
 
 }  // namespace
 
-bool drill_doubt(const GroupDrill& drill, const WorkClient& client) {
+bool drill_doubt(const GroupDrill& drill) {
     if (drill.bed.cluster().balancer_machines().empty()) return false;
     sim::Machine& balancer = *drill.bed.cluster().balancer_machines().front();
     sim::Machine& leader = *drill.voters[0];
-    bool judged = break_hop(drill, balancer, drill.bed.host().machine(client.number()), {&balancer});
+    bool judged = break_hop(drill, balancer, drill.bed.host().machine(drill.client.number()), {&balancer});
     judged &= break_hop(drill, balancer, balancer, {&leader});
     // From now on a follower relays.
     drill.cut(balancer, leader, true);

@@ -136,16 +136,11 @@ std::shared_ptr<const std::optional<bool>> DrillGround::begin_send(client::CallO
 
 bool DrillGround::expect(const char* invariant, const std::string& what, Duration within, Callback<bool()> done) {
     const sim::SimTime began = bed_.now();
-    while (!done() && bed_.now() < began + within && bed_.clock().time_left()) {
-        supervisor_.wait(Duration::milliseconds(5));
-    }
-    const bool good = done();
+    const bool good = supervisor_.poll(std::move(done), within, Duration::milliseconds(5));
     const int64_t took_ms = (bed_.now() - began).to_milliseconds();
     if (good) bed_.tell("drill", fmt::format("{}: after {} ms of {}", what, took_ms, within.to_milliseconds()));
-    if (!good && bed_.clock().time_left()) {
-        bed_.found(invariant, fmt::format("this did not happen within {} ms: {}", within.to_milliseconds(), what));
-    }
-    return good;
+    return bed_.expect(good, invariant,
+                       fmt::format("this did not happen within {} ms: {}", within.to_milliseconds(), what));
 }
 
 Duration DrillGround::election_time() const {

@@ -48,7 +48,7 @@ void fill_disk(const GroupDrill& drill, sim::Machine& leader) {
 
 }  // namespace
 
-bool drill_hand_over(const GroupDrill& drill, Administrator& administrator) {
+bool drill_hand_over(const GroupDrill& drill) {
     // Each hand-over makes a node wait longer before the next one. A restart makes it forget them.
     sim::Machine& next = *drill.voters[1];
     drill.restart(next);
@@ -58,7 +58,7 @@ bool drill_hand_over(const GroupDrill& drill, Administrator& administrator) {
     wire::Request request;
     request.operation = wire::TransferLeaderRequest{drill.group, drill.node(&next)};
     const sim::SimTime asked = drill.bed.now();
-    const bool answered = administrator.ask(request).has_value();
+    const bool answered = drill.administrator.ask(request).has_value();
     const Duration patience = drill.bed.cluster().shape().election_timeout * 2 + drill.ground.election_time();
     if ((!answered || drill.bed.now() - asked > patience) && drill.bed.clock().time_left()) {
         drill.bed.found("L16", "the request to hand over is not answered in time");

@@ -123,11 +123,11 @@ bool in_some_attempts(const GroupDrill& drill, Callback<bool()> damage) {
 
 }  // namespace
 
-bool drill_last_batch(const GroupDrill& drill, FaultInjector& faults) {
+bool drill_last_batch(const GroupDrill& drill) {
     start_again_and_again(drill, *drill.voters[1]);
-    const bool head = in_some_attempts(drill, [&] { return rot_last_head(drill, faults); });
-    const bool unreadable = in_some_attempts(drill, [&] { return damage_last_entry(drill, faults, true); });
-    const bool rotten = in_some_attempts(drill, [&] { return damage_last_entry(drill, faults, false); });
+    const bool head = in_some_attempts(drill, [&] { return rot_last_head(drill, drill.faults); });
+    const bool unreadable = in_some_attempts(drill, [&] { return damage_last_entry(drill, drill.faults, true); });
+    const bool rotten = in_some_attempts(drill, [&] { return damage_last_entry(drill, drill.faults, false); });
     return head && unreadable && rotten;
 }
 

@@ -112,9 +112,9 @@ void permission_goes_meanwhile(DrillGuest& guest, bool key_goes) {
 
 }  // namespace
 
-bool drill_late_answers(const GroupDrill& drill, Administrator& administrator) {
+bool drill_late_answers(const GroupDrill& drill) {
     if (drill.bed.cluster().balancer_machines().size() < 2) return false;
-    DrillGuest guest(drill, administrator, "Q25");
+    DrillGuest guest(drill, drill.administrator, "Q25");
     return guest.visit([&] {
         for (int round = 0; round < rounds && guest.good(); ++round) user_changes_meanwhile(guest, round);
         for (int round = 0; round < rounds / 2 && guest.good(); ++round) queue_goes_meanwhile(guest, round);

@@ -179,10 +179,10 @@ private:
 
 }  // namespace
 
-bool drill_lost_balancer(const GroupDrill& drill, Administrator& administrator) {
+bool drill_lost_balancer(const GroupDrill& drill) {
     const std::vector<sim::Machine*>& balancers = drill.bed.cluster().balancer_machines();
     if (balancers.size() < 2) return false;
-    DrillGuest guest(drill, administrator, "L25");
+    DrillGuest guest(drill, drill.administrator, "L25");
     return guest.visit([&] {
         LostBalancer lost(guest);
         for (int round = 0; round < 2; ++round) {

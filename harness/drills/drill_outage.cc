@@ -82,9 +82,9 @@ void crowd_waits(DrillGuest& guest, bool short_attempts) {
 
 }  // namespace
 
-bool drill_outage(const GroupDrill& drill, Administrator& administrator) {
+bool drill_outage(const GroupDrill& drill) {
     if (drill.bed.cluster().balancer_machines().empty()) return false;
-    DrillGuest guest(drill, administrator, "L26");
+    DrillGuest guest(drill, drill.administrator, "L26");
     return guest.visit([&] {
         balancer_waits(guest);
         crowd_waits(guest, false);

@@ -92,14 +92,14 @@ void let_leases_end_without_leader(const GroupDrill& drill) {
 
 }  // namespace
 
-bool drill_paths(const GroupDrill& drill, Administrator& administrator) {
+bool drill_paths(const GroupDrill& drill) {
     const std::vector<sim::Machine*>& balancers = drill.bed.cluster().balancer_machines();
     if (!balancers.empty()) go_around(drill, *balancers.front());
     if (!drill.status(drill.voters[0]).leader_ready) return false;
     drill.ground.send_one();
     for (int i = 0; i < 3; ++i) send_twice_at_once(drill);
     outlast_a_short_pause(drill);
-    follow_the_leader(drill, administrator);
+    follow_the_leader(drill, drill.administrator);
     if (drill.good()) let_leases_end_without_leader(drill);
     return true;
 }

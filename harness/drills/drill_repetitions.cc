@@ -115,9 +115,9 @@ void extension_is_confirmed_late(DrillGuest& guest) {
 
 }  // namespace
 
-bool drill_repetitions(const GroupDrill& drill, Administrator& administrator) {
+bool drill_repetitions(const GroupDrill& drill) {
     if (drill.bed.cluster().balancer_machines().size() < 2) return false;
-    DrillGuest guest(drill, administrator, "Q25");
+    DrillGuest guest(drill, drill.administrator, "Q25");
     return guest.visit([&] {
         extension_is_confirmed_late(guest);
         send_is_repeated_after_a_move(guest);

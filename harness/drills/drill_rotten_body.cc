@@ -30,7 +30,7 @@ void push_out_of_caches(const GroupDrill& drill) {
 
 }  // namespace
 
-bool drill_rotten_body(const GroupDrill& drill, WorkClient& client) {
+bool drill_rotten_body(const GroupDrill& drill) {
     PlannedOperation send;
     send.queue = drill.ground.calm();
     send.bodies.assign(3, {1'000, 0});
@@ -40,7 +40,7 @@ bool drill_rotten_body(const GroupDrill& drill, WorkClient& client) {
     drill.supervisor.wait(Duration::milliseconds(500));
     sim::Machine& leader = *drill.voters[0];
     if (!drill.status(&leader).leader_ready) return false;
-    const Buffer content = client.content(ordinal, 1, 1'000);
+    const Buffer content = drill.client.content(ordinal, 1, 1'000);
     if (rot_copies(leader, content.text().substr(0, 64)) == 0) return false;
 
     // The queue begins with the message that every group drill sends, and these three.

@@ -66,9 +66,9 @@ void try_fault(DrillGuest& guest, const std::vector<sim::Machine*>& voters, cons
 
 }  // namespace
 
-bool drill_safe_stop(const GroupDrill& drill, Administrator& administrator) {
+bool drill_safe_stop(const GroupDrill& drill) {
     if (drill.bed.cluster().balancer_machines().empty()) return false;
-    DrillGuest guest(drill, administrator, "L36");
+    DrillGuest guest(drill, drill.administrator, "L36");
     return guest.visit([&] {
         Prng random(drill.bed.plan().seed);
         std::vector<sim::Machine*> voters = drill.bed.cluster().storage_machines();

@@ -85,8 +85,8 @@ bool leave_one_copy(const GroupDrill& drill, const Buffer& content) {
 
 }  // namespace
 
-bool drill_scattered_rot(const GroupDrill& drill, FaultInjector& faults, const WorkClient& client) {
-    if (!stops_after_failed_sync(drill, faults)) return true;
+bool drill_scattered_rot(const GroupDrill& drill) {
+    if (!stops_after_failed_sync(drill, drill.faults)) return true;
     PlannedOperation send;
     send.queue = drill.ground.calm();
     send.bodies.push_back({body_bytes, 0});
@@ -94,7 +94,7 @@ bool drill_scattered_rot(const GroupDrill& drill, FaultInjector& faults, const W
     for (size_t i = 0; i < drill.voters.size(); ++i) {
         const uint32_t ordinal = drill.ground.ask(send);
         if (ordinal == 0) return false;
-        contents.push_back(client.content(ordinal, 0, body_bytes));
+        contents.push_back(drill.client.content(ordinal, 0, body_bytes));
     }
     drill.ground.send_one();
     drill.supervisor.wait(Duration::seconds(1));
@@ -102,7 +102,7 @@ bool drill_scattered_rot(const GroupDrill& drill, FaultInjector& faults, const W
     bool all_rotted = true;
     for (size_t i = 0; i < drill.voters.size(); ++i) {
         drill.voters[i]->kill();
-        faults.note_damage(*drill.voters[i]);
+        drill.faults.note_damage(*drill.voters[i]);
         all_rotted &= rot_copies(*drill.voters[i], contents[i].text().substr(0, 64)) > 0;
     }
     // The first one finds nobody to ask, and has to try again.
@@ -115,7 +115,7 @@ bool drill_scattered_rot(const GroupDrill& drill, FaultInjector& faults, const W
     });
     const uint32_t last = drill.good() ? drill.ground.ask(send) : 0;
     drill.supervisor.wait(Duration::milliseconds(500));
-    return last != 0 && leave_one_copy(drill, client.content(last, 0, body_bytes)) && all_rotted;
+    return last != 0 && leave_one_copy(drill, drill.client.content(last, 0, body_bytes)) && all_rotted;
 }
 
 }  // namespace quern::harness

@@ -169,11 +169,11 @@ void check_sizes_of_files(const GroupDrill& drill) {
 
 }  // namespace
 
-bool drill_snapshots(const GroupDrill& drill, FaultInjector& faults, const WorkClient& client) {
+bool drill_snapshots(const GroupDrill& drill) {
     if (segment_bytes(drill) > 256 << 10) return false;
     const bool broken_off = break_off_a_transfer(drill);
     const bool filled = drill.good() && fill_the_disk_under_a_snapshot(drill);
-    const bool rotted = drill.good() && rot_before_a_snapshot(drill, faults, client);
+    const bool rotted = drill.good() && rot_before_a_snapshot(drill, drill.faults, drill.client);
     const bool replaced = drill.good() && replace_a_deposed_leaders_log(drill);
     check_sizes_of_files(drill);
     return broken_off && filled && rotted && replaced;

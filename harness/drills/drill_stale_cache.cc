@@ -100,9 +100,9 @@ private:
 
 }  // namespace
 
-bool drill_stale_cache(const GroupDrill& drill, Administrator& administrator, WorkClient& client) {
+bool drill_stale_cache(const GroupDrill& drill) {
     if (drill.bed.cluster().balancer_machines().size() <= current) return false;
-    StaleCache cache(drill, administrator, client);
+    StaleCache cache(drill, drill.administrator, drill.client);
     const std::string queue = cache.calm_queue();
     const metadata::Grant allow{metadata::Effect::allow, peek_action, ""};
     const metadata::Grant deny{metadata::Effect::deny, peek_action, ""};

@@ -116,9 +116,9 @@ void one_witness_deposes_nobody(DrillGuest& guest) {
 
 }  // namespace
 
-bool drill_succession(const GroupDrill& drill, Administrator& administrator) {
+bool drill_succession(const GroupDrill& drill) {
     if (drill.bed.cluster().balancer_machines().empty()) return false;
-    DrillGuest guest(drill, administrator, "L27");
+    DrillGuest guest(drill, drill.administrator, "L27");
     return guest.visit([&] {
         patience_follows_the_network(guest);
         poll_follows_the_leader(guest);

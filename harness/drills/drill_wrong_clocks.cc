@@ -40,8 +40,8 @@ void expect_lease_of_two_seconds(DrillGuest& guest) {
 
 }  // namespace
 
-bool drill_wrong_clocks(const GroupDrill& drill, Administrator& administrator) {
-    DrillGuest guest(drill, administrator, "L37");
+bool drill_wrong_clocks(const GroupDrill& drill) {
+    DrillGuest guest(drill, drill.administrator, "L37");
     return guest.visit([&] {
         Prng random(drill.bed.plan().seed);
         sim::Cluster& cluster = drill.bed.cluster();

@@ -1,7 +1,6 @@
 #include "harness/drills/run_drill.h"
 
 #include <algorithm>
-#include <array>
 
 #include <fmt/format.h>
 
@@ -36,48 +35,69 @@ bool is_placement_complete(sim::Cluster& cluster) {
 
 }  // namespace
 
-RunDrill::RunDrill(TestBed& bed, FaultInjector& faults, Supervisor& supervisor, ClientCrew& crew, Settling& settling)
-    : bed_(bed),
-      faults_(faults),
-      supervisor_(supervisor),
-      crew_(crew),
-      settling_(settling),
-      ground_(bed, supervisor, crew) {}
+struct RunDrill::Row {
+    enum class Needs : uint8_t { nothing, equal_replicas, and_quick_hardware };
+    void (RunDrill::*whole)() = nullptr;
+    bool begins_undisturbed = false;  // with a load whose speed is checked; it says itself when that ends
+    bool (*on_group)(const GroupDrill&) = nullptr;
+    Needs needs = Needs::nothing;
+};
 
-// The drills that begin with an undisturbed load say themselves when that ends. Slow hardware may not keep up with it.
+RunDrill::Row RunDrill::row_of(Drill drill) {
+    using enum Row::Needs;
+    switch (drill) {
+        case Drill::overload: return {&RunDrill::overload, true};
+        case Drill::hot_queue: return {&RunDrill::hot_queue, true};
+        case Drill::slow_node: return {&RunDrill::slow_node, true};
+        case Drill::churn: return {&RunDrill::churn, true};
+        case Drill::hostile: return {&RunDrill::hostile, true};
+        case Drill::leader_dies: return {&RunDrill::leader_dies, true};
+        case Drill::full_disks: return {&RunDrill::full_disks};
+        case Drill::grow_and_shrink: return {&RunDrill::grow_and_shrink};
+        case Drill::hard_moves: return {&RunDrill::hard_moves};
+        case Drill::hand_over: return {.on_group = drill_hand_over};
+        case Drill::sleep: return {.on_group = drill_sleep};
+        case Drill::lost_head: return {.on_group = drill_lost_head};
+        case Drill::rotten_body: return {.on_group = drill_rotten_body};
+        case Drill::doubt: return {.on_group = drill_doubt};
+        case Drill::stale_cache: return {.on_group = drill_stale_cache};
+        case Drill::scattered_rot: return {.on_group = drill_scattered_rot, .needs = equal_replicas};
+        case Drill::paths: return {.on_group = drill_paths, .needs = and_quick_hardware};
+        case Drill::thrift: return {.on_group = drill_thrift, .needs = and_quick_hardware};
+        case Drill::lost_balancer: return {.on_group = drill_lost_balancer, .needs = and_quick_hardware};
+        case Drill::outage: return {.on_group = drill_outage, .needs = and_quick_hardware};
+        case Drill::late_answers: return {.on_group = drill_late_answers, .needs = and_quick_hardware};
+        case Drill::last_batch: return {.on_group = drill_last_batch, .needs = and_quick_hardware};
+        case Drill::succession: return {.on_group = drill_succession, .needs = and_quick_hardware};
+        case Drill::repetitions: return {.on_group = drill_repetitions, .needs = and_quick_hardware};
+        case Drill::snapshots: return {.on_group = drill_snapshots, .needs = and_quick_hardware};
+        case Drill::safe_stop: return {.on_group = drill_safe_stop, .needs = and_quick_hardware};
+        case Drill::none:
+        case Drill::count:
+        case Drill::wrong_clocks: break;  // see perform_after_history()
+    }
+    return {};
+}
+
 bool RunDrill::perform() {
-    constexpr std::array quiet_at_first = {Drill::overload, Drill::hot_queue, Drill::slow_node,
-                                           Drill::churn,    Drill::hostile,   Drill::leader_dies};
     const RunPlan& plan = bed_.plan();
     const auto drill = static_cast<Drill>(plan.drill);
-    if (std::ranges::count(quiet_at_first, drill) == 0 || !has_quick_hardware(plan) || !has_usual_limits(plan)) {
+    const Row row = row_of(drill);
+    // Slow hardware may not keep up with the load.
+    if (!row.begins_undisturbed || !has_quick_hardware(plan) || !has_usual_limits(plan)) {
         const bool fills_disks = drill == Drill::full_disks || hand_over_fills_disk(plan);
         bed_.disturbances().excuse_rest("drill", fills_disks ? Excuse::service | Excuse::storage : Excuse::service);
     }
     if (!prepare() || !stop_rebalancing()) return bed_.clock().time_left();
-    switch (drill) {
-        case Drill::none:
-        case Drill::wrong_clocks: break;
-        case Drill::overload: overload(); break;
-        case Drill::hot_queue: hot_queue(); break;
-        case Drill::slow_node: slow_node(); break;
-        case Drill::churn: churn(); break;
-        case Drill::full_disks: full_disks(); break;
-        case Drill::hostile: hostile(); break;
-        case Drill::leader_dies: leader_dies(); break;
-        case Drill::grow_and_shrink: grow_and_shrink(); break;
-        case Drill::hard_moves: hard_moves(); break;
-        default: one_group(drill);
-    }
+    if (row.whole != nullptr) (this->*row.whole)();
+    if (row.on_group != nullptr) one_group(row);
     judged_ = judged_ || phases_tell(bed_.history());
     return bed_.clock().time_left();
 }
 
 bool RunDrill::perform_after_history() {
     if (bed_.plan().drill != static_cast<int64_t>(Drill::wrong_clocks) || !bed_.verdict().good()) return false;
-    Administrator administrator(bed_, supervisor_, crew_);
-    return all_is_well() && has_quick_hardware(bed_.plan()) &&
-           drill_wrong_clocks({bed_, supervisor_, ground_, {}, {}}, administrator);
+    return all_is_well() && has_quick_hardware(bed_.plan()) && drill_wrong_clocks(context());
 }
 
 // Heals all machines, those outside the core as well.
@@ -86,14 +106,9 @@ bool RunDrill::prepare() {
     faults_.heal_all();
     supervisor_.keep_up(bed_.cluster().machines());
     const LeaderWatch& leaders = settling_.leaders();
-    const sim::SimTime limit = bed_.now() + Duration::seconds(20);
-    while (!(leaders.led() && bed_.cluster().healthy()) && bed_.now() < limit && bed_.clock().time_left()) {
-        supervisor_.wait(Duration::milliseconds(100));
-    }
-    const bool good = leaders.led() && ground_.create_queues();
-    if (good || !bed_.clock().time_left()) return good;
-    bed_.found("L2", "queues could not be created, long after all faults");
-    return false;
+    supervisor_.poll([&] { return leaders.led() && bed_.cluster().healthy(); }, Duration::seconds(20),
+                     Duration::milliseconds(100));
+    return expect(leaders.led() && ground_.create_queues(), "L2", "the drill's queues cannot be created");
 }
 
 // A drill needs groups and leaders to stay where they are, and nodes that it stops not to be replaced. Returns false if
@@ -101,55 +116,30 @@ bool RunDrill::prepare() {
 bool RunDrill::stop_rebalancing() {
     sim::Cluster& cluster = bed_.cluster();
     if (cluster.shape().balance != metadata::Balance::on) return true;
-    ClusterOperator members(bed_, faults_, supervisor_, crew_);
+    ClusterOperator members(*this);
     if (!members.set(metadata::Setting::balance, static_cast<int64_t>(metadata::Balance::repair)) ||
         !members.set(metadata::Setting::replace_after_ms, RunPlan{}.replace_after_ms)) {
         return false;
     }
-    const sim::SimTime limit = bed_.now() + Duration::seconds(10);
-    while (!is_placement_complete(cluster) && bed_.now() < limit && bed_.clock().time_left()) {
-        supervisor_.wait(Duration::milliseconds(100));
-    }
-    return is_placement_complete(cluster);
+    return supervisor_.poll([&] { return is_placement_complete(cluster); }, Duration::seconds(10),
+                            Duration::milliseconds(100));
 }
 
-void RunDrill::one_group(Drill drill) {
+void RunDrill::one_group(const Row& row) {
     if (!bed_.cluster().healthy() || !ground_.send_one()) return;
     // Waits until no leader finds another node better placed to lead.
     supervisor_.wait(bed_.cluster().shape().ping_interval * 8);
-    const GroupDrill on{bed_, supervisor_, ground_, ground_.group_of_calm(), ground_.leader_and_followers()};
+    GroupDrill on = context();
+    on.group = ground_.group_of_calm();
+    on.voters = ground_.leader_and_followers();
     // A damaged disk may hold more damage than its node has found yet.
     const auto damaged = [this](const sim::Machine* voter) { return faults_.damaged(*voter); };
     if (on.voters.size() < 3) return;
-    if (drill == Drill::lost_head ? damaged(on.voters[1]) : std::ranges::any_of(on.voters, damaged)) return;
-    judged_ = perform_on(on, drill);
+    if (row.on_group == drill_lost_head ? damaged(on.voters[1]) : std::ranges::any_of(on.voters, damaged)) return;
+    judged_ = (row.needs == Row::Needs::nothing || all_is_well()) &&
+              (row.needs != Row::Needs::and_quick_hardware || has_quick_hardware(bed_.plan())) && row.on_group(on);
     ground_.stop_loads();
     settling_.await_answers();
-}
-
-bool RunDrill::perform_on(const GroupDrill& on, Drill drill) {
-    Administrator administrator(bed_, supervisor_, crew_);
-    const auto at_its_best = [this] { return all_is_well() && has_quick_hardware(bed_.plan()); };
-    switch (drill) {
-        case Drill::hand_over: return drill_hand_over(on, administrator);
-        case Drill::sleep: return drill_sleep(on);
-        case Drill::lost_head: return drill_lost_head(on);
-        case Drill::rotten_body: return drill_rotten_body(on, crew_.first());
-        case Drill::paths: return at_its_best() && drill_paths(on, administrator);
-        case Drill::doubt: return drill_doubt(on, crew_.first());
-        case Drill::stale_cache: return drill_stale_cache(on, administrator, crew_.first());
-        case Drill::thrift: return at_its_best() && drill_thrift(on);
-        case Drill::scattered_rot: return all_is_well() && drill_scattered_rot(on, faults_, crew_.first());
-        case Drill::lost_balancer: return at_its_best() && drill_lost_balancer(on, administrator);
-        case Drill::outage: return at_its_best() && drill_outage(on, administrator);
-        case Drill::late_answers: return at_its_best() && drill_late_answers(on, administrator);
-        case Drill::last_batch: return at_its_best() && drill_last_batch(on, faults_);
-        case Drill::succession: return at_its_best() && drill_succession(on, administrator);
-        case Drill::repetitions: return at_its_best() && drill_repetitions(on, administrator);
-        case Drill::snapshots: return at_its_best() && drill_snapshots(on, faults_, crew_.first());
-        case Drill::safe_stop: return at_its_best() && drill_safe_stop(on, administrator);
-        default: QUERN_ASSERT_MSG(false, "a drill has no script"); return false;
-    }
 }
 
 // True if no disk is damaged, and every replica has caught up.
@@ -193,13 +183,13 @@ void RunDrill::hot_queue() {
 
 void RunDrill::hostile() {
     if (bed_.plan().attacks.empty()) return;
-    HostileRun attacks(bed_, faults_, supervisor_, crew_);
+    HostileRun attacks(*this);
     if (!attacks.prepare()) return;
     SteadyLoad& steady = ground_.usual_load();
     ground_.phase("unharmed", phase_length);
     attacks.begin_at_once(phase_length);
     ground_.phase("attacked", phase_length);
-    attacks.rest();
+    attacks.stop();
     steady.stop();
     attacks.evict();
     settling_.await_answers();

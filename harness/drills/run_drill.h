@@ -9,13 +9,15 @@
 #include "harness/drills/group_drills.h"
 #include "harness/plan/drill.h"
 #include "harness/settle/settling.h"
+#include "harness/testbed/script.h"
 
 namespace quern::harness {
 
-class RunDrill {
+class RunDrill : Script {
 public:
-    // All must outlive this object.
-    RunDrill(TestBed& bed, FaultInjector& faults, Supervisor& supervisor, ClientCrew& crew, Settling& settling);
+    // `settling` must outlive this object.
+    RunDrill(const Script& script, Settling& settling)
+        : Script(script), settling_(settling), ground_(bed_, supervisor_, crew_) {}
 
     // Heals everything and performs the drill. Returns false if there was no time left.
     bool perform();
@@ -41,8 +43,10 @@ private:
     void grow_and_shrink();  // L29, L31: nodes join, lose a disk, are cut off and leave, under a steady load
     void hard_moves();  // L29, L30, L32: groups move over links that are slow or break, and shrink beside dead nodes
 
-    void one_group(Drill drill);  // group_drills.h
-    bool perform_on(const GroupDrill& on, Drill drill);
+    struct Row;
+    static Row row_of(Drill drill);
+    GroupDrill context() { return {bed_, supervisor_, ground_, faults_, administrator_, crew_.first()}; }
+    void one_group(const Row& row);  // group_drills.h
 
     sim::Machine* leading_nothing();
     void slow(sim::Machine& machine, bool on);
@@ -55,10 +59,6 @@ private:
     void look_dead_to_one(GroupId group, sim::Machine& leader, sim::Machine& follower);
     Duration longest_pause(const SteadyLoad& steady, Duration length);
 
-    TestBed& bed_;
-    FaultInjector& faults_;
-    Supervisor& supervisor_;
-    ClientCrew& crew_;
     Settling& settling_;
     DrillGround ground_;
     uint32_t held_ = 0;              // the number of the receive that holds a message

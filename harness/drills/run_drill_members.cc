@@ -47,8 +47,8 @@ void RunDrill::grow_and_shrink() {
     const std::vector<sim::Machine*>& storage = cluster.storage_machines();
     supervisor_.wait(DrillGround::warm_up);
     if (bed_.plan().founders == 0 || !all_is_well()) return;
-    const GroupDrill drill{bed_, supervisor_, ground_, {}, {}};
-    ClusterOperator members(bed_, faults_, supervisor_, crew_);
+    const GroupDrill drill = context();
+    ClusterOperator members(*this);
     if (!members.set(metadata::Setting::balance, static_cast<int64_t>(metadata::Balance::on))) return;
     SteadyLoad& steady = ground_.usual_load();
     ground_.phase("at_rest", Duration::seconds(4));

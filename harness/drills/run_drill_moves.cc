@@ -97,8 +97,8 @@ void RunDrill::hard_moves() {
     const std::vector<sim::Machine*>& storage = bed_.cluster().storage_machines();
     supervisor_.wait(DrillGround::warm_up);
     if (bed_.plan().founders != 3 || storage.size() != 5 || !all_is_well()) return;
-    const GroupDrill drill{bed_, supervisor_, ground_, {}, {}};
-    ClusterOperator members(bed_, faults_, supervisor_, crew_);
+    const GroupDrill drill = context();
+    ClusterOperator members(*this);
     if (!members.set(Setting::balance, static_cast<int64_t>(metadata::Balance::on))) return;
     judged_ = join_over_slow_links(drill, members, *storage[3]) && copy_over_breaking_links(drill, members);
     bed_.cluster().put_into_service(*storage[4]);

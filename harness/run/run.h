@@ -5,17 +5,8 @@
 //   faults      which faults strike, and what they meet                              fault_injector.h
 //   supervisor  restarts nodes that have stopped, and knows the core                 supervisor.h
 //   crew        honest clients                                                       client_crew.h
-//   library     producers and consumers of the client library                        library_run.h
-//   listing     a client that lists queues and users                                 listing_run.h
-//   tours       a client that tries all operations and knows the answers             tours.h
-//   members     an operator who adds, drains and removes nodes                       cluster_operator.h
-//   moves       an operator who moves queues between groups                          queue_operator.h
-//   hot         clients of a queue that gets parts                                   hot_queue.h
-//   partitions  an operator who adds and closes partitions                           partition_operator.h
-//   subscriber  a client that consumes through a subscription                        subscription_run.h
-//   backups     an operator who takes backups, and restores one at the end           backup_run.h
+//   workloads   further clients, operators and scripts                               workloads.h
 //   calm        what must not happen without a fault                                 calm_watch.h
-//   hostile     hostile clients                                                      hostile_run.h
 //   settling    answers, the drain, equal replicas                                   settling.h
 //
 // After them come a drill (run_drill.h) and the verdict on the history (judging.h).
@@ -23,15 +14,7 @@
 
 #include <memory>
 
-#include "harness/scenarios/cluster_operator.h"
-#include "harness/scenarios/hostile_run.h"
-#include "harness/scenarios/hot_queue.h"
-#include "harness/scenarios/library_run.h"
-#include "harness/scenarios/listing_run.h"
-#include "harness/scenarios/partition_operator.h"
-#include "harness/scenarios/queue_operator.h"
-#include "harness/scenarios/subscription_run.h"
-#include "harness/scenarios/tours.h"
+#include "harness/run/workloads.h"
 #include "harness/settle/settling.h"
 #include "harness/testbed/fault_injector.h"
 #include "harness/testbed/supervisor.h"
@@ -40,13 +23,10 @@
 
 namespace quern::harness {
 
-class BackupRun;
-
 class Run {
 public:
     // `plan` must outlive this object.
     Run(const RunPlan& plan, RunOptions options);
-    ~Run();
     RunResult execute();
 
 private:
@@ -60,6 +40,7 @@ private:
 
     std::vector<sim::Machine*> client_machines();
     void heal();
+    void reach(Stage stage);
     RunResult result();
     void count_events(RunResult& result);
     void count_checks(RunResult& result);
@@ -71,16 +52,8 @@ private:
     FaultInjector faults_;
     Supervisor supervisor_;
     ClientCrew crew_;
-    std::unique_ptr<HostileRun> hostile_;          // null: the plan has no attack
-    std::unique_ptr<LibraryRun> library_;          // null: the plan has none
-    std::unique_ptr<ListingRun> listing_;          // likewise
-    std::unique_ptr<Tours> tours_;                 // likewise
-    std::unique_ptr<ClusterOperator> members_;     // likewise
-    std::unique_ptr<QueueOperator> moves_;         // likewise
-    std::unique_ptr<HotQueue> hot_;                // likewise
-    std::unique_ptr<SubscriptionRun> subscriber_;  // likewise
-    std::unique_ptr<BackupRun> backups_;           // likewise
-    PartitionOperator partitions_{bed_};
+    const Script script_{bed_, faults_, supervisor_, crew_};
+    std::vector<std::unique_ptr<Workload>> workloads_;
     Settling settling_;
     int64_t begun_ns_ = 0;
     struct {

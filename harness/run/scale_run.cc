@@ -58,7 +58,7 @@ private:
     Supervisor supervisor_{bed_, faults_};
     ClientCrew crew_;
     Settling settling_{bed_, faults_, supervisor_, crew_};
-    ClusterOperator members_{bed_, faults_, supervisor_, crew_};
+    ClusterOperator members_{Script(bed_, faults_, supervisor_, crew_)};
     ScaleResult result_;
 };
 

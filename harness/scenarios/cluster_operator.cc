@@ -16,7 +16,6 @@ using metadata::NodeStateKind;
 using metadata::Setting;
 
 constexpr Duration operator_call_timeout = Duration::seconds(3);
-constexpr Duration moved_within = Duration::seconds(120);
 
 // Returns the most voters of group 0 that survive the loss of any zone, or `most` if no number from `least` on does.
 // They are dealt to the zones in turns, so after `round` rounds no zone has more than that.
@@ -61,8 +60,7 @@ void ClusterOperator::start(Duration within) {
     for (uint64_t number = 0; number < static_cast<uint64_t>(bed_.plan().member_changes); ++number) {
         const uint64_t at =
             bounded(draw(bed_.plan().seed, Concern::members, number, 0), static_cast<uint64_t>(within.ns));
-        bed_.world().scheduler().after(Duration::nanoseconds(static_cast<int64_t>(at)), sim::world_owner,
-                                       sim::EventKind::user, number, guard_.wrap([this, number] { change(number); }));
+        after(Duration::nanoseconds(static_cast<int64_t>(at)), number, [this, number] { change(number); });
     }
 }
 
@@ -232,7 +230,7 @@ void ClusterOperator::check_receivers() {
 bool ClusterOperator::await_targets() {
     // A planner that has just taken office waits for three pings, and a node that has died may be lost only now.
     const Duration rest = bed_.cluster().shape().ping_interval * 8 + silence_until_lost();
-    const sim::SimTime limit = bed_.now() + moved_within + rest;
+    const sim::SimTime limit = bed_.now() + liveness_bound + rest;
     sim::SimTime changed = bed_.now();
     CatalogueVersion version;
     std::string left;
@@ -258,10 +256,11 @@ void ClusterOperator::check_empty(const sim::Machine& machine) {
     }
 }
 
-void ClusterOperator::settle_beside_messages() {
-    excuses_room_ = true;
-    settle();
-    excuses_room_ = false;
+// Until the queues are drained, a group may wait for a node that has memory for its messages.
+void ClusterOperator::check(Stage stage) {
+    if (stage == Stage::stopped && bed_.plan().bare_quorum == 2) begin_change();
+    excuses_room_ = stage == Stage::serving;
+    if (excuses_room_ || (stage == Stage::stable && waited_for_room_)) settle();
 }
 
 void ClusterOperator::settle() {

@@ -7,29 +7,21 @@
 #include <string>
 #include <vector>
 
-#include "harness/testbed/administrator.h"
-#include "harness/testbed/awaited_call.h"
+#include "harness/testbed/workload.h"
 
 namespace quern::harness {
 
-class ClusterOperator {
+class ClusterOperator final : public Workload {
 public:
-    // All must outlive this object.
-    ClusterOperator(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor, ClientCrew& crew)
-        : bed_(bed), faults_(faults), supervisor_(supervisor), crew_(crew), administrator_(bed, supervisor, crew) {}
+    using Workload::Workload;
 
     // Sets after how long a silent node is lost. Returns false if that fails.
-    bool prepare();
+    bool prepare() override;
     // Lets the plan's changes happen within this time from now.
-    void start(Duration within);
-    // Asks for a few more changes, and returns as soon as a leader has appended a joint configuration.
-    void begin_change();
+    void start(Duration within) override;
+    void check(Stage stage) override;
     // Waits until the groups are where they should be, and the planner rests. Then removes the nodes that are drained.
     void settle();
-    // The same while queues are not drained: a group may wait until a node has memory for its messages. If one does,
-    // settle() has to follow once they are gone.
-    void settle_beside_messages();
-    bool waited_for_room() const { return waited_for_room_; }
 
     Duration silence_until_lost() const;
 
@@ -41,6 +33,8 @@ public:
     bool await_targets();
 
 private:
+    // Asks for a few more changes, and returns as soon as a leader has appended a joint configuration.
+    void begin_change();
     void change(uint64_t number);
     NodeId draw_node(uint64_t random, bool active);
     const metadata::Catalogue* catalogue();  // of the leader of group 0; null if there is none
@@ -51,15 +45,9 @@ private:
     void check_receivers();
     void check_empty(const sim::Machine& machine);
 
-    TestBed& bed_;
-    const FaultInjector& faults_;
-    Supervisor& supervisor_;
-    ClientCrew& crew_;
-    Administrator administrator_;
     std::vector<std::unique_ptr<AwaitedCall>> calls_;
     bool excuses_room_ = false;
     bool waited_for_room_ = false;
-    LifeGuard guard_;
 };
 
 }  // namespace quern::harness

@@ -1,12 +1,27 @@
-// Makes the disks of a drained cluster small, then fills them and purges the messages, several times. Sends must
-// resume after each purge without an operator (L9).
+// Shrinks the disks, fills them and purges its queue. Sends must then succeed again without an operator (L9).
 #pragma once
 
-#include "harness/testbed/administrator.h"
+#include "harness/testbed/workload.h"
 
 namespace quern::harness {
 
-// Call after the heal. The disks have their old size again afterwards.
-void fill_and_purge_disks(TestBed& bed, Supervisor& supervisor, ClientCrew& crew);
+class DiskFiller final : public Workload {
+public:
+    using Workload::Workload;
+    void check(Stage stage) override;
+
+private:
+    void shrink_disks();
+    void restore_disks();
+    wire::Request large_send() const;
+    bool fill_disks();
+    std::string fill_and_purge();
+
+    // The smallest supported disk holds five log segments beside the reserve, which is two segments here.
+    const uint64_t segments_ = 7 + bounded(draw(bed_.plan().seed, Concern::full_disk, 0, 0), 3);
+    const std::string body_ = std::string(32U << 10U, 'x');
+    std::vector<std::pair<sim::Machine*, uint64_t>> sizes_;
+    size_t window_ = 0;
+};
 
 }  // namespace quern::harness

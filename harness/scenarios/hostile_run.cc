@@ -25,8 +25,7 @@ constexpr metadata::ActionSet newcomer_may = action_bit(Action::send) | action_b
 
 }  // namespace
 
-HostileRun::HostileRun(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor, ClientCrew& crew)
-    : bed_(bed), supervisor_(supervisor), crew_(crew), administrator_(bed, supervisor, crew), judge_(bed, faults) {
+HostileRun::HostileRun(const Script& script) : Workload(script), judge_(bed_, faults_) {
     ground_.balancers = bed_.cluster().client_endpoints();
     ground_.audience = &judge_;
     ground_.text_bodies = bed_.plan().uses_sqs();
@@ -99,7 +98,7 @@ void HostileRun::newcomer_refused(const Error& error) {
 
 // --- attacks ------------------------------------------------------------------------------------------
 
-void HostileRun::begin() {
+void HostileRun::start(Duration /*length*/) {
     const RunPlan& plan = bed_.plan();
     all_is_well_ = plan.faults.faults.empty() && plan.aims.empty() && plan.fault_points == 0;
     // Not in the drill, where times are judged: a batch of 4 MB occupies such a link for 32 ms.
@@ -177,7 +176,7 @@ void HostileRun::break_links(const hostile::Attack& attack) {
     }));
 }
 
-void HostileRun::rest() {
+void HostileRun::stop() {
     if (newcomers_) newcomers_->stop();
     for (const auto& attacker : attackers_) attacker->rest();
 }

@@ -7,27 +7,29 @@
 #include <vector>
 
 #include "harness/scenarios/hostile_judge.h"
-#include "harness/testbed/administrator.h"
+#include "harness/testbed/workload.h"
 #include "harness/workload/newcomers.h"
 
 namespace quern::harness {
 
-class HostileRun {
+class HostileRun final : public Workload {
 public:
-    // All must outlive this object. The crew is prepared.
-    HostileRun(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor, ClientCrew& crew);
+    explicit HostileRun(const Script& script);
 
     // Creates users and queues. There must be no faults yet. Returns false if that failed.
-    bool prepare();
+    bool prepare() override;
     // Starts each attack at its own time.
-    void begin();
+    void start(Duration /*length*/) override;
     // Starts all attacks now, each for that long.
     void begin_at_once(Duration length);
     // Lets no attack do anything new.
-    void rest();
+    void stop() override;
     // Lets an administrator delete the users and all that they made (H2). The cluster must be sound.
     void evict();
-    void count(RunResult& result) const;
+    void check(Stage stage) override {
+        if (stage == Stage::led && bed_.clock().time_left()) evict();
+    }
+    void count(RunResult& result) const override;
 
 private:
     using Role = hostile::Role;
@@ -41,10 +43,6 @@ private:
     bool end_rights();
     bool tempt();
 
-    TestBed& bed_;
-    Supervisor& supervisor_;
-    ClientCrew& crew_;
-    Administrator administrator_;
     HostileJudge judge_;
     hostile::Ground ground_;
     std::vector<std::unique_ptr<hostile::Attacker>> attackers_;
@@ -52,7 +50,6 @@ private:
     bool links_broke_ = false;  // broken on purpose, so the outcome of what they carried is unknown
     bool all_is_well_ = false;  // nothing is wrong except the attacks, so newcomers are judged
     size_t disturbance_ = 0;    // the window in which the attacks excuse calls
-    LifeGuard guard_;
 };
 
 }  // namespace quern::harness

@@ -12,7 +12,6 @@ namespace quern::harness {
 namespace {
 
 constexpr Duration spreads_within = Duration::seconds(30);
-constexpr Duration gathers_within = Duration::seconds(240);
 
 bool allow_parts(Administrator& administrator, uint64_t partitions) {
     wire::SetAttributesRequest change{{}, metadata::partitions_mask()};
@@ -22,23 +21,19 @@ bool allow_parts(Administrator& administrator, uint64_t partitions) {
 
 }  // namespace
 
-HotQueue::HotQueue(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor)
-    : bed_(bed),
-      faults_(faults),
-      supervisor_(supervisor),
-      rules_([&bed](std::string text) { bed.found("Q27", std::move(text)); }) {
+HotQueue::HotQueue(const Script& script)
+    : Workload(script), rules_([this](std::string text) { bed_.found("Q27", std::move(text)); }) {
     for (uint32_t number = first_client; number < first_client + clients; ++number) {
-        clients_.push_back(std::make_unique<HotClient>(
-            bed.host().client_env(number),
-            client_options(bed.plan(), bed.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret),
-            draw(bed.plan().seed, Concern::hot_queue, number, 0), mood_, rules_));
+        clients_.push_back(std::make_unique<HotClient>(add_client_machine(number), planned_options(),
+                                                       draw(bed_.plan().seed, Concern::hot_queue, number, 0), mood_,
+                                                       rules_));
     }
 }
 
-bool HotQueue::prepare(Administrator& administrator) {
+bool HotQueue::prepare() {
     wire::CreateQueueRequest creation;
     creation.attributes.partitions = HotClient::partitions;
-    return administrator.ask(request_by_name(HotClient::queue, creation)).has_value();
+    return administrator_.ask(request_by_name(HotClient::queue, creation)).has_value();
 }
 
 void HotQueue::start(Duration within) {
@@ -49,16 +44,12 @@ void HotQueue::start(Duration within) {
         mood_.purges = false;
         clients_.back()->start();
     };
-    bed_.world().scheduler().after(Duration::nanoseconds(within.ns / 2), sim::world_owner, sim::EventKind::user, 0,
-                                   guard_.wrap(at_half_time));
+    after(Duration::nanoseconds(within.ns / 2), 0, at_half_time);
     for (size_t i = 0; i + 1 < clients_.size(); ++i) clients_[i]->start();
 }
 
 bool HotQueue::await(Duration within, Callback<bool()> reached) {
-    for (const sim::SimTime limit = bed_.now() + within; !reached(); supervisor_.wait(Duration::milliseconds(250))) {
-        if (bed_.now() >= limit || !bed_.clock().time_left()) return false;
-    }
-    return true;
+    return supervisor_.poll(std::move(reached), within, Duration::milliseconds(250));
 }
 
 // Returns how many parts the newest catalogue has records of.
@@ -70,10 +61,10 @@ size_t HotQueue::records() {
 }
 
 // Returns what has gone wrong, if anything.
-std::string HotQueue::keep_minimum(Administrator& administrator) {
+std::string HotQueue::keep_minimum() {
     const auto set_minimum = [&](uint8_t count) {
         const metadata::QueuePolicies policies{.min_partitions = count};
-        return administrator.ask(
+        return administrator_.ask(
             request_by_name(HotClient::queue, wire::SetAttributesRequest{{}, metadata::min_partitions_bit, policies}));
     };
     metadata::Parts parts;
@@ -85,7 +76,7 @@ std::string HotQueue::keep_minimum(Administrator& administrator) {
         return parts;
     };
     if (!set_minimum(2)) return "the minimum of the hot queue cannot be set";
-    if (!await(gathers_within, [&] { return look().open_count() == 2 && parts.all.size() == 2; }))
+    if (!await(liveness_bound, [&] { return look().open_count() == 2 && parts.all.size() == 2; }))
         return "the idle queue does not come to its minimum";
     const CatalogueVersion at_minimum = parts.version;
     const Duration merges_within = bed_.cluster().shape().tuning.moved_group_rest + Duration::seconds(12);
@@ -95,13 +86,13 @@ std::string HotQueue::keep_minimum(Administrator& administrator) {
 }
 
 // Returns what has not happened; nothing if all has.
-std::string HotQueue::spread_and_gather(Administrator& administrator) {
+std::string HotQueue::spread_and_gather() {
     const RunPlan& plan = bed_.plan();
     const auto quiet = [this] {
         return std::ranges::all_of(clients_, [](const auto& one) { return one->calls_under_way() == 0; });
     };
-    if (!await(gathers_within, quiet)) return "calls on the hot queue have not ended";
-    if (!allow_parts(administrator, HotClient::partitions)) return "the attributes of the hot queue cannot be set";
+    if (!await(liveness_bound, quiet)) return "calls on the hot queue have not ended";
+    if (!allow_parts(administrator_, HotClient::partitions)) return "the attributes of the hot queue cannot be set";
     mood_.sends = mood_.receives = true;
     // A new leader of the catalogue starts to watch the load afresh.
     const bool spread = await(spreads_within + RecoveryTimes(plan).aftermath(), [this] { return records() > 1; });
@@ -110,38 +101,39 @@ std::string HotQueue::spread_and_gather(Administrator& administrator) {
     mood_.receives = false;
     supervisor_.wait(Duration::seconds(2));
     if (plan.seed % 4 == 2) {
-        if (!allow_parts(administrator, 1)) return "the attributes of the hot queue cannot be set";
+        if (!allow_parts(administrator_, 1)) return "the attributes of the hot queue cannot be set";
         supervisor_.wait(Duration::seconds(5));  // the parts that close are not empty
         mood_.sends = false;
         supervisor_.wait(Duration::seconds(11));  // nor are they two rounds later, when the planner tries to end them
         mood_.sends = mood_.receives = true;
-        if (!await(gathers_within, gathered)) return "the busy queue keeps more parts than it may have";
+        if (!await(liveness_bound, gathered)) return "the busy queue keeps more parts than it may have";
     }
     mood_.receives = true;
     mood_.sends = false;
     const auto empty = [&] {
         const PartRules::Moment began = rules_.moment();
         const std::optional<wire::Response> status =
-            administrator.ask(request_by_name(HotClient::queue, wire::QueueStatusRequest{}));
+            administrator_.ask(request_by_name(HotClient::queue, wire::QueueStatusRequest{}));
         if (!status) return false;
         const uint64_t live = std::get<wire::QueueStatusResponse>(status->body).counters.live();
         if (mood_.trusts_counts) rules_.counted(live, began);
         return live == 0;
     };
-    if (!await(gathers_within, empty)) return "the hot queue does not give up all its messages";
+    if (!await(liveness_bound, empty)) return "the hot queue does not give up all its messages";
     mood_.receives = false;
     if (plan.seed % 8 == 0 && has_usual_limits(plan) && records() > 1) {
-        if (std::string wrong = keep_minimum(administrator); !wrong.empty()) return wrong;
+        if (std::string wrong = keep_minimum(); !wrong.empty()) return wrong;
     }
-    if (plan.seed % 2 == 0 && !await(gathers_within, gathered)) return "the idle queue keeps its parts";
+    if (plan.seed % 2 == 0 && !await(liveness_bound, gathered)) return "the idle queue keeps its parts";
     return {};
 }
 
-void HotQueue::settle(Administrator& administrator) {
-    std::string left = spread_and_gather(administrator);
-    rest();
+void HotQueue::check(Stage stage) {
+    if (stage != Stage::serving) return;
+    std::string left = spread_and_gather();
+    stop();
     const bool gone =
-        administrator.delete_queues(HotClient::queue) && await(gathers_within, [this] { return records() == 0; });
+        administrator_.delete_queues(HotClient::queue) && await(liveness_bound, [this] { return records() == 0; });
     if (left.empty() && !gone) left = "parts of the deleted queue are left";
     if (!left.empty() && bed_.clock().time_left()) bed_.found("L34", "long after the heal " + left);
 }

@@ -11,13 +11,6 @@ namespace quern::harness {
 
 namespace {
 
-wire::Request on_library_queue(wire::Operation operation) {
-    wire::Request request;
-    request.queue_name = LibraryClient::queue;
-    request.operation = std::move(operation);
-    return request;
-}
-
 LibraryClient::Judges make_judges(TestBed& bed, const FaultInjector& faults) {
     const auto found = [&bed](const char* invariant, std::string text) { bed.found(invariant, std::move(text)); };
     return {BeliefRules(found), found,
@@ -33,38 +26,35 @@ LibraryClient::Judges make_judges(TestBed& bed, const FaultInjector& faults) {
 
 }  // namespace
 
-LibraryRun::LibraryRun(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor)
-    : bed_(bed),
-      supervisor_(supervisor),
-      judges_(make_judges(bed, faults)),
+LibraryRun::LibraryRun(const Script& script)
+    : Workload(script),
+      judges_(make_judges(bed_, faults_)),
       watcher_([this](const AppliedCommand& applied) { on_command(applied); }) {
     bed_.auditor().watch_commands(&watcher_);
-    const RunPlan& plan = bed.plan();
+    const RunPlan& plan = bed_.plan();
     for (uint32_t number = first_client; number < first_client + plan.library_clients; ++number) {
-        clients_.push_back(std::make_unique<LibraryClient>(
-            bed.host().client_env(number),
-            client_options(plan, bed.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret),
-            draw(plan.seed, Concern::library, number, 0), judges_));
+        clients_.push_back(std::make_unique<LibraryClient>(add_client_machine(number), planned_options(),
+                                                           draw(plan.seed, Concern::library, number, 0), judges_));
     }
 }
 
-bool LibraryRun::prepare(Administrator& administrator) {
+bool LibraryRun::prepare() {
     wire::CreateQueueRequest creation;  // of a queue that refuses some messages of a batch
     creation.attributes.message_bytes_max = 1'024;
     creation.attributes.queue_messages_max = 30;
     // Otherwise a slow consumer could rightly end the lease of one that extends it.
     if (bed_.plan().accepts_late_deletes != 0)
         creation.policies = metadata::QueuePolicies{.late_deletes = metadata::LateDeletes::ignore};
-    const std::optional<wire::Response> made = administrator.ask(on_library_queue(creation));
+    const std::optional<wire::Response> made = administrator_.ask(request_by_name(LibraryClient::queue, creation));
     if (made) queue_ = std::get<wire::QueueResponse>(made->body).record.id;
     return made.has_value();
 }
 
-void LibraryRun::start() {
+void LibraryRun::start(Duration /*length*/) {
     for (const auto& client : clients_) client->start();
 }
 
-void LibraryRun::finish() {
+void LibraryRun::stop() {
     for (const auto& client : clients_) client->finish();
 }
 
@@ -83,18 +73,20 @@ std::string LibraryRun::owed() const {
     return "";
 }
 
-std::string LibraryRun::unfinished(Administrator& administrator) const {
+std::string LibraryRun::unfinished() {
     if (std::string what = owed(); !what.empty()) return what;
-    const std::optional<wire::Response> status = administrator.ask(on_library_queue(wire::QueueStatusRequest{}));
+    const std::optional<wire::Response> status =
+        administrator_.ask(request_by_name(LibraryClient::queue, wire::QueueStatusRequest{}));
     if (!status) return "the status of the consumers' queue cannot be read";
     const uint64_t live = std::get<wire::QueueStatusResponse>(status->body).counters.live();
     return live == 0 ? "" : fmt::format("the consumers leave {} messages in their queue", live);
 }
 
-void LibraryRun::settle(Administrator& administrator) {
+void LibraryRun::check(Stage stage) {
+    if (stage != Stage::stable) return;
     const Duration patience = Duration::milliseconds(bed_.plan().settle_ms);
     sim::SimTime end = bed_.now() + patience;
-    std::string left = unfinished(administrator);
+    std::string left = unfinished();
     const auto sends_open = [this] {
         size_t open = 0;
         for (const auto& client : clients_) open += client->sends_open();
@@ -103,7 +95,7 @@ void LibraryRun::settle(Administrator& administrator) {
     size_t open_before = sends_open();
     while (!left.empty() && bed_.now() < end && bed_.clock().time_left()) {
         supervisor_.wait(Duration::milliseconds(500));
-        left = unfinished(administrator);
+        left = unfinished();
         // While other queues fill the memory, one batch after the other is refused until its time is over.
         if (bed_.now() < end || sends_open() >= open_before || !is_memory_crowded(bed_.cluster())) continue;
         end = bed_.now() + patience;
@@ -119,7 +111,7 @@ void LibraryRun::settle(Administrator& administrator) {
         left = owed();
     }
     // A send whose producer gave up may still arrive.
-    const bool gone = administrator.delete_queues(LibraryClient::queue);
+    const bool gone = administrator_.delete_queues(LibraryClient::queue);
     if (left.empty() && !gone) left = "the consumers' queue cannot be deleted";
     if (!left.empty() && bed_.clock().time_left()) bed_.found("C4", "long after the heal " + left);
 }

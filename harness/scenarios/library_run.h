@@ -7,33 +7,29 @@
 #include <tuple>
 #include <vector>
 
-#include "harness/testbed/administrator.h"
 #include "harness/testbed/client_numbers.h"
+#include "harness/testbed/workload.h"
 #include "harness/workload/library_client.h"
 
 namespace quern::harness {
 
-class LibraryRun {
+class LibraryRun final : public Workload {
 public:
     static constexpr uint32_t first_client = client_numbers::first_of_library;
 
-    // All must outlive this object.
-    LibraryRun(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor);
-    // Creates the queue. Returns false if that failed.
-    bool prepare(Administrator& administrator);
-    void start();
+    explicit LibraryRun(const Script& script);
+    bool prepare() override;
+    void start(Duration /*length*/) override;
     // Lets the producers stop, and the consumers hurry.
-    void finish();
+    void stop() override;
     // Waits until the queue is empty and the library owes no callback (C4). Then deletes the queue.
-    void settle(Administrator& administrator);
+    void check(Stage stage) override;
 
 private:
     void on_command(const AppliedCommand& applied);
     std::string owed() const;
-    std::string unfinished(Administrator& administrator) const;
+    std::string unfinished();
 
-    TestBed& bed_;
-    Supervisor& supervisor_;
     LibraryClient::Judges judges_;
     std::vector<std::unique_ptr<LibraryClient>> clients_;
     QueueId queue_;

@@ -15,19 +15,18 @@ constexpr const char* listed_prefixes[] = {"", "", "q", "q1", "r"};
 
 }  // namespace
 
-ListingRun::ListingRun(TestBed& bed)
-    : bed_(bed),
-      client_(bed.host().client_env(client_number),
-              client_options(bed.plan(), bed.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret)),
-      random_(draw(bed.plan().seed, Concern::library, client_number, 0)),
+ListingRun::ListingRun(const Script& script)
+    : Workload(script),
+      client_(add_client_machine(client_number), planned_options()),
+      random_(draw(bed_.plan().seed, Concern::library, client_number, 0)),
       timer_(client_.env().timers) {
     bed_.auditor().watch_catalogue([this](const metadata::Catalogue& catalogue) { note(catalogue); });
 }
 
-bool ListingRun::prepare(Administrator& administrator) {
+bool ListingRun::prepare() {
     for (const char* name : listed_names) {
         hostile::Credentials unused;
-        if (!administrator.create_queue(name) || !administrator.create_user(name, unused)) return false;
+        if (!administrator_.create_queue(name) || !administrator_.create_user(name, unused)) return false;
     }
     return true;
 }

@@ -3,21 +3,20 @@
 #pragma once
 
 #include "harness/invariants/listing_rules.h"
-#include "harness/testbed/administrator.h"
 #include "harness/testbed/client_numbers.h"
+#include "harness/testbed/workload.h"
 
 namespace quern::harness {
 
-class ListingRun {
+class ListingRun final : public Workload {
 public:
     static constexpr uint32_t client_number = client_numbers::listings;
 
-    // `bed` must outlive this object.
-    explicit ListingRun(TestBed& bed);
+    explicit ListingRun(const Script& script);
     // Creates a few queues and users, so that there are several pages. Returns false if that failed.
-    bool prepare(Administrator& administrator);
-    void start() { ask(); }
-    void stop();
+    bool prepare() override;
+    void start(Duration /*length*/) override { ask(); }
+    void stop() override;
 
 private:
     void note(const metadata::Catalogue& catalogue);
@@ -25,7 +24,6 @@ private:
     void on_page(const Result<wire::Response>& response);
     ListingRules& rules() { return lists_users_ ? users_ : queues_; }
 
-    TestBed& bed_;
     client::Client client_;
     Prng random_;
     ListingRules queues_;

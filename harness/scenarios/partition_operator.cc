@@ -32,10 +32,10 @@ void PartitionOperator::schedule(uint64_t step) {
     const uint64_t ms = 1 + bounded(draw(bed_.plan().seed, Concern::features, 1, step), partition_pause_ms_max);
     const Duration pause = Duration::milliseconds(static_cast<int64_t>(ms));
     if (bed_.now() + pause >= end_) return;
-    bed_.world().scheduler().after(pause, sim::world_owner, sim::EventKind::user, step, guard_.wrap([this, step] {
+    after(pause, step, [this, step] {
         act(step);
         schedule(step + 1);
-    }));
+    });
 }
 
 void PartitionOperator::act(uint64_t step) {

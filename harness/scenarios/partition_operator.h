@@ -4,25 +4,22 @@
 // no longer allows, and removes closed ones.
 #pragma once
 
-#include "harness/testbed/test_bed.h"
+#include "harness/testbed/workload.h"
 
 namespace quern::harness {
 
-class PartitionOperator {
+class PartitionOperator final : public Workload {
 public:
-    // `bed` must outlive this object.
-    explicit PartitionOperator(TestBed& bed) : bed_(bed) {}
+    using Workload::Workload;
 
     // Acts about twice a second, for this long from now.
-    void start(Duration within);
+    void start(Duration within) override;
 
 private:
     void schedule(uint64_t step);
     void act(uint64_t step);
 
-    TestBed& bed_;
     sim::SimTime end_;
-    LifeGuard guard_;
 };
 
 }  // namespace quern::harness

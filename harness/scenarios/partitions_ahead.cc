@@ -36,11 +36,11 @@ private:
         if (record(failed) == nullptr) return;
         const GroupId group = record(failed)->group;
         cut({group});
-        const bool stepped_down = await([&] { return bed_.cluster().leader_of(group) == nullptr; });
+        const bool stepped_down = supervisor_.poll([&] { return bed_.cluster().leader_of(group) == nullptr; });
         const bool served = stepped_down && serves_without(group, early);
         cut({});
         if (!served) return;
-        const bool used = await([&] { return send(early, false) == failed; });
+        const bool used = supervisor_.poll([&] { return send(early, false) == failed; });
         if (expect(used, "L35", "a partition that has a leader again gets no sends")) check_stored_once(early);
     }
 
@@ -98,7 +98,7 @@ private:
             const metadata::QueueRecord* queue = record(created->queue);
             return queue != nullptr && queue->parts.open_count() == ahead_partitions;
         };
-        const bool reached = created && await(complete);
+        const bool reached = created && supervisor_.poll(complete);
         if (created && !reached && unused_groups_lack_space(created->queue)) return false;
         if (!expect(reached, "L34", "an idle queue does not get its minimum of partitions")) return false;
         std::set<GroupId> groups;

@@ -160,7 +160,7 @@ private:
         const wire::Request request = request_by_name(
             is_foreign && client.native ? queue_.account + ":" + queue_.name : queue_.name, std::move(operation));
         wire::Response response;
-        const bool is_decided = await([&] {
+        const bool is_decided = supervisor_.poll([&] {
             response =
                 client.sdk ? call_sqs(*client.sdk, kind, request, random_) : call_native(*client.native, request);
             const ErrorCode code = response.error.code;

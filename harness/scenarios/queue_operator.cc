@@ -9,7 +9,6 @@ namespace quern::harness {
 namespace {
 
 constexpr Duration move_call_timeout = Duration::seconds(3);
-constexpr Duration moves_end_within = Duration::seconds(120);
 
 }  // namespace
 
@@ -17,8 +16,7 @@ void QueueOperator::start(Duration within) {
     for (uint64_t number = 0; number < static_cast<uint64_t>(bed_.plan().queue_moves); ++number) {
         const uint64_t at =
             bounded(draw(bed_.plan().seed, Concern::moves, number, 0), static_cast<uint64_t>(within.ns));
-        bed_.world().scheduler().after(Duration::nanoseconds(static_cast<int64_t>(at)), sim::world_owner,
-                                       sim::EventKind::user, number, guard_.wrap([this, number] { move(number); }));
+        after(Duration::nanoseconds(static_cast<int64_t>(at)), number, [this, number] { move(number); });
     }
 }
 
@@ -74,16 +72,13 @@ std::string QueueOperator::unfinished() {
     return {};
 }
 
-void QueueOperator::settle() {
+void QueueOperator::check(Stage stage) {
+    // The planner tries again and again to remove a closed partition that has messages, and each try is a move.
+    if (stage != (bed_.plan().partitions == 0 ? Stage::transferred : Stage::drained)) return;
     const auto answered = [](const auto& call) { return call->answer().has_value(); };
     supervisor_.run_until([&] { return std::ranges::all_of(calls_, answered); }, move_call_timeout * 2);
     calls_.clear();
-    const sim::SimTime limit = bed_.now() + moves_end_within;
-    std::string left = unfinished();
-    for (; !left.empty() && bed_.now() < limit && bed_.clock().time_left(); left = unfinished()) {
-        supervisor_.wait(Duration::milliseconds(200));
-    }
-    if (!left.empty() && bed_.clock().time_left()) bed_.found("L33", "long after the heal " + left);
+    supervisor_.eventually("L33", [this] { return unfinished(); });
 }
 
 }  // namespace quern::harness

@@ -6,33 +6,25 @@
 #include <string>
 #include <vector>
 
-#include "harness/testbed/awaited_call.h"
-#include "harness/testbed/supervisor.h"
-#include "harness/workload/client_crew.h"
+#include "harness/testbed/workload.h"
 
 namespace quern::harness {
 
-class QueueOperator {
+class QueueOperator final : public Workload {
 public:
-    // All must outlive this object.
-    QueueOperator(TestBed& bed, Supervisor& supervisor, ClientCrew& crew)
-        : bed_(bed), supervisor_(supervisor), crew_(crew) {}
+    using Workload::Workload;
 
     // Lets the plan's moves happen within this time from now.
-    void start(Duration within);
+    void start(Duration within) override;
     // Waits until no queue moves, and no group has a closed copy.
-    void settle();
+    void check(Stage stage) override;
 
 private:
     void move(uint64_t number);
     const replica::ReplicaHost* leader_of(GroupId group);
     std::string unfinished();
 
-    TestBed& bed_;
-    Supervisor& supervisor_;
-    ClientCrew& crew_;
     std::vector<std::unique_ptr<AwaitedCall>> calls_;
-    LifeGuard guard_;
 };
 
 }  // namespace quern::harness

@@ -5,10 +5,6 @@
 
 namespace quern::harness {
 
-enum class ScriptPhase : uint8_t { before_faults, before_drain, after_clients };
-// Runs those of the phase that the plan has switched on.
-void run_scripts(ScriptPhase phase, const Script& script);
-
 // Puts more poison messages before a good one than a receive passes over. A receive must find the good one, and the
 // others must move (L11).
 void try_poison_messages(const Script& script);

@@ -2,28 +2,24 @@
 // the queue is not in the history.
 #pragma once
 
-#include "harness/testbed/administrator.h"
+#include "harness/testbed/workload.h"
 #include "harness/workload/subscriber.h"
 
 namespace quern::harness {
 
-class SubscriptionRun {
+class SubscriptionRun final : public Workload {
 public:
-    // Both must outlive this object.
-    SubscriptionRun(TestBed& bed, Supervisor& supervisor);
-    // Creates the queue. Returns false if that failed.
-    bool prepare(Administrator& administrator);
-    void start() { subscriber_.start(); }
+    explicit SubscriptionRun(const Script& script);
+    bool prepare() override;
+    void start(Duration /*length*/) override { subscriber_.start(); }
     // Ends the sends. The subscription goes on.
-    void rest() { subscriber_.finish(); }
+    void stop() override { subscriber_.finish(); }
     // The subscription must now hand over every acknowledged message (C4). Then the queue is deleted.
-    void settle(Administrator& administrator);
+    void check(Stage stage) override;
 
 private:
-    bool has_expired_messages(Administrator& administrator);
+    bool has_expired_messages();
 
-    TestBed& bed_;
-    Supervisor& supervisor_;
     client::Client client_;
     Subscriber subscriber_;
 };

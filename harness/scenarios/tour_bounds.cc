@@ -50,7 +50,7 @@ void Tours::bounds() {
     ask<wire::ListQueuesResponse>(wire::ListQueuesRequest{"", "", 1000});
     ask<wire::ListUsersResponse>(wire::ListUsersRequest{"", 500});
 
-    expect(!call(administrator_, wire::SendRequest{}, {ErrorCode::batch_empty}).index, "an empty send reaches the log");
+    expect(!call(client_, wire::SendRequest{}, {ErrorCode::batch_empty}).index, "an empty send reaches the log");
     wrong(wire::DeleteRequest{}, ErrorCode::batch_empty);
     wrong(wire::ChangeVisibilityRequest{}, ErrorCode::batch_empty);
     wrong(wire::SendRequest{std::vector<queue::SendEntry>(1001)}, ErrorCode::batch_too_large);
@@ -69,7 +69,7 @@ void Tours::bounds() {
     ask<wire::ReceiveResponse>(wire::ReceiveRequest{1000, 0, 12 * 3'600'000});
     // A send that cannot have been done before needs no note in the log to be refused.
     ask<wire::QueueResponse>(wire::SetAttributesRequest{{.queue_messages_max = 1}, 2});
-    const wire::Response full = call(administrator_, wire::SendRequest{{queue::SendEntry{}}}, {ErrorCode::ok});
+    const wire::Response full = call(client_, wire::SendRequest{{queue::SendEntry{}}}, {ErrorCode::ok});
     const auto* refusal = std::get_if<wire::SendResponse>(&full.body);
     expect(refusal != nullptr && refusal->results.at(0).error == ErrorCode::queue_full, "a full queue takes a message");
     expect(!may_converse() || !full.index, "a full queue refuses a first attempt by way of the log");

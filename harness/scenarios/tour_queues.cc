@@ -77,9 +77,9 @@ void Tours::records() {
     creation.attributes.retention_ms += 1;
     const std::string difference =
         fmt::format("retention_ms is {}, not {}", made.attributes.retention_ms, creation.attributes.retention_ms);
-    expect(call(administrator_, creation, {ErrorCode::queue_already_exists}).error.detail.find(difference) !=
-               std::string::npos,
-           "a refusal does not say in what the queue differs");
+    expect(
+        call(client_, creation, {ErrorCode::queue_already_exists}).error.detail.find(difference) != std::string::npos,
+        "a refusal does not say in what the queue differs");
     expect(ask<wire::QueueStatusResponse>(wire::QueueStatusRequest{}).record == made, "a status has another record");
 
     // One attribute changes, though the request has other values for all.

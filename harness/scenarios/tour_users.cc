@@ -72,13 +72,13 @@ void Tours::keys() {
     logs_in(first.key_id + "X", first.secret, false);
 
     const wire::CreateUserResponse second = new_key(wire::AddKeyRequest{name_});
-    expect(call(administrator_, wire::AddKeyRequest{name_}, {ErrorCode::over_limit}).error.limit == 2,
+    expect(call(client_, wire::AddKeyRequest{name_}, {ErrorCode::over_limit}).error.limit == 2,
            "the refusal of a third key does not name the limit");
     logs_in(second.key_id, second.secret, true);
     const uint8_t share = std::array<uint8_t, 3>{1, 50, 100}[random_.below(3)];
     ask(wire::SetShareRequest{name_, share});
     const wire::SetShareRequest beyond{name_, static_cast<uint8_t>(random_.below(2) * 101)};
-    expect(call(administrator_, beyond, {ErrorCode::invalid_argument}).error.limit == 100,
+    expect(call(client_, beyond, {ErrorCode::invalid_argument}).error.limit == 100,
            "the refusal of a share does not name the limit");
     const wire::ListUsersResponse::User user = listed_user();
     expect(user.account == (account.empty() ? metadata::default_account : account), "a user is in another account");

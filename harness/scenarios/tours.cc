@@ -23,14 +23,12 @@ client::Options options_of(TestBed& bed, const std::string& key_id, const std::s
 
 }  // namespace
 
-Tours::Tours(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor)
-    : bed_(bed),
-      faults_(faults),
-      supervisor_(supervisor),
-      administrator_(bed.host().client_env(client_number), options_of(bed, sim::admin_key_id, sim::admin_secret)),
-      random_(draw(bed.plan().seed, Concern::tours, 0, 0)) {}
+Tours::Tours(const Script& script)
+    : Workload(script),
+      client_(add_client_machine(client_number), options_of(bed_, sim::admin_key_id, sim::admin_secret)),
+      random_(draw(bed_.plan().seed, Concern::tours, 0, 0)) {}
 
-void Tours::go_until(sim::SimTime end, sim::SimTime last_start) {
+void Tours::work(sim::SimTime end, sim::SimTime last_start) {
     constexpr std::array all = {&Tours::keys,     &Tours::permissions, &Tours::accounts, &Tours::records,
                                 &Tours::messages, &Tours::bounds,      &Tours::cluster,  &Tours::handshakes,
                                 &Tours::frames,   &Tours::tokens};
@@ -46,9 +44,8 @@ void Tours::go_until(sim::SimTime end, sim::SimTime last_start) {
     }
 }
 
-void Tours::clear_up(Administrator& administrator) {
-    if (administrator.delete_queues(name_prefix) || !bed_.clock().time_left()) return;
-    bed_.found("L15", "the queues of tours cannot be deleted after the heal");
+void Tours::check(Stage stage) {
+    if (stage == Stage::stable) delete_queues(name_prefix, "L15");
 }
 
 wire::Request Tours::on_queue(wire::Operation operation) const {
@@ -65,11 +62,7 @@ wire::Response Tours::call(client::Client& client, wire::Operation operation, st
     const std::string_view asked = wire::operation_name(operation);
     AwaitedCall awaited(client, on_queue(std::move(operation)));
     std::optional<wire::Response>& answer = awaited.answer();
-    const auto came = [&answer] { return answer.has_value(); };
-    while (!came() && bed_.now() < end_ && bed_.clock().time_left()) {
-        supervisor_.run_until(came, std::min(Duration::milliseconds(100), end_ - bed_.now()));
-    }
-    if (!answer) {
+    if (!supervisor_.await([&answer] { return answer.has_value(); }, end_ - bed_.now())) {
         lost_ = true;
         return {};
     }
@@ -104,9 +97,7 @@ bool Tours::explained(const Error& error) const {
 }
 
 void Tours::expect(bool holds, const char* otherwise) {
-    if (holds || lost_ || !bed_.clock().time_left()) return;
-    bed_.found("Q23", fmt::format("{}: {}", name_, otherwise));
-    lost_ = true;
+    if (!holds && !std::exchange(lost_, true)) bed_.expect(false, "Q23", fmt::format("{}: {}", name_, otherwise));
 }
 
 void Tours::wait(Duration length) {
@@ -119,18 +110,14 @@ void Tours::await_revocation() {
 }
 
 client::Client& Tours::guest(const std::string& key_id, const std::string& secret) {
-    guest_ =
-        std::make_unique<client::Client>(administrator_.env(), options_of(bed_, lost_ ? "nobody" : key_id, secret));
+    guest_ = std::make_unique<client::Client>(client_.env(), options_of(bed_, lost_ ? "nobody" : key_id, secret));
     return *guest_;
 }
 
 Conversation Tours::converse(Conversation::Login login) {
     const std::vector<Endpoint> endpoints = bed_.cluster().client_endpoints();
-    return {bed_,
-            administrator_.env(),
-            endpoints[random_.below(endpoints.size())],
-            {sim::admin_key_id, sim::admin_secret},
-            login};
+    return {
+        bed_, client_.env(), endpoints[random_.below(endpoints.size())], {sim::admin_key_id, sim::admin_secret}, login};
 }
 
 bool Tours::may_converse() const { return calm() && bed_.plan().aims.empty() && has_usual_limits(bed_.plan()); }

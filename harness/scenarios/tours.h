@@ -8,22 +8,21 @@
 #include <initializer_list>
 
 #include "harness/scenarios/conversation.h"
-#include "harness/testbed/administrator.h"
 #include "harness/testbed/client_numbers.h"
+#include "harness/testbed/workload.h"
 
 namespace quern::harness {
 
-class Tours {
+class Tours final : public Workload {
 public:
     static constexpr uint32_t client_number = client_numbers::tours;
 
-    // All must outlive this object.
-    Tours(TestBed& bed, const FaultInjector& faults, Supervisor& supervisor);
+    explicit Tours(const Script& script);
     // Makes tours, and returns at `end` at the latest.
     // No tour begins after `last_start`.
-    void go_until(sim::SimTime end, sim::SimTime last_start = sim::SimTime::never());
+    void work(sim::SimTime end, sim::SimTime last_start) override;
     // Deletes the queues of lost tours.
-    void clear_up(Administrator& administrator);
+    void check(Stage stage) override;
 
 private:
     // The tours.
@@ -52,12 +51,12 @@ private:
     // Asks as the administrator. Returns an empty body if the tour is lost.
     template <typename Body = wire::OkResponse>
     Body ask(wire::Operation operation) {
-        wire::Response response = call(administrator_, std::move(operation), {ErrorCode::ok});
+        wire::Response response = call(client_, std::move(operation), {ErrorCode::ok});
         Body* body = std::get_if<Body>(&response.body);
         expect(body != nullptr, "an answer is of another kind than its request");
         return body != nullptr ? std::move(*body) : Body{};
     }
-    void refused(wire::Operation operation, ErrorCode code) { call(administrator_, std::move(operation), {code}); }
+    void refused(wire::Operation operation, ErrorCode code) { call(client_, std::move(operation), {code}); }
     void expect(bool holds, const char* otherwise);
     bool explained(const Error& error) const;
     void wait(Duration length);
@@ -71,10 +70,7 @@ private:
     // True while no fault is planned, and no aim has struck.
     bool calm() const;
 
-    TestBed& bed_;
-    const FaultInjector& faults_;
-    Supervisor& supervisor_;
-    client::Client administrator_;
+    client::Client client_;
     std::unique_ptr<client::Client> guest_;
     Prng random_;
     sim::SimTime end_;

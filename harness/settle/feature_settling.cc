@@ -12,7 +12,6 @@ namespace quern::harness {
 namespace {
 
 constexpr Duration sqs_probe_timeout = Duration::seconds(20);
-constexpr Duration transfers_end_within = Duration::seconds(240);
 constexpr Duration between_tries = Duration::milliseconds(300);
 constexpr int tries_max = 10;
 // A redrive that would need longer at its rate is cancelled.
@@ -35,10 +34,7 @@ std::optional<Operation> FeatureSettling::call(const PlannedOperation& planned, 
     } else {
         crew_.first().ask_for_drain(planned, keep);
     }
-    const sim::SimTime limit = bed_.now() + transfers_end_within;
-    while (!*result && bed_.now() < limit && bed_.clock().time_left()) {
-        supervisor_.run_until([&result] { return result->has_value(); }, Duration::milliseconds(100));
-    }
+    supervisor_.await([&result] { return result->has_value(); });
     return std::move(*result);
 }
 
@@ -123,16 +119,14 @@ std::string FeatureSettling::unblock(uint64_t queue) {
 
 // A call that its client has given up may still change a queue, so each round removes the obstacles again.
 void FeatureSettling::await_transfers() {
-    const sim::SimTime limit = bed_.now() + transfers_end_within;
-    while (bed_.clock().time_left()) {
+    const auto unblock_all = [this] {
         std::string left;
         for (const uint64_t queue : workload_queues(bed_.plan())) {
             if (std::string own = unblock(queue); left.empty()) left = std::move(own);
         }
-        if (left.empty() || !bed_.clock().time_left()) return;
-        if (bed_.now() >= limit) return bed_.found("L11", "long after the heal " + left);
-        supervisor_.wait(between_tries);
-    }
+        return left;
+    };
+    supervisor_.eventually("L11", unblock_all, between_tries);
 }
 
 void FeatureSettling::free_deduplication_ids() {

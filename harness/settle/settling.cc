@@ -22,7 +22,6 @@ constexpr Duration converge_within = Duration::seconds(30);
 constexpr Duration answer_grace = Duration::seconds(5);
 constexpr Duration probe_timeout = Duration::seconds(20);
 constexpr uint32_t first_probe_ordinal = 1'000'000;
-constexpr Duration partitions_end_within = Duration::seconds(240);
 constexpr Duration slice = Duration::milliseconds(100);
 
 // True if bytes are corrupted for good on links of a running storage node outside the core. Each bad frame ends a
@@ -46,7 +45,7 @@ bool recreate_empty_queue(TestBed& bed, ClientCrew& crew, const std::string& nam
     deletion.queue = queue_number(name).value();
     const auto ended = std::make_shared<bool>(false);
     crew.first().ask_for_drain(deletion, [ended](const Operation&) { *ended = true; });
-    bed.clock().run_until([&ended] { return *ended; }, partitions_end_within);
+    bed.clock().run_until([&ended] { return *ended; }, liveness_bound);
     return crew.create_queue(deletion.queue, {}) || !bed.clock().time_left();
 }
 
@@ -61,12 +60,8 @@ void Settling::await_answers() {
     for (const Operation& op : recorder.history().operations) {
         if (op.is_sqs() && !op.returned()) end.ns = std::max(end.ns, op.deadline_ns + answer_grace.ns);
     }
-    while (recorder.open_count() > 0 && bed_.now() < end && bed_.clock().time_left()) {
-        supervisor_.run_until([&recorder] { return recorder.open_count() == 0; }, slice);
-    }
-    if (recorder.open_count() > 0 && bed_.clock().time_left()) {
-        bed_.found("L2", fmt::format("{} calls were never answered", recorder.open_count()));
-    }
+    const bool answered = supervisor_.await([&recorder] { return recorder.open_count() == 0; }, end - bed_.now());
+    bed_.expect(answered, "L2", fmt::format("{} calls were never answered", recorder.open_count()));
 }
 
 void Settling::probe() {
@@ -120,7 +115,7 @@ void Settling::await_transfers() {
 void Settling::await_partitions() {
     // A partition stays as long as a call to it may be retried, which for SQS is ten minutes. Few runs wait for that.
     const bool patient = !bed_.plan().uses_sqs() && has_usual_limits(bed_.plan()) && bed_.plan().seed % 4 == 0;
-    const sim::SimTime limit = bed_.now() + partitions_end_within;
+    const sim::SimTime limit = bed_.now() + liveness_bound;
     for (int round = 1; drain_->done() && bed_.clock().time_left(); ++round) {
         const std::string queue = features_.partitioned_queue();
         if (queue.empty()) return;

@@ -15,15 +15,7 @@ wire::Response response_with(Error error) {
 }  // namespace
 
 bool Script::expect(bool holds, const char* invariant, const std::string& text) {
-    if (!holds && bed_.clock().time_left()) bed_.found(invariant, "after the heal " + text);
-    return holds;
-}
-
-bool Script::await(Callback<bool()> reached, Duration within) {
-    for (const sim::SimTime limit = bed_.now() + within; !reached(); supervisor_.wait(Duration::milliseconds(200))) {
-        if (bed_.now() >= limit || !bed_.clock().time_left()) return false;
-    }
-    return true;
+    return bed_.expect(holds, invariant, "after the heal " + text);
 }
 
 void Script::delete_queues(const std::string& prefix, const char* invariant) {
@@ -33,7 +25,8 @@ void Script::delete_queues(const std::string& prefix, const char* invariant) {
 client::Options Script::native_options(const hostile::Credentials& key) const {
     client::Options options{bed_.cluster().client_endpoints(), key.key_id, key.secret};
     std::erase_if(options.endpoints, [this](const Endpoint& endpoint) {
-        return std::ranges::count(supervisor_.core(), endpoint.host, &sim::Machine::name) == 0;
+        return !supervisor_.core().empty() &&
+               std::ranges::count(supervisor_.core(), endpoint.host, &sim::Machine::name) == 0;
     });
     return options;
 }
@@ -50,8 +43,7 @@ SqsOptions Script::sqs_options(uint32_t machine, const hostile::Credentials& key
 
 wire::Response Script::call_native(client::Client& client, wire::Request request, const client::CallOptions& how) {
     AwaitedCall call(client, std::move(request), how);
-    while (!call.answer() && bed_.clock().time_left())
-        supervisor_.run_until([&call] { return call.answer().has_value(); }, Duration::milliseconds(100));
+    supervisor_.await([&call] { return call.answer().has_value(); });
     return call.answer().value_or(response_with(Error(ErrorCode::timed_out)));
 }
 
@@ -67,8 +59,7 @@ wire::Response Script::call_sqs(SqsClient& client, OpKind kind, const wire::Requ
     client.call(
         op, request, random.next(), [result](SqsResult ended) { result->emplace(std::move(ended)); },
         [this](const LateRetry& retry) { expect(retry.violation.empty(), "Q10", retry.violation); });
-    while (!*result && bed_.clock().time_left())
-        supervisor_.run_until([&result] { return result->has_value(); }, Duration::milliseconds(100));
+    supervisor_.await([&result] { return result->has_value(); });
     if (!*result) return response_with(Error(ErrorCode::timed_out));
     const SqsResult& ended = **result;
     expect(ended.details.violation.empty(), "Q31", ended.details.violation);

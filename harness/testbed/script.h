@@ -1,4 +1,4 @@
-// The base of scenarios that run step by step in a healed cluster. Each call lets the world run until it has its result.
+// What scenarios work with. Each call lets the world run until it has its result.
 #pragma once
 
 #include <memory>
@@ -13,18 +13,15 @@ namespace quern::harness {
 class Script {
 public:
     // All must outlive this object and its copies.
-    Script(TestBed& bed, Supervisor& supervisor, ClientCrew& crew)
-        : bed_(bed), supervisor_(supervisor), administrator_(bed, supervisor, crew), crew_(crew) {}
-
-    TestBed& bed() const { return bed_; }
+    Script(TestBed& bed, FaultInjector& faults, Supervisor& supervisor, ClientCrew& crew)
+        : bed_(bed), faults_(faults), supervisor_(supervisor), crew_(crew), administrator_(bed, supervisor, crew) {}
 
 protected:
-    // Reports a violation unless `holds`, and returns that.
+    // TestBed::expect(), for a healed cluster.
     bool expect(bool holds, const char* invariant, const std::string& text);
-    bool await(Callback<bool()> reached, Duration within = Duration::seconds(60));
     void delete_queues(const std::string& prefix, const char* invariant);
 
-    // These name only healed balancers.
+    // After the heal these name only healed balancers.
     client::Options native_options(const hostile::Credentials& key = {sim::admin_key_id, sim::admin_secret}) const;
     SqsOptions sqs_options(uint32_t machine, const hostile::Credentials& key, uint64_t seed) const;
 
@@ -35,11 +32,10 @@ protected:
                             const std::string& label = {});
 
     TestBed& bed_;
+    FaultInjector& faults_;
     Supervisor& supervisor_;
-    Administrator administrator_;
-
-private:
     ClientCrew& crew_;
+    Administrator administrator_;
 };
 
 }  // namespace quern::harness

@@ -21,6 +21,27 @@ void Supervisor::wait(Duration length) {
     }
 }
 
+bool Supervisor::await(Callback<bool()> done, Duration within) {
+    for (const sim::SimTime end = bed_.now() + within; !done();) {
+        if (bed_.now() >= end || !bed_.clock().time_left()) return false;
+        run_until([&done] { return done(); }, std::min(Duration::milliseconds(100), end - bed_.now()));
+    }
+    return true;
+}
+
+bool Supervisor::poll(Callback<bool()> done, Duration within, Duration every) {
+    for (const sim::SimTime end = bed_.now() + within; !done(); wait(every)) {
+        if (bed_.now() >= end || !bed_.clock().time_left()) return false;
+    }
+    return true;
+}
+
+bool Supervisor::eventually(const char* invariant, Callback<std::string()> left, Duration every) {
+    std::string last;
+    const bool done = poll([&] { return (last = left()).empty(); }, liveness_bound, every);
+    return bed_.expect(done, invariant, "long after the heal " + last);
+}
+
 int64_t Supervisor::restarted_ns() const { return stopped_ns_ > 0 ? stopped_ns_ + restart_pause.ns : 0; }
 
 // A client that gives up and asks again hides that its balancer did not answer.

@@ -10,6 +10,10 @@
 
 namespace quern::harness {
 
+// Whatever a healed cluster must do eventually, it must do within this time. The longest chain of the product's timers
+// is the removal of a queue's partitions.
+constexpr Duration liveness_bound = Duration::seconds(240);
+
 class Supervisor {
 public:
     // Both must outlive this object.
@@ -24,6 +28,11 @@ public:
         see_to_stopped();
         if (after_each_run_) after_each_run_();
     }
+    // These let time pass until the condition holds, and return whether it does. await() tests it after each event.
+    bool await(Callback<bool()> done, Duration within = liveness_bound);
+    bool poll(Callback<bool()> done, Duration within = liveness_bound, Duration every = Duration::milliseconds(200));
+    // Reports a violation unless `left`, which describes what has not happened yet, is empty within the liveness bound.
+    bool eventually(const char* invariant, Callback<std::string()> left, Duration every = Duration::milliseconds(200));
     // Has `look` called at the end of each run_until(), and so every 100 ms of a wait(). An empty one ends that.
     void after_each_run(Callback<void()> look) { after_each_run_ = std::move(look); }
 

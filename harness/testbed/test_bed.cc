@@ -116,6 +116,11 @@ void TestBed::found(const char* invariant, std::string text) {
     verdict_.add(invariant, std::move(text), world_.now().ns);
 }
 
+bool TestBed::expect(bool holds, const char* invariant, std::string otherwise) {
+    if (!holds && clock_.time_left()) found(invariant, std::move(otherwise));
+    return holds;
+}
+
 void give_links_a_rate(TestBed& bed, const std::vector<sim::Machine*>& machines, uint64_t bytes_per_second) {
     sim::Fabric& fabric = bed.world().fabric();
     for (const sim::Machine* from : machines) {

@@ -40,6 +40,8 @@ public:
     void tell(std::string_view what, const std::string& text);
     // Adds a violation, also to the story.
     void found(const char* invariant, std::string text);
+    // Returns `holds`. If that is false it is a violation, unless the run was stopped first.
+    bool expect(bool holds, const char* invariant, std::string otherwise);
 
 private:
     const RunPlan& plan_;
