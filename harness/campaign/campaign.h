@@ -83,15 +83,20 @@ struct CampaignResult {
     RollingHash trace_hash;
     RunResult total;  // the sums of all counts
     PairCoverage pairs;
-    RunPlan first_failed_plan;  // only run_campaign() sets it
-    std::string plan_file;      // empty: the seeds generated their plans
+    // Rated calls that were slow or failed, of which each seed counts only a few; and the seeds with most of them.
+    uint64_t slow_calls = 0;
+    std::vector<std::pair<uint64_t, uint64_t>> slowest;  // calls and seed
+    RunPlan first_failed_plan;                           // only run_campaign() sets it
+    std::string plan_file;                               // empty: the seeds generated their plans
 
     // The caller adds these.
     ShrunkFailure shrunk;      // of the first failure
     std::string canary;        // what it showed; empty: nothing
     std::string void_because;  // why the campaign does not count; empty: it does
 
-    bool good() const { return failed_seeds.empty() && why_it_is_void().empty(); }
+    bool has_failed() const { return !failed_seeds.empty() || !why_it_is_too_slow().empty(); }
+    std::string why_it_is_too_slow() const;
+    bool good() const { return !has_failed() && why_it_is_void().empty(); }
     std::string why_it_is_void() const;
     uint64_t tally(const std::string& name) const;
     // Returns the SQS actions that never succeeded.

@@ -34,6 +34,8 @@ void add_seed_cases(JunitSuite& suite, const CampaignResult& result) {
 std::string CampaignResult::to_junit() const {
     JunitSuite suite(plan_file.empty() ? "quern-sim" : "quern-sim " + plan_file);
     add_seed_cases(suite, *this);
+    if (const std::string why = why_it_is_too_slow(); !why.empty())
+        suite.add_failure({UINT64_MAX, "speed"}, "L2", why, summary_text());
     const std::string why_void = why_it_is_void();
     if (!why_void.empty()) suite.add_error({UINT64_MAX, "campaign"}, "VOID", why_void);
     return suite.to_xml(wall_ns, summary_text());

@@ -88,6 +88,14 @@ void add_report(CampaignResult& result, const SeedReport& report, const Campaign
     for (const auto& [name, count] : r.tallies) total.tallies[name] += count;
     total.switches |= r.switches;
     result.pairs.add(r.switches);
+    if (const auto slow = r.tallies.find("calls.slow"); slow != r.tallies.end() && slow->second > 0) {
+        constexpr uint64_t counted_max = 5;  // one rare stall delays many calls
+        constexpr size_t named_max = 3;
+        result.slow_calls += std::min(slow->second, counted_max);
+        result.slowest.emplace_back(slow->second, r.seed);
+        std::ranges::sort(result.slowest, std::greater());
+        result.slowest.resize(std::min(result.slowest.size(), named_max));
+    }
     if (r.violation_count == 0) {
         if (result.passed.size() < passes_kept_max) result.passed.emplace_back(r.seed, report.cpu_ns);
         return;

@@ -87,6 +87,12 @@ std::string coverage_lines(const CampaignResult& r) {
         text += fmt::format("{:.1f}% of calls checked strictly ({} of {})\n",
                             100 * static_cast<double>(strict) / static_cast<double>(calls), strict, calls);
     }
+    if (!r.slowest.empty()) {
+        text += fmt::format("{} of {} calls between faults were slow or failed; most in seed", r.tally("calls.slow"),
+                            r.tally("calls.rated"));
+        for (const auto& [calls, seed] : r.slowest) text += fmt::format(" {} ({})", seed, calls);
+        text += '\n';
+    }
     if (r.total.switches == 0) return text;
     if (!r.plan_file.empty())
         return text + fmt::format("switches: {}\n", fmt::join(switch_names(r.total.switches), ", "));
@@ -103,7 +109,8 @@ std::string time_limit_line(const CampaignResult& r) {
 
 std::string verdict_lines(const CampaignResult& r) {
     const std::string why_void = r.why_it_is_void();
-    const std::string text = why_void.empty() ? "" : "VOID: " + why_void + "\n";
+    std::string text = why_void.empty() ? "" : "VOID: " + why_void + "\n";
+    if (!r.why_it_is_too_slow().empty()) text += "FAILED: " + r.why_it_is_too_slow() + "\n";
     if (r.failed_seeds.empty()) return text.empty() ? "PASSED: no violation\n" : text;
     return text +
            fmt::format("FAILED: {} {}\n", r.failed_seeds.size() == 1 ? "seed" : "seeds", first_few(r.failed_seeds, 12));
@@ -122,6 +129,13 @@ std::vector<std::string> CampaignResult::missing_sqs_actions() const {
         if (tally(fmt::format("sqs.action.{}", action)) == 0) missing.emplace_back(action);
     }
     return missing;
+}
+
+// The rate is that of generated plans (docs/testing/faults.md). The rest leaves room for chance in a short campaign.
+std::string CampaignResult::why_it_is_too_slow() const {
+    const uint64_t allowed = 25 + tally("calls.rated") / 1'000;
+    if (slow_calls <= allowed || !plan_file.empty()) return {};
+    return fmt::format("{} calls between faults were slow or failed, and {} are allowed (L2)", slow_calls, allowed);
 }
 
 std::string CampaignResult::why_it_is_void() const {

@@ -65,7 +65,9 @@ void add_verdict(ordered_json& out, const CampaignResult& r) {
     if (!r.plan_file.empty()) out["plan_file"] = r.plan_file;
     out["cut_off_seeds"] = r.cut_off;
     out["seeds_not_started"] = r.not_started;
-    out["verdict"] = r.good() ? "passed" : r.failed_seeds.empty() ? "void" : "failed";
+    out["verdict"] = r.good() ? "passed" : r.has_failed() ? "failed" : "void";
+    if (!r.why_it_is_too_slow().empty()) out["too_slow"] = r.why_it_is_too_slow();
+    for (const auto& [calls, seed] : r.slowest) out["slowest_seeds"].push_back({{"seed", seed}, {"calls", calls}});
     if (!r.why_it_is_void().empty()) out["void_because"] = r.why_it_is_void();
 }
 

@@ -18,11 +18,11 @@ bool has_reason(const Operation& op, ErrorCode error, const Disturbances& distur
         case ErrorCode::unauthenticated: return op.is_sqs() && disturbances.excuse(op, Excuse::clock);
         // A retry that may have been applied is not sent on to other partitions.
         case ErrorCode::parts_changed:
-            return (op.outcome == OpOutcome::info || op.sqs.doubtful > 0) && disturbances.excuse(op, Excuse::service);
+            return (op.outcome == OpOutcome::info || op.sqs.doubtful > 0) && disturbances.excuse(op, Excuse::delay);
         // A balancer that is cut off from the catalogue cannot learn the partitions that the client knows of.
         case ErrorCode::stale_catalogue:
-            return op.detail.find("partition list") != std::string::npos && disturbances.excuse(op, Excuse::service);
-        default: return comes_of_faults(error) && disturbances.excuse(op, Excuse::service);
+            return op.detail.find("partition list") != std::string::npos && disturbances.excuse(op, Excuse::delay);
+        default: return comes_of_faults(error) && disturbances.excuse(op, Excuse::delay);
     }
 }
 
@@ -69,7 +69,7 @@ std::map<std::string, uint64_t> check_reasons(const History& history, const Dist
     std::map<std::string_view, uint64_t> excused;
     for (const Operation& op : history.operations) {
         if (op.hostile || !op.returned()) continue;
-        const Disturbance* cause = disturbances.find(op, Excuse::service);
+        const Disturbance* cause = disturbances.find(op, Excuse::delay);
         ++calls;
         ++(cause == nullptr ? strict : excused[cause->reason]);
         const bool gave_up =

@@ -24,7 +24,7 @@ struct LatencyBounds {
 std::map<std::string, uint64_t> check_reasons(const History& history, const Disturbances& disturbances,
                                               LatencyBounds bounds, Verdict& verdict);
 
-// True for the errors that Excuse::service explains.
+// True for the errors that Excuse::delay explains.
 bool comes_of_faults(ErrorCode code);
 
 }  // namespace quern::harness

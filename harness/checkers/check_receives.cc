@@ -84,9 +84,9 @@ public:
     }
 
 private:
-    bool is_strict(const Operation& op) const {
+    bool is_strict(const Operation& op, Excuse excuse = Excuse::delay) const {
         if (options_.prompt_ms == 0 || op.hostile || op.sqs.own_delay_ms > 0) return false;
-        return options_.disturbances == nullptr || !options_.disturbances->excuse(op, Excuse::service);
+        return options_.disturbances == nullptr || !options_.disturbances->excuse(op, excuse);
     }
     bool may_be_paused(const Operation& op) const {
         return queue_.known() && queue_.may_be_paused(receives_paused, during(op));
@@ -127,7 +127,7 @@ private:
 
     // check_reasons bounds a wait that the request gives from above.
     void check_wait(const Operation& op) {
-        if (!is_strict(op)) return;
+        if (!is_strict(op, Excuse::service)) return;
         int64_t least_ms = op.wait_ms;
         int64_t most_ms = QueueTimeline::unbounded;
         if (op.default_wait) {
@@ -139,7 +139,7 @@ private:
         }
         const int64_t took_ms = (op.returned_ns - op.invoked_ns) / ms_ns;
         const bool early = took_ms < least_ms - wait_rounding_ms;
-        if (!early && took_ms <= most_ms + wait_overrun_ms) return;
+        if (!early && (took_ms <= most_ms + wait_overrun_ms || !is_strict(op))) return;
         verdict_.add("L5",
                      fmt::format("a receive that was to wait {} ms came back empty after {} ms: {}",
                                  early ? least_ms : most_ms, took_ms, to_string(op)),

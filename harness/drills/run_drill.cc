@@ -86,7 +86,7 @@ bool RunDrill::perform() {
     // Slow hardware may not keep up with the load.
     if (!row.begins_undisturbed || !has_quick_hardware(plan) || !has_usual_limits(plan)) {
         const bool fills_disks = drill == Drill::full_disks || hand_over_fills_disk(plan);
-        bed_.disturbances().excuse_rest("drill", fills_disks ? Excuse::service | Excuse::storage : Excuse::service);
+        bed_.disturbances().open("drill", fills_disks ? Excuse::service | Excuse::storage : Excuse::service);
     }
     if (!prepare() || !stop_rebalancing()) return bed_.clock().time_left();
     if (row.whole != nullptr) (this->*row.whole)();
@@ -153,7 +153,7 @@ bool RunDrill::all_is_well() const {
 void RunDrill::overload() {
     SteadyLoad& steady = ground_.usual_load();
     ground_.phase("before", phase_length);
-    bed_.disturbances().excuse_rest("drill", Excuse::service);
+    bed_.disturbances().open("drill");
     SteadyLoad& burst = ground_.load(ground_.calm(), DrillGround::usual_interval / 10);
     burst.start();
     for (sim::Machine* machine : bed_.cluster().storage_machines()) machine->disk().set_stuck(true);
@@ -171,7 +171,7 @@ void RunDrill::hot_queue() {
     if (ground_.clients(Who::all).size() < 2) return;
     SteadyLoad& steady = ground_.usual_load(Who::first_half);
     ground_.phase("calm", phase_length);
-    bed_.disturbances().excuse_rest("drill", Excuse::service);
+    bed_.disturbances().open("drill");
     SteadyLoad& flood = ground_.load(ground_.other(), Duration::microseconds(400), 64, false, Who::second_half);
     flood.start();
     supervisor_.wait(Duration::milliseconds(300));
@@ -208,7 +208,7 @@ void RunDrill::slow_node() {
         constexpr const char* ways[] = {"has a slow disk", "stands still", "has slow links"};
         const uint64_t way = draw(bed_.plan().seed, Concern::drill, 0, 2) % 3;
         bed_.tell("drill", fmt::format("{} {}", victim->name(), ways[way]));
-        bed_.disturbances().excuse_rest("drill", Excuse::service);
+        bed_.disturbances().open("drill");
         slow(*victim, true);
         supervisor_.wait(DrillGround::warm_up);
         ground_.phase("one_slow", phase_length);

@@ -42,7 +42,7 @@ void RunDrill::leader_dies() {
     const std::vector<sim::Machine*> voters = ground_.leader_and_followers();
     if (voters.size() >= 3) {
         const uint64_t way = draw(bed_.plan().seed, Concern::drill, 0, 3) % 3;
-        bed_.disturbances().excuse_rest("drill", Excuse::service);
+        bed_.disturbances().open("drill");
         way == 0 ? look_dead_to_one(group, *voters[0], *voters[1]) : lose_the_leader(steady, *voters[0], way == 1);
         judged_ = true;
     }

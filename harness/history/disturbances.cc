@@ -7,7 +7,6 @@ namespace quern::harness {
 const Disturbance* Disturbances::find(const Operation& op, Excuse excuse) const {
     for (const Disturbance& each : all_) {
         if (!includes(each.excuses, excuse) || !each.when.overlaps(during(op))) continue;
-        if (!each.queue.empty() && each.queue != op.queue) continue;
         if (!each.clients.empty() && std::ranges::count(each.clients, op.client) == 0) continue;
         if (each.groups.empty() || uses_any(op, each.groups)) return &each;
     }

@@ -18,12 +18,14 @@ namespace quern::harness {
 // A set of bits.
 enum class Excuse : uint8_t {
     none = 0,
-    service = 1,   // a call may be slow, or fail as unavailable, timed out and the like
-    storage = 2,   // insufficient_storage
-    protocol = 4,  // protocol_error
-    clock = 8,     // the SQS gateway may reject the date of a signature
-    damage = 16,   // a replica may lack a message's body
-    absence = 32,  // a node is down, and the others have got used to it
+    service = 1,     // a call may be slow, or fail as unavailable, timed out and the like
+    storage = 2,     // insufficient_storage
+    protocol = 4,    // protocol_error
+    clock = 8,       // the SQS gateway may reject the date of a signature
+    damage = 16,     // a replica may lack a message's body
+    absence = 32,    // a storage node is down
+    aftermath = 64,  // the cluster should have recovered, but a rare call may still be slow or fail
+    delay = service | aftermath,
 };
 constexpr Excuse operator|(Excuse a, Excuse b) {
     return static_cast<Excuse>(static_cast<unsigned>(a) | static_cast<unsigned>(b));
@@ -39,10 +41,9 @@ inline Interval extended(Interval when, Duration more) {
 struct Disturbance {
     std::string_view reason;  // a string literal, for the tallies
     Excuse excuses = Excuse::service;
-    Interval when{};  // with the recovery time
+    Interval when{};
     // Each of these narrows it, unless it is empty.
     std::vector<GroupId> groups{};
-    std::string queue{};
     std::vector<uint32_t> clients{};
 };
 

@@ -50,6 +50,7 @@ int run_backups(const BackupsOptions& options) {
         "resumed; {} messages had to be there, and {} must not\n",
         result.seeds, result.failed_seeds.size(), counts["backups.under_faults"], counts["backups.points_lost"],
         counts["backups.restores_resumed"], counts["backups.messages"], counts["backups.messages_gone"]);
+    if (!result.why_it_is_too_slow().empty()) fmt::print("FAILED: {}\n", result.why_it_is_too_slow());
     if (result.failed_seeds.empty()) return result.good() ? 0 : exit_failed;
     fmt::print("replay: {}{}\n", replay_command(result.failed_seeds.front(), true, campaign.kind, campaign.program),
                options.bug.empty() ? "" : " --bug " + options.bug);

@@ -194,6 +194,8 @@ constexpr PlanSetting plan_settings[] = {
      "After the drain a queue gets a minimum of partitions, and one loses its majority"},
     {"bare_quorum", &RunPlan::bare_quorum, {Unit::count, 0, 2}, Topic::phases,
      "1: at first only the nodes heal that the groups need; 2: this begins within a membership change"},
+    {"barrier", &RunPlan::barrier, on_or_off, Topic::phases,
+     "Once the cluster has settled, each client tries each balancer; then the speed of calls is checked again"},
 };
 // clang-format on
 

@@ -108,6 +108,7 @@ struct RunPlan {
     int64_t drill = 0;           // after the drain; the numbers are those of harness/plan/drill.h; 0: none
     int64_t core_size = 0;       // how many storage nodes heal; 0: drawn
     int64_t bare_quorum = 0;     // 1: at first only the nodes heal that the groups need; 2: within a membership change
+    int64_t barrier = 0;         // 1: once the cluster has settled, the speed of calls is checked again
     int64_t stop_ms = 0;         // the run is judged as it stands this long after the clients began; 0: never
     // Of a million events that call for a costly check, so many get one.
     int64_t deep_per_million = 20'000;

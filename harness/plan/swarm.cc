@@ -83,7 +83,7 @@ RunPlan swarm_plan(uint64_t seed, const SwarmOptions& options) {
     const bool faults = is_on(switches, Switch::faults);
     const PlanDraws w(seed, Concern::extras);
     RunPlan plan = make_plan(seed, false, options.weights);
-    plan.probes = 1;
+    plan.probes = plan.barrier = 1;
     plan.whole_list = w.one_of(30, {0, 1});
     plan.chaos_ms = w.one_of(31, {5'000, 7'000, 10'000, 10'000, 10'000, 14'000, 20'000, 25'000});
     if (!faults) plan.chaos_ms = std::min<int64_t>(plan.chaos_ms, 10'000);

@@ -140,6 +140,7 @@ bool Run::settle() {
     settling_.leaders().check_stability();
     reach(Stage::stable);
     settling_.converge();
+    if (plan_.barrier != 0) settling_.pass_barrier();
     check_scrub_is_silent(bed_, faults_);
     return bed_.clock().time_left();
 }

@@ -74,7 +74,7 @@ ScaleRun::ScaleRun(const ScaleShape& shape)
 }
 
 ScaleResult ScaleRun::execute(Callback<uint64_t()>& heap) {
-    bed_.disturbances().excuse_rest("membership", Excuse::service);
+    bed_.disturbances().open("membership");
     const bool whole = come_up() && grow() && settle() && make_idle_queues("more", shape_.queues);
     if (whole) judge_history(bed_, faults_.faults());
     if (whole) measure(heap);

@@ -4,7 +4,6 @@
 #include "harness/testbed/awaited_call.h"
 #include "harness/testbed/footprint.h"
 #include "harness/testbed/judging.h"
-#include "harness/testbed/recovery_times.h"
 #include "system/metadata/validate.h"
 
 namespace quern::harness {
@@ -95,7 +94,8 @@ std::string HotQueue::spread_and_gather() {
     if (!allow_parts(administrator_, HotClient::partitions)) return "the attributes of the hot queue cannot be set";
     mood_.sends = mood_.receives = true;
     // A new leader of the catalogue starts to watch the load afresh.
-    const bool spread = await(spreads_within + RecoveryTimes(plan).aftermath(), [this] { return records() > 1; });
+    const bool spread = await(spreads_within + Duration::milliseconds(10 * plan.election_ms + 7 * plan.ping_ms),
+                              [this] { return records() > 1; });
     if (!spread && has_usual_limits(plan) && has_quick_hardware(plan)) return "the hot queue has got no further part";
     const auto gathered = [this] { return records() == 1; };
     mood_.receives = false;

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/testbed/disturbance_log.h"
 #include "harness/testbed/footprint.h"
 
 namespace quern::harness {
@@ -30,7 +31,7 @@ std::optional<Operation> FeatureSettling::call(const PlannedOperation& planned, 
     const auto result = std::make_shared<std::optional<Operation>>();
     auto keep = [result](const Operation& op) { *result = op; };
     if (planned.queue == queue_numbers::probe) {
-        if (!crew_.first().ask(planned, keep, {sqs_probe_timeout, gateway})) return std::nullopt;
+        if (!crew_.all()[prober_]->ask(planned, keep, {sqs_probe_timeout, gateway})) return std::nullopt;
     } else {
         crew_.first().ask_for_drain(planned, keep);
     }
@@ -53,7 +54,7 @@ std::optional<Operation> FeatureSettling::probe(PlannedOperation& planned, size_
         std::ranges::all_of(op->sent, [](const SentMessage& one) { return one.error == ErrorCode::ok; }) &&
         std::ranges::all_of(op->receipts, [](const ReceiptUse& one) { return one.result == ErrorCode::ok; });
     if (good) return op;
-    if (!is_memory_crowded(bed_.cluster())) bed_.found("L15", "an SQS probe failed after the heal: " + to_string(*op));
+    if (!is_memory_crowded(bed_.cluster())) bed_.found("L15", "a probe failed after the heal: " + to_string(*op));
     return std::nullopt;
 }
 
@@ -72,15 +73,43 @@ bool FeatureSettling::probe_gateway(Protocol protocol, size_t gateway) {
     return probe(planned, gateway).has_value();
 }
 
-void FeatureSettling::probe_sqs(const std::vector<size_t>& gateways) {
-    if (is_memory_crowded(bed_.cluster())) return;
+bool FeatureSettling::create_probe_queue() {
     // The workload's own queues may be full, paused or gone.
     PlannedOperation creation = planned_call(OpKind::create_queue, queue_numbers::probe);
     creation.defaults = true;
     std::optional<Operation> created = call(creation);
     for (int tries = 1; tries < tries_max && created && !created->ok(); ++tries) created = call(creation);
-    if (!created) return;
-    if (!created->ok()) return bed_.found("L15", "a queue cannot be created after the heal: " + to_string(*created));
+    return created &&
+           bed_.expect(created->ok(), "L15", "a queue cannot be created after the heal: " + to_string(*created));
+}
+
+void FeatureSettling::pass_barrier(const std::vector<size_t>& balancers) {
+    if (is_memory_crowded(bed_.cluster()) || !create_probe_queue()) return;
+    const auto clients = static_cast<size_t>(std::ranges::count_if(crew_.all(), &WorkClient::of_administrator));
+    sim::SimTime since;
+    const auto try_all_routes = [&]() -> std::string {
+        since = bed_.now();
+        PlannedOperation status = planned_call(OpKind::status, queue_numbers::probe);
+        for (size_t route = 0; route < clients * balancers.size(); ++route) {
+            prober_ = route % clients;
+            status.ordinal = next_ordinal_++;
+            const std::optional<Operation> op = call(status, balancers[route / clients]);
+            if (!op || !op->ok()) return "a call fails: " + (op ? to_string(*op) : "no response");
+        }
+        return {};
+    };
+    if (supervisor_.eventually("L15", try_all_routes)) {
+        bed_.tell("phase", "all clients have passed the barrier");
+        ++bed_.tallies()["barriers"];
+        bed_.disturbances().pass_barrier(since);
+        for (prober_ = 0; prober_ < clients && probe_gateway(Protocol::native, balancers[prober_ % balancers.size()]);)
+            ++prober_;
+    }
+    prober_ = 0;
+}
+
+void FeatureSettling::probe_sqs(const std::vector<size_t>& gateways) {
+    if (is_memory_crowded(bed_.cluster()) || !create_probe_queue()) return;
     for (const size_t gateway : gateways) {
         if (bed_.plan().sqs_json != 0 && !probe_gateway(Protocol::sqs_json, gateway)) return;
         if (bed_.plan().sqs_query != 0 && !probe_gateway(Protocol::sqs_query, gateway)) return;

@@ -1,4 +1,4 @@
-// The steps after the heal that only plans with SQS or queue features have. Their calls go into the history.
+// The steps after the heal that go through the workload's clients. Their calls go into the history.
 #pragma once
 
 #include <optional>
@@ -18,6 +18,9 @@ public:
     // A send, a receive and a delete must succeed over each of the plan's SQS protocols at each of these gateways (L15).
     // They are indexes into the clients' endpoints.
     void probe_sqs(const std::vector<size_t>& gateways);
+    // Each client must complete a call at each of these balancers (L15). That ends all disturbances, so the speed of
+    // the short load that follows is checked.
+    void pass_barrier(const std::vector<size_t>& balancers);
     // Makes room in all queues. Then all dead letters must move and all redrives end, though nobody receives (L11).
     void await_transfers();
     // Purges the FIFO queues, which are empty, since their deduplication ids would take memory for five minutes.
@@ -30,11 +33,13 @@ private:
     std::optional<Operation> call(const PlannedOperation& planned, std::optional<size_t> gateway = std::nullopt);
     std::optional<Operation> probe(PlannedOperation& planned, size_t gateway);
     bool probe_gateway(Protocol protocol, size_t gateway);
+    bool create_probe_queue();
     std::string unblock(uint64_t queue);
 
     TestBed& bed_;
     Supervisor& supervisor_;
     ClientCrew& crew_;
+    size_t prober_ = 0;                // the client that makes calls on the probe queue
     uint32_t next_ordinal_ = 900'000;  // above those of the workload, and below those of native probes and drills
 };
 

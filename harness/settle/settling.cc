@@ -1,6 +1,7 @@
 #include "harness/settle/settling.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include <fmt/format.h>
@@ -11,6 +12,7 @@
 #include "harness/settle/replica_difference.h"
 #include "harness/settle/rest.h"
 #include "harness/testbed/disk_audit.h"
+#include "harness/testbed/disturbance_log.h"
 #include "harness/testbed/footprint.h"
 #include "harness/testbed/judging.h"
 
@@ -62,6 +64,14 @@ void Settling::await_answers() {
     }
     const bool answered = supervisor_.await([&recorder] { return recorder.open_count() == 0; }, end - bed_.now());
     bed_.expect(answered, "L2", fmt::format("{} calls were never answered", recorder.open_count()));
+}
+
+void Settling::pass_barrier() {
+    std::vector<size_t> balancers(bed_.cluster().client_endpoints().size());
+    std::iota(balancers.begin(), balancers.end(), 0);
+    if (bed_.verdict().good() && bed_.disturbances().awaits_barrier() && !throttles(bed_.plan().limits) &&
+        bed_.plan().sessions_max == 0)
+        features_.pass_barrier(balancers);
 }
 
 void Settling::probe() {

@@ -39,6 +39,8 @@ public:
     // Waits until the core's replicas have the same state (L6). If the queues are empty, also checks that nothing
     // else is left.
     void converge();
+    // See FeatureSettling::pass_barrier(). Does nothing while a disturbance lasts.
+    void pass_barrier();
 
 private:
     TestBed& bed_;

@@ -1,11 +1,8 @@
-// Notes what disturbs a run as it happens, and works out afterwards which calls that excuses (docs/testing/faults.md).
+// Notes what disturbs a run as it happens, and so when the speed of calls is checked (docs/testing/faults.md).
 // It only observes: it adds no event and no draw. It never looks at the results of calls.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <map>
-#include <string>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -13,10 +10,12 @@
 
 #include "harness/history/disturbances.h"
 #include "harness/testbed/placement_log.h"
-#include "harness/testbed/recovery_times.h"
 #include "harness/testbed/test_bed.h"
 
 namespace quern::harness {
+
+// True for a fault on a clock that moves it further than the cluster allows for.
+bool sets_clock_wrong(const sim::Fault& fault);
 
 class DisturbanceLog {
 public:
@@ -26,12 +25,9 @@ public:
     DisturbanceLog(const DisturbanceLog&) = delete;
     DisturbanceLog& operator=(const DisturbanceLog&) = delete;
 
-    // A scenario disturbs all calls from `delay` after now until close(), plus the usual recovery time. `reason` is a
-    // string literal.
-    size_t open(std::string_view reason, Excuse excuses, Duration delay = Duration::zero());
-    void close(size_t window);
-    // The same until the end of the run. Nothing is noted after this.
-    void excuse_rest(std::string_view reason, Excuse excuses);
+    // A disturbance lasts from `delay` after now until close(), or for good. `reason` is a string literal.
+    size_t open(std::string_view reason, Excuse excuses = Excuse::service, Duration delay = Duration::zero());
+    void close(size_t window) { windows_[window].when.until_ns = now_ns(); }
 
     // `last_look` runs once, just before the next disturbance has any effect, or else at end_calm().
     void before_next(Callback<void()> last_look) { last_look_ = std::move(last_look); }
@@ -46,42 +42,47 @@ public:
     void data_lost(const sim::Machine& machine) { note_damage(machine, false); }
     void activity(const sim::Machine& machine, GroupId group, replica::Activity activity, bool on);
 
-    Disturbances resolve() const;
+    // True if there were disturbances, and none lasts but for storage nodes that stay down.
+    bool awaits_barrier() const;
+    // Each client has completed a call over each of its routes since then, so those disturbances are over.
+    void pass_barrier(sim::SimTime since);
+
+    // Returns the disturbances, each with a few seconds for recovery. Few other calls should be slow.
+    Disturbances until_recovery() const;
+    // Adds their aftermath, which lasts until the barrier. No other call may be slow.
+    Disturbances until_barrier() const;
 
 private:
-    using Machines = std::vector<const sim::Machine*>;
-    struct Window {
-        Disturbance what;  // without the recovery time, and without the groups of `nodes`
-        Duration recovery{};
-        Machines nodes{};             // if there are any, it affects only their groups
-        bool hits_catalogue = false;  // one of them led the catalogue when it began
-        bool needs_cause = false;     // it counts only in the aftermath of another one
+    struct Damage {
+        const sim::Machine* machine = nullptr;
+        Interval when;
+        bool visible = true;  // the disk shows when all is repaired
     };
 
     int64_t now_ns() const { return bed_.now().ns; }
-    size_t add(const FaultEffect& effect, Interval when, const std::vector<Machines>& sides);
-    void add_instant(const FaultEffect& effect, const sim::Machine& machine);
+    void add_instant(std::string_view reason);
     void node_died(const sim::Machine& machine);
-    void point_fired(FaultPoint point, uint64_t machine);
-    void wrote_to_dead_stream(const sim::Machine& machine, bool silently);
+    void point_fired(FaultPoint point);
     void note_damage(const sim::Machine& machine, bool visible);
+    Damage* damage_of(const sim::Machine& machine);
     void look_for_repairs();
-    std::vector<Window> without_long_absences() const;
-    bool reaches_catalogue(const Window& window, const std::vector<Window>& all) const;
+    int64_t barrier_behind(Interval when) const {
+        return when.until_ns <= barrier_.from_ns ? barrier_.until_ns - 1 : never_ns;
+    }
 
     TestBed& bed_;
-    RecoveryTimes times_;
     PlacementLog placement_;
-    std::vector<Window> windows_;
-    bool stopped_ = false;
-    bool faults_began_ = false;
+    std::vector<Disturbance> windows_;
+    std::vector<Damage> damage_;
+    Interval barrier_{0, 0};
+    bool is_disturbed_ = false;  // since the start or the barrier
     Callback<void()> last_look_;
     // These are indexes of windows. Machines are keyed by their index.
     std::vector<std::pair<size_t, sim::Fault>> healable_;
     std::map<uint32_t, size_t> down_;
-    std::map<uint32_t, std::pair<size_t, bool>> damaged_;  // and whether the disk shows when all is repaired
     std::map<std::tuple<uint32_t, GroupId, replica::Activity>, size_t> activities_;
-    std::map<std::pair<uint32_t, int64_t>, size_t> last_instant_;  // by machine and recovery time
+    std::map<std::string_view, size_t> last_instant_;
+    std::optional<size_t> moving_;
 };
 
 }  // namespace quern::harness

@@ -8,7 +8,7 @@
 #include "harness/plan/node_limits.h"
 #include "harness/testbed/disturbance_log.h"
 #include "harness/testbed/log_checks.h"
-#include "harness/testbed/recovery_times.h"
+#include "system/client/options.h"
 
 namespace quern::harness {
 
@@ -144,10 +144,11 @@ int64_t catalogue_requests_of(const Operation& op) {
 }
 
 // Native clients retry a throttled request unseen, so only the load shows when that may have happened.
-void add_catalogue_throttling(Disturbances& disturbances, const History& history, const RunPlan& plan) {
+void add_catalogue_throttling(Disturbances& disturbances, const History& history) {
     const size_t per_second = usual_tuning.catalogue_requests_per_second_max;
     for (const Interval busy : times_at_rate_limit(history, per_second, catalogue_requests_of)) {
-        disturbances.add({"rate_limit", Excuse::service, extended(busy, RecoveryTimes(plan).reconnection())});
+        disturbances.add({"rate_limit", Excuse::service,
+                          extended(busy, client::Options{}.backoff_max + Duration::milliseconds(quick_call_ms_max))});
     }
 }
 
@@ -223,10 +224,13 @@ CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& f
 void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults) {
     History& history = bed.history();
     history.ended_ns = bed.now().ns;
-    Disturbances disturbances = bed.disturbances().resolve();
-    add_lasting_excuses(disturbances, bed.plan(), faults);
-    add_catalogue_throttling(disturbances, history, bed.plan());
-    add_key_throttling(disturbances, history, bed.plan());
+    Disturbances disturbances = bed.disturbances().until_barrier();
+    Disturbances recent = bed.disturbances().until_recovery();
+    for (Disturbances* each : {&disturbances, &recent}) {
+        add_lasting_excuses(*each, bed.plan(), faults);
+        add_catalogue_throttling(*each, history);
+        add_key_throttling(*each, history, bed.plan());
+    }
     CheckOptions options = check_options(bed.plan(), faults);
     options.disturbances = &disturbances;
     options.prompt_ms = wake_up_ms;
@@ -234,6 +238,16 @@ void judge_history(TestBed& bed, const std::vector<sim::Fault>& faults) {
     check_history(index, options, bed.verdict());
     bed.tallies().merge(check_reasons(history, disturbances, latency_bounds(bed.plan()), bed.verdict()));
     check_against_logs(bed, index, options, faults);
+    if (!bed.verdict().good()) return;
+
+    // Between a recovery and the barrier a slow call fails no run, but a campaign has a bound on their rate.
+    Verdict slow;
+    options.disturbances = &recent;
+    check_emptiness(index, options, slow);
+    const uint64_t checked = check_reasons(history, recent, latency_bounds(bed.plan()), slow).at("calls.strict");
+    bed.tallies()["calls.rated"] = checked - bed.tallies()["calls.strict"];
+    bed.tallies()["calls.slow"] = slow.count();
+    for (const Violation& call : slow.violations()) bed.tell("slow", call.text);
 }
 
 }  // namespace quern::harness

@@ -27,30 +27,26 @@ void note_presence(std::map<Key, std::vector<Interval>>& times, const std::set<K
 bool PlacementLog::see(const metadata::Catalogue& catalogue, int64_t now_ns) {
     if (catalogue.version() <= version_) return false;
     version_ = catalogue.version();
-    const bool groups_move = catalogue.placement_version() > placement_version_ && see_groups(catalogue, now_ns);
-    return see_queues(catalogue, now_ns) || groups_move;
+    const bool has_new_group = catalogue.placement_version() > placement_version_ && see_groups(catalogue, now_ns);
+    return see_queues(catalogue, now_ns) || has_new_group;
 }
 
 bool PlacementLog::see_groups(const metadata::Catalogue& catalogue, int64_t now_ns) {
-    const bool first = replicas_.empty();
+    const GroupId last_before = last_group_;
     placement_version_ = catalogue.placement_version();
     std::set<NameAndGroup> replicas;
-    std::set<GroupId> changing;
+    groups_move_ = false;
     for (const metadata::GroupRecord& group : catalogue.groups()) {
         for (const metadata::Nodes* nodes : {&group.replicas, &group.target, &group.held}) {
             for (const NodeId id : *nodes) {
                 if (const metadata::NodeRecord* node = catalogue.find_node(id)) replicas.emplace(node->host, group.id);
             }
         }
-        if (group.id == metadata_group) catalogue_voters_ = std::min(catalogue_voters_, group.replicas.size());
-        // A new group has yet to elect a leader.
-        if (!first && group.id > last_group_) changing_[group.id].push_back({now_ns, now_ns});
         last_group_ = std::max(last_group_, group.id);
-        if (!group.target.empty()) changing.insert(group.id);
+        groups_move_ |= !group.target.empty();
     }
     note_presence(replicas_, replicas, now_ns);
-    note_presence(changing_, changing, now_ns);
-    return !changing.empty();
+    return last_before && last_group_ > last_before;
 }
 
 bool PlacementLog::see_queues(const metadata::Catalogue& catalogue, int64_t now_ns) {
@@ -59,22 +55,21 @@ bool PlacementLog::see_queues(const metadata::Catalogue& catalogue, int64_t now_
         for (const metadata::Parts::Part& part : record->parts.all) queues_.try_emplace(part.id);
     }
     std::erase_if(queues_, [&catalogue](const auto& queue) { return catalogue.find_queue(queue.first) == nullptr; });
-    const size_t partitioned = partitioned_.size();
+    bool partitioned = false;
     std::set<NameAndGroup> homes;
-    std::set<std::string> moving;
+    queues_move_ = false;
     for (auto& [id, parts] : queues_) {
         const metadata::QueueRecord& record = *catalogue.find_queue(id);
         const std::string name(record.whole_name());
         homes.emplace(name, record.group);
         if (record.other) homes.emplace(name, record.other);
-        if (record.move) moving.insert(name);
+        if (record.move) queues_move_ = true;
         if (parts == record.parts.all) continue;
-        if (std::max(parts.size(), record.parts.all.size()) > 1) partitioned_.emplace_back(name, now_ns);
+        if (std::max(parts.size(), record.parts.all.size()) > 1) partitioned = true;
         parts = record.parts.all;
     }
     note_presence(homes_, homes, now_ns);
-    note_presence(moving_, moving, now_ns);
-    return !moving.empty() || partitioned_.size() > partitioned;
+    return partitioned;
 }
 
 std::vector<GroupId> PlacementLog::groups_on(const std::string& machine, Interval when) const {
@@ -85,24 +80,6 @@ std::vector<GroupId> PlacementLog::groups_on(const std::string& machine, Interva
         }
     }
     return groups;
-}
-
-std::vector<Disturbance> PlacementLog::moves(Duration recovery) const {
-    std::vector<Disturbance> all;
-    for (const auto& [group, times] : changing_) {
-        for (const Interval when : times) {
-            all.push_back({.reason = "membership", .when = extended(when, recovery), .groups = {group}});
-        }
-    }
-    for (const auto& [name, times] : moving_) {
-        for (const Interval when : times) {
-            all.push_back({.reason = "queue_move", .when = extended(when, recovery), .queue = name});
-        }
-    }
-    for (const auto& [name, at_ns] : partitioned_) {
-        all.push_back({.reason = "partitioning", .when = extended({at_ns, at_ns}, recovery), .queue = name});
-    }
-    return all;
 }
 
 // A balancer may use an old record until the lease of its cache ends.

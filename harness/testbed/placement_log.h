@@ -17,15 +17,14 @@ namespace quern::harness {
 
 class PlacementLog {
 public:
-    // Takes the catalogue of any replica, and ignores one that is behind. Returns true if something moves.
+    // Takes the catalogue of any replica, and ignores one that is behind. Returns true if there is a new group, or
+    // partitions have changed.
     bool see(const metadata::Catalogue& catalogue, int64_t now_ns);
 
     // Returns the groups of which the machine may have held a replica at some instant of `when`.
     std::vector<GroupId> groups_on(const std::string& machine, Interval when) const;
-    // Returns the least number of voters that the catalogue's group has had.
-    size_t catalogue_voters() const { return catalogue_voters_; }
-    // Returns the changes of membership, queue moves and changes of partitions, each with this recovery time.
-    std::vector<Disturbance> moves(Duration recovery) const;
+    // Returns "membership" or "queue_move"; empty if nothing moves.
+    std::string_view what_moves() const { return groups_move_ ? "membership" : queues_move_ ? "queue_move" : ""; }
     void place_queues(Disturbances& disturbances) const;
 
 private:
@@ -40,13 +39,11 @@ private:
     CatalogueVersion version_;
     CatalogueVersion placement_version_;
     GroupId last_group_;
-    size_t catalogue_voters_ = SIZE_MAX;
     std::map<QueueId, std::vector<metadata::Parts::Part>> queues_;  // until they are removed, with their partitions
     Presence<NameAndGroup> replicas_;                               // by machine
     Presence<NameAndGroup> homes_;                                  // by queue
-    Presence<GroupId> changing_;
-    Presence<std::string> moving_;
-    std::vector<std::pair<std::string, int64_t>> partitioned_;
+    bool groups_move_ = false;
+    bool queues_move_ = false;
 };
 
 }  // namespace quern::harness

@@ -39,8 +39,9 @@ TEST_P(Seeds, that_once_failed_pass) {
             if (line.empty() || line[0] == '#' || number++ % seed_parts != GetParam()) continue;
             const uint64_t seed = std::strtoull(line.c_str(), nullptr, 10);
             ASSERT_GT(seed, 0u) << path << ": " << line;
-            const RunResult result = run(make_plan(seed, true));
+            RunResult result = run(make_plan(seed, true));
             EXPECT_EQ(result.violation_count, 0u) << line << "\n" << words(result);
+            EXPECT_EQ(result.tallies["calls.slow"], 0u) << line;
         }
     }
 }
@@ -66,8 +67,9 @@ TEST_P(Plans, that_once_failed_pass) {
         text << file.rdbuf();
         const auto plan = RunPlan::parse(text.str());
         ASSERT_TRUE(plan.has_value()) << path << ": " << plan.error().to_string();
-        const RunResult result = run(*plan);
+        RunResult result = run(*plan);
         EXPECT_EQ(result.violation_count, 0u) << path << "\n" << words(result);
+        EXPECT_EQ(result.tallies["calls.slow"], 0u) << path;
     }
 }
 

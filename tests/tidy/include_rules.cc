@@ -224,6 +224,13 @@ const std::vector<Room>& test_bed_rooms() {
           "harness/gateway", "harness/workers", "harness/capacity"},
          {"harness/testbed/heap_use.h", "harness/testbed/poisoned_memory.h", "system/cli/typed_options.h"},
          {"nlohmann/", "CLI/", "posix"}},
+    };
+    return table;
+}
+
+// The modules that test real nodes.
+const std::vector<Room>& real_node_rooms() {
+    static const std::vector<Room> table = {
         // Judges of stopped nodes must apply their logs first.
         {"harness/stopped",
          {"system/base", "harness/history", "harness/model"},
@@ -297,7 +304,7 @@ const std::vector<Room>& run_layers() {
                        "system/storage/superblock.h", "system/storage/watermark.h",
                        // For the verdict that `safe-to-stop` gives.
                        "system/wire/status_health.h",
-                       // For how long the product takes to recover.
+                       // For the longest backoff and the tolerated drift.
                        "system/client/options.h", "system/replica/peers/cluster_clock.h"},
                       {"malloc.h"}};
         std::vector<Room> layers;
@@ -353,8 +360,9 @@ bool any_begins(std::string_view path, const List& beginnings) {
 }
 
 const Room* room_of(std::string_view path) {
-    for (const std::vector<Room>* rooms : {&system_rooms(), &door_rooms(), &storage_role_rooms(), &test_bed_rooms(),
-                                           &consumer_test_rooms(), &benchmark_rooms(), &run_layers()}) {
+    for (const std::vector<Room>* rooms :
+         {&system_rooms(), &door_rooms(), &storage_role_rooms(), &test_bed_rooms(), &real_node_rooms(),
+          &consumer_test_rooms(), &benchmark_rooms(), &run_layers()}) {
         for (const Room& room : *rooms) {
             if (below(path, room.folder)) return &room;
         }

@@ -31,5 +31,24 @@ TEST(CampaignVerdict, a_long_one_is_void_if_no_fault_hit_a_short_state) {
     EXPECT_EQ(result.why_it_is_void(), "");
 }
 
+TEST(CampaignVerdict, one_stall_passes_but_slow_calls_in_many_seeds_fail) {
+    CampaignResult result;
+    const auto add = [&result](uint64_t slow) {
+        SeedReport report;
+        report.result.seed = result.seeds + 1;
+        report.result.tallies = {{"calls.rated", 500}, {"calls.slow", slow}};
+        add_report(result, report, {});
+    };
+    add(400);
+    EXPECT_TRUE(result.good());
+    for (int seed = 0; seed < 20; ++seed) add(3);
+    EXPECT_FALSE(result.good());
+    EXPECT_NE(result.summary_text().find("most in seed 1 (400)"), std::string::npos);
+    EXPECT_EQ(result.summary_text().find("PASSED"), std::string::npos);
+    EXPECT_NE(result.to_junit().find("<failure"), std::string::npos);
+    for (int seed = 0; seed < 500; ++seed) add(0);
+    EXPECT_TRUE(result.good());
+}
+
 }  // namespace
 }  // namespace quern::harness

@@ -38,12 +38,21 @@ public:
             ->group;
     }
     // True if a call at that instant would be excused.
-    bool excuses(int64_t at_ms, Excuse excuse = Excuse::service, const std::string& queue = "q0", uint32_t client = 1) {
+    bool excuses(int64_t at_ms, Excuse excuse = Excuse::delay, const std::string& queue = "q0") {
+        return bed_.disturbances().until_barrier().excuse(call_at(at_ms, queue), excuse);
+    }
+    bool rates(int64_t at_ms) {
+        return excuses(at_ms) && !bed_.disturbances().until_recovery().excuse(call_at(at_ms, "q0"), Excuse::service);
+    }
+    void pass_barrier() {
+        ASSERT_TRUE(bed_.disturbances().awaits_barrier());
+        bed_.disturbances().pass_barrier(bed_.now());
+    }
+    Operation call_at(int64_t at_ms, const std::string& queue) const {
         Operation op;
-        op.client = client;
         op.queue = queue;
         op.invoked_ns = op.returned_ns = begun_ns_ + Duration::milliseconds(at_ms).ns;
-        return bed_.disturbances().resolve().excuse(op, excuse);
+        return op;
     }
 
 private:
@@ -56,26 +65,31 @@ private:
     int64_t begun_ns_ = 0;
 };
 
-TEST(DisturbanceLog, a_crash_excuses_calls_until_its_node_is_back_and_has_recovered) {
+TEST(DisturbanceLog, after_a_crash_calls_are_rated_until_the_barrier_and_strict_behind_it) {
     DisturbedCluster cluster("fault 1 kill at=3 for=2 a=@leader\n");
-    cluster.wait(10);
+    cluster.wait(15);
     EXPECT_FALSE(cluster.excuses(1'500));
     EXPECT_TRUE(cluster.excuses(3'001));
-    EXPECT_TRUE(cluster.excuses(7'000));
-    EXPECT_FALSE(cluster.excuses(8'000));
     EXPECT_FALSE(cluster.excuses(4'000, Excuse::storage));
+    EXPECT_FALSE(cluster.rates(7'000));
+    EXPECT_TRUE(cluster.rates(16'000));
+    EXPECT_FALSE(cluster.excuses(16'000, Excuse::service));  // which safety checks ask for
+    cluster.pass_barrier();
+    EXPECT_TRUE(cluster.rates(14'000));
+    EXPECT_FALSE(cluster.excuses(15'000));
 }
 
-TEST(DisturbanceLog, one_node_that_stays_down_soon_excuses_nothing_but_two_do) {
-    DisturbedCluster cluster("fault 1 kill at=1 for=60 a=s1\nfault 2 kill at=12 for=60 a=s2\n");
-    cluster.wait(11);
-    EXPECT_TRUE(cluster.excuses(8'000));
-    EXPECT_FALSE(cluster.excuses(10'000));
-    cluster.wait(2);
+TEST(DisturbanceLog, a_storage_node_may_stay_down_behind_the_barrier_but_no_balancer) {
+    DisturbedCluster cluster("fault 1 kill at=1 for=60 a=s1\nfault 2 kill at=12 for=60 a=b1\n");
+    cluster.wait(10);
+    cluster.pass_barrier();
+    cluster.wait(3);
+    EXPECT_FALSE(cluster.excuses(11'000));
     EXPECT_TRUE(cluster.excuses(50'000));
+    EXPECT_FALSE(cluster.bed().disturbances().awaits_barrier());
 }
 
-TEST(DisturbanceLog, a_node_excuses_only_the_groups_that_it_holds) {
+TEST(DisturbanceLog, damage_excuses_only_the_groups_of_its_node) {
     DisturbedCluster cluster("storage_nodes 5\n");
     ASSERT_NE(cluster.group_of("q0"), cluster.group_of("q1"));
     sim::Cluster& nodes = cluster.bed().cluster();
@@ -88,20 +102,13 @@ TEST(DisturbanceLog, a_node_excuses_only_the_groups_that_it_holds) {
             continue;
         }
         const bool first = holds(*machine, "q0");
-        machine->kill();
+        cluster.bed().disturbances().data_lost(*machine);
         cluster.wait(5);
-        EXPECT_EQ(cluster.excuses(4'000, Excuse::service, "q0"), first);
-        EXPECT_EQ(cluster.excuses(4'000, Excuse::service, "q1"), !first);
+        EXPECT_EQ(cluster.excuses(4'000, Excuse::damage, "q0"), first);
+        EXPECT_EQ(cluster.excuses(4'000, Excuse::damage, "q1"), !first);
         return;
     }
     FAIL() << "no follower of the catalogue holds just one of the queues";
-}
-
-TEST(DisturbanceLog, a_link_to_one_client_excuses_no_other) {
-    DisturbedCluster cluster("fault 1 corrupt_bytes at=1 for=1 a=b1 b=c1\n");
-    cluster.wait(3);
-    EXPECT_TRUE(cluster.excuses(1'500, Excuse::protocol, "q0", 1));
-    EXPECT_FALSE(cluster.excuses(1'500, Excuse::service, "q0", 2));
 }
 
 TEST(DisturbanceLog, the_heal_ends_the_faults_of_the_core_and_no_other_ever_ends) {
@@ -110,6 +117,7 @@ TEST(DisturbanceLog, the_heal_ends_the_faults_of_the_core_and_no_other_ever_ends
     cluster.faults().heal(cluster.bed().cluster().storage_machines());
     EXPECT_TRUE(cluster.excuses(1'500, Excuse::storage, ""));
     EXPECT_FALSE(cluster.excuses(30'000, Excuse::storage, ""));
+    EXPECT_FALSE(cluster.rates(30'000));
     EXPECT_TRUE(cluster.excuses(30'000, Excuse::protocol));
 }
 

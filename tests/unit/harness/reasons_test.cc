@@ -60,9 +60,7 @@ TEST(Reasons, a_fault_excuses_only_the_groups_that_it_affects) {
     EXPECT_TRUE(may_fail(ErrorCode::unavailable, fault, 1'000));
 }
 
-TEST(Reasons, a_disturbance_of_one_queue_or_client_excuses_no_other) {
-    EXPECT_TRUE(may_fail(ErrorCode::timed_out, disturbed_by({.reason = "queue_move", .queue = "orders"})));
-    EXPECT_FALSE(may_fail(ErrorCode::timed_out, disturbed_by({.reason = "queue_move", .queue = "mail"})));
+TEST(Reasons, a_disturbance_of_one_client_excuses_no_other) {
     EXPECT_TRUE(may_fail(ErrorCode::timed_out, disturbed_by({.reason = "network", .clients = {1}})));
     EXPECT_FALSE(may_fail(ErrorCode::timed_out, disturbed_by({.reason = "network", .clients = {2}})));
 }
