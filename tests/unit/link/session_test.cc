@@ -4,6 +4,7 @@
 #include "sim/world/world.h"
 #include "system/link/acceptor.h"
 #include "system/link/link.h"
+#include "tests/unit/link/asker.h"
 
 namespace quern::link {
 namespace {
@@ -65,20 +66,6 @@ struct Server final : AcceptorHandler, FrameHandler {
     std::vector<std::string> names;
     std::vector<std::unique_ptr<FrameConnection>> sessions;
     Acceptor acceptor;
-};
-
-struct Asker final : LinkHandler {
-    void on_link_up(Link&, const wire::HelloReply& server) override {
-        ++ups;
-        cluster = server.cluster;
-        time = server.time;
-    }
-    void on_link_down(Link&, const Error& reason) override { downs.push_back(reason); }
-    void on_link_frame(Link&, wire::Frame) override {}
-    int ups = 0;
-    ClusterId cluster;
-    ClusterTime time;
-    std::vector<Error> downs;
 };
 
 struct Session : testing::Test {
@@ -454,6 +441,20 @@ TEST_F(Session, an_attempt_that_finds_no_answer_is_given_up_for_another) {
         << asker.downs[0].detail;
     world.fabric().unblock(a.index(), b.index());
     EXPECT_TRUE(wait([&] { return link.up(); }, Duration::milliseconds(1'600)));
+}
+
+TEST_F(Session, a_silent_login_is_tried_again_soon_and_a_slow_one_still_succeeds) {
+    serve();
+    Link link(a.env(), link_options(), asker);
+    link.start();
+    ASSERT_TRUE(wait([&] { return link.up(); }));
+    server->lookup_time = Duration::seconds(60);
+    link.hang_up();
+    link.start();
+    ASSERT_TRUE(wait([&] { return !asker.downs.empty(); }, Duration::milliseconds(1'100)));
+    server->lookup_time = Duration::seconds(3);
+    EXPECT_TRUE(wait([&] { return link.up(); }));
+    EXPECT_EQ(asker.downs.size(), 1U);
 }
 
 TEST_F(Session, the_time_to_resolve_a_name_does_not_count_against_the_server) {
