@@ -227,6 +227,20 @@ TEST(Level, waits_for_an_older_node_and_then_refuses_it) {
     site.expect_messages();
 }
 
+TEST(Level, a_node_that_dies_before_it_has_risen_is_replaced) {
+    ClusterShape shape = with_spares();
+    shape.first_level = newest_level - 1;
+    Site site(shape);
+    ASSERT_TRUE(site.settle());
+    ASSERT_EQ(site.join(4), NodeId(4));
+    ASSERT_EQ(site.ask("", wire::SetClusterRequest{{metadata::Setting::replace_after_ms, 1000}}).error.code,
+              ErrorCode::ok);
+    site.machine(3).kill();
+    const auto needs_it = [](const metadata::GroupRecord& group) { return metadata::has(group.replicas, NodeId(3)); };
+    EXPECT_TRUE(site.until([&] { return std::ranges::none_of(site.catalogue().groups(), needs_it); }));
+    EXPECT_EQ(site.catalogue().settings().level, newest_level - 1);
+}
+
 TEST(Level, rises_by_itself_when_no_node_has_restarted_for_a_while) {
     ClusterShape shape = at_first_level();
     shape.tuning.level_rest = Duration::seconds(30);

@@ -124,9 +124,9 @@ void PlannerSeat::act() {
     const metadata::Catalogue& catalogue = groups_.catalogue();
     // Who has just taken office may know nothing yet, and an empty list of live nodes is not a small cluster.
     if (proposals_ > 0 || now < office_.since + links_.ping_patience()) return;
-    if (catalogue.settings().level < level_max_) {
-        const Instant since = now - host_.env().tuning.level_rest;
-        if (office_.since > since || lacks_level(level_max_, since)) return;
+    // Planning goes on until the level can rise: the node that holds it back may be dead, and need replacing.
+    const Instant since = now - host_.env().tuning.level_rest;
+    if (catalogue.settings().level < level_max_ && office_.since <= since && !lacks_level(level_max_, since)) {
         return propose(metadata::SetCluster{metadata::Setting::level, level_max_},
                        fmt::format("the cluster's level rises to {}", level_max_));
     }
