@@ -69,6 +69,7 @@ void Cluster::add_place(const std::string& name, node::Role role, NodeId id) {
     if (shape_.admin_port != 0) config.admin_at = Endpoint{name, shape_.admin_port};
     if (shape_.doors && role != node::Role::storage) config.sqs_at = Endpoint{name, sqs_port};
     if (config.sqs_at) config.sqs_url = shape_.sqs_url;
+    config.sqs_region = shape_.sqs_region;
     config.trusted_proxies = shape_.trusted_proxies;
     config.cluster_secrets = {cluster_secret()};
     config.nodes = records_;

@@ -55,6 +55,7 @@ struct ClusterShape {
     uint16_t admin_port = 0;  // on every node; 0: none
     bool doors = false;       // balancers speak SQS at `sqs_port`
     std::string sqs_url{};
+    std::string sqs_region{};
     std::vector<AddressRange> trusted_proxies{};
     replica::ReplicaObserver* observer = nullptr;
     std::string name_prefix{};  // of its machines, so that a world can have several clusters

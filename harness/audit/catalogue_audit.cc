@@ -9,7 +9,7 @@ constexpr size_t records_max = 16;  // that an audit looks at
 }  // namespace
 
 std::string record_differs(const queue::GroupState& group, const metadata::Catalogue& catalogue) {
-    for (const metadata::QueueRecord* record : catalogue.list_queues(metadata::default_account, "", "", records_max)) {
+    for (const metadata::QueueRecord* record : catalogue.queues_after({}, 2 * records_max)) {
         if (!group.has_queue(record->id) || group.record_version(record->id) != record->version) continue;
         if (group.owner(record->id) != record->owner) return "another owner of the queue " + record->name.name;
         if (*group.attributes(record->id) != record->attributes_in_group())

@@ -1,7 +1,9 @@
 #include "harness/backups/restore_check.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "harness/scenarios/unusual_records.h"
 #include "system/backup/restore.h"
 #include "system/metadata/validate.h"
 
@@ -146,6 +148,11 @@ Result<void> compare_catalogues(const metadata::Catalogue& was, const metadata::
         if (now == nullptr || now->id.value <= was.version().value ||
             (owner != nullptr && now->owner != is.find_user(owner->name)->id))
             return wrong("queue " + queue->name.name + " is missing, or has an old id or another owner");
+        if (queue->name.account == metadata::default_account) continue;  // see compare_queue()
+        std::vector<std::string_view> fields = differing_fields(*now, *queue);
+        std::erase(fields, "owner");
+        if (!fields.empty())
+            return wrong(fmt::format("queue {} has not kept its {}", queue->name.in_full(), fmt::join(fields, ", ")));
     }
     return is.queue_count() == queues ? Result<void>() : wrong("there are queues that the backup lacks");
 }

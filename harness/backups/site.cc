@@ -13,6 +13,7 @@ sim::ClusterShape shape_of_new_cluster(TestBed& bed, Prng& prng) {
     const uint32_t several = bed.plan().storage_nodes == 3 ? 4 : 3;
     sim::ClusterShape shape{.storage_nodes = prng.chance(1, 3) ? 1 : several, .balancers = prng.chance(1, 4) ? 1u : 0u};
     shape.name_prefix = "r";
+    shape.sqs_region = bed.plan().region();
     shape.data_groups = static_cast<uint32_t>(prng.between(1, 3));
     shape.snapshot_entries = prng.between(10, 100);
     shape.segment_bytes = 256u << 10;

@@ -97,7 +97,8 @@ bool RunDrill::perform() {
 
 bool RunDrill::perform_after_history() {
     if (bed_.plan().drill != static_cast<int64_t>(Drill::wrong_clocks) || !bed_.verdict().good()) return false;
-    return all_is_well() && has_quick_hardware(bed_.plan()) && drill_wrong_clocks(context());
+    return bed_.plan().rising_level == 0 && all_is_well() && has_quick_hardware(bed_.plan()) &&
+           drill_wrong_clocks(context());
 }
 
 // Heals all machines, those outside the core as well.

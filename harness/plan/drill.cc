@@ -27,8 +27,9 @@ uint64_t switches_that_spoil(Drill drill) {
         case Drill::slow_node:
         case Drill::paths:
         case Drill::stale_cache: return rebalancing_switches;
-        case Drill::hostile: return rebalancing_switches | bit_of(fills_disk);  // its segments are large
-        case Drill::churn: return upheaval | bits_of(tours, library_clients, backups, fills_disk);
+        case Drill::hostile: return rebalancing_switches | bits_of(fills_disk, small_disks);  // its segments are large
+        case Drill::churn:
+            return upheaval | bits_of(tours, library_clients, backups, fills_disk, small_disks, accounts);
         case Drill::rotten_body:
         case Drill::thrift:
         case Drill::scattered_rot:

@@ -196,6 +196,14 @@ constexpr PlanSetting plan_settings[] = {
      "1: at first only the nodes heal that the groups need; 2: this begins within a membership change"},
     {"barrier", &RunPlan::barrier, on_or_off, Topic::phases,
      "Once the cluster has settled, each client tries each balancer; then the speed of calls is checked again"},
+    {"regions", &RunPlan::regions, on_or_off, Topic::cluster,
+     "The cluster has a region of its own. With accounts, some queues are in another"},
+    {"accounts", &RunPlan::accounts, on_or_off, Topic::scenarios,
+     "More accounts have generated users, queues and policies, which short-lived clients use during the faults"},
+    {"rising_level", &RunPlan::rising_level, on_or_off, Topic::scenarios,
+     "The cluster begins at the previous feature level, and an operator raises it during the faults"},
+    {"small_disks", &RunPlan::small_disks, on_or_off, Topic::scenarios,
+     "The disks are small during the faults; a client fills them and purges its queue"},
 };
 // clang-format on
 

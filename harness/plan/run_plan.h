@@ -96,6 +96,10 @@ struct RunPlan {
     int64_t late_deletes = 0;     // 1: standard queues have the attribute, which changes, and many have short leases
     int64_t accepts_late_deletes = 0;  // the cluster's default
     int64_t encrypted_disks = 0;       // 1: the cluster declares them, and SQS clients ask for managed encryption
+    int64_t regions = 0;               // 1: the cluster has a region of its own, and queues in others
+    int64_t accounts = 0;      // 1: further accounts have generated users and queues, which short-lived clients use
+    int64_t rising_level = 0;  // 1: the cluster begins one feature level below the newest
+    int64_t small_disks = 0;   // 1: the disks shrink during the faults, and a client fills them
     // The scenarios of harness/scenarios/scripts.h. -1: some seeds have it.
     int64_t state_trial = -1;
     int64_t poison_messages = -1;
@@ -118,6 +122,7 @@ struct RunPlan {
     std::vector<hostile::Attack> attacks;
 
     bool uses_sqs() const { return sqs_json != 0 || sqs_query != 0; }
+    const char* region() const { return regions != 0 ? "eu-north-1" : ""; }
 
     std::string to_string() const;
     // Returns the plan without the knobs that have their defaults.

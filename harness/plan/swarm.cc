@@ -61,8 +61,8 @@ uint64_t draw_switches(uint64_t seed, const SwarmOptions& options) {
     if (w.chance(1'000, undisturbed_per_cent)) wanted &= ~disturbing_switches;
     if (options.kind == PlanKind::backups) wanted = favour_backups(wanted, w);
     if (options.hostile >= 100) forced |= bit_of(Switch::attacks);
-    const uint64_t barred =
-        (options.faults ? 0 : bit_of(Switch::faults)) | (options.hostile > 0 ? 0 : bit_of(Switch::attacks));
+    const uint64_t barred = (options.faults ? 0 : bits_of(Switch::faults, Switch::small_disks)) |
+                            (options.hostile > 0 ? 0 : bit_of(Switch::attacks));
     return legal_switches(forced & ~barred, wanted & ~barred, seed);
 }
 

@@ -55,16 +55,21 @@ const std::array<SwitchInfo, switch_count>& switch_table() {
         {"allowed_sources", 25, &RunPlan::allowed_sources, {}, bit_of(Switch::dead_letters)},
         {"policies", 30, &RunPlan::policies},
         {"partitions_ahead", 50, &RunPlan::partitions_ahead, {}, bit_of(Switch::partitions)},
+        {"regions", 40, &RunPlan::regions},
+        {"accounts", 30, &RunPlan::accounts},
+        {"rising_level", 10, &RunPlan::rising_level},
+        {"small_disks", 4, &RunPlan::small_disks, {}, bit_of(Switch::faults)},
     }};
     return table;
 }
 
-constexpr std::array<IllegalPair, 6> illegal_pair_table = {{
+constexpr std::array<IllegalPair, 7> illegal_pair_table = {{
     {Switch::attacks, Switch::small_limits, "the bounds on time and memory under attack assume the usual limits"},
     {Switch::drills, Switch::small_limits, "the bounds of drills assume the usual limits"},
     {Switch::small_limits, Switch::poison_messages, "the scenario assumes the usual limits"},
     {Switch::small_limits, Switch::allowed_sources, "the scenario assumes the usual limits"},
     {Switch::small_limits, Switch::policies, "the scenario assumes the usual limits"},
+    {Switch::small_limits, Switch::accounts, "the scenario assumes the usual limits"},
     {Switch::small_limits, Switch::partitions_ahead, "the scenario assumes the usual limits"},
 }};
 

@@ -54,6 +54,10 @@ enum class Switch : uint8_t {
     allowed_sources,
     policies,
     partitions_ahead,
+    regions,
+    accounts,
+    rising_level,
+    small_disks,
     count
 };
 constexpr size_t switch_count = static_cast<size_t>(Switch::count);

@@ -2,6 +2,7 @@
 
 #include "harness/audit/turn_steps.h"
 #include "harness/backups/backup_run.h"
+#include "harness/scenarios/accounts.h"
 #include "harness/scenarios/cluster_operator.h"
 #include "harness/scenarios/disk_filler.h"
 #include "harness/scenarios/hostile_run.h"
@@ -10,6 +11,7 @@
 #include "harness/scenarios/listing_run.h"
 #include "harness/scenarios/partition_operator.h"
 #include "harness/scenarios/queue_operator.h"
+#include "harness/scenarios/rising_level.h"
 #include "harness/scenarios/scripts.h"
 #include "harness/scenarios/state_trial.h"
 #include "harness/scenarios/subscription_run.h"
@@ -73,7 +75,9 @@ std::vector<MakeWorkload> workloads_of(const RunPlan& plan) {
         {make_workload<PartitionOperator>, plan.partitions != 0},
         {make_workload<StateTrialRun>, chosen(plan.state_trial, dead_letters && state_trial_seed(plan) % 8 == 0)},
         {make_workload<BackupRun>, plan.backups != 0},
-        {make_workload<DiskFiller>, plan.fills_disk != 0},
+        {make_workload<DiskFiller>, plan.fills_disk != 0 || plan.small_disks != 0},
+        {make_workload<RisingLevel>, plan.rising_level != 0},
+        {make_workload<Accounts>, plan.accounts != 0 && has_usual_limits(plan)},
         {make_workload<HostileRun>, !plan.attacks.empty()},
     };
     std::vector<MakeWorkload> on;

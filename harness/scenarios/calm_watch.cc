@@ -49,12 +49,15 @@ void CalmWatch::judge() {
             found(machines[i]->name() + " has not taken a snapshot that was due long ago");
         }
     }
-    // Tours log in again and again, and SQS clients hang up at will. All others need one connection for each role.
+    // Tours and other accounts log in again and again, and SQS clients hang up at will.
+    // All others need one connection for each role.
     const std::string tourist = fmt::format("c{}", Tours::client_number);
     sim::World& world = bed_.world();
     for (uint32_t from = 0; from < world.machine_count(); ++from) {
         const std::string& name = world.machine(from).name();
-        if (name == tourist || (from >= machines.size() && bed_.cluster().shape().doors)) continue;
+        if (name == tourist || name == fmt::format("c{}", client_numbers::accounts) ||
+            (from >= machines.size() && bed_.cluster().shape().doors))
+            continue;
         const uint64_t roles = from < machines.size() && bed_.plan().balancers == 0 ? 2 : 1;
         for (const sim::Machine* to : machines) {
             const uint64_t made = world.fabric().streams_made(from, to->index());

@@ -78,8 +78,33 @@ std::string DiskFiller::fill_and_purge() {
     return {};
 }
 
+bool DiskFiller::prepare() { return bed_.plan().small_disks == 0 || administrator_.create_queue(filler_queue); }
+
+void DiskFiller::start(Duration /*length*/) {
+    if (bed_.plan().small_disks == 0) return;
+    shrink_disks();
+    fill_during_faults();
+}
+
+void DiskFiller::fill_during_faults() {
+    if (sizes_.empty()) return;
+    after(Duration::milliseconds(100), 0, [this] { fill_during_faults(); });
+    if (call_ && !call_->answer()) return;
+    const bool is_full = call_ && call_->answer()->error.code == ErrorCode::insufficient_storage;
+    if (is_full) ++bed_.tallies()["disks.filled_during_faults"];
+    call_.emplace(crew_.first().library(), is_full ? request_by_name(filler_queue, wire::PurgeRequest{}) : large_send(),
+                  client::CallOptions{filler_timeout});
+}
+
+void DiskFiller::stop() {
+    if (!sizes_.empty()) restore_disks();
+}
+
 void DiskFiller::check(Stage stage) {
-    if (stage != Stage::stable || !bed_.verdict().good() || !administrator_.create_queue(filler_queue)) return;
+    if (stage == Stage::led && bed_.plan().small_disks != 0) delete_queues(filler_queue, "L9");
+    if (stage != Stage::stable || bed_.plan().fills_disk == 0 || !bed_.verdict().good() ||
+        !administrator_.create_queue(filler_queue))
+        return;
     shrink_disks();
     const std::string left = fill_and_purge();
     restore_disks();

@@ -8,12 +8,16 @@ namespace quern::harness {
 class DiskFiller final : public Workload {
 public:
     using Workload::Workload;
+    bool prepare() override;
+    void start(Duration length) override;
+    void stop() override;
     void check(Stage stage) override;
 
 private:
     void shrink_disks();
     void restore_disks();
     wire::Request large_send() const;
+    void fill_during_faults();
     bool fill_disks();
     std::string fill_and_purge();
 
@@ -22,6 +26,7 @@ private:
     const std::string body_ = std::string(32U << 10U, 'x');
     std::vector<std::pair<sim::Machine*, uint64_t>> sizes_;
     size_t window_ = 0;
+    std::optional<AwaitedCall> call_;
 };
 
 }  // namespace quern::harness

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "harness/checkers/check_reasons.h"
+#include "harness/scenarios/accounts.h"
 
 namespace quern::harness {
 
@@ -41,6 +42,7 @@ void ListingRun::note(const metadata::Catalogue& catalogue) {
     if (catalogue.version() <= queues_.newest()) return;
     std::set<std::string> users = {"admin", "worker", "backup"};
     users.insert(std::begin(listed_names), std::end(listed_names));
+    users.insert(Accounts::user_names.begin(), Accounts::user_names.end());
     std::set<std::string> queues;
     for (const metadata::QueueRecord* record : catalogue.queues_after({}, limits::queues_max)) {
         queues.emplace(record->whole_name());

@@ -30,7 +30,8 @@ public:
         bool good = expect(prepare(), "L15", "users, grants or a queue cannot be created");
         for (int round = 0; good && round < 4; ++round) good = try_round();
         good = good && try_expiry() && set_policy({});
-        if (good && bed_.plan().uses_sqs()) try_late_retries();
+        const bool knows_retries = newest_catalogue(bed_.cluster())->settings().level >= evidence_level;
+        if (good && knows_retries && bed_.plan().uses_sqs()) try_late_retries();
         clients_.clear();
         delete_queues(queue_.name, "L15");
         for (const std::string& user : users_)

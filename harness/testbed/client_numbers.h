@@ -5,6 +5,7 @@
 
 namespace quern::harness::client_numbers {
 
+constexpr uint32_t accounts = 195;
 constexpr uint32_t backups = 196;
 constexpr uint32_t guest = 198;  // of the drill *stale cache*
 constexpr uint32_t tours = 199;

@@ -184,7 +184,7 @@ bool has_little_memory(const RunPlan& plan) {
 bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
     return !throttles(plan.limits) && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 &&
            plan.sessions_max == 0 && plan.member_changes == 0 && plan.queue_moves == 0 && plan.attacks.empty() &&
-           plan.bare_quorum == 0;
+           plan.bare_quorum == 0 && plan.small_disks == 0;
 }
 
 bool has_narrow_watch(const RunPlan& plan) {

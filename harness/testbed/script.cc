@@ -35,6 +35,7 @@ SqsOptions Script::sqs_options(uint32_t machine, const hostile::Credentials& key
     SqsOptions options{native_options().endpoints, key.key_id, key.secret, seed};
     for (Endpoint& endpoint : options.endpoints) endpoint.port = sim::sqs_port;
     options.encrypted_disks = bed_.plan().encrypted_disks != 0;
+    options.region = bed_.plan().region();
     options.cluster = [cluster = crew_.first().library().cluster()] { return cluster; };
     options.corrupted = bed_.host().corruption_counter(machine, options.endpoints);
     options.route = bed_.host().sqs_route(machine);

@@ -51,6 +51,8 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
     shape.doors = plan.uses_sqs();
     if (plan.proxies != 0) shape.trusted_proxies = {AddressRange::parse(trusted_proxy_range).value()};
     if (plan.proxies == 2) shape.sqs_url = public_sqs_url;
+    shape.sqs_region = plan.region();
+    if (plan.rising_level != 0) shape.first_level = newest_level - 1;
     shape.announce = plan.announce != 0;
     shape.scrub.interval = Duration::milliseconds(plan.scrub_ms);
     shape.names_askers = plan.names_askers != 0;

@@ -152,6 +152,8 @@ SqsOptions WorkClient::sqs_options(const client::CallOptions& options) {
         sqs.attributes_of = [](std::string_view body) { return attributes_text(body, body.size()); };
     sqs.calls_are_remembered = !throttles(plan_.limits) && plan_.sessions_max == 0;
     sqs.encrypted_disks = plan_.encrypted_disks != 0;
+    sqs.region = plan_.region();
+    sqs.forks = plan_.rising_level == 0;
     sqs.identifies_all_calls = has_usual_sdk_call_table(plan_);
     return sqs;
 }

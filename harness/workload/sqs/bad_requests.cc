@@ -14,6 +14,8 @@ namespace {
 // Repetitions may be nested, and the inner ones are expanded first.
 std::string expanded(std::string_view pattern, const Session& session) {
     std::string text(pattern);
+    if (const size_t at = text.find(":r:"); at != std::string::npos && !session.options.region.empty())
+        text.replace(at + 1, 1, session.region);
     for (size_t at = 0; (at = text.find('$', at)) != std::string::npos; ++at) {
         if (text.compare(at, 2, "${") != 0) text.replace(at, 1, session.arn_of({}));
     }

@@ -19,7 +19,9 @@ constexpr size_t idle_connections_max = 4;
 Session::Session(Env& its_env, SqsOptions its_options)
     : env(its_env),
       options(std::move(its_options)),
-      region(options.seed % 2 == 0 ? "us-east-1" : "eu-west-1"),
+      region(!options.region.empty() ? options.region
+             : options.seed % 2 == 0 ? "us-east-1"
+                                     : "eu-west-1"),
       gateway(bounded(mix64(options.seed), options.endpoints.size())) {}
 
 std::string Session::queue_url(std::string_view queue) const {

@@ -119,7 +119,8 @@ public:
     void call(const Operation& operation, const wire::Request& request, uint64_t variant,
               Callback<void(SqsResult)> done, Callback<void(LateRetry)> on_late_retry) {
         // Forked processes make the same random choices, so their requests and invocation IDs are equal.
-        const bool is_forked = operation.kind == OpKind::receive && !session_.is_settled && mix64(variant) % 6 == 0;
+        const bool is_forked = session_.options.forks && operation.kind == OpKind::receive && !session_.is_settled &&
+                               mix64(variant) % 6 == 0;
         Prng random(is_forked ? 0 : variant);
         Parts parts = parts_of(operation, random);
         parts.done = std::move(done);

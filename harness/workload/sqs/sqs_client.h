@@ -37,6 +37,8 @@ struct SqsOptions {
     // that matters then carry no invocation ID, which makes the gateway use a session of its own.
     bool identifies_all_calls = true;
     bool encrypted_disks = false;  // the cluster declares them
+    std::string region{};          // empty: any, since the cluster has none
+    bool forks = true;             // some calls share an invocation ID, which needs evidence_level
     SqsRoute route{};
     // Other accounts use the queues under any policy, so SenderId and Policy cannot be checked here.
     bool shares_queues = false;
