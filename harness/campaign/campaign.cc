@@ -152,7 +152,7 @@ uint64_t seeds_of_shard(const CampaignOptions& options) {
 RunPlan plan_of_seed(const CampaignOptions& options, uint64_t seed) {
     RunPlan plan = options.plan ? *options.plan
                                 : swarm_plan(seed, {options.faults, options.kind, options.hostile, options.weights});
-    plan.seed = seed;
+    plan.set_seed(seed);
     for (const CoverageCell& cell : cells_of_seed(seed, options.cells)) add_aim(plan, cell);
     return plan;
 }

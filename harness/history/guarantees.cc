@@ -123,6 +123,7 @@ constexpr auto guarantees = std::to_array<Guarantee>({
     {"C2", "A consumer holds only messages that are leased to it."},
     {"C3", "A consumer deletes only finished messages."},
     {"C4", "Producers and consumers keep their bounds and make every callback."},
+    {"missed", "A saved plan still reaches the event that it was saved for."},
     {"hang", "A run makes progress, and ends."},
     {"time-out", "A run ends within its limit of real time."},
     {"memory", "A run stays within its limit of memory."},

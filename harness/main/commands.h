@@ -64,6 +64,7 @@ void add_test_command(CLI::App& app, Command& chosen, std::vector<std::string> w
 void add_run_command(CLI::App& app, Command& chosen);
 void add_replay_command(CLI::App& app, Command& chosen);
 void add_shrink_command(CLI::App& app, Command& chosen);
+void add_reseed_command(CLI::App& app, Command& chosen);
 void add_check_command(CLI::App& app, Command& chosen);
 void add_merge_command(CLI::App& app, Command& chosen);
 void add_backups_command(CLI::App& app, Command& chosen);

@@ -126,7 +126,7 @@ std::optional<RunPlan> plan_of(const PlanSource& source) {
     if (source.no_faults || source.kind != PlanKind::swarm || source.hostile != hostile_per_cent)
         fmt::print(stderr, "warning: --no-faults, --shape and --hostile have no effect on a plan from a file\n");
     std::optional<RunPlan> plan = read_plan_file(source.file);
-    if (plan && source.seed != 0) plan->seed = source.seed;
+    if (plan && source.seed != 0) plan->set_seed(source.seed);
     return plan;
 }
 

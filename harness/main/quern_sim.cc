@@ -50,6 +50,7 @@ int main(int argc, char** argv) {
                   chosen);
     add_replay_command(app, chosen);
     add_shrink_command(app, chosen);
+    add_reseed_command(app, chosen);
     add_check_command(app, chosen);
     add_view_command(app, chosen);
     add_causality_command(app, chosen);

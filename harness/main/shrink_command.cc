@@ -46,7 +46,7 @@ int shrink_command(const ShrinkArguments& arguments) {
                  static_cast<unsigned long long>(result.trials), static_cast<double>(result.wall_ns) / 1e9);
     if (!arguments.out_file.empty()) {
         std::fprintf(stderr, "replay: %s\n", own_command("replay --plan " + shell_word(arguments.out_file)).c_str());
-        std::fprintf(stderr, "as a test of every build: put the file into tests/seeds/plans\n");
+        std::fprintf(stderr, "as a test of every build: put the file into tests/seeds/plans, with a 'reaches' line\n");
     }
     return 0;
 }

@@ -162,13 +162,17 @@ private:
     Result<void> set_knob(const PlanLine& line) {
         const std::string& name = line.keyword;
         const std::string text = fmt::format("{}", fmt::join(line.words, " "));
+        if (name == "reaches") {
+            plan_.reaches.push_back(text);
+            return text.empty() ? plan_error("reaches: give text from a line of the trace") : Result<void>();
+        }
         const auto knob = std::ranges::find(knobs_, name, &Knob::name);
         if (name.find('=') != std::string::npos || text.starts_with('='))
             return plan_error("write a setting as NAME VALUE, without '='");
         if (knob == knobs_.end() && name != "seed") {
             if (const std::string_view how = how_to_switch_on(name); !how.empty())
                 return plan_error(fmt::format("{} is not a setting; {}", name, how));
-            std::vector<std::string> valid = {"seed", "fault", "aim", "attack", "op"};
+            std::vector<std::string> valid = {"seed", "fault", "aim", "attack", "op", "reaches"};
             for (const Knob& each : knobs_) valid.push_back(each.name);
             return plan_error(unknown_word("setting", name, valid));
         }

@@ -26,6 +26,7 @@ std::string text_of(RunPlan plan, const RunPlan* defaults) {
     for (const sim::Fault& fault : plan.faults.faults) text += "fault " + fault.to_string() + "\n";
     for (const Aim& aim : plan.aims) text += "aim " + aim.to_string() + "\n";
     for (const hostile::Attack& attack : plan.attacks) text += "attack " + attack.to_string() + "\n";
+    for (const std::string& event : plan.reaches) text += "reaches " + event + "\n";
     return text;
 }
 

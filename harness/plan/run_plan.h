@@ -4,6 +4,7 @@
 
 #include <array>
 #include <string>
+#include <utility>
 
 #include "harness/hostile/attack.h"
 #include "harness/plan/aim.h"
@@ -120,6 +121,12 @@ struct RunPlan {
     sim::FaultPlan faults;
     std::vector<Aim> aims;
     std::vector<hostile::Attack> attacks;
+    // The events that a run with this seed must reach, in this order: parts of lines of the trace, with '*' for any text.
+    std::vector<std::string> reaches;
+
+    void set_seed(uint64_t other) {
+        if (std::exchange(seed, other) != other) reaches.clear();
+    }
 
     bool uses_sqs() const { return sqs_json != 0 || sqs_query != 0; }
     const char* region() const { return regions != 0 ? "eu-north-1" : ""; }

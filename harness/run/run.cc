@@ -164,6 +164,7 @@ bool Run::drill() {
 // These come after the history is checked, since they leave the cluster damaged or stopped.
 void Run::scrub_and_restore() {
     drill_.judged += RunDrill(script_, settling_).perform_after_history() ? 1 : 0;
+    if (drill_.judged > 0) bed_.tell("drill", "has been checked");
     Administrator administrator(bed_, supervisor_, crew_);
     check_scrub_repairs(bed_, faults_, supervisor_, administrator);
     reach(Stage::finished);

@@ -12,10 +12,42 @@ namespace quern::harness {
 
 constexpr uint64_t poisoned_one_in = 8;  // of the seeds, since it takes time
 
+namespace {
+
+bool shows_event(std::string_view line, std::string_view event) {
+    while (!event.empty()) {
+        const std::string_view part = event.substr(0, event.find('*'));
+        const size_t at = line.find(part);
+        if (at == std::string_view::npos) return false;
+        line.remove_prefix(at + part.size());
+        event.remove_prefix(std::min(event.size(), part.size() + 1));
+    }
+    return true;
+}
+
+}  // namespace
+
 RunResult run(const RunPlan& plan, RunOptions options) {
     poison_freed_memory = plan.seed % poisoned_one_in == 0;
-    Run one(plan, std::move(options));
-    return one.execute();
+    const bool is_whole = options.until_ns == INT64_MAX && options.until_event == UINT64_MAX &&
+                          options.until_word.empty() && options.instants_ns.empty();
+    size_t reached = 0;
+    if (!plan.reaches.empty()) {
+        options.story = [&plan, &reached, story = std::move(options.story)](const std::string& line) mutable {
+            if (reached < plan.reaches.size() && shows_event(line, plan.reaches[reached])) ++reached;
+            if (story) story(line);
+        };
+    }
+    RunResult result = Run(plan, std::move(options)).execute();
+    if (is_whole && result.violation_count == 0 && reached < plan.reaches.size()) {
+        ++result.violation_count;
+        result.violations.push_back(
+            {"missed",
+             fmt::format("the run does not reach '{}'; `quern-sim reseed FILE` finds a seed that does",
+                         plan.reaches[reached]),
+             result.simulated_ns});
+    }
+    return result;
 }
 
 RunProgress run_progress() {

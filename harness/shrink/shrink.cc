@@ -199,6 +199,10 @@ std::string ShrinkResult::to_file() const {
            plan.to_short_string();
 }
 
-ShrinkResult shrink(const RunPlan& plan, ShrinkOptions options) { return Shrinker(plan, std::move(options)).run(); }
+ShrinkResult shrink(const RunPlan& plan, ShrinkOptions options) {
+    RunPlan start = plan;
+    start.reaches.clear();
+    return Shrinker(start, std::move(options)).run();
+}
 
 }  // namespace quern::harness

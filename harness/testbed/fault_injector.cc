@@ -247,6 +247,7 @@ bool FaultInjector::disk_is_good(const std::string& machine) const {
 }
 
 void FaultInjector::state_begins(ProtocolState state, uint32_t machine) {
+    if (std::ranges::count(short_states, state) > 0) bed_.tell("state", std::string(protocol_state_name(state)));
     if (!aims_ || healed_) return;
     ++coverage_.began[static_cast<size_t>(state)];
     aims_->state_begins(state, machine, states_.met_by(UINT64_MAX, bed_.now().ns));
@@ -270,7 +271,13 @@ void FaultInjector::fault_strikes(const sim::Fault& fault, const sim::Machine* m
             for (const std::string& name : *side) add(bed_.world().find(name));
         }
     }
-    coverage_.struck(fault.kind, states_.met_by(machines, bed_.now().ns));
+    const StateSet met = states_.met_by(machines, bed_.now().ns);
+    coverage_.struck(fault.kind, met);
+    for (size_t i = 0; i < protocol_state_count && bed_.recorder().telling(); ++i) {
+        const auto state = static_cast<ProtocolState>(i);
+        if (met.contains(state) && state != ProtocolState::quiet)
+            bed_.tell("hit", CoverageCell{fault.kind, state}.to_string());
+    }
 }
 
 }  // namespace quern::harness

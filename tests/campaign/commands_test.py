@@ -93,6 +93,24 @@ class Summary(Simulator):
 
 
 class Plans(Simulator):
+    def test_one_that_misses_its_event_fails_until_it_is_reseeded(self):
+        plan = "# kept\r\nseed 1  # too\r\nchaos_ms 1s\r\nweight_send 1\r\n"
+        self.write("p", plan)
+        self.assertIn("states no event", self.sim("reseed p", 2).stderr)
+        first = re.search(r"core heals: (s\d)", self.sim("replay --plan p").stdout)[1]
+        self.write("p", f"{plan}reaches clients begin\nreaches phase*heals: {first}\n")
+        self.sim("replay --quiet --plan p")
+        self.write("p", f"{plan}reaches core heals\nreaches clients begin\n")
+        self.assertIn("does not reach 'clients begin'", self.sim("replay --quiet --plan p", 1).stdout)
+        self.sim("replay 2 --quiet --plan p")
+        self.assertIn("none of", self.sim("reseed p --seconds 1", 1).stderr)
+        plan += f"reaches core heals: {'s2' if first == 's1' else 's1'}\n"
+        self.write("p", plan)
+        self.sim("replay --quiet --plan p", 1)
+        seed = self.sim("reseed p").stdout.split()[-1]
+        self.assertEqual((self.folder / "p").read_text().split(), plan.replace("seed 1", f"seed {seed}").split())
+        self.sim("replay --quiet --plan p")
+
     def listed(self, flag):
         """Returns the default, range and meaning of each name that `plan --settings` or `--limits` lists."""
         lines = self.sim(f"plan {flag}").stdout.splitlines()
