@@ -91,6 +91,8 @@ struct RunOptions {
     // true the run ends there.
     std::vector<int64_t> instants_ns{};
     Callback<bool(size_t)> at_instant{};
+    // The story says which replicas hold this message, whenever that changes.
+    std::optional<queue::MessageId> watched{};
     // Called at the end with the history, and with what checkers must know to judge it.
     Callback<void(const History&, const CheckOptions&)> history{};
 };

@@ -23,46 +23,20 @@ bool number(std::string_view text, T& value, int base = 10) {
 }
 
 // Returns the kind of operation that a request is, among those that carry tokens.
-OpKind kind_of(const wire::Request& request) {
-    struct Kind {
-        OpKind operator()(const wire::SendRequest&) const { return OpKind::send; }
-        OpKind operator()(const wire::ReceiveRequest&) const { return OpKind::receive; }
-        OpKind operator()(const wire::DeleteRequest&) const { return OpKind::remove; }
-        OpKind operator()(const wire::ChangeVisibilityRequest&) const { return OpKind::change_visibility; }
-        OpKind operator()(const wire::PurgeRequest&) const { return OpKind::purge; }
-        OpKind operator()(const wire::PeekRequest&) const { return OpKind::peek; }
-        OpKind operator()(const wire::QueueStatusRequest&) const { return OpKind::status; }
-        OpKind operator()(const wire::CreateQueueRequest&) const { return OpKind::create_queue; }
-        OpKind operator()(const wire::DeleteQueueRequest&) const { return OpKind::delete_queue; }
-        OpKind operator()(const wire::SetAttributesRequest&) const { return OpKind::set_attributes; }
-        OpKind operator()(const wire::GrantRequest& grant) const {
-            return grant.revoke ? OpKind::revoke : OpKind::grant;
-        }
-        OpKind operator()(const wire::ListQueuesRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::CreateUserRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::DeleteUserRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::ListUsersRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::ClusterStatusRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::TransferLeaderRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::AddKeyRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::RemoveKeyRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::SetShareRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::SetOwnerRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::SetNodeStateRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::SetClusterRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::MoveQueueRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::TagQueueRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::ExplainRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::StartRedriveRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::CancelRedriveRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::UpkeepRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::RestoreUserRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::RestoreQueueRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::RestoreMessagesRequest&) const { return OpKind::count; }
-        OpKind operator()(const wire::CutRequest&) const { return OpKind::count; }
-    };
-    return std::visit(Kind{}, request.operation);
-}
+struct KindOfRequest {
+    OpKind operator()(const wire::SendRequest&) const { return OpKind::send; }
+    OpKind operator()(const wire::ReceiveRequest&) const { return OpKind::receive; }
+    OpKind operator()(const wire::DeleteRequest&) const { return OpKind::remove; }
+    OpKind operator()(const wire::ChangeVisibilityRequest&) const { return OpKind::change_visibility; }
+    OpKind operator()(const wire::PurgeRequest&) const { return OpKind::purge; }
+    OpKind operator()(const wire::PeekRequest&) const { return OpKind::peek; }
+    OpKind operator()(const wire::QueueStatusRequest&) const { return OpKind::status; }
+    OpKind operator()(const wire::CreateQueueRequest&) const { return OpKind::create_queue; }
+    OpKind operator()(const wire::DeleteQueueRequest&) const { return OpKind::delete_queue; }
+    OpKind operator()(const wire::SetAttributesRequest&) const { return OpKind::set_attributes; }
+    OpKind operator()(const wire::GrantRequest& grant) const { return grant.revoke ? OpKind::revoke : OpKind::grant; }
+    OpKind operator()(const auto&) const { return OpKind::count; }
+};
 
 }  // namespace
 
@@ -198,7 +172,8 @@ void Follow::framed(const wire::Frame& frame, const std::string& path, const std
     const TokenName token{request->token.session, request->token.seq};
     const bool from_us = path.starts_with("c" + std::to_string(target_.client) + " ");
     if (!token_ && from_us && frame.kind == wire::FrameKind::request) {
-        const bool mine = waiting_ && kind_of(*request) == kind_ && !others_.contains(token);
+        const bool mine =
+            waiting_ && std::visit(KindOfRequest{}, request->operation) == kind_ && !others_.contains(token);
         if (mine) token_ = token;
         if (!mine) others_.insert(token);
     }

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "harness/campaign/trial_process.h"
+#include "harness/explain/message_life.h"
 #include "system/base/assert.h"
 #include "system/wire/frame.h"
 
@@ -54,8 +55,9 @@ public:
         add_machines('s', plan.storage_nodes);
     }
 
-    RunRecord make(RunFunction run_plan, uint64_t until_event) {
+    RunRecord make(RunFunction run_plan, uint64_t until_event, std::optional<queue::MessageId> watched = {}) {
         RunOptions options;
+        options.watched = watched;
         options.until_event = until_event;
         options.flight = [this](const sim::Flight& flight, const std::string& from, const std::string& to) {
             add(flight, from, to);
@@ -186,6 +188,16 @@ std::optional<RunCrash> find_crash(const RunPlan& plan, RunFunction run_plan) {
 RunRecord record_run(const RunPlan& plan, RunFunction run_plan) {
     std::optional<RunCrash> crash = find_crash(plan, run_plan);
     RunRecord record = RecordMaker(plan).make(run_plan, crash ? crash->events_survived : UINT64_MAX);
+    const std::vector<MessageLife> lives = crash ? std::vector<MessageLife>() : message_lives(record.history);
+    std::optional<size_t> subject;
+    for (const Violation& violation : record.result.violations) {
+        if (!subject) subject = violation_subject(violation.text, record.history, lives).message;
+    }
+    if (subject) {
+        record = RecordMaker(plan).make(run_plan, UINT64_MAX,
+                                        queue::MessageId{lives[*subject].queue_id, lives[*subject].seq});
+        record.watched = subject;
+    }
     if (crash) {
         crash->violation.at_ns = record.result.simulated_ns;
         record.result.violations.push_back(std::move(crash->violation));

@@ -55,6 +55,7 @@ struct RunRecord {
     std::vector<std::string> core;  // the servers that were healed then
     std::vector<Lead> leads;        // by time
     std::vector<Word> words;        // by time; at most words_max
+    std::optional<size_t> watched;  // the message whose holders the words name, as an index in message_lives()
 };
 
 constexpr size_t flights_max = 1'000'000;

@@ -184,6 +184,7 @@ std::string view_page(const RunRecord& record) {
                        {"leads", leads_of(record)},
                        {"operations", operations_of(record)},
                        {"messages", messages_of(lives)},
+                       {"watched", record.watched ? json(*record.watched) : json()},
                        {"words", words_of(record)},
                        {"violation_count", record.result.violation_count},
                        {"violations", violations_of(record, lives)}};

@@ -80,6 +80,19 @@ function step_entry(step, _, steps) {
         note: notes.filter(Boolean).join(" · "), open: () => { view.chosen = op; show_moment(step.at); } };
 }
 
+// Returns the steps of operators and of the planner that name the message's queue or group, and the moments at which no
+// replica held the message any more.
+function cluster_steps(message, from, until) {
+    const names = text => [`queue ${message.queue}`, `group ${message.group}`].some(name =>
+        `${text.replace(/[:,]/g, "")} `.includes(` ${name} `));
+    const is_gone = text => data.messages[data.watched] === message && text.startsWith("held by no");
+    return data.words.filter(([at, , text]) => at >= from && at <= until &&
+        (is_gone(text) || (/^(operator|planner) /.test(text) && names(text))))
+        .sort((a, b) => is_gone(b[2]) - is_gone(a[2]))
+        .map(([at, , text]) => ({ colour: "soft", at, open: () => show_moment(at),
+            title: is_gone(text) ? "No running replica holds it" : text.replace(" ", ": ") }));
+}
+
 // Returns what else could have affected the message: faults, new leaders of its group, and purges of its queue.
 function story_context(message, from, until) {
     const within = thing => thing.from >= from && thing.from <= until;
@@ -89,7 +102,8 @@ function story_context(message, from, until) {
     const purges = data.operations.filter(op => op.queue === message.queue && /^(purge|delete_queue)$/.test(op.kind) &&
         op.outcome !== "fail" && within(op)).map(op => ({ colour: "soft", title: `${in_words(op.kind)} by ${op.lane}`,
         at: op.from, open: () => show_moment(op.from) }));
-    return [...purges, ...faults, ...leaders].map(entry => ({ ...entry, colour: `${entry.colour}.context` }));
+    return [...cluster_steps(message, from, until), ...purges, ...faults, ...leaders]
+        .map(entry => ({ ...entry, colour: `${entry.colour}.context` }));
 }
 
 // Returns the violations that a story tells: the given one, or else all that name the message.
@@ -111,7 +125,7 @@ export function open_message(message, violation) {
     present({ thing: violation, message }, `Story of message ${message.name}`,
         violation && h("p.alarm", violation.text), story,
         context.length > context_max &&
-            h("p.soft", `Faults, elections and purges not listed: ${context.length - context_max}`),
+            h("p.soft", `Other events not listed: ${context.length - context_max}`),
         folded("Operations in full", message.steps.map(step => data.operations[step.operation].text).join("\n\n")));
 }
 

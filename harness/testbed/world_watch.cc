@@ -29,6 +29,7 @@ WorldWatch::WorldWatch(TestBed& bed, RunOptions& options) : bed_(bed), options_(
         end_turn();
         bed_.auditor().after_event();
         if (options_.machine) note_machines();
+        if (options_.watched) note_holders(*options_.watched);
         turn_steps = 0;
     });
 }
@@ -43,6 +44,25 @@ void WorldWatch::end_turn() {
     longest_turn_ = turn_steps;
     if (told || turn_steps <= turn_steps_max) return;
     bed_.found("H3", fmt::format("a turn of a node's loop took {} steps; {} are the most", turn_steps, turn_steps_max));
+}
+
+void WorldWatch::note_holders(queue::MessageId message) {
+    std::string holders;
+    for (const sim::Machine* machine : bed_.cluster().storage_machines()) {
+        const replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
+        if (host == nullptr) continue;
+        for (const auto& [group, replica] : host->groups()) {
+            if (group == metadata_group || !replica->started()) continue;
+            const queue::GroupState& state = host->data(group)->state();
+            const bool is_closed = state.closed_by(message.queue) != CatalogueVersion{};
+            const auto found = state.peek(message.queue, message.seq, 1);
+            if (is_closed ? !holders_.empty() : !found.empty() && found.front().message.seq == message.seq)
+                holders += fmt::format(" {} (group {}{})", machine->name(), group.value,
+                                       is_closed ? ", closed for a move" : "");
+        }
+    }
+    if (std::exchange(holders_, holders) != holders)
+        bed_.tell("held", holders.empty() ? "by no running replica" : "by" + holders);
 }
 
 void WorldWatch::note_machines() {

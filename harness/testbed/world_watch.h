@@ -28,11 +28,13 @@ public:
 private:
     void end_turn();
     void note_machines();
+    void note_holders(queue::MessageId message);
 
     TestBed& bed_;
     RunOptions& options_;
     std::optional<MemoryWatch> memory_;
     std::vector<bool> were_running_;  // by machine, for options_.machine
+    std::string holders_;             // for options_.watched
     uint64_t longest_turn_ = 0;
     uint64_t nodes_ended_ = 0;
 };

@@ -162,5 +162,22 @@ TEST(View, a_violation_is_traced_to_its_message_only_if_the_text_is_unambiguous)
     }
 }
 
+TEST(View, it_says_when_the_last_replica_dropped_the_message_of_a_violation) {
+    const RunFunction blames_first = [](const RunPlan& plan, RunOptions options) {
+        RunResult result = run(plan, std::move(options));
+        result.violations.push_back({"Q1", "message 1 of q0 is lost", result.simulated_ns});
+        return result;
+    };
+    const RunRecord record = record_run(RunPlan::parse("chaos_ms 1s\nqueues 1\nweight_send 1\n").value(), blames_first);
+    std::vector<std::string> holders;
+    for (const RunRecord::Word& word : record.words) {
+        if (word.text.starts_with("held ")) holders.push_back(word.text);
+    }
+    EXPECT_EQ(record.watched, 0U);
+    ASSERT_GE(holders.size(), 4U);
+    EXPECT_EQ(std::ranges::count(holders[2], '('), 3);
+    EXPECT_EQ(holders.back(), "held by no running replica");
+}
+
 }  // namespace
 }  // namespace quern::harness
