@@ -117,6 +117,7 @@ void ReplicaAuditor::command_applied(NodeId self, GroupId group, LogIndex index,
 }
 
 void ReplicaAuditor::applied(NodeId self, GroupId group, const raft::Entry& entry, uint64_t rolling_hash) {
+    turn_may_end();
     if (!cluster_.watching()) return;
     cluster_.record(self, group);
     cluster_.rules().applied({self, group}, {entry.index, entry.term, hash64(entry.payload.span()), rolling_hash});

@@ -11,8 +11,6 @@ namespace quern::harness {
 namespace {
 
 constexpr uint64_t events_between_looks = 256;
-// In basic blocks; this is some 10 ms.
-constexpr uint64_t turn_steps_max = 4'000'000;
 
 }  // namespace
 
