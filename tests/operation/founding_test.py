@@ -3,7 +3,7 @@ import re
 import shutil
 import unittest
 
-from site_of_nodes import Node, SiteTest, address, fetch, until
+from site_of_nodes import Node, SiteTest, address, fetch, has_exited, until
 
 ERASE = re.compile(r"empty (this|its|the) data|delete (everything|that)|replace the disk|aside|--lost")
 
@@ -141,6 +141,7 @@ class Ordered(Fixture):
         for node in two, three:
             self.assertEqual(self.quernd(node, "--new-cluster").returncode, 0)
         self.start(two, three)
+        pids = two.pid(), three.pid()
         self.site.until_ok("--timeout", 5, "queue", "create", "newer")
         self.site.quern("send", "newer", "x")
         one.start()
@@ -148,6 +149,7 @@ class Ordered(Fixture):
         for node in two, three:
             self.says(node, f"Keep {node.folder}/data, the data directory of node")
             self.assertIn("two clusters", node.log())
+        until(lambda: all(map(has_exited, pids)), "the new cluster's nodes exit")
         for node in one, two, three:
             self.assertNotRegex(node.log(), ERASE)
         self.stop(one, two, three)
