@@ -68,7 +68,7 @@ private:
         merge();
     }
 
-    bool enough() const { return options_.stop_at_first && !result_.failed_seeds.empty(); }
+    bool enough() const { return options_.stop_at_first && result_.has_failed(); }
 
     bool must_stop() const { return enough() || interrupting_signal != 0; }
 

@@ -41,7 +41,7 @@ struct CampaignOptions {
     std::string program = "quern-sim";    // these three are only for the commands that replay failures
     std::string program_path{};           // how to start the program if its name alone does not
     std::string bug{};
-    bool stop_at_first = false;  // ends with the first seed that fails, in the order of seeds
+    bool stop_at_first = false;  // ends with the first seed that makes it fail, in the order of seeds
 };
 
 struct SeedFailure {
@@ -86,6 +86,7 @@ struct CampaignResult {
     // Rated calls that were slow or failed, of which each seed counts only a few; and the seeds with most of them.
     uint64_t slow_calls = 0;
     std::vector<std::pair<uint64_t, uint64_t>> slowest;  // calls and seed
+    std::vector<uint64_t> late_seeds;                    // in which a recovery took unusually long
     RunPlan first_failed_plan;                           // only run_campaign() sets it
     std::string plan_file;                               // empty: the seeds generated their plans
 

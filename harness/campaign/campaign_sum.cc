@@ -96,6 +96,7 @@ void add_report(CampaignResult& result, const SeedReport& report, const Campaign
         std::ranges::sort(result.slowest, std::greater());
         result.slowest.resize(std::min(result.slowest.size(), named_max));
     }
+    if (r.violation_count == 0 && r.tallies.contains("recoveries.late")) result.late_seeds.push_back(r.seed);
     if (r.violation_count == 0) {
         if (result.passed.size() < passes_kept_max) result.passed.emplace_back(r.seed, report.cpu_ns);
         return;

@@ -93,6 +93,7 @@ std::string coverage_lines(const CampaignResult& r) {
         for (const auto& [calls, seed] : r.slowest) text += fmt::format(" {} ({})", seed, calls);
         text += '\n';
     }
+    if (!r.late_seeds.empty()) text += fmt::format("a recovery was late in seed {}\n", first_few(r.late_seeds, 12));
     if (r.total.switches == 0) return text;
     if (!r.plan_file.empty())
         return text + fmt::format("switches: {}\n", fmt::join(switch_names(r.total.switches), ", "));
@@ -133,8 +134,11 @@ std::vector<std::string> CampaignResult::missing_sqs_actions() const {
 
 // The rate is that of generated plans (docs/testing/faults.md). The rest leaves room for chance in a short campaign.
 std::string CampaignResult::why_it_is_too_slow() const {
+    if (!plan_file.empty()) return {};
+    if (const uint64_t late_max = 2 + seeds / 200; late_seeds.size() > late_max)
+        return fmt::format("a recovery was late in {} seeds, and {} are allowed", late_seeds.size(), late_max);
     const uint64_t allowed = 25 + tally("calls.rated") / 1'000;
-    if (slow_calls <= allowed || !plan_file.empty()) return {};
+    if (slow_calls <= allowed) return {};
     return fmt::format("{} calls between faults were slow or failed, and {} are allowed (L2)", slow_calls, allowed);
 }
 

@@ -68,6 +68,7 @@ void add_verdict(ordered_json& out, const CampaignResult& r) {
     out["verdict"] = r.good() ? "passed" : r.has_failed() ? "failed" : "void";
     if (!r.why_it_is_too_slow().empty()) out["too_slow"] = r.why_it_is_too_slow();
     for (const auto& [calls, seed] : r.slowest) out["slowest_seeds"].push_back({{"seed", seed}, {"calls", calls}});
+    if (!r.late_seeds.empty()) out["late_seeds"] = r.late_seeds;
     if (!r.why_it_is_void().empty()) out["void_because"] = r.why_it_is_void();
 }
 

@@ -4,12 +4,6 @@
 
 namespace quern::harness::liveness_rules {
 
-void leader(int64_t healed_ns, int64_t led_ns, int64_t election_ns, int64_t reach_ns, Verdict& verdict) {
-    const int64_t bound = healed_ns + reach_ns + 10 * election_ns;
-    if (led_ns <= bound) return;
-    verdict.add("L1", "no leader within ten election timeouts after the core was healed", bound);
-}
-
 void sends_go_on(int64_t pause_ns, int64_t bound_ns, int64_t at_ns, Verdict& verdict) {
     if (pause_ns <= bound_ns) return;
     verdict.add("L1",

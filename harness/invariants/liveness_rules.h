@@ -9,10 +9,6 @@
 
 namespace quern::harness::liveness_rules {
 
-// L1: after healing, a group has a leader within ten election timeouts, plus up to `reach_ns` in which the nodes find
-// each other again. `led_ns` says since when the leader stayed; INT64_MAX: it never did.
-void leader(int64_t healed_ns, int64_t led_ns, int64_t election_ns, int64_t reach_ns, Verdict& verdict);
-
 // L1: sends go on soon after a leader was lost while all else was well.
 void sends_go_on(int64_t pause_ns, int64_t bound_ns, int64_t at_ns, Verdict& verdict);
 

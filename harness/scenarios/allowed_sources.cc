@@ -135,9 +135,8 @@ private:
         if (!expect(has_waiting_dead_letter(), "Q32", "a dead letter does not wait for a queue that allows no source"))
             return;
         if (!set_policy({.sources = metadata::Sources::all})) return;
-        const sim::SimTime limit = bed_.now() + Duration::seconds(240);
-        while (bed_.now() < limit && has_waiting_dead_letter()) supervisor_.wait(Duration::milliseconds(300));
-        expect(bed_.now() < limit, "L11", "a dead letter does not move once its source is allowed");
+        expect(supervisor_.poll([this] { return !has_waiting_dead_letter(); }), "L11",
+               "a dead letter does not move once its source is allowed");
     }
 
     Prng random_;

@@ -67,18 +67,16 @@ void check_bare_quorum(TestBed& bed, FaultInjector& faults, Supervisor& supervis
     supervisor.keep_up(healed);
     faults.heal(healed);
     const Duration election = bed.cluster().shape().election_timeout;
-    const sim::SimTime limit = bed.now() + Duration::milliseconds(bed.plan().settle_ms);
     supervisor.wait(election * 2);  // a leader that lacks its quorum has stepped down by then
-    for (; bed.clock().time_left(); supervisor.wait(Duration::milliseconds(50))) {
+    const auto stuck = [&]() -> std::string {
         const std::vector<GroupId> live = bed.cluster().groups();
         std::erase_if(waiting,
                       [&](GroupId group) { return std::ranges::count(live, group) == 0 || !core.is_stuck(group); });
-        if (waiting.empty()) return;
-        if (bed.now() < limit) continue;
-        return bed.found("L38",
-                         fmt::format("group {} has a majority of each voter set, but makes no progress without{}",
-                                     waiting.front().value, down));
-    }
+        if (waiting.empty()) return {};
+        return fmt::format("group {} has a majority of each voter set, but makes no progress without{}",
+                           waiting.front().value, down);
+    };
+    supervisor.eventually("L38", stuck, Duration::seconds(60), Duration::milliseconds(50));
 }
 
 }  // namespace quern::harness

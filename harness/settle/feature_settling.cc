@@ -39,38 +39,36 @@ std::optional<Operation> FeatureSettling::call(const PlannedOperation& planned, 
     return std::move(*result);
 }
 
-// Returns the call if it has succeeded.
-std::optional<Operation> FeatureSettling::probe(PlannedOperation& planned, size_t gateway) {
+std::string FeatureSettling::probe(PlannedOperation& planned, size_t gateway) {
     // The SDK does not retry where the cluster may forget its calls.
     const bool forgetful = throttles(bed_.plan().limits) || bed_.plan().sessions_max != 0;
     std::optional<Operation> op;
     for (int tries = forgetful ? tries_max : 1; tries > 0 && (!op || op->outcome == OpOutcome::info); --tries) {
         planned.ordinal = next_ordinal_++;
         op = call(planned, gateway);
-        if (!op) return op;
+        if (!op) return {};
     }
     const bool good =
         op->ok() && (op->kind != OpKind::receive || !op->seen.empty()) &&
         std::ranges::all_of(op->sent, [](const SentMessage& one) { return one.error == ErrorCode::ok; }) &&
         std::ranges::all_of(op->receipts, [](const ReceiptUse& one) { return one.result == ErrorCode::ok; });
-    if (good) return op;
-    if (!is_memory_crowded(bed_.cluster())) bed_.found("L15", "a probe failed after the heal: " + to_string(*op));
-    return std::nullopt;
+    return good ? "" : "a probe fails: " + to_string(*op);
 }
 
-bool FeatureSettling::probe_gateway(Protocol protocol, size_t gateway) {
+std::string FeatureSettling::probe_gateway(Protocol protocol, size_t gateway) {
     PlannedOperation planned = planned_call(OpKind::send, queue_numbers::probe);
     planned.protocol = protocol;
     planned.bodies.push_back({32});
-    if (!probe(planned, gateway)) return false;
+    std::string failure = probe(planned, gateway);
     planned.kind = OpKind::receive;
     planned.bodies.clear();
     planned.visibility_ms = 5'000;
     planned.wait_ms = 10'000;  // an attempt that was given up may hold the lease
-    if (!probe(planned, gateway)) return false;
+    if (failure.empty()) failure = probe(planned, gateway);
     planned.kind = OpKind::remove;
     planned.receipts.push_back({planned.ordinal, 0});
-    return probe(planned, gateway).has_value();
+    if (failure.empty()) failure = probe(planned, gateway);
+    return is_memory_crowded(bed_.cluster()) ? "" : failure;
 }
 
 bool FeatureSettling::create_probe_queue() {
@@ -102,8 +100,10 @@ void FeatureSettling::pass_barrier(const std::vector<size_t>& balancers) {
         bed_.tell("phase", "all clients have passed the barrier");
         ++bed_.tallies()["barriers"];
         bed_.disturbances().pass_barrier(since);
-        for (prober_ = 0; prober_ < clients && probe_gateway(Protocol::native, balancers[prober_ % balancers.size()]);)
-            ++prober_;
+        std::string failure;
+        for (prober_ = 0; prober_ < clients && failure.empty(); ++prober_)
+            failure = probe_gateway(Protocol::native, balancers[prober_ % balancers.size()]);
+        bed_.expect(failure.empty(), "L15", "behind the barrier " + failure);
     }
     prober_ = 0;
 }
@@ -111,8 +111,12 @@ void FeatureSettling::pass_barrier(const std::vector<size_t>& balancers) {
 void FeatureSettling::probe_sqs(const std::vector<size_t>& gateways) {
     if (is_memory_crowded(bed_.cluster()) || !create_probe_queue()) return;
     for (const size_t gateway : gateways) {
-        if (bed_.plan().sqs_json != 0 && !probe_gateway(Protocol::sqs_json, gateway)) return;
-        if (bed_.plan().sqs_query != 0 && !probe_gateway(Protocol::sqs_query, gateway)) return;
+        const auto works = [&](Protocol protocol) {
+            return supervisor_.eventually(
+                "L15", [&] { return probe_gateway(protocol, gateway); }, Duration{});
+        };
+        if (bed_.plan().sqs_json != 0 && !works(Protocol::sqs_json)) return;
+        if (bed_.plan().sqs_query != 0 && !works(Protocol::sqs_query)) return;
     }
 }
 
@@ -155,7 +159,7 @@ void FeatureSettling::await_transfers() {
         }
         return left;
     };
-    supervisor_.eventually("L11", unblock_all, between_tries);
+    supervisor_.eventually("L11", unblock_all, liveness_bound, between_tries);
 }
 
 void FeatureSettling::free_deduplication_ids() {

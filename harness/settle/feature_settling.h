@@ -31,8 +31,9 @@ public:
 private:
     // Makes one call. Returns nothing if the run ends first.
     std::optional<Operation> call(const PlannedOperation& planned, std::optional<size_t> gateway = std::nullopt);
-    std::optional<Operation> probe(PlannedOperation& planned, size_t gateway);
-    bool probe_gateway(Protocol protocol, size_t gateway);
+    // These describe a failure, or return an empty text.
+    std::string probe(PlannedOperation& planned, size_t gateway);
+    std::string probe_gateway(Protocol protocol, size_t gateway);
     bool create_probe_queue();
     std::string unblock(uint64_t queue);
 

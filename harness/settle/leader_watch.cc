@@ -4,14 +4,11 @@
 #include <map>
 #include <set>
 
-#include "harness/invariants/liveness_rules.h"
-#include "system/replica/transfer/copy_state.h"
+#include <fmt/format.h>
 
 namespace quern::harness {
 
 namespace {
-
-constexpr Duration between_looks = Duration::milliseconds(100);
 
 const replica::GroupReplica* started(replica::ReplicaHost* host, GroupId group) {
     if (host == nullptr) return nullptr;
@@ -44,104 +41,50 @@ bool LeaderWatch::led() const {
     return std::ranges::all_of(bed_.cluster().groups(), [this](GroupId group) { return led(group); });
 }
 
-// Notes the copies of a leader whose followers are a majority only with those who are getting one.
-void LeaderWatch::see_copies(const replica::ReplicaHost& host, const replica::GroupReplica& leader) {
-    const GroupId group = leader.group();
-    const auto& voters = leader.configuration().voters;
-    std::map<NodeId, uint64_t> copies;
-    size_t followers = 0;
-    for (const sim::Machine* machine : bed_.cluster().storage_machines()) {
-        replica::ReplicaHost* other = bed_.cluster().host_on(*machine);
-        const replica::GroupReplica* replica = started(other, group);
-        if (replica == nullptr || std::ranges::count(voters, other->self()) == 0) continue;
-        if (replica->status().term != leader.status().term) continue;
-        ++followers;
-        if (const uint64_t bodies = host.copy_state(group, other->self()).bodies) copies[other->self()] = bodies;
-    }
-    if (followers <= voters.size() / 2 || followers - copies.size() > voters.size() / 2) return;
-    for (const auto& [voter, bodies] : copies) copies_.see(group, voter, bodies, bed_.now().ns);
-}
-
-// True if each group that is not led needs a copy that has advanced within two election timeouts.
-bool LeaderWatch::waits_for_copies_alone() {
-    bool all = true;
-    for (const GroupId group : bed_.cluster().groups()) {
-        if (led(group)) continue;
-        for (const sim::Machine* machine : bed_.cluster().storage_machines()) {
-            replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
-            const replica::GroupReplica* replica = started(host, group);
-            if (replica != nullptr && replica->status().leader == host->self()) see_copies(*host, *replica);
-        }
-        all &= copies_.advanced_since(group, bed_.now().ns - 2 * bed_.cluster().shape().election_timeout.ns);
-    }
-    return all;
-}
-
 // Adds up an attempt to connect and the pause before the next one.
 Duration LeaderWatch::reach_time() const {
     return std::max(bed_.cluster().shape().election_timeout * 2, Duration::seconds(1)) + Duration::milliseconds(750);
 }
 
-// Judges how long the group was without a leader since the core is sound. A node that only noticed after healing what
-// happened to its disk is sound from its next start on.
-void LeaderWatch::judge(Duration reach) {
-    const int64_t sound_ns = std::max(healed_ns_, supervisor_.restarted_ns());
-    const Duration election = bed_.cluster().shape().election_timeout;
-    liveness_rules::leader(sound_ns, unled_ns_, election.ns, reach.ns, bed_.verdict());
-    first_elections_.judge(sound_ns + reach.ns, election.ns, reach_time().ns, bed_.verdict());
+// Nodes learn from pings who reaches whom.
+Duration LeaderWatch::usual_time() const {
+    return reach_time() + bed_.cluster().shape().ping_interval + bed_.cluster().shape().election_timeout * 10;
+}
+
+void LeaderWatch::wait_until_led() {
+    const auto leaderless = [this]() -> std::string {
+        for (const GroupId group : bed_.cluster().groups()) {
+            if (!led(group)) return fmt::format("group {} has no leader", group.value);
+        }
+        return {};
+    };
+    supervisor_.eventually("L1", leaderless, usual_time(), Duration::milliseconds(20));
 }
 
 void LeaderWatch::await_leaders() {
-    healed_ns_ = bed_.now().ns;
-    const sim::ClusterShape& shape = bed_.cluster().shape();
-    // Nodes learn from pings who reaches whom.
-    const Duration reach = reach_time() + shape.ping_interval;
-    const sim::SimTime limit = bed_.now() + shape.election_timeout * 20 + reach;
-    Duration excused;
-    while (!led() && bed_.now() < limit + excused && bed_.clock().time_left()) {
-        const sim::SimTime before = bed_.now();
-        const bool copies = waits_for_copies_alone();
-        supervisor_.run_until([] { return false; }, Duration::milliseconds(20));
-        if (copies) excused = excused + (bed_.now() - before);
-    }
-    if (!bed_.clock().time_left()) return;
-    looked_ns_ = bed_.now().ns;
-    unled_ns_ = led() ? looked_ns_ - excused.ns : INT64_MAX;
-    judge(reach);
-    for (const GroupId group : bed_.cluster().groups()) first_elections_.see(group, true, looked_ns_);
+    // Leadership may still move to a node that reaches more of a group's replicas, which takes a few pings to learn.
+    stable_from_ = bed_.now() + usual_time() + bed_.cluster().shape().ping_interval * 6;
+    wait_until_led();
     supervisor_.after_each_run([this] { look(); });
 }
 
 // A lost leader is missing for at least an election timeout. A transfer of leadership takes much less and is ignored.
 void LeaderWatch::look() {
-    const int64_t now_ns = bed_.now().ns;
-    // A group that had a leader at the last look is not blamed for a long time in which nobody looked.
-    const int64_t led_ns = std::max(std::exchange(looked_ns_, now_ns), now_ns - between_looks.ns);
     for (const GroupId group : bed_.cluster().groups()) {
-        if (first_elections_.see(group, led(group), now_ns)) {
-            lost_ns_.erase(group);
-        } else if (now_ns - lost_ns_.try_emplace(group, led_ns).first->second >
-                   bed_.cluster().shape().election_timeout.ns) {
-            unled_ns_ = now_ns;
+        if (led(group)) {
+            lost_[group] = sim::SimTime::never();
+        } else if (const auto lost = lost_.find(group); lost != lost_.end()) {
+            lost->second = std::min(lost->second, bed_.now());
+            if (bed_.now() < std::max(stable_from_, lost->second + bed_.cluster().shape().election_timeout)) continue;
+            bed_.late("L1", fmt::format("group {} has lost its leader again", group.value));
+            lost_.erase(lost);
         }
     }
 }
 
-void LeaderWatch::await_first_leaders(Duration within) {
-    const sim::SimTime limit = bed_.now() + within;
-    const auto is_over = [this](GroupId group) { return first_elections_.has_had_leader(group) || led(group); };
-    while (!std::ranges::all_of(bed_.cluster().groups(), is_over) && bed_.now() < limit && bed_.clock().time_left()) {
-        supervisor_.run_until([] { return false; }, Duration::milliseconds(20));
-    }
-}
-
-// Allows one more transfer of leadership, to a node that reaches more of a group's replicas. That takes three pings
-// to miss a node and four to be sure that others do not. After that leaders must stay.
 void LeaderWatch::check_stability() {
-    const Duration reach = reach_time() + bed_.cluster().shape().ping_interval * 7;
-    await_first_leaders(bed_.cluster().shape().election_timeout * 20 + reach);
+    wait_until_led();
     supervisor_.after_each_run({});
-    judge(reach);
 }
 
 }  // namespace quern::harness

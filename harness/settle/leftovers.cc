@@ -9,10 +9,6 @@ namespace quern::harness {
 
 namespace {
 
-constexpr Duration repaired_within = Duration::seconds(60);
-constexpr Duration bodies_go_within = Duration::seconds(10);
-// A balancer may notice that a client has left only when it checks the connection again.
-constexpr Duration give_back_within = Duration::seconds(60);
 // An idle client connection costs its balancer less than this.
 constexpr uint64_t idle_session_bytes_max = 128 * 1024;
 
@@ -22,39 +18,6 @@ bool is_of_cancelled_copy(sim::Cluster& cluster, const sim::Machine& machine, co
                return path.starts_with(fmt::format("bodies/g{:06}-", group.first.value)) &&
                       is_cancelled_copy(cluster, *host, group.first);
            });
-}
-
-std::string bodies_kept(sim::Cluster& cluster, const std::vector<sim::Machine*>& storage) {
-    for (const sim::Machine* machine : storage) {
-        for (const std::string& path : machine->disk().platter().paths()) {
-            if (sim::file_class(path) != "bodies" || is_of_cancelled_copy(cluster, *machine, path)) continue;
-            if (machine->disk().platter().find(path)->lost()) continue;
-            return fmt::format("{} still has {} ({} bytes)", machine->name(), path,
-                               machine->disk().platter().find(path)->size());
-        }
-    }
-    return {};
-}
-
-std::string bodies_missing(sim::Cluster& cluster, const std::vector<sim::Machine*>& machines) {
-    std::vector<replica::ReplicaHost*> hosts;
-    for (const sim::Machine* machine : machines) {
-        replica::ReplicaHost* host = cluster.host_on(*machine);
-        if (host != nullptr && host->node_storage() != nullptr) hosts.push_back(host);
-    }
-    for (replica::ReplicaHost* host : hosts) {
-        if (host->node_storage()->space() == storage::SpaceState::hard) continue;
-        for (const auto& [group, replica] : host->groups()) {
-            for (const BodyRef& body : host->node_storage()->missing_bodies(group)) {
-                for (replica::ReplicaHost* other : hosts) {
-                    if (other == host || !other->node_storage()->stores_body(group, body)) continue;
-                    return fmt::format("s{} group {} lacks a body of the entry {}, which s{} stores",
-                                       host->self().value, group.value, body.index.value, other->self().value);
-                }
-            }
-        }
-    }
-    return {};
 }
 
 std::string held_by(const sim::Machine& machine, const balancer::Stats& stats) {
@@ -95,6 +58,41 @@ std::string held_by(sim::Machine& machine, replica::ReplicaHost& host) {
     return fmt::format("{} counts {} bytes of bodies as being read", machine.name(), bytes);
 }
 
+}  // namespace
+
+std::string bodies_kept(sim::Cluster& cluster, const std::vector<sim::Machine*>& storage) {
+    for (const sim::Machine* machine : storage) {
+        for (const std::string& path : machine->disk().platter().paths()) {
+            if (sim::file_class(path) != "bodies" || is_of_cancelled_copy(cluster, *machine, path)) continue;
+            if (machine->disk().platter().find(path)->lost()) continue;
+            return fmt::format("{} still has {} ({} bytes), though the queues are empty", machine->name(), path,
+                               machine->disk().platter().find(path)->size());
+        }
+    }
+    return {};
+}
+
+std::string bodies_missing(sim::Cluster& cluster, const std::vector<sim::Machine*>& machines) {
+    std::vector<replica::ReplicaHost*> hosts;
+    for (const sim::Machine* machine : machines) {
+        replica::ReplicaHost* host = cluster.host_on(*machine);
+        if (host != nullptr && host->node_storage() != nullptr) hosts.push_back(host);
+    }
+    for (replica::ReplicaHost* host : hosts) {
+        if (host->node_storage()->space() == storage::SpaceState::hard) continue;
+        for (const auto& [group, replica] : host->groups()) {
+            for (const BodyRef& body : host->node_storage()->missing_bodies(group)) {
+                for (replica::ReplicaHost* other : hosts) {
+                    if (other == host || !other->node_storage()->stores_body(group, body)) continue;
+                    return fmt::format("s{} group {} lacks a body of the entry {}, which s{} stores",
+                                       host->self().value, group.value, body.index.value, other->self().value);
+                }
+            }
+        }
+    }
+    return {};
+}
+
 std::string held_for_clients(sim::Cluster& cluster, const std::vector<sim::Machine*>& machines) {
     for (sim::Machine* machine : machines) {
         node::Node* node = cluster.node_on(*machine);
@@ -115,43 +113,6 @@ std::string deletions_left(sim::Cluster& cluster, const std::vector<sim::Machine
         if (count > 0) return fmt::format("the catalogue of {} has {} queues half deleted", machine->name(), count);
     }
     return {};
-}
-
-// Calls `what`, which describes what is left, until nothing is. Returns its last answer, or an empty one if the run
-// is over.
-template <typename What>
-std::string left_after(TestBed& bed, Duration within, What what) {
-    std::string left = what();
-    const sim::SimTime limit = bed.now() + within;
-    while (!left.empty() && bed.now() < limit && bed.clock().time_left()) {
-        bed.clock().run_for(Duration::milliseconds(200));
-        left = what();
-    }
-    return left.empty() || bed.clock().time_left() ? left : std::string();
-}
-
-}  // namespace
-
-void check_repaired(TestBed& bed, const std::vector<sim::Machine*>& storage) {
-    const std::string missing =
-        left_after(bed, repaired_within, [&] { return bodies_missing(bed.cluster(), storage); });
-    if (!missing.empty()) bed.found("L18", "long after the heal " + missing);
-}
-
-void check_bodies(TestBed& bed, const std::vector<sim::Machine*>& storage) {
-    const std::string kept = left_after(bed, bodies_go_within, [&] { return bodies_kept(bed.cluster(), storage); });
-    if (!kept.empty()) bed.found("L7", "the queues are empty: " + kept);
-}
-
-void check_deletions(TestBed& bed, const std::vector<sim::Machine*>& storage) {
-    const std::string left = left_after(bed, give_back_within, [&] { return deletions_left(bed.cluster(), storage); });
-    if (!left.empty()) bed.found("L8", "no client asks for anything: " + left);
-}
-
-void check_given_back(TestBed& bed, const std::vector<sim::Machine*>& machines) {
-    const std::string held =
-        left_after(bed, give_back_within, [&] { return held_for_clients(bed.cluster(), machines); });
-    if (!held.empty()) bed.found("L8", "no client asks for anything: " + held);
 }
 
 }  // namespace quern::harness

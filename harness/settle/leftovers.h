@@ -1,22 +1,20 @@
-// Looks for what is left undone, or is still held, when the faults are over and no client asks for anything.
+// Looks for what is left undone, or is still held, when the faults are over and no client asks for anything. Each
+// function describes the first such thing on these machines, or returns an empty text.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "harness/testbed/test_bed.h"
 
 namespace quern::harness {
 
-// L18: checks that none of these machines lacks a body for longer than a minute that another of them stores.
-void check_repaired(TestBed& bed, const std::vector<sim::Machine*>& storage);
-
-// L7: checks that none of these machines keeps a file of bodies for longer than ten seconds.
-void check_bodies(TestBed& bed, const std::vector<sim::Machine*>& storage);
-
-// L8: checks that deletions of queues which their balancers have left are finished within a minute.
-void check_deletions(TestBed& bed, const std::vector<sim::Machine*>& storage);
-
-// L8: checks that none of them keeps a place, a request or memory for clients for longer than a minute.
-void check_given_back(TestBed& bed, const std::vector<sim::Machine*>& machines);
+// A body that one of them lacks and another stores.
+std::string bodies_missing(sim::Cluster& cluster, const std::vector<sim::Machine*>& machines);
+std::string bodies_kept(sim::Cluster& cluster, const std::vector<sim::Machine*>& storage);
+// Deletions of queues that their balancers have left unfinished.
+std::string deletions_left(sim::Cluster& cluster, const std::vector<sim::Machine*>& storage);
+// Long polls, requests or memory.
+std::string held_for_clients(sim::Cluster& cluster, const std::vector<sim::Machine*>& machines);
 
 }  // namespace quern::harness

@@ -128,42 +128,38 @@ void check_links(TestBed& bed, const sim::Machine& machine, const std::vector<si
 
 }  // namespace
 
-void check_rest(TestBed& bed, const std::vector<sim::Machine*>& machines, bool leaders_may_move) {
+void check_rest(TestBed& bed, Supervisor& supervisor, const std::vector<sim::Machine*>& machines,
+                bool leaders_may_move) {
     // A link is given up after three pings without an answer, so a shorter rest would not show that this goes on.
     const Duration length = std::max(Duration::seconds(2), bed.cluster().shape().ping_interval * 4);
-    sim::SimTime limit = bed.now() + rest_within;
-    uint64_t least_bytes = queue_memory_bytes(bed, machines);
-    std::map<std::string, int64_t> now = work_done(bed, machines, !leaders_may_move);
-    while (bed.clock().time_left()) {
-        bed.clock().run_for(length);
-        const auto before = std::exchange(now, work_done(bed, machines, !leaders_may_move));
-        const auto grown =
-            std::ranges::find_if(now, [&](const auto& one) { return one.second > before.at(one.first); });
-        if (grown == now.end()) return;
-        // Expired deduplication ids are freed by one log entry every ten seconds, for minutes after the last send. The
-        // writes of the last such entry may fall into the next period.
-        if (const uint64_t bytes = queue_memory_bytes(bed, machines); bytes < least_bytes) {
-            least_bytes = bytes;
-            limit = std::max(limit, bed.now() + length * 2);
+    const auto busy = [&]() -> std::string {
+        const auto before = work_done(bed, machines, !leaders_may_move);
+        supervisor.wait(length);
+        for (const auto& [what, count] : work_done(bed, machines, !leaders_may_move)) {
+            if (count > before.at(what)) return what + ", though no client asks for anything";
         }
-        if (bed.now() < limit) continue;
-        return bed.found("L20", "no client asks for anything, but there is no rest: " + grown->first);
+        return {};
+    };
+    // Expired deduplication ids are freed by one log entry every ten seconds, for minutes after the last send.
+    for (uint64_t bytes = UINT64_MAX; queue_memory_bytes(bed, machines) < bytes;) {
+        bytes = queue_memory_bytes(bed, machines);
+        if (supervisor.poll([&] { return busy().empty(); }, rest_within / 2, {})) return;
     }
+    supervisor.eventually("L20", busy, rest_within / 2, {});
 }
 
 // Pings and watches come and go. So each kind of work has to be gone once, not all at the same time.
-void check_work_ends(TestBed& bed, const std::vector<sim::Machine*>& machines) {
-    const sim::SimTime limit = bed.now() + rest_within;
+void check_work_ends(TestBed& bed, Supervisor& supervisor, const std::vector<sim::Machine*>& machines) {
     auto left = open_work(bed, machines);
-    while (!left.empty() && bed.now() < limit && bed.clock().time_left()) {
-        bed.clock().run_for(Duration::milliseconds(37));  // no period of a node is a multiple of this
+    const auto unfinished = [&]() -> std::string {
         const auto now = open_work(bed, machines);
         std::erase_if(left, [&now](const auto& work) { return !now.contains(work.first); });
-    }
-    if (left.empty() || !bed.clock().time_left()) return;
-    const auto& [machine, what] = left.begin()->first;
-    bed.found("L24", fmt::format("no client asks for anything, but {} never gets rid of its {} ({})", machine, what,
-                                 left.begin()->second));
+        if (left.empty()) return {};
+        const auto& [machine, what] = left.begin()->first;
+        return fmt::format("{} never gets rid of its {} ({})", machine, what, left.begin()->second);
+    };
+    constexpr Duration every = Duration::milliseconds(37);  // no period of a node is a multiple of this
+    supervisor.eventually("L24", unfinished, rest_within, every);
 }
 
 void check_reach(TestBed& bed, client::Client& client, const std::vector<sim::Machine*>& machines) {

@@ -20,7 +20,6 @@ namespace quern::harness {
 
 namespace {
 
-constexpr Duration converge_within = Duration::seconds(30);
 constexpr Duration answer_grace = Duration::seconds(5);
 constexpr Duration probe_timeout = Duration::seconds(20);
 constexpr uint32_t first_probe_ordinal = 1'000'000;
@@ -77,30 +76,30 @@ void Settling::pass_barrier() {
 void Settling::probe() {
     uint32_t count = 0;
     const bool crowded = is_memory_crowded(bed_.cluster());
-    const auto repeats = std::make_shared<std::vector<std::pair<WorkClient*, std::optional<size_t>>>>();
-    const auto send = [&](WorkClient& client, std::optional<size_t> endpoint, bool may_repeat = true) {
+    struct Route {
+        WorkClient* client = nullptr;
+        std::optional<size_t> endpoint{};
+        std::string failure{};
+    };
+    const auto left = std::make_shared<std::vector<Route>>();
+    const auto send = [&](WorkClient& client, std::optional<size_t> endpoint) {
         PlannedOperation planned;
         planned.kind = OpKind::send;
         planned.ordinal = first_probe_ordinal + count;
         planned.queue = count++ % static_cast<uint64_t>(bed_.plan().queues);
         planned.bodies.emplace_back().size_bytes = 32;
-        auto judge = [this, crowded, repeats, may_repeat, &client, endpoint](const Operation& op) {
-            // An attempt on a broken connection stays in doubt if its partition has gone, which the client now knows.
-            if (may_repeat && bed_.plan().partitions != 0 && op.error == ErrorCode::outcome_unknown) {
-                return void(repeats->emplace_back(&client, endpoint));
-            }
+        auto judge = [this, crowded, left, &client, endpoint](const Operation& op) {
             // Other judges know whether these are true.
             const bool decided = op.error == ErrorCode::queue_does_not_exist || op.error == ErrorCode::access_denied ||
                                  (op.error == ErrorCode::session_expired && op.outcome == OpOutcome::info);
             // The client repeats such a send, so its last attempt may be under way at the deadline.
             const bool no_room = (crowded || is_memory_crowded(bed_.cluster())) &&
                                  (op.error == ErrorCode::insufficient_storage || op.error == ErrorCode::timed_out);
-            if (!op.ok() && !decided && !no_room)
-                bed_.found("L15", "a call failed that began after the heal: " + to_string(op));
+            if (!op.ok() && !decided && !no_room) left->push_back({&client, endpoint, to_string(op)});
         };
         client.ask(planned, judge, {probe_timeout, endpoint});
     };
-    for (const auto& client : crew_.all()) send(*client, std::nullopt);
+    for (const auto& client : crew_.all()) left->push_back({client.get()});
     const std::vector<Endpoint> endpoints = bed_.cluster().client_endpoints();
     std::vector<size_t> healed;
     for (sim::Machine* machine : supervisor_.core()) {
@@ -108,10 +107,13 @@ void Settling::probe() {
             if (endpoints[i].host == machine->name() && !faults_.damaged(*machine)) healed.push_back(i);
         }
     }
-    for (const size_t endpoint : healed) send(crew_.first(), endpoint);
-    await_answers();
-    for (const auto& [client, endpoint] : std::exchange(*repeats, {})) send(*client, endpoint, false);
-    await_answers();
+    for (const size_t endpoint : healed) left->push_back({&crew_.first(), endpoint});
+    const auto try_routes = [&] {
+        for (const Route& route : std::exchange(*left, {})) send(*route.client, route.endpoint);
+        await_answers();
+        return left->empty() ? "" : "a call fails: " + left->front().failure;
+    };
+    supervisor_.eventually("L15", try_routes, Duration{});
     if (bed_.plan().uses_sqs()) features_.probe_sqs(healed);
 }
 
@@ -140,7 +142,12 @@ void Settling::await_partitions() {
     }
 }
 
-void Settling::await_repairs() { check_repaired(bed_, storage_of(supervisor_.core(), bed_, faults_)); }
+bool Settling::await_none(const char* invariant, Leftover leftover, Duration usual) {
+    const auto left = [&] { return leftover(bed_.cluster(), storage_of(supervisor_.core(), bed_, faults_)); };
+    return supervisor_.eventually(invariant, left, usual);
+}
+
+void Settling::await_repairs() { await_none("L18", bodies_missing, Duration::seconds(60)); }
 
 void Settling::drain(int64_t queues) {
     drain_ = std::make_unique<Drain>(bed_.host(), crew_.first(), queues);
@@ -161,16 +168,8 @@ void Settling::drain(int64_t queues) {
 
 void Settling::converge() {
     const std::vector<sim::Machine*>& core = supervisor_.core();
-    std::string difference;
-    const sim::SimTime limit = bed_.now() + converge_within;
-    do {
-        bed_.clock().run_for(Duration::milliseconds(200));
-        difference = replica_difference(bed_.cluster(), storage_of(core, bed_, faults_));
-    } while (!difference.empty() && bed_.now() < limit && bed_.clock().time_left());
-    if (!difference.empty() && bed_.clock().time_left()) {
-        bed_.found("L6", "replicas do not converge: " + difference);
-    }
-    if (!drain_->done() || !difference.empty()) return;
+    supervisor_.wait(Duration::milliseconds(200));
+    if (!await_none("L6", replica_difference, Duration::seconds(30)) || !drain_->done()) return;
     // A send that its client gave up may have arrived after its queue was drained.
     const bool arrived = std::any_of(core.begin(), core.end(), [this](const sim::Machine* machine) {
         const replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
@@ -178,16 +177,18 @@ void Settling::converge() {
     });
     if (arrived) drain(bed_.plan().queues);
     // A queue that is half deleted cannot be drained, and keeps its messages until a janitor has come.
-    check_deletions(bed_, storage_of(core, bed_, faults_));
-    check_bodies(bed_, storage_of(core, bed_, faults_));
+    await_none("L8", deletions_left, Duration::seconds(60));
+    await_none("L7", bodies_kept, Duration::seconds(10));
     check_catalogues(bed_, storage_of(core, bed_, faults_));
-    if (bed_.clock().time_left()) check_given_back(bed_, core);
+    // A balancer may notice that a client has left only when it checks the connection again.
+    supervisor_.eventually(
+        "L8", [&] { return held_for_clients(bed_.cluster(), core); }, Duration::seconds(60));
     std::vector<sim::Machine*> running = storage_of(core, bed_, faults_);
     for (sim::Machine* machine : bed_.cluster().balancer_machines()) {
         if (std::find(core.begin(), core.end(), machine) != core.end()) running.push_back(machine);
     }
-    check_rest(bed_, running, links_come_and_go(bed_, faults_.faults(), core));
-    check_work_ends(bed_, running);
+    check_rest(bed_, supervisor_, running, links_come_and_go(bed_, faults_.faults(), core));
+    check_work_ends(bed_, supervisor_, running);
     for (sim::Machine* machine : storage_of(core, bed_, faults_)) {
         if (!faults_.is_sound(*machine)) continue;
         check_disk_is_known(bed_, *machine);

@@ -43,6 +43,10 @@ public:
     void pass_barrier();
 
 private:
+    using Leftover = std::string (*)(sim::Cluster&, const std::vector<sim::Machine*>&);
+    // Waits until `leftover` finds nothing on the core's storage nodes.
+    bool await_none(const char* invariant, Leftover leftover, Duration usual);
+
     TestBed& bed_;
     const FaultInjector& faults_;
     Supervisor& supervisor_;

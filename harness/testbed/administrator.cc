@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "harness/checkers/check_reasons.h"
 #include "harness/testbed/awaited_call.h"
 
 namespace quern::harness {
@@ -20,7 +21,8 @@ wire::Request change_of_grant(const std::string& user, const std::string& prefix
 }  // namespace
 
 std::optional<wire::Response> Administrator::ask(const wire::Request& request, std::initializer_list<ErrorCode> done) {
-    const sim::SimTime end = bed_.now() + done_within;
+    const sim::SimTime start = bed_.now();
+    sim::SimTime end = start + done_within;
     while (bed_.now() < end && bed_.clock().time_left()) {
         AwaitedCall call(crew_.first().library(), request, {done_within});
         bed_.clock().run_until([&call] { return call.answer().has_value(); }, end - bed_.now());
@@ -29,6 +31,9 @@ std::optional<wire::Response> Administrator::ask(const wire::Request& request, s
             return std::move(call.answer());
         }
         supervisor_.run_until([] { return false; }, Duration::milliseconds(100));
+        if (bed_.now() < end || !comes_of_faults(code) || supervisor_.core().empty()) continue;
+        bed_.late("L15", "a call of the administrator fails: " + std::string(error_name(code)));
+        end = start + liveness_bound;
     }
     return std::nullopt;
 }

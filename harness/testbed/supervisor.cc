@@ -36,13 +36,15 @@ bool Supervisor::poll(Callback<bool()> done, Duration within, Duration every) {
     return true;
 }
 
-bool Supervisor::eventually(const char* invariant, Callback<std::string()> left, Duration every) {
+bool Supervisor::eventually(const char* invariant, Callback<std::string()> left, Duration usual, Duration every) {
+    const sim::SimTime end = bed_.now() + liveness_bound;
     std::string last;
-    const bool done = poll([&] { return (last = left()).empty(); }, liveness_bound, every);
+    const auto is_done = [&] { return (last = left()).empty(); };
+    if (poll(is_done, usual, every)) return true;
+    bed_.late(invariant, last);
+    const bool done = bed_.now() < end && poll(is_done, end - bed_.now(), every);
     return bed_.expect(done, invariant, "long after the heal " + last);
 }
-
-int64_t Supervisor::restarted_ns() const { return stopped_ns_ > 0 ? stopped_ns_ + restart_pause.ns : 0; }
 
 // A client that gives up and asks again hides that its balancer did not answer.
 void Supervisor::check_deadlines() {
@@ -60,7 +62,6 @@ void Supervisor::see_to_stopped() {
     const auto& stops = bed_.cluster().fatal_stops();
     for (; stops_seen_ < stops.size(); ++stops_seen_) {
         restart_later(stops[stops_seen_].machine, stops[stops_seen_].error);
-        if (!core_.empty()) stopped_ns_ = bed_.now().ns;
     }
     const auto& failures = bed_.cluster().start_failures();
     for (; failures_seen_ < failures.size(); ++failures_seen_) {

@@ -32,7 +32,9 @@ public:
     bool await(Callback<bool()> done, Duration within = liveness_bound);
     bool poll(Callback<bool()> done, Duration within = liveness_bound, Duration every = Duration::milliseconds(200));
     // Reports a violation unless `left`, which describes what has not happened yet, is empty within the liveness bound.
-    bool eventually(const char* invariant, Callback<std::string()> left, Duration every = Duration::milliseconds(200));
+    // Beyond the `usual` time the recovery is late.
+    bool eventually(const char* invariant, Callback<std::string()> left, Duration usual = liveness_bound,
+                    Duration every = Duration::milliseconds(200));
     // Has `look` called at the end of each run_until(), and so every 100 ms of a wait(). An empty one ends that.
     void after_each_run(Callback<void()> look) { after_each_run_ = std::move(look); }
 
@@ -40,8 +42,6 @@ public:
     void keep_up(std::vector<sim::Machine*> core) { core_ = std::move(core); }
     // Returns the core; empty before keep_up().
     const std::vector<sim::Machine*>& core() const { return core_; }
-    // Returns when the last node that stopped by itself since keep_up() was restarted; 0 if none has stopped.
-    int64_t restarted_ns() const;
 
 private:
     void see_to_stopped();
@@ -55,7 +55,6 @@ private:
     Callback<void()> after_each_run_;
     size_t stops_seen_ = 0;
     size_t failures_seen_ = 0;
-    int64_t stopped_ns_ = 0;  // when a node last stopped by itself after the faults were over
 };
 
 }  // namespace quern::harness

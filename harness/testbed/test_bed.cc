@@ -118,6 +118,12 @@ void TestBed::found(const char* invariant, std::string text) {
     verdict_.add(invariant, std::move(text), world_.now().ns);
 }
 
+void TestBed::late(const char* invariant, const std::string& text) {
+    if (!clock_.time_left()) return;
+    ++tallies_["recoveries.late"];
+    tell("late", fmt::format("{} {}", invariant, text));
+}
+
 bool TestBed::expect(bool holds, const char* invariant, std::string otherwise) {
     if (!holds && clock_.time_left()) found(invariant, std::move(otherwise));
     return holds;

@@ -42,6 +42,8 @@ public:
     void found(const char* invariant, std::string text);
     // Returns `holds`. If that is false it is a violation, unless the run was stopped first.
     bool expect(bool holds, const char* invariant, std::string otherwise);
+    // Notes that a recovery takes unusually long. That fails no seed, but a campaign bounds its rate.
+    void late(const char* invariant, const std::string& text);
 
 private:
     const RunPlan& plan_;

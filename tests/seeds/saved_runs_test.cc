@@ -42,6 +42,7 @@ TEST_P(Seeds, that_once_failed_pass) {
             RunResult result = run(make_plan(seed, true));
             EXPECT_EQ(result.violation_count, 0u) << line << "\n" << words(result);
             EXPECT_EQ(result.tallies["calls.slow"], 0u) << line;
+            EXPECT_EQ(result.tallies["recoveries.late"], 0u) << line;
         }
     }
 }
@@ -70,6 +71,8 @@ TEST_P(Plans, that_once_failed_pass) {
         RunResult result = run(*plan);
         EXPECT_EQ(result.violation_count, 0u) << path << "\n" << words(result);
         EXPECT_EQ(result.tallies["calls.slow"], 0u) << path;
+        const bool expects_delay = text.str().find("\nreaches run late") != std::string::npos;
+        EXPECT_EQ(result.tallies.contains("recoveries.late"), expects_delay) << path;
     }
 }
 

@@ -34,7 +34,7 @@ struct Room {
         "system/replica/group/group_replica.h", "system/replica/host/membership/membership.h",   \
         "system/replica/host/peer_requests.h", "system/replica/host/registry/catalogue_calls.h", \
         "system/replica/host/registry/cluster_view.h", "system/replica/observer.h",              \
-        "system/replica/service/queue_service.h", "system/replica/transfer/copy_state.h"
+        "system/replica/service/queue_service.h"
 
 // Headers of the kernel, which no other room may include.
 constexpr std::string_view posix[] = {"unistd.h", "fcntl.h",  "signal.h", "pthread.h", "dirent.h", "poll.h",

@@ -274,9 +274,6 @@ const ConsumerBook& ReplicaHost::consumers() { return impl_->groups_.traffic().c
 bool ReplicaHost::is_connected() const { return impl_->links_.all_up(); }
 bool ReplicaHost::is_ready(NodeId peer) const { return impl_->links_.is_ready(peer); }
 const QueueService* ReplicaHost::data(GroupId group) const { return impl_->groups_.data(group); }
-CopyState ReplicaHost::copy_state(GroupId group, NodeId peer) const {
-    return impl_->snapshots_.copy_state(group, peer);
-}
 const storage::NodeStorage* ReplicaHost::node_storage() const { return impl_->storage_.get(); }
 
 void ReplicaHost::ask_status(NodeId node, Callback<void(Result<wire::QueryReply>)> done) {

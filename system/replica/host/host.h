@@ -51,7 +51,6 @@ namespace quern::replica {
 class CatalogueCalls;
 class ClusterView;
 class ConsumerBook;
-struct CopyState;
 class GroupReplica;
 struct HostOptions;
 class Membership;
@@ -107,7 +106,6 @@ public:
     // Asks a node, which may be this one, for the status of its groups. `done` runs from the loop.
     void ask_status(NodeId node, Callback<void(Result<wire::QueryReply>)> done);
     const QueueService* data(GroupId group) const;
-    CopyState copy_state(GroupId group, NodeId peer) const;
     const storage::NodeStorage* node_storage() const;
 
     // Holds only between turns of the loop.

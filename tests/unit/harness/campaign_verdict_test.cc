@@ -50,5 +50,24 @@ TEST(CampaignVerdict, one_stall_passes_but_slow_calls_in_many_seeds_fail) {
     EXPECT_TRUE(result.good());
 }
 
+TEST(CampaignVerdict, late_recoveries_fail_a_campaign_only_by_their_rate) {
+    CampaignResult result;
+    const auto add = [&result](int seeds, bool late) {
+        for (; seeds > 0; --seeds) {
+            SeedReport report;
+            report.result.seed = result.seeds + 1;
+            if (late) report.result.tallies = {{"recoveries.late", 9}};
+            add_report(result, report, {});
+        }
+    };
+    add(2, true);
+    EXPECT_TRUE(result.good());
+    EXPECT_NE(result.summary_text().find("late in seed 1"), std::string::npos);
+    add(1, true);
+    EXPECT_TRUE(result.has_failed());
+    add(200, false);
+    EXPECT_TRUE(result.good());
+}
+
 }  // namespace
 }  // namespace quern::harness

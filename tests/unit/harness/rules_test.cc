@@ -1,9 +1,7 @@
 // Tests each rule with hand-written records: one that keeps it and one that breaks it.
 #include <gtest/gtest.h>
 
-#include "harness/invariants/first_elections.h"
 #include "harness/invariants/liveness_rules.h"
-#include "harness/invariants/needed_copies.h"
 #include "harness/invariants/raft_rules.h"
 
 namespace quern::harness {
@@ -234,50 +232,16 @@ TEST(RaftRules, a_snapshot_is_the_state_at_its_index) {
     EXPECT_EQ(t.broken, (std::vector<std::string>{"R14", "R14", "R14"}));
 }
 
-TEST(NeededCopies, only_a_copy_that_gets_further_than_any_before_it_excuses_its_group) {
-    NeededCopies copies;
-    copies.see(GroupId(1), NodeId(3), 0, 10);
-    EXPECT_FALSE(copies.advanced_since(GroupId(1), 0));
-    copies.see(GroupId(1), NodeId(3), 5, 20);
-    for (const uint64_t bodies : {5, 0, 4, 5}) copies.see(GroupId(1), NodeId(3), bodies, 30);
-    EXPECT_TRUE(copies.advanced_since(GroupId(1), 20));
-    EXPECT_FALSE(copies.advanced_since(GroupId(1), 21));
-    EXPECT_FALSE(copies.advanced_since(GroupId(2), 0));
-}
-
-TEST(LivenessRules, a_new_group_has_ten_timeouts_for_its_first_leader) {
-    const auto passes = [](int64_t last_unled_ns, int64_t earliest_ns) {
-        FirstElections elections;
-        EXPECT_TRUE(elections.see(GroupId(3), false, 50'000));
-        EXPECT_TRUE(elections.see(GroupId(3), false, last_unled_ns));
-        EXPECT_TRUE(elections.see(GroupId(3), true, 90'000));
-        Verdict verdict;
-        elections.judge(earliest_ns, 500, 200, verdict);
-        return !verdict.names("L1");
-    };
-    EXPECT_TRUE(passes(55'200, 1'000));
-    EXPECT_FALSE(passes(55'201, 1'000));
-    EXPECT_TRUE(passes(65'000, 60'000));
-    EXPECT_FALSE(passes(65'001, 60'000));
-}
-
-TEST(LivenessRules, a_new_group_must_keep_its_first_leader) {
-    FirstElections elections;
-    EXPECT_TRUE(elections.see(GroupId(3), true, 1));
-    EXPECT_FALSE(elections.see(GroupId(3), false, 2));
-    EXPECT_TRUE(elections.see(GroupId(4), false, 2));
-}
-
 TEST(LivenessRules, each_rule_passes_and_fails) {
     Verdict good;
-    liveness_rules::leader(1'000, 6'200, 500, 200, good);
+    liveness_rules::sends_go_on(500, 500, 0, good);
     liveness_rules::converged({{"s1", 5, 7}, {"s2", 5, 7}}, 0, good);
     liveness_rules::disk({"s1", 400, 100, 100}, 0, good);
     liveness_rules::memory("s1", 1'000, 1'250, 0, good);
     liveness_rules::resumed(10, 20, 10, good);
     EXPECT_TRUE(good.good());
     Verdict bad;
-    liveness_rules::leader(1'000, 6'201, 500, 200, bad);
+    liveness_rules::sends_go_on(501, 500, 0, bad);
     liveness_rules::converged({{"s1", 5, 7}, {"s2", 5, 8}}, 0, bad);
     liveness_rules::disk({"s1", 401, 100, 100}, 0, bad);
     liveness_rules::memory("s1", 1'000, 1'251, 0, bad);
