@@ -17,6 +17,10 @@ namespace {
 
 constexpr Duration silent_login_time = Duration::seconds(1);
 
+std::string no_response_to(const char* step, const Endpoint& server) {
+    return fmt::format("{} did not respond to the {}", server.to_string(), step);
+}
+
 // What a server says before it has proved itself ends up in logs and on terminals.
 Error from_a_stranger(Error error) {
     error.detail = printable(error.detail, 500);
@@ -96,15 +100,17 @@ void Link::await_resolution() {
 // A client that waits for a response to its login sends nothing, so no reset tells it that the server has restarted.
 // One that has been connected before tries again soon. If the server is only slow, that attempt has the whole timeout.
 void Link::await_step(const char* step) {
-    const auto ended_at = [this](const char* name) { return last_error_.detail.find(name) != std::string::npos; };
-    const bool may_be_slow = up_since_ == Instant{} || last_error_.code == ErrorCode::unavailable ||
-                             (last_error_.code == ErrorCode::timed_out && (ended_at(step) || ended_at("proof")));
+    const auto ended_at = [this](const char* name) {
+        return last_error_.detail.starts_with(no_response_to(name, options_.endpoint));
+    };
+    const bool may_be_slow =
+        up_since_ == Instant{} || last_error_.code == ErrorCode::unavailable || ended_at(step) || ended_at("proof");
     Duration timeout = options_.handshake_timeout;
     if (options_.port == wire::Port::client && state_ != State::dialing && !may_be_slow)
         timeout = std::min(timeout, silent_login_time + greeting_took_ * 4);
     timer_.start(env_.clock.now() + timeout, [this, step, timeout] {
-        drop(Error(ErrorCode::timed_out, fmt::format("{} did not respond to the {} within {} ms",
-                                                     options_.endpoint.to_string(), step, timeout.to_milliseconds())),
+        drop(Error(ErrorCode::timed_out,
+                   fmt::format("{} within {} ms", no_response_to(step, options_.endpoint), timeout.to_milliseconds())),
              false);
     });
 }
