@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "harness/audit/run_options.h"
+#include "harness/audit/turn_steps.h"
 #include "harness/history/verdict.h"
 #include "sim/world/world.h"
 
@@ -64,7 +65,12 @@ bool RunClock::run_until(Predicate done, Duration within) {
     const bool watched = !options_.stop_at.empty() || !options_.until_word.empty() ||
                          options_.until_event != UINT64_MAX || !options_.instants_ns.empty();
     running_scheduler = &world_.scheduler();
-    const bool met = world_.run_until([&] { return done() || (watched ? stopped() : hangs()); }, most);
+    const auto ends = [&] {
+        const bool is_done = done();
+        turn_steps = 0;  // what the harness computes between events is no turn of a node
+        return is_done || (watched ? stopped() : hangs());
+    };
+    const bool met = world_.run_until(ends, most);
     running_scheduler = nullptr;
     return met && !stopped();
 }
