@@ -72,7 +72,7 @@ void BackupPoints::on_command(const AppliedCommand& applied) {
     if (model != nullptr && applied.index < model->index()) return;
     std::set<ClusterTime>& ahead = ahead_[applied.group];
     for (; !ahead.empty() && *ahead.begin() < applied.time; ahead.erase(ahead.begin()))
-        points_[*ahead.begin()].groups[applied.group] = {applied.time, model->stored_queues()};
+        points_[*ahead.begin()].groups[applied.group] = {applied.time, *ahead.begin(), model->stored_queues()};
     const auto* hold = std::get_if<queue::HoldCut>(&applied.command.operation);
     if (hold != nullptr && hold->step == queue::HoldCut::Step::begin && hold->at >= applied.time) {
         ahead.insert(points_.try_emplace(hold->at).first->first);
@@ -115,8 +115,24 @@ MessageSeq BackupPoints::arrived(const backup::Contents& contents, QueueId sourc
 }
 
 Result<void> BackupPoints::check(const backup::Contents& contents, bool fault_free) {
+    return compare(contents, points_[contents.manifest().cut], fault_free);
+}
+
+Result<void> BackupPoints::check_present(const backup::Contents& contents, const metadata::Catalogue& catalogue) {
+    Point present{catalogue.index(),
+                  true,
+                  copies_of(catalogue.queues_after({}, SIZE_MAX)),
+                  copies_of(catalogue.list_users("", SIZE_MAX)),
+                  {}};
+    for (const GroupId group : bed_.cluster().groups()) {
+        const GroupJudge* model = bed_.auditor().judge(group);
+        present.groups[group] = model == nullptr ? Group{} : Group{{}, model->time(), model->stored_queues()};
+    }
+    return compare(contents, present, false);
+}
+
+Result<void> BackupPoints::compare(const backup::Contents& contents, Point& point, bool fault_free) {
     const ClusterTime cut = contents.manifest().cut;
-    Point& point = points_[cut];
     const auto queues = copies_of(contents.catalogue().queues_after({}, SIZE_MAX));
     if (point.is_final &&
         (queues != point.queues || copies_of(contents.catalogue().list_users("", SIZE_MAX)) != point.users))
@@ -135,7 +151,7 @@ Result<void> BackupPoints::check(const backup::Contents& contents, bool fault_fr
         const ReferenceQueue& queue = group->second.queues[record.id];
         const MessageSeq through = arrived(contents, record.id, queue.batches);
         for (const auto& [seq, message] : queue.live()) {
-            if (!queue.has_expired(message, cut.ms) && !(seq <= through && queue.batch.contains(seq)))
+            if (!queue.has_expired(message, group->second.as_of.ms) && !(seq <= through && queue.batch.contains(seq)))
                 expected[{record.id, seq}] = facts_of(message);
         }
         bed_.tallies()["backups.messages_gone"] += queue.counters().sent - queue.counters().live();

@@ -16,10 +16,13 @@ public:
     std::vector<ClusterTime> announced() const;
     // Returns the first difference as an error. Without faults, groups must also have paused after the backup point.
     Result<void> check(const backup::Contents& contents, bool fault_free);
+    // The same for a salvage, which must have the state of this instant.
+    Result<void> check_present(const backup::Contents& contents, const metadata::Catalogue& catalogue);
 
 private:
     struct Group {
         ClusterTime next_entry;
+        ClusterTime as_of;  // messages that had expired by then are left out
         std::map<QueueId, ReferenceQueue> queues;
     };
     struct Point {
@@ -36,6 +39,7 @@ private:
         ClusterTime admitted = ClusterTime::never();
         ClusterTime ended = ClusterTime::never();
     };
+    Result<void> compare(const backup::Contents& contents, Point& point, bool fault_free);
     void on_command(const AppliedCommand& applied);
     void on_catalogue(const metadata::Catalogue& catalogue);
     MessageSeq arrived(const backup::Contents& contents, QueueId source, uint64_t batch) const;

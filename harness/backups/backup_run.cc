@@ -4,8 +4,8 @@
 
 #include <set>
 
-#include "harness/audit/turn_steps.h"
 #include "harness/backups/aftercare.h"
+#include "harness/backups/salvage_check.h"
 #include "harness/model/group_judge.h"
 #include "harness/plan/concerns.h"
 #include "harness/testbed/client_numbers.h"
@@ -53,7 +53,6 @@ uint64_t BackupRun::live_bytes() const {
 }
 
 void BackupRun::wait(Callback<bool()> done, Duration within) {
-    turn_steps = 0;  // the operator's work is no turn of a node
     supervisor_.await(std::move(done), std::min(within, end_ - bed_.now()));
 }
 
@@ -220,6 +219,10 @@ void BackupRun::settle() {
 }
 
 void BackupRun::check(Stage stage) {
+    // Salvage replays logs with the usual limits.
+    const RunPlan& plan = bed_.plan();
+    if (stage == Stage::probed && has_usual_limits(plan) && plan.sessions_max == 0 && plan.attacks.empty())
+        check_salvage(bed_, faults_, supervisor_, points_);
     if (stage == Stage::probed) settle();
     if (stage == Stage::finished && bed_.verdict().good() && bed_.clock().time_left()) restore();
 }

@@ -47,6 +47,7 @@ constexpr auto guarantees = std::to_array<Guarantee>({
     {"Q32", "Every parameter of a request takes effect as given."},
     {"Q33", "A queue reports the attributes, tags and permissions that were last set."},
     {"Q34", "A backup holds exactly the messages that were live at its backup point, and restores them."},
+    {"Q35", "Queues of one name in different regions are separate."},
     {"S1", "A queue never exceeds its size limit, and is full only at that limit."},
     {"S2", "A queue never exceeds its limit of leased messages."},
     {"R1", "A Raft group has at most one leader per term."},

@@ -39,6 +39,7 @@ public:
     bool is_early(const queue::Command& command) const;
 
     LogIndex index() const { return index_; }
+    ClusterTime time() const { return time_; }
     const std::map<QueueId, ReferenceQueue>& queues() const { return queues_; }
     // Returns copies of the open queues, and of those that a move has closed.
     std::map<QueueId, ReferenceQueue> stored_queues() const {

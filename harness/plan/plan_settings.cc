@@ -197,7 +197,7 @@ constexpr PlanSetting plan_settings[] = {
     {"barrier", &RunPlan::barrier, on_or_off, Topic::phases,
      "Once the cluster has settled, each client tries each balancer; then the speed of calls is checked again"},
     {"regions", &RunPlan::regions, on_or_off, Topic::cluster,
-     "The cluster has a region of its own. With accounts, some queues are in another"},
+     "The cluster has a region of its own. SQS clients and accounts also use others"},
     {"accounts", &RunPlan::accounts, on_or_off, Topic::scenarios,
      "More accounts have generated users, queues and policies, which short-lived clients use during the faults"},
     {"rising_level", &RunPlan::rising_level, on_or_off, Topic::scenarios,

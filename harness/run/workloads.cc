@@ -1,6 +1,5 @@
 #include "harness/run/workloads.h"
 
-#include "harness/audit/turn_steps.h"
 #include "harness/backups/backup_run.h"
 #include "harness/scenarios/accounts.h"
 #include "harness/scenarios/cluster_operator.h"
@@ -37,7 +36,6 @@ struct StateTrialRun final : Workload {
     bool prepare() override {
         constexpr size_t steps = 1500;
         run_state_trial(state_trial_seed(bed_.plan()), steps, bed_.verdict());
-        turn_steps = 0;  // no node has taken these
         return true;
     }
 };
@@ -69,6 +67,8 @@ std::vector<MakeWorkload> workloads_of(const RunPlan& plan) {
          remembers_calls && chosen(plan.allowed_sources, dead_letters && plan.seed % 4 == 1)},
         {make_workload<ScriptAt<Stage::transferred, try_policies>>,
          remembers_calls && chosen(plan.policies, plan.seed % 4 == 3)},
+        {make_workload<ScriptAt<Stage::transferred, try_regions>>,
+         remembers_calls && has_space && plan.regions != 0 && plan.uses_sqs()},
         {make_workload<QueueOperator>, plan.queue_moves > 0},
         {make_workload<HotQueue>, plan.hot_queue != 0},
         {make_workload<SubscriptionRun>, plan.subscriptions != 0},

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "harness/audit/turn_steps.h"
 #include "harness/checkers/check_reasons.h"
 #include "harness/scenarios/unusual_records.h"
+#include "harness/testbed/disturbance_log.h"
 #include "harness/testbed/footprint.h"
 #include "harness/testbed/judging.h"
 #include "system/metadata/validate.h"
@@ -136,7 +136,9 @@ void Accounts::visit() {
         const bool is_undecided = comes_of_faults(code) || error.outcome == Outcome::unknown ||
                                   code == ErrorCode::insufficient_storage || code == ErrorCode::protocol_error ||
                                   code == ErrorCode::stale_catalogue;
-        if (code != ErrorCode::ok && is_undecided && !undisturbed_before_drill(bed_.plan(), faults_.faults())) return;
+        if (code != ErrorCode::ok && is_undecided &&
+            (!undisturbed_before_drill(bed_.plan(), faults_.faults()) || bed_.disturbances().awaits_barrier()))
+            return;
         ++bed_.tallies()[fmt::format("accounts.{}", error_name(code))];
         if (code == expected) return;
         bed_.found("Q19", fmt::format("{} by {} on {} ends with {}, not {}; the policy is {}",
@@ -147,6 +149,29 @@ void Accounts::visit() {
     auto& visitor = visitors_.at(random_.below(visitors_.size()));
     visitor = std::make_unique<client::Client>(env_, native_options(key));
     visitor->call(request_by_name(name.in_full(), operation), std::move(judge));
+}
+
+// Faults may have kept every visit of a user from being decided.
+void Accounts::await_decisions() {
+    for (size_t who = 0; who < users_.size(); ++who) {
+        client::Client client(env_, native_options(users_[who].keys.back()));
+        const iam::Caller& caller = callers_[who];
+        for (const Queue& queue : queues_) {
+            const std::string name = queue.record.name.in_full();
+            ErrorCode code{};
+            const bool is_decided = supervisor_.eventually("L15", [&]() -> std::string {
+                code = call_native(client, request_by_name(name, wire::QueueStatusRequest{})).error.code;
+                if (code == ErrorCode::ok || code == ErrorCode::access_denied ||
+                    code == ErrorCode::queue_does_not_exist)
+                    return {};
+                return fmt::format("{} gets {} for {}", caller.name, error_name(code), name);
+            });
+            const bool is_allowed = iam::grants_allow(grants_, caller, iam::Action::get_attributes, queue.model) &&
+                                    iam::policy_allows(queue.policy, caller, iam::Action::get_attributes, queue.model);
+            expect(!is_decided || is_allowed == (code == ErrorCode::ok), "Q19",
+                   fmt::format("a status request by {} on {} ends with {}", caller.arn(), name, error_name(code)));
+        }
+    }
 }
 
 void Accounts::compare(const metadata::Catalogue& catalogue) {
@@ -180,13 +205,14 @@ void Accounts::count_trip(const std::string& trip, bool only_moved) {
 
 void Accounts::check(Stage stage) {
     if (stage == Stage::finished && bed_.tallies().contains("backups.restored")) count_trip("backup", false);
+    if (stage == Stage::finished && bed_.tallies().contains("salvages.complete")) count_trip("salvage", false);
     if (stage != Stage::serving || !bed_.clock().time_left()) return;
     visitors_ = {};
+    await_decisions();
     if (const metadata::Catalogue* newest = newest_catalogue(bed_.cluster())) {
         const auto restored =
             metadata::Catalogue::restore(newest->snapshot(1U << 20U), bed_.cluster().shape().tables.catalogue);
         if (expect(restored.has_value(), "R14", "a snapshot of the catalogue cannot be read")) compare(*restored);
-        turn_steps = 0;  // no node has taken these
         count_trip("snapshot", false);
     }
     count_trip("move", true);

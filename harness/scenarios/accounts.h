@@ -36,6 +36,7 @@ private:
     bool add_user(const std::string& name, const std::string& account);
     bool add_queue(client::Client& owner, const std::string& name);
     void visit();
+    void await_decisions();
     void compare(const metadata::Catalogue& catalogue);
     void count_trip(const std::string& trip, bool only_moved);
 

@@ -17,6 +17,9 @@ void try_allowed_sources(const Script& script);
 // says so (Q19), a refusal must change nothing (Q13), and a late retry must not change a permission again (Q10).
 void try_policies(const Script& script);
 
+// SQS clients of three regions make random calls on one queue name. Each must see only its region's queue (Q35).
+void try_regions(const Script& script);
+
 // Creates a queue with a minimum of partitions, which must appear in different groups (L34). While one of those groups
 // has no leader, sends and receives must go on. Afterwards that partition must get sends again (L35), and each message
 // must be stored once (Q27).

@@ -313,7 +313,8 @@ const std::vector<Room>& run_layers() {
             layer.folder = folder;
             if (layer.folder == "harness/scenarios")
                 layer.folders.emplace_back("system/sqs");  // to set policies natively
-            if (layer.folder == "harness/backups") layer.folders.emplace_back("system/backup");
+            if (layer.folder == "harness/backups")
+                layer.folders.insert(layer.folders.end(), {"system/backup", "system/disk"});
             layers.push_back(layer);
             layer.folders.emplace_back(folder);
         }

@@ -25,7 +25,8 @@ Session::Session(Env& its_env, SqsOptions its_options)
       gateway(bounded(mix64(options.seed), options.endpoints.size())) {}
 
 std::string Session::queue_url(std::string_view queue) const {
-    return fmt::format("{}/{}/{}", options.route.origin(), account_id, queue);
+    return fmt::format("{}/{}{}/{}", options.route.origin(), options.is_home_region ? "" : region + ".", account_id,
+                       queue);
 }
 
 std::string Session::arn_of(std::string_view queue) const {

@@ -38,7 +38,8 @@ struct SqsOptions {
     bool identifies_all_calls = true;
     bool encrypted_disks = false;  // the cluster declares them
     std::string region{};          // empty: any, since the cluster has none
-    bool forks = true;             // some calls share an invocation ID, which needs evidence_level
+    bool is_home_region = true;
+    bool forks = true;  // some calls share an invocation ID, which needs evidence_level
     SqsRoute route{};
     // Other accounts use the queues under any policy, so SenderId and Policy cannot be checked here.
     bool shares_queues = false;

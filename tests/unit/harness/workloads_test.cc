@@ -17,9 +17,16 @@ std::map<std::string, uint64_t> tallies_with(const std::string& lines) {
 
 TEST(Workloads, other_accounts_are_served_and_refused_and_their_records_travel) {
     auto tallies = tallies_with("accounts on\nregions on\nbackups on\nqueue_moves 1\n");
-    for (const char* name : {"accounts.ok", "accounts.access_denied", "accounts.unauthenticated",
-                             "unusual.snapshot.keys", "unusual.move.owner", "unusual.backup.grants"})
+    for (const char* name :
+         {"accounts.ok", "accounts.access_denied", "accounts.unauthenticated", "unusual.snapshot.keys",
+          "unusual.move.owner", "unusual.backup.grants", "unusual.salvage.share"})
         EXPECT_GT(tallies[name], 0U) << name;
+}
+
+TEST(Workloads, sqs_clients_use_one_name_in_several_regions) {
+    auto tallies = tallies_with("regions on\nsqs_json on\n");
+    EXPECT_GT(tallies["regions.present"], 0U);
+    EXPECT_GT(tallies["regions.absent"], 0U);
 }
 
 TEST(Workloads, disks_fill_and_the_level_rises_during_the_faults) {
