@@ -132,9 +132,8 @@ std::vector<std::string> CampaignResult::missing_sqs_actions() const {
     return missing;
 }
 
-// The rate is that of generated plans (docs/testing/faults.md). The rest leaves room for chance in a short campaign.
+// See docs/testing/faults.md for the rates. The constant parts leave room for chance in a short campaign.
 std::string CampaignResult::why_it_is_too_slow() const {
-    if (!plan_file.empty()) return {};
     if (const uint64_t late_max = 2 + seeds / 200; late_seeds.size() > late_max)
         return fmt::format("a recovery was late in {} seeds, and {} are allowed", late_seeds.size(), late_max);
     const uint64_t allowed = 25 + tally("calls.rated") / 1'000;
@@ -150,6 +149,11 @@ std::string CampaignResult::why_it_is_void() const {
         const auto has_hit = [state](const Coverage::Row& row) { return row[static_cast<size_t>(state)] > 0; };
         if (is_thorough && std::ranges::none_of(total.coverage.cells, has_hit))
             return fmt::format("no fault struck in the state {}", protocol_state_name(state));
+    }
+    // These checks skip a run that does not suit them.
+    for (const char* name : {"barriers", "bare_quorums.changing", "calls.rated", "levels.raised", "regions.present",
+                             "salvages.complete", "backups.restored", "scrub.repairs"}) {
+        if (is_thorough && tally(name) == 0) return fmt::format("a check never ran: the tally {} is 0", name);
     }
     return seeds == 0 ? "no seed ran to its end" : "";
 }

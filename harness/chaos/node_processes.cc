@@ -45,7 +45,6 @@ void NodeProcesses::put_into_service(uint32_t node) {
 
 void NodeProcesses::start(uint32_t node) {
     if (stopping_ || !at(node).in_service || running(node)) return;
-    if (before_start_) before_start_(node);
     const std::vector<std::string> words = command(node);
     os::ChildOptions options;
     options.program = words.front();

@@ -40,8 +40,6 @@ public:
     void bring_up(uint32_t node);
     void halt(uint32_t node);  // SIGSTOP
     void go_on(uint32_t node);
-    // `before` is called before each start of a node, for example to make its disk lose power.
-    void set_before_start(Callback<void(uint32_t node)> before) { before_start_ = std::move(before); }
     // Ends all such faults at once: nodes that are down start.
     void heal();
     // Sends SIGTERM to all nodes. all_ended() becomes true once they have ended.
@@ -69,7 +67,6 @@ private:
     const ClusterFiles& files_;
     Options options_;
     Ended ended_;
-    Callback<void(uint32_t)> before_start_;
     std::vector<Node> nodes_;
     std::map<uint32_t, uint64_t> restarts_;  // timers
     bool stopping_ = false;

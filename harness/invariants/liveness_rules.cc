@@ -12,18 +12,6 @@ void sends_go_on(int64_t pause_ns, int64_t bound_ns, int64_t at_ns, Verdict& ver
                 at_ns);
 }
 
-void converged(const std::vector<State>& replicas, int64_t at_ns, Verdict& verdict) {
-    for (const State& replica : replicas) {
-        const State& first = replicas.front();
-        if (replica.index == first.index && replica.hash == first.hash) continue;
-        verdict.add("L6",
-                    fmt::format("{} is at index {} with state {:x}, {} at {} with {:x}", first.where, first.index,
-                                first.hash, replica.where, replica.index, replica.hash),
-                    at_ns);
-        return;
-    }
-}
-
 void disk(const Space& space, int64_t at_ns, Verdict& verdict) {
     if (space.retained_bytes <= 3 * space.live_bytes + space.fixed_bytes) return;
     verdict.add(

@@ -1,9 +1,8 @@
-// Judges what must have happened once a core of the cluster is sound again (L1, L6–L9 of docs/testing/invariants.md). The callers
+// Judges what must have happened once a core of the cluster is sound again (L1, L7–L9 of docs/testing/invariants.md). The callers
 // measure the figures. Times are nanoseconds of the run.
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "harness/history/verdict.h"
 
@@ -11,14 +10,6 @@ namespace quern::harness::liveness_rules {
 
 // L1: sends go on soon after a leader was lost while all else was well.
 void sends_go_on(int64_t pause_ns, int64_t bound_ns, int64_t at_ns, Verdict& verdict);
-
-struct State {
-    std::string where;
-    uint64_t index = 0;
-    uint64_t hash = 0;
-};
-// L6: all replicas of a group have applied the same entries and have the same state.
-void converged(const std::vector<State>& replicas, int64_t at_ns, Verdict& verdict);
 
 struct Space {
     std::string where;

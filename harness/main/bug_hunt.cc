@@ -47,13 +47,14 @@ std::string checker_name(const CampaignResult& result) {
     return "assertion: " + words;
 }
 
-// True if the seed fails without the bug as well, and so proves nothing.
-bool fails_anyway(const BugHuntOptions& options, PlantedBug bug, uint64_t seed) {
+// True if the seeds fail without the bug as well, and so prove nothing.
+bool fails_anyway(const BugHuntOptions& options, PlantedBug bug, uint64_t first, uint64_t count) {
     options.plant(PlantedBug::none);
     CampaignOptions campaign;
     campaign.verify_per_cent = 0;
     campaign.hostile = options.hostile;
-    campaign.first_seed = campaign.last_seed = seed;
+    campaign.first_seed = first;
+    campaign.last_seed = first + count - 1;
     const bool failed = !run_campaign(campaign).good();
     options.plant(bug);
     return failed;
@@ -73,14 +74,16 @@ Hunt hunt(const BugHuntOptions& options, PlantedBug bug, uint32_t number) {
     while (!found.caught && campaign.first_seed <= campaign.last_seed) {
         const CampaignResult result = run_campaign(campaign);
         found.cpu_seconds += static_cast<double>(result.cpu_ns) / 1e9;
-        if (result.failed_seeds.empty()) break;
-        const uint64_t seed = result.failed_seeds.front();
-        campaign.first_seed = seed + 1;
-        if (fails_anyway(options, bug, seed)) continue;
+        if (!result.has_failed()) break;
+        const bool by_rate = result.failed_seeds.empty();
+        const uint64_t from = by_rate ? campaign.first_seed : result.failed_seeds.front();
+        const uint64_t count = by_rate ? result.seeds : 1;
+        campaign.first_seed = from + count;
+        if (fails_anyway(options, bug, from, count)) continue;
         found.caught = true;
-        found.failing_seed = seed;
-        found.seeds = seed - first + 1;
-        found.checker = checker_name(result);
+        found.failing_seed = by_rate ? 0 : from;
+        found.seeds = campaign.first_seed - first;
+        found.checker = by_rate ? "speed" : checker_name(result);
     }
     return found;
 }

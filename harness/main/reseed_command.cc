@@ -6,6 +6,7 @@
 
 #include "harness/campaign/trial.h"
 #include "harness/main/commands.h"
+#include "harness/run/delays.h"
 
 namespace quern::harness {
 
@@ -42,6 +43,7 @@ int reseed(const ReseedArguments& a) {
         if (!report) continue;
         const std::vector<Violation>& violations = report->result.violations;
         if (violations.empty()) {
+            if (has_unexpected_delay(*plan, report->result)) continue;
             fmt::print("{} reaches its events with seed {}\n", a.file, plan->seed);
             return plan->seed == own || write_text_file(a.file, with_seed(*text, plan->seed)) ? 0 : exit_usage;
         }

@@ -103,7 +103,7 @@ void DiskFiller::stop() {
 void DiskFiller::check(Stage stage) {
     if (stage == Stage::led && bed_.plan().small_disks != 0) delete_queues(filler_queue, "L9");
     if (stage != Stage::stable || bed_.plan().fills_disk == 0 || !bed_.verdict().good() ||
-        !administrator_.create_queue(filler_queue))
+        !expect(administrator_.create_queue(filler_queue), "L15", "a queue cannot be created"))
         return;
     shrink_disks();
     const std::string left = fill_and_purge();

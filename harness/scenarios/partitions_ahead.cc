@@ -5,6 +5,7 @@
 
 #include "harness/plan/concerns.h"
 #include "harness/testbed/footprint.h"
+#include "harness/testbed/judging.h"
 
 namespace quern::harness {
 
@@ -26,7 +27,7 @@ public:
 
 private:
     void try_outage() {
-        if (!create() || may_lose_attempts()) return;
+        if (!create() || links_come_and_go(bed_, faults_.faults(), supervisor_.core())) return;
         client::Client early(bed_.host().client_env(1), native_options());
         // An idle group would not notice that it is cut off, so each partition gets a send first.
         for (int i = 0; i <= ahead_partitions; ++i) {
@@ -42,18 +43,6 @@ private:
         if (!served) return;
         const bool used = supervisor_.poll([&] { return send(early, false) == failed; });
         if (expect(used, "L35", "a partition that has a leader again gets no sends")) check_stored_once(early);
-    }
-
-    // A send whose attempt was lost must stay with its partition, or it could be stored twice.
-    bool may_lose_attempts() {
-        const auto is_unhealed = [this](const std::string& name) {
-            return name.starts_with('s') && std::ranges::count(supervisor_.core(), name, &sim::Machine::name) == 0;
-        };
-        return std::ranges::any_of(bed_.plan().faults.faults, [&](const sim::Fault& fault) {
-            return fault.kind == sim::FaultKind::corrupt_bytes &&
-                   fault.end().ns >= Duration::milliseconds(bed_.plan().chaos_ms).ns &&
-                   (std::ranges::any_of(fault.a, is_unhealed) || std::ranges::any_of(fault.b, is_unhealed));
-        });
     }
 
     const metadata::QueueRecord* record(QueueId id) {

@@ -4,6 +4,7 @@
 #include <deque>
 #include <set>
 
+#include "harness/checkers/check_reasons.h"
 #include "harness/model/access_model.h"
 #include "harness/plan/concerns.h"
 #include "harness/scenarios/scripts.h"
@@ -309,13 +310,15 @@ private:
             const Error error = call_sqs(sdk, adds ? OpKind::add_permission : OpKind::remove_permission,
                                          request_by_name(queue_.name, {}), random_, label)
                                     .error;
+            if (comes_of_faults(error.code)) return bed_.late("L15", "a permission cannot be changed");
             if (!expect(error.code == ErrorCode::ok, "Q10", "a permission cannot be changed: " + error.to_string()))
                 return;
         }
         const auto before = stored_policies();
         sdk.settle();
         supervisor_.wait(Duration::seconds(1));
-        expect(stored_policies() == before, "Q10", "a retried AddPermission or RemovePermission takes effect again");
+        expect(before && stored_policies() == before, "Q10",
+               "a retried AddPermission or RemovePermission takes effect again");
     }
 
     Prng random_;

@@ -75,10 +75,10 @@ bool FeatureSettling::create_probe_queue() {
     // The workload's own queues may be full, paused or gone.
     PlannedOperation creation = planned_call(OpKind::create_queue, queue_numbers::probe);
     creation.defaults = true;
-    std::optional<Operation> created = call(creation);
-    for (int tries = 1; tries < tries_max && created && !created->ok(); ++tries) created = call(creation);
-    return created &&
-           bed_.expect(created->ok(), "L15", "a queue cannot be created after the heal: " + to_string(*created));
+    return supervisor_.eventually("L15", [&] {
+        const std::optional<Operation> created = call(creation);
+        return created && created->ok() ? "" : "a queue cannot be created: " + (created ? to_string(*created) : "");
+    });
 }
 
 void FeatureSettling::pass_barrier(const std::vector<size_t>& balancers) {
@@ -103,7 +103,7 @@ void FeatureSettling::pass_barrier(const std::vector<size_t>& balancers) {
         std::string failure;
         for (prober_ = 0; prober_ < clients && failure.empty(); ++prober_)
             failure = probe_gateway(Protocol::native, balancers[prober_ % balancers.size()]);
-        bed_.expect(failure.empty(), "L15", "behind the barrier " + failure);
+        bed_.expect(failure.empty(), "L15", "after the barrier " + failure);
     }
     prober_ = 0;
 }

@@ -56,7 +56,7 @@ void LeaderWatch::wait_until_led() {
         for (const GroupId group : bed_.cluster().groups()) {
             if (!led(group)) return fmt::format("group {} has no leader", group.value);
         }
-        return {};
+        return bed_.now() < on_trial_until_ ? "leaders do not stay" : "";
     };
     supervisor_.eventually("L1", leaderless, usual_time(), Duration::milliseconds(20));
 }
@@ -78,6 +78,7 @@ void LeaderWatch::look() {
             if (bed_.now() < std::max(stable_from_, lost->second + bed_.cluster().shape().election_timeout)) continue;
             bed_.late("L1", fmt::format("group {} has lost its leader again", group.value));
             lost_.erase(lost);
+            on_trial_until_ = bed_.now() + usual_time() * 2;
         }
     }
 }

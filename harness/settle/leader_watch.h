@@ -30,6 +30,7 @@ private:
     TestBed& bed_;
     Supervisor& supervisor_;
     sim::SimTime stable_from_;
+    sim::SimTime on_trial_until_;           // after a late loss, leaders must stay until then
     std::map<GroupId, sim::SimTime> lost_;  // when each group lost its leader; never() while it has one
 };
 

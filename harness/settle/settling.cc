@@ -25,20 +25,6 @@ constexpr Duration probe_timeout = Duration::seconds(20);
 constexpr uint32_t first_probe_ordinal = 1'000'000;
 constexpr Duration slice = Duration::milliseconds(100);
 
-// True if bytes are corrupted for good on links of a running storage node outside the core. Each bad frame ends a
-// connection, which is then made again.
-bool links_come_and_go(TestBed& bed, const std::vector<sim::Fault>& faults, const std::vector<sim::Machine*>& core) {
-    const int64_t heal_ns = Duration::milliseconds(bed.plan().chaos_ms).ns;
-    for (const sim::Machine* node : bed.cluster().storage_machines()) {
-        if (std::ranges::count(core, node) > 0 || bed.cluster().host_on(*node) == nullptr) continue;
-        for (const sim::Fault& fault : faults) {
-            if (fault.kind != sim::FaultKind::corrupt_bytes || fault.end().ns < heal_ns) continue;
-            if (std::ranges::count(fault.a, node->name()) + std::ranges::count(fault.b, node->name()) > 0) return true;
-        }
-    }
-    return false;
-}
-
 // The name is free only when all partitions have gone. Returns false if the queue cannot be created again.
 bool recreate_empty_queue(TestBed& bed, ClientCrew& crew, const std::string& name) {
     PlannedOperation deletion;

@@ -13,9 +13,7 @@ constexpr Duration done_within = Duration::seconds(30);
 
 wire::Request change_of_grant(const std::string& user, const std::string& prefix, metadata::ActionSet actions,
                               bool revoke) {
-    wire::Request request;
-    request.operation = wire::GrantRequest{user, {metadata::Effect::allow, actions, prefix}, revoke};
-    return request;
+    return request_by_name("", wire::GrantRequest{user, {metadata::Effect::allow, actions, prefix}, revoke});
 }
 
 }  // namespace
@@ -39,42 +37,32 @@ std::optional<wire::Response> Administrator::ask(const wire::Request& request, s
 }
 
 bool Administrator::create_user(const std::string& name, hostile::Credentials& made) {
-    wire::Request request;
-    request.operation = wire::CreateUserRequest{name, ""};
-    const std::optional<wire::Response> response = ask(request);
+    const std::optional<wire::Response> response = ask(request_by_name("", wire::CreateUserRequest{name, ""}));
     const auto* user = response ? std::get_if<wire::CreateUserResponse>(&response->body) : nullptr;
     if (user != nullptr) made = {user->key_id, user->secret};
     return user != nullptr;
 }
 
 bool Administrator::delete_user(const std::string& name) {
-    wire::Request request;
-    request.operation = wire::DeleteUserRequest{name};
-    return ask(request, {ErrorCode::user_does_not_exist}).has_value();
+    return ask(request_by_name("", wire::DeleteUserRequest{name}), {ErrorCode::user_does_not_exist}).has_value();
 }
 
 bool Administrator::create_queue(const std::string& name) {
-    wire::Request request;
-    request.queue_name = name;
-    request.operation = wire::CreateQueueRequest{};
-    return ask(request).has_value();
+    return ask(request_by_name(name, wire::CreateQueueRequest{})).has_value();
 }
 
 bool Administrator::delete_queues(const std::string& prefix) {
-    while (true) {
-        wire::Request request;
-        request.operation = wire::ListQueuesRequest{prefix, "", 100};
-        const std::optional<wire::Response> response = ask(request);
+    for (const sim::SimTime end = bed_.now() + liveness_bound; bed_.now() < end;) {
+        const auto response = ask(request_by_name("", wire::ListQueuesRequest{prefix, "", 100}));
         const auto* list = response ? std::get_if<wire::ListQueuesResponse>(&response->body) : nullptr;
         if (list == nullptr) return false;
         if (list->names.empty()) return true;
         for (const std::string& name : list->names) {
-            wire::Request deletion;
-            deletion.queue_name = name;
-            deletion.operation = wire::DeleteQueueRequest{};
-            if (!ask(deletion, {ErrorCode::queue_does_not_exist})) return false;
+            if (!ask(request_by_name(name, wire::DeleteQueueRequest{}), {ErrorCode::queue_does_not_exist}))
+                return false;
         }
     }
+    return false;
 }
 
 bool Administrator::grant(const std::string& user, const std::string& prefix, metadata::ActionSet actions) {

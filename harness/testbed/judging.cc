@@ -202,6 +202,18 @@ bool timers_may_be_late(const sim::Machine& machine, const std::vector<sim::Faul
     });
 }
 
+bool links_come_and_go(TestBed& bed, const std::vector<sim::Fault>& faults, const std::vector<sim::Machine*>& core) {
+    const int64_t heal_ns = Duration::milliseconds(bed.plan().chaos_ms).ns;
+    for (const sim::Machine* node : bed.cluster().storage_machines()) {
+        if (std::ranges::count(core, node) > 0 || bed.cluster().host_on(*node) == nullptr) continue;
+        for (const sim::Fault& fault : faults) {
+            if (fault.kind != sim::FaultKind::corrupt_bytes || fault.end().ns < heal_ns) continue;
+            if (std::ranges::count(fault.a, node->name()) + std::ranges::count(fault.b, node->name()) > 0) return true;
+        }
+    }
+    return false;
+}
+
 CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
     CheckOptions options;
     // A cache that heard nothing for two seconds is not used any more. A read may have begun a little before that.

@@ -22,6 +22,10 @@ bool has_narrow_watch(const RunPlan& plan);
 // True if a fault may have made this machine's timers late.
 bool timers_may_be_late(const sim::Machine& machine, const std::vector<sim::Fault>& faults);
 
+// True if bytes are corrupted for good on links of a running storage node outside the core. Each bad frame ends a
+// connection, which is then made again.
+bool links_come_and_go(TestBed& bed, const std::vector<sim::Fault>& faults, const std::vector<sim::Machine*>& core);
+
 // Returns what checkers must know of a run with this plan, in which these faults could strike.
 CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& faults);
 

@@ -7,6 +7,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "harness/run/delays.h"
 #include "harness/run/runner.h"
 #include "tests/paths.h"
 
@@ -39,10 +40,9 @@ TEST_P(Seeds, that_once_failed_pass) {
             if (line.empty() || line[0] == '#' || number++ % seed_parts != GetParam()) continue;
             const uint64_t seed = std::strtoull(line.c_str(), nullptr, 10);
             ASSERT_GT(seed, 0u) << path << ": " << line;
-            RunResult result = run(make_plan(seed, true));
+            const RunResult result = run(make_plan(seed, true));
             EXPECT_EQ(result.violation_count, 0u) << line << "\n" << words(result);
-            EXPECT_EQ(result.tallies["calls.slow"], 0u) << line;
-            EXPECT_EQ(result.tallies["recoveries.late"], 0u) << line;
+            EXPECT_FALSE(has_unexpected_delay({}, result)) << line;
         }
     }
 }
@@ -68,11 +68,9 @@ TEST_P(Plans, that_once_failed_pass) {
         text << file.rdbuf();
         const auto plan = RunPlan::parse(text.str());
         ASSERT_TRUE(plan.has_value()) << path << ": " << plan.error().to_string();
-        RunResult result = run(*plan);
+        const RunResult result = run(*plan);
         EXPECT_EQ(result.violation_count, 0u) << path << "\n" << words(result);
-        EXPECT_EQ(result.tallies["calls.slow"], 0u) << path;
-        const bool expects_delay = text.str().find("\nreaches run late") != std::string::npos;
-        EXPECT_EQ(result.tallies.contains("recoveries.late"), expects_delay) << path;
+        EXPECT_FALSE(has_unexpected_delay(*plan, result)) << path;
     }
 }
 

@@ -19,11 +19,16 @@ TEST(CampaignVerdict, each_violation_stands_once_under_its_own_heading) {
     EXPECT_NE(text.find("ix=: log index"), std::string::npos) << text;
 }
 
-TEST(CampaignVerdict, a_long_one_is_void_if_no_fault_hit_a_short_state) {
+TEST(CampaignVerdict, a_long_one_is_void_if_a_check_never_ran_or_no_fault_hit_a_short_state) {
     CampaignResult result;
     result.pairs.add(all_switches);
     result.total.coverage.cells[0].fill(1);
     result.seeds = 1000;
+    for (const std::string name : {"barriers", "bare_quorums.changing", "calls.rated", "levels.raised",
+                                   "regions.present", "salvages.complete", "backups.restored", "scrub.repairs"}) {
+        EXPECT_EQ(result.why_it_is_void(), "a check never ran: the tally " + name + " is 0");
+        result.total.tallies[name] = 1;
+    }
     EXPECT_EQ(result.why_it_is_void(), "");
     result.total.coverage.cells[0][static_cast<size_t>(ProtocolState::erasing)] = 0;
     EXPECT_EQ(result.why_it_is_void(), "no fault struck in the state erasing");
