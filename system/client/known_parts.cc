@@ -26,7 +26,7 @@ void QueueParts::learn(const wire::PartsResponse& told) {
 
 bool QueueParts::is_avoided(QueueId part, Instant now) const {
     const auto found = avoided_.find(part);
-    return found != avoided_.end() && now < found->second;
+    return found != avoided_.end() && (now < found->second || PLANTED(partition_avoided_for_ever));
 }
 
 QueueId QueueParts::begin_send(Instant now) {

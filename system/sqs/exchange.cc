@@ -76,7 +76,7 @@ Exchange::Step Exchange::resume(const Result<wire::Response>& answer) {
 
 Exchange::Step Exchange::take(Action::Step step) {
     if (auto* request = std::get_if<wire::Request>(&step)) {
-        caller_.add_region(*request);
+        if (!PLANTED(regions_share_queues)) caller_.add_region(*request);
         return std::move(*request);
     }
     if (const auto* fault = std::get_if<Fault>(&step)) return envelope_.failure(*fault);

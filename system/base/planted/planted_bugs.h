@@ -450,6 +450,14 @@
       "AddPermission and RemovePermission carry no token of the SDK call") \
     X(restore_changes_user_ids, "metadata", \
       "restored users get new IDs, so conditions on aws:userid miss them") \
+    X(regions_share_queues, "sqs", \
+      "a request for another region reaches the home region's queue") \
+    X(partition_avoided_for_ever, "client", \
+      "a client never returns to a partition that once had no leader") \
+    X(failed_snapshot_keeps_bodies, "replica", \
+      "the bodies of a snapshot that met a full disk are kept") \
+    X(every_user_is_the_last, "metadata", \
+      "no user can be deleted, as if each were the last administrator") \
     X(newcomer_founds, "replica", \
       "a node that a group moves to starts as one of its founders") \
     X(erased_vote_forgotten, "replica", \

@@ -77,7 +77,7 @@ bool CatalogueState::ends_administration(const UserRecord& before, const UserRec
 CatalogueState::Result CatalogueState::run(const DeleteUser& command) {
     const auto found = users.find(command.name);
     if (found == users.end()) return no_such_user(command.name);
-    if (administers(found->second) && !another_administers(command.name)) {
+    if ((administers(found->second) && !another_administers(command.name)) || PLANTED(every_user_is_the_last)) {
         return last_administrator(command.name);
     }
     UserRecord record = found->second;

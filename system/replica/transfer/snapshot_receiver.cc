@@ -154,7 +154,7 @@ void SnapshotReceiver::install(Done done) {
 
 void SnapshotReceiver::reply(Done& done, Result<void> result, bool finished) {
     if (!result || finished) ended_ = true;
-    if (!result && result.error().code == ErrorCode::no_space) {
+    if (!result && result.error().code == ErrorCode::no_space && !PLANTED(failed_snapshot_keeps_bodies)) {
         met_full_disk_ = true;
         group_.drop_unless_live(take_stored());  // they may be what fills the disk
         group_.drop_copies_of_log();
