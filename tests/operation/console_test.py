@@ -445,7 +445,9 @@ class Pages(Fixture):
         self.visit("cluster", "Do not stop any node now")
         self.audit("down-cluster")
         self.site.nodes[2].stop()
-        self.visit("", "All queues are unavailable: groups 0, 1, 2, 3, 4 have no majority without nodes 2, 3.")
+        self.visit("", "have no majority without nodes 2, 3.")
+        # The planner adds groups if the earlier tests take more than a minute.
+        self.assertRegex(self.text("h1"), r"^All queues are unavailable: groups 0, 1, 2, 3, 4(, 5| and \d+ more)? have no majority")
 
 
 if __name__ == "__main__":
