@@ -325,6 +325,15 @@ class Pages(Fixture):
         self.visit("cluster", "Quern's share")
         until(lambda: re.search(r"Quern's share\s+\d+ MiB, (under )?\d+%", self.text("main")), "the share is shown")
 
+    def test_messages_of_unavailable_queues_are_not_counted_as_none(self):
+        text = self.browser.execute_async_script("""
+            const [done] = arguments, box = document.createElement("div");
+            Promise.all(["./overview.js", "./state.js", "./view.js"].map(name => import(name))).then(([{ overview }, { state }, { show }]) => {
+              show(box, overview().draw({ ...state.live, service: "unavailable", messages: { ready: 0, leased: 0, delayed: 0 } })[0]);
+              done(box.querySelector("p").textContent);
+            });""")
+        self.assertEqual(text, "Messages in unavailable queues cannot be counted.")
+
     def test_the_audit_finds_a_flaw(self):
         self.visit("users", "viewer")
         self.browser.execute_script("document.documentElement.removeAttribute('lang')")

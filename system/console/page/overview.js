@@ -36,7 +36,9 @@ export const overview = () => ({
     const { ready, leased, delayed } = live.messages;
     return [
       h(".head", h(".health", dot(hue), h("", h("h1", { "aria-live": "polite" }, state.outage || live.sentence),
-        h("p.soft", state.outage ? "The data below is the last known state." : `${counted(ready + leased + delayed, "live message")} in ${counted(live.queues, "queue")}.`)))),
+        h("p.soft", state.outage ? "The data below is the last known state."
+          : live.service === "unavailable" ? "Messages in unavailable queues cannot be counted."
+            : `${counted(ready + leased + delayed, "live message")} in ${counted(live.queues, "queue")}.`)))),
       problemList(live, state.outage || live.sentence),
       h(".row.three", rateChart(live.series),
         chart("Send latency", [{ name: "p99", hue: "leased", values: live.series.commit_p99_us }, { name: "p50", hue: "soft", values: live.series.commit_p50_us }], millis),
