@@ -95,8 +95,10 @@ void PromiseAudit::check_vote(NodeId self, const raft::Message& message) {
     const DurableLog::Group* log = cluster_.disk(self).find(message.group);
     cluster_.rules().promise(
         {self, message.group}, false,
-        fmt::format("votes for s{} in term {}; its disk says s{} in term {}", grantee.value, message.term.value,
-                    log ? log->hard_state.voted_for.value : 0, log ? log->hard_state.term.value : 0));
+        fmt::format("votes for s{} in term {}; its disk has {} in term {}", grantee.value, message.term.value,
+                    log && log->hard_state.voted_for ? fmt::format("a vote for s{}", log->hard_state.voted_for.value)
+                                                     : "no vote",
+                    log ? log->hard_state.term.value : 0));
 }
 
 bool PromiseAudit::vote_kept(NodeId self, GroupId group, const raft::HardState& promised) {

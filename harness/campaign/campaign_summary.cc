@@ -93,7 +93,9 @@ std::string coverage_lines(const CampaignResult& r) {
         for (const auto& [calls, seed] : r.slowest) text += fmt::format(" {} ({})", seed, calls);
         text += '\n';
     }
-    if (!r.late_seeds.empty()) text += fmt::format("a recovery was late in seed {}\n", first_few(r.late_seeds, 12));
+    if (!r.late_seeds.empty())
+        text += fmt::format("a recovery was late in seed {}; a replay shows it as `run late`\n",
+                            first_few(r.late_seeds, 12));
     if (r.total.switches == 0) return text;
     if (!r.plan_file.empty())
         return text + fmt::format("switches: {}\n", fmt::join(switch_names(r.total.switches), ", "));

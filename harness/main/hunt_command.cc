@@ -77,9 +77,9 @@ bool plant_named(const std::string& name) {
     if (is_drawn_program()) return switch_on_drawn(name);
     const PlantedBug bug = planted_bug_named(name);
     if (bug == PlantedBug::none || !planted_bugs_built()) {
-        std::fprintf(
-            stderr, "--bug %s: %s\n", name.c_str(),
-            bug == PlantedBug::none ? "there is no such planted bug" : "only quern-sim-planted has planted bugs");
+        std::fprintf(stderr, "--bug %s: %s\n", name.c_str(),
+                     bug == PlantedBug::none ? "there is no such planted bug; see `quern-sim hunt --list`"
+                                             : "only quern-sim-planted has planted bugs");
         return false;
     }
     plant(bug);

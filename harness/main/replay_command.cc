@@ -54,6 +54,10 @@ void print_result(const RunResult& result) {
                        ? "judged"
                        : "NOT judged, since this run lacks what it needs (docs/testing/scenarios.md)");
     }
+    for (const auto& [name, count] : result.tallies) {
+        if (name == "recoveries.late") fmt::print("late recoveries: {}; see `run late` in the trace\n", count);
+        if (name == "calls.slow" && count > 0) fmt::print("slow calls: {}; see `run slow` in the trace\n", count);
+    }
     fmt::print("{} violations, {} operations, {:.3f} simulated seconds, {} events, trace hash {:016x}\n",
                result.violation_count, result.operation_count(), static_cast<double>(result.simulated_ns) / 1e9,
                result.events, result.trace_hash);

@@ -47,7 +47,11 @@ int reseed(const ReseedArguments& a) {
             fmt::print("{} reaches its events with seed {}\n", a.file, plan->seed);
             return plan->seed == own || write_text_file(a.file, with_seed(*text, plan->seed)) ? 0 : exit_usage;
         }
-        if (violations.front().invariant == "missed") continue;
+        if (violations.front().invariant == "missed") {
+            const std::string& why = violations.front().text;
+            if (plan->seed == own) fmt::print(stderr, "{}; trying other seeds\n", why.substr(0, why.rfind(';')));
+            continue;
+        }
         fmt::print("{} fails with seed {}\n", a.file, plan->seed);
         print_violations(violations);
         return exit_failed;

@@ -74,6 +74,7 @@ ShrunkFailure shrink_failure(const CampaignResult& result, const CampaignOptions
     const std::string program = campaign.program_path.empty() ? campaign.program : campaign.program_path;
     std::string by_hand = fmt::format("{} shrink {} -o small.plan", program, failed.arguments);
     ShrunkFailure shrunk;
+    if (failed.violation.invariant == "missed") return shrunk;
     if (failed.violation.invariant == "time-out" || failed.cpu_ns / 1'000'000'000 > std::max<int64_t>(4, seconds / 3)) {
         shrunk.text = fmt::format("seed {} is too slow to shrink in {} s; try: {}\n", failed.seed, seconds, by_hand);
         return shrunk;

@@ -71,8 +71,8 @@ std::string oddity(const RunPlan& plan, const PlannedOperation& op) {
 // True if the plan has a scenario that sends messages of its own.
 bool has_scenario(const RunPlan& plan) {
     return plan.drill != 0 || !plan.attacks.empty() || plan.tours != 0 || plan.library_clients != 0 ||
-           plan.hot_queue != 0 || plan.accounts != 0 || plan.small_disks != 0 || plan.fills_disk != 0 ||
-           plan.policies > 0 || plan.poison_messages > 0 || plan.allowed_sources > 0 || plan.partitions_ahead > 0;
+           plan.hot_queue != 0 || plan.fills_disk != 0 || plan.policies > 0 || plan.poison_messages > 0 ||
+           plan.allowed_sources > 0 || plan.partitions_ahead > 0;
 }
 
 bool has_weights(const RunPlan& plan) {
@@ -106,6 +106,8 @@ std::vector<std::string> oddities(const RunPlan& plan) {
         found.emplace_back("disk_mib holds fewer than 8 segments, so writes may never succeed");
     if (plan.member_changes > 0 && plan.founders == 0) found.emplace_back("member_changes needs founders");
     if (plan.queue_moves > 0 && plan.data_groups == 1) found.emplace_back("queue_moves needs two data_groups");
+    if (plan.regions != 0 && plan.accounts == 0 && !plan.uses_sqs())
+        found.emplace_back("regions needs sqs_json, sqs_query or accounts");
     if (plan.drill != 0 && plan.stop_ms > 0) found.emplace_back("the drill never runs, since stop_ms ends the run");
     if (plan.scripted == 0 && !has_weights(plan) && has_scenario(plan) && !plan.faults.faults.empty()) {
         found.emplace_back("the workload's clients send nothing during the faults; add weight_send and other weights");

@@ -55,7 +55,7 @@ const std::array<SwitchInfo, switch_count>& switch_table() {
         {"allowed_sources", 25, &RunPlan::allowed_sources, {}, bit_of(Switch::dead_letters)},
         {"policies", 30, &RunPlan::policies},
         {"partitions_ahead", 50, &RunPlan::partitions_ahead, {}, bit_of(Switch::partitions)},
-        {"regions", 40, &RunPlan::regions},
+        {"regions", 40, &RunPlan::regions, {}, sqs_switches},
         {"accounts", 30, &RunPlan::accounts},
         {"rising_level", 10, &RunPlan::rising_level},
         {"small_disks", 4, &RunPlan::small_disks, {}, bit_of(Switch::faults)},

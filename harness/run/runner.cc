@@ -43,8 +43,8 @@ RunResult run(const RunPlan& plan, RunOptions options) {
         ++result.violation_count;
         result.violations.push_back(
             {"missed",
-             fmt::format("the run does not reach '{}'; `quern-sim reseed FILE` finds a seed that does",
-                         plan.reaches[reached]),
+             fmt::format("the run does not reach '{}'{}; `quern-sim reseed FILE` finds a seed that does",
+                         plan.reaches[reached], reached == 0 ? "" : " after '" + plan.reaches[reached - 1] + "'"),
              result.simulated_ns});
     }
     return result;

@@ -101,7 +101,8 @@ class Plans(Simulator):
         self.write("p", f"{plan}reaches clients begin\nreaches phase*heals: {first}\n")
         self.sim("replay --quiet --plan p")
         self.write("p", f"{plan}reaches core heals\nreaches clients begin\n")
-        self.assertIn("does not reach 'clients begin'", self.sim("replay --quiet --plan p", 1).stdout)
+        self.assertIn("does not reach 'clients begin' after 'core heals'", self.sim("replay --quiet --plan p", 1).stdout)
+        self.assertNotIn("ran again", self.sim("run --no-canary --seeds 1..1 --plan p", 1).stdout)
         self.sim("replay 2 --quiet --plan p")
         self.assertIn("none of", self.sim("reseed p --seconds 1", 1).stderr)
         plan += f"reaches core heals: {'s2' if first == 's1' else 's1'}\n"
@@ -110,6 +111,11 @@ class Plans(Simulator):
         seed = self.sim("reseed p").stdout.split()[-1]
         self.assertEqual((self.folder / "p").read_text().split(), plan.replace("seed 1", f"seed {seed}").split())
         self.sim("replay --quiet --plan p")
+
+    def test_workloads_that_run_beside_the_clients_leave_them_their_work(self):
+        for switch in "accounts", "small_disks":
+            self.write("p", f"{switch} on\n")
+            self.assertRegex(self.sim("plan --plan p").stdout, r"weight_send [1-9]")
 
     def listed(self, flag):
         """Returns the default, range and meaning of each name that `plan --settings` or `--limits` lists."""
