@@ -39,6 +39,11 @@ foreach(row ${rows})
                          PASS_REGULAR_EXPRESSION "VIOLATION ${invariant} ")
 endforeach()
 
+add_test(NAME planted_bugs.elections_slow_down_is_caught_by_its_rate
+         COMMAND quern-sim-planted run --seeds 1..8 --shrink 0 --bug elections_slow_down
+                 --plan ${CMAKE_SOURCE_DIR}/tests/seeds/plans/elections_fail_until_the_heal.plan)
+set_tests_properties(planted_bugs.elections_slow_down_is_caught_by_its_rate PROPERTIES
+                     PASS_REGULAR_EXPRESSION "FAILED: a recovery was late")
 add_test(NAME planted_bugs.leaders_that_move_excuse_no_new_connections
          COMMAND quern-sim-planted replay --quiet --bug links_made_again_and_again
                  --plan ${CMAKE_SOURCE_DIR}/tests/seeds/plans/leaders_follow_links_that_come_and_go.plan)
