@@ -101,7 +101,8 @@ class Plans(Simulator):
         self.write("p", f"{plan}reaches clients begin\nreaches phase*heals: {first}\n")
         self.sim("replay --quiet --plan p")
         self.write("p", f"{plan}reaches core heals\nreaches clients begin\n")
-        self.assertIn("does not reach 'clients begin' after 'core heals'", self.sim("replay --quiet --plan p", 1).stdout)
+        self.assertIn("does not reach 'clients begin' after 'core heals'",
+                      self.sim("replay --quiet --plan p", 1).stdout)
         self.assertNotIn("ran again", self.sim("run --no-canary --seeds 1..1 --plan p", 1).stdout)
         self.sim("replay 2 --quiet --plan p")
         self.assertIn("none of", self.sim("reseed p --seconds 1", 1).stderr)
