@@ -109,7 +109,7 @@ class Node:
         return words[0] not in ("", "sh") or has_exited(pid)
 
     def stop(self, number=signal.SIGKILL):
-        """Wait for a node that exits by itself: a kill during LeakSanitizer's final check leaves a report file."""
+        """Not for a node that is exiting already: a kill during LeakSanitizer's final check leaves a report file."""
         if pid := self.pid():
             os.kill(pid, number)
             until(lambda: has_exited(pid), "the node has ended")
