@@ -88,7 +88,8 @@ public:
     }
     void remember(const QueueTarget& target, metadata::Action action) {
         Recent& recent = recent_[target.id.value % recent_.size()];
-        if (recent.target.id != target.id) recent = {target, 0};
+        // A fetch can bring a newer record, with another policy, before the cache's version changes.
+        if (recent.target.id != target.id || recent.target.version != target.version) recent.allowed = 0;
         recent.target = target;
         recent.allowed |= metadata::action_bit(action);
     }

@@ -1,6 +1,7 @@
 // Tests how old the knowledge may be by which a balancer allows or refuses.
 #include <gtest/gtest.h>
 
+#include "system/metadata/validate.h"
 #include "tests/unit/balancer/fake_cluster.h"
 
 namespace quern::balancer {
@@ -70,6 +71,28 @@ TEST_F(Freshness, a_read_for_another_request_refuses_nothing) {
     behind = false;
     cluster.run(Duration::seconds(2));
     EXPECT_EQ(user->answers.at(after_grant)->error.code, ErrorCode::ok);
+}
+
+TEST_F(Freshness, what_an_older_policy_allowed_does_not_pass_to_a_newer_record) {
+    const QueueId queue = cluster.create("q").id;
+    const auto user = cluster.connected(cluster.add_user("u", {may(Action::send), may(Action::get_attributes)}));
+    const auto admin = cluster.admin();
+    const wire::Request send = on_queue(queue, send_of("x"));
+    behind = false;
+    watch_never_ends();
+    for (int i = 0; i < 2; ++i) ASSERT_EQ(user->code(send), ErrorCode::ok);
+    behind = true;
+    const metadata::QueuePolicies deny{
+        .statements = {{metadata::Effect::deny, metadata::action_bit(Action::send), {"*"}}}};
+    wire::Request change = on_queue("q", wire::SetAttributesRequest{{}, metadata::policy_bit, deny});
+    change.token = token(1);
+    ASSERT_EQ(admin->code(change), ErrorCode::ok);
+    for (int i = 0; i < 2; ++i) ASSERT_EQ(user->code(on_queue(queue, wire::QueueStatusRequest{})), ErrorCode::ok);
+    const uint64_t after_deny = user->send(send);
+    cluster.run(Duration::milliseconds(10));
+    behind = false;
+    cluster.run(Duration::seconds(2));
+    EXPECT_EQ(user->answers.at(after_deny)->error.code, ErrorCode::access_denied);
 }
 
 // Seed 8376: the user was read anew, and that was taken for a read of the queue, too.
