@@ -231,6 +231,7 @@ bool ClusterOperator::await_targets() {
     // A planner that has just taken office waits for three pings, and a node that has died may be lost only now.
     const Duration rest = bed_.cluster().shape().ping_interval * 8 + silence_until_lost();
     const sim::SimTime limit = bed_.now() + liveness_bound + rest;
+    const sim::SimTime usual = bed_.now() + Duration::seconds(120) + rest;
     sim::SimTime changed = bed_.now();
     CatalogueVersion version;
     std::string left;
@@ -245,6 +246,7 @@ bool ClusterOperator::await_targets() {
         left = unfinished();
         if (!left.empty() || std::exchange(version, catalogue()->placement_version()) != version) changed = bed_.now();
     }
+    if (bed_.now() > usual) bed_.late("L29", "groups still change their members");
     return bed_.clock().time_left();
 }
 

@@ -26,6 +26,8 @@ public:
     }
 
 private:
+    static constexpr Duration usual_time = Duration::seconds(60);
+
     void try_outage() {
         if (!create() || links_come_and_go(bed_, faults_.faults(), supervisor_.core())) return;
         client::Client early(bed_.host().client_env(1), native_options());
@@ -41,8 +43,10 @@ private:
         const bool served = stepped_down && serves_without(group, early);
         cut({});
         if (!served) return;
-        const bool used = supervisor_.poll([&] { return send(early, false) == failed; });
-        if (expect(used, "L35", "a partition that has a leader again gets no sends")) check_stored_once(early);
+        const auto unused = [&] {
+            return send(early, false) == failed ? "" : "a partition that has a leader again gets no sends";
+        };
+        if (supervisor_.eventually("L35", unused, usual_time)) check_stored_once(early);
     }
 
     const metadata::QueueRecord* record(QueueId id) {
@@ -87,7 +91,9 @@ private:
             const metadata::QueueRecord* queue = record(created->queue);
             return queue != nullptr && queue->parts.open_count() == ahead_partitions;
         };
+        const sim::SimTime usual = bed_.now() + usual_time;
         const bool reached = created && supervisor_.poll(complete);
+        if (reached && bed_.now() > usual) bed_.late("L34", "an idle queue lacks its minimum of partitions");
         if (created && !reached && unused_groups_lack_space(created->queue)) return false;
         if (!expect(reached, "L34", "an idle queue does not get its minimum of partitions")) return false;
         std::set<GroupId> groups;

@@ -162,7 +162,7 @@ private:
         const wire::Request request = request_by_name(
             is_foreign && client.native ? queue_.account + ":" + queue_.name : queue_.name, std::move(operation));
         wire::Response response;
-        const bool is_decided = supervisor_.poll([&] {
+        const auto is_decided = [&] {
             response =
                 client.sdk ? call_sqs(*client.sdk, kind, request, random_) : call_native(*client.native, request);
             const ErrorCode code = response.error.code;
@@ -170,10 +170,12 @@ private:
             return code == ErrorCode::ok || code == ErrorCode::access_denied ||
                    (is_foreign && (code == ErrorCode::queue_does_not_exist ||
                                    (kind == OpKind::tag && code == ErrorCode::invalid_name)));
-        });
-        expect(is_decided, "L15",
-               fmt::format("{} fails on a queue with a policy: {}", op_kind_name(kind), response.error.to_string()));
-        return is_decided ? std::optional(response) : std::nullopt;
+        };
+        const auto failure = [&]() -> std::string {
+            if (is_decided()) return {};
+            return fmt::format("{} fails on a queue with a policy: {}", op_kind_name(kind), response.error.to_string());
+        };
+        return supervisor_.eventually("L15", failure, Duration::seconds(60)) ? std::optional(response) : std::nullopt;
     }
 
     std::optional<wire::Response> perform(size_t caller, iam::Action action) {

@@ -78,7 +78,8 @@ void QueueOperator::check(Stage stage) {
     const auto answered = [](const auto& call) { return call->answer().has_value(); };
     supervisor_.run_until([&] { return std::ranges::all_of(calls_, answered); }, move_call_timeout * 2);
     calls_.clear();
-    supervisor_.eventually("L33", [this] { return unfinished(); });
+    supervisor_.eventually(
+        "L33", [this] { return unfinished(); }, Duration::seconds(120));
 }
 
 }  // namespace quern::harness

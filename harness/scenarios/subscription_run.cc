@@ -39,8 +39,10 @@ bool SubscriptionRun::has_expired_messages() {
 
 void SubscriptionRun::check(Stage stage) {
     if (stage != Stage::answered) return;
+    const sim::SimTime usual = bed_.now() + Duration::seconds(120);
     const bool done = supervisor_.await([this] { return subscriber_.unfinished() == 0; });
     const bool starved = subscriber_.is_throttled() && consumers_may_take_all_polls(bed_);
+    if (done && !starved && bed_.now() > usual) bed_.late("C4", "a subscription still hands over messages");
     expect(done || starved || has_expired_messages(), "C4",
            fmt::format("a subscription has not handed over {} acknowledged messages", subscriber_.unfinished()));
     subscriber_.stop();
