@@ -20,7 +20,8 @@ BackgroundRead::BackgroundRead(OsEnv& os, std::string name)
 
 // A job that is not stuck should end before the process tears down the libraries that it uses.
 BackgroundRead::~BackgroundRead() {
-    if (is_running()) ended_.wait_for(std::chrono::seconds(2));
+    if (is_running())
+        ended_.wait_for(std::chrono::seconds(2)) == std::future_status::ready ? thread_.join() : thread_.detach();
     const std::lock_guard lock(mailbox_->mutex);
     mailbox_->owner = nullptr;
 }
@@ -35,7 +36,7 @@ void BackgroundRead::start(Job job) {
     auto run = [mailbox = mailbox_, job = std::move(job), ending = std::move(ending)]() mutable {
         limit_stream_reads_of_this_thread(std::chrono::seconds(1));
         Callback<void()> result = job();
-        ending.set_value_at_thread_exit();
+        ending.set_value();
         const std::lock_guard lock(mailbox->mutex);
         if (mailbox->owner == nullptr) return;
         mailbox->owner->os_.post([mailbox, result = std::move(result)]() mutable {
@@ -43,9 +44,8 @@ void BackgroundRead::start(Job job) {
         });
     };
     try {
-        start_quiet_thread("quern-read", std::move(run)).detach();
+        thread_ = start_quiet_thread("quern-read", std::move(run));
     } catch (const std::system_error& error) {
-        ended_ = {};
         return os_.log().write(LogLevel::error, {"files", "read_not_started"},
                                "cannot start a thread to read the " + name_ + ": " + error.code().message());
     }
@@ -56,7 +56,7 @@ void BackgroundRead::start(Job job) {
 }
 
 void BackgroundRead::finish(Callback<void()> result) {
-    ended_ = {};
+    thread_.join();  // it has only to exit
     slow_timer_.cancel();
     result();
     if (waiting_) start(std::exchange(waiting_, nullptr));

@@ -5,6 +5,7 @@
 #include <future>
 #include <memory>
 #include <string>
+#include <thread>
 
 #include "system/os/os_env.h"
 
@@ -25,7 +26,7 @@ public:
 
     // If a job is running, this one runs after it, in place of any other that waits.
     void start(Job job);
-    bool is_running() const { return ended_.valid(); }
+    bool is_running() const { return thread_.joinable(); }
 
 private:
     struct Mailbox;
@@ -34,7 +35,8 @@ private:
     OsEnv& os_;
     const std::string name_;
     std::shared_ptr<Mailbox> mailbox_;
-    std::future<void> ended_;
+    std::thread thread_;
+    std::future<void> ended_;  // of the job
     Job waiting_;
     OwnedTimer slow_timer_;
 };

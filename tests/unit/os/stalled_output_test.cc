@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <csignal>
 #include <fstream>
 
@@ -53,6 +54,25 @@ TEST(StalledRead, lets_the_loop_run_and_is_followed_by_the_newest_job) {
     os->post([&resume] { resume.set_value(); });
     os->run_until([&] { return !reader.is_running(); }, os->env().clock.now() + Duration::seconds(60));
     EXPECT_EQ(order, "ac");
+}
+
+TEST(StalledRead, has_no_thread_left_when_its_result_arrives) {
+    static std::atomic<bool> has_exited;
+    struct SlowExit {
+        ~SlowExit() {
+            ::usleep(100'000);
+            has_exited = true;
+        }
+    };
+    has_exited = false;
+    const std::unique_ptr<OsEnv> os = std::move(*OsEnv::open({}));
+    BackgroundRead reader(*os, "file");
+    reader.start([] {
+        thread_local const SlowExit slow_exit;
+        return [] {};
+    });
+    os->run_until([&] { return !reader.is_running(); }, os->env().clock.now() + Duration::seconds(60));
+    EXPECT_TRUE(has_exited);
 }
 
 void crash_after_logging(void (*crash)()) {
