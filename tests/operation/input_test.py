@@ -237,6 +237,16 @@ class Messages(Running):
             self.says(1, "FIFO queues cannot be partitioned", f"queue set {queue} {option} 4")
         self.says(1, "or have priorities", f"queue set {queue} --priorities 4")
 
+    def test_other_changes_of_the_queue_fail_no_pause_and_no_policy(self):
+        self.site.quern("queue", "create", "contested")
+        tagging = "for i in $(seq 1000); do [ -e contested ] && break; quern queue tag contested n=$$.$i; done"
+        rivals = [self.site.begin("sh", "-c", tagging) for _ in range(2)]
+        errors = {(command, self.site.quern("queue", command, "contested", stdin=self.POLICY, check=False).stderr)
+                  for command in ["pause", "resume", "policy"] * 15}
+        (self.site.folder / "contested").touch()
+        self.assertEqual([rival.wait(60) for rival in rivals], [0, 0])
+        self.assertEqual(errors, {("pause", ""), ("resume", ""), ("policy", "")})
+
     def test_what_show_prints_is_accepted_as_options_and_as_keys(self):
         dead = self.queue(suffix="-dead")
         standard = self.queue(*f"""--max-message-bytes 2KiB --max-leased 5000 --visibility 1500ms --delay 90s

@@ -19,20 +19,30 @@ struct PauseOptions {
     bool receives = false;
 };
 
-// Changes the named directions alone.
-Result<int> change_pause(const GlobalOptions& global, const PauseOptions& options, bool pauses) {
-    Result<std::unique_ptr<Session>> session = Session::open(global);
-    if (!session) return fail(std::move(session.error()));
-    auto status = (*session)->ask_for<wire::QueueStatusResponse>(on_queue(options.queue, wire::queue_record_request));
+// Changes the named directions alone, and returns those that are paused.
+Result<uint8_t> set_pause(Session& session, const PauseOptions& options, bool pauses) {
+    auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(options.queue, wire::queue_record_request));
     if (!status) return fail(std::move(status.error()));
     const int named = (options.receives && !options.sends ? 0 : sends_paused) |
                       (options.sends && !options.receives ? 0 : receives_paused);
     const uint8_t before = status->record.attributes.paused;
     wire::SetAttributesRequest set{{}, metadata::attribute_bit("paused"), {}, status->record.version};
     set.attributes.paused = static_cast<uint8_t>(pauses ? before | named : before & ~named);
-    Result<wire::Response> response = (*session)->ask(on_queue(options.queue, set));
+    Result<wire::Response> response = session.ask(on_queue(options.queue, set));
     if (!response) return fail(std::move(response.error()));
-    const uint8_t paused = set.attributes.paused;
+    return set.attributes.paused;
+}
+
+Result<int> change_pause(const GlobalOptions& global, const PauseOptions& options, bool pauses) {
+    Result<std::unique_ptr<Session>> session = Session::open(global);
+    if (!session) return fail(std::move(session.error()));
+    const Clock& clock = (*session)->env().clock;
+    const Instant deadline = clock.now() + (*session)->timeout();
+    Result<uint8_t> changed = set_pause(**session, options, pauses);
+    while (!changed && changed.error().code == ErrorCode::queue_changed && clock.now() < deadline)
+        changed = set_pause(**session, options, pauses);
+    if (!changed) return fail(std::move(changed.error()));
+    const uint8_t paused = *changed;
     print_done(pauses ? "paused" : "resumed", options.queue,
                fmt::format("queue {} {} sends, and hands out {}", options.queue,
                            (paused & sends_paused) != 0 ? "refuses" : "takes",

@@ -23,18 +23,18 @@ struct PolicyOptions {
 // `record` is updated to what the queue has.
 Result<void> replace_policy(Session& session, const std::string& queue, const metadata::QueuePolicies& policies,
                             metadata::QueueRecord& record) {
-    const auto store = [&](const metadata::QueuePolicies& wanted) -> Result<void> {
-        const wire::SetAttributesRequest set{{}, metadata::policy_bit, wanted, record.version};
+    const auto store = [&](const metadata::QueuePolicies& wanted, CatalogueVersion expected) -> Result<void> {
+        const wire::SetAttributesRequest set{{}, metadata::policy_bit, wanted, expected};
         auto stored = session.ask_for<wire::QueueResponse>(on_queue(queue, set));
         if (!stored) return fail(std::move(stored.error()));
         record = std::move(stored->record);
         return {};
     };
     const metadata::QueuePolicies before = *record.policies;
-    if (Result<void> stored = store(policies); !stored || record.policies->statements == policies.statements)
+    if (Result<void> stored = store(policies, {}); !stored || record.policies->statements == policies.statements)
         return stored;
     // A node of an earlier release has stored the statements with conditions as ones without effect.
-    if (Result<void> restored = store(before); !restored) return restored;
+    if (Result<void> restored = store(before, record.version); !restored) return restored;
     return fail(ErrorCode::unsupported_operation, "this cluster's release cannot store conditions");
 }
 
