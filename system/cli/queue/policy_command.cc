@@ -23,18 +23,26 @@ struct PolicyOptions {
 // `record` is updated to what the queue has.
 Result<void> replace_policy(Session& session, const std::string& queue, const metadata::QueuePolicies& policies,
                             metadata::QueueRecord& record) {
-    const auto store = [&](const metadata::QueuePolicies& wanted, CatalogueVersion expected) -> Result<void> {
-        const wire::SetAttributesRequest set{{}, metadata::policy_bit, wanted, expected};
+    const auto store = [&](const metadata::QueuePolicies& wanted) -> Result<void> {
+        const wire::SetAttributesRequest set{{}, metadata::policy_bit, wanted, record.version};
         auto stored = session.ask_for<wire::QueueResponse>(on_queue(queue, set));
         if (!stored) return fail(std::move(stored.error()));
         record = std::move(stored->record);
         return {};
     };
-    const metadata::QueuePolicies before = *record.policies;
-    if (Result<void> stored = store(policies, {}); !stored || record.policies->statements == policies.statements)
-        return stored;
+    const Instant deadline = session.env().clock.now() + session.timeout();
+    metadata::QueuePolicies before = *record.policies;
+    Result<void> replaced = store(policies);
+    while (!replaced && replaced.error().code == ErrorCode::queue_changed && session.env().clock.now() < deadline) {
+        auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::queue_record_request));
+        if (!status) return fail(std::move(status.error()));
+        record = std::move(status->record);
+        before = *record.policies;
+        replaced = store(policies);
+    }
+    if (!replaced || record.policies->statements == policies.statements) return replaced;
     // A node of an earlier release has stored the statements with conditions as ones without effect.
-    if (Result<void> restored = store(before, record.version); !restored) return restored;
+    if (Result<void> restored = store(before); !restored) return restored;
     return fail(ErrorCode::unsupported_operation, "this cluster's release cannot store conditions");
 }
 
