@@ -15,22 +15,6 @@ namespace {
 
 struct AssertionFailed {};
 
-// A name of very many parts, each a table in the last one, would take more stack than there is.
-constexpr int dots_of_a_line_max = 1000;
-
-// Returns the number of the first line with more than dots_of_a_line_max dots; 0 if there is none.
-size_t line_of_many_dots(std::string_view text) {
-    size_t line = 1;
-    int dots = 0;
-    for (const char c : text) {
-        if (c == '.' && ++dots > dots_of_a_line_max) return line;
-        if (c != '\n') continue;
-        ++line;
-        dots = 0;
-    }
-    return 0;
-}
-
 Failure not_toml(const std::string& path, size_t line, std::string_view reason) {
     return fail(ErrorCode::invalid_argument, fmt::format("{}: line {}: {}", path, line, reason));
 }
@@ -66,14 +50,7 @@ Result<toml::table> read_toml(const std::string& path) {
 }
 
 Result<toml::table> parse_toml(std::string_view text, const std::string& path) {
-    if (const size_t line = line_of_stray_letter(text); line != 0) {
-        return not_toml(path, line,
-                        "a non-ASCII character outside a quoted string or comment; quote it (a file with multi-line "
-                        "strings may contain none at all)");
-    }
-    if (const size_t line = line_of_many_dots(text); line != 0) {
-        return not_toml(path, line, fmt::format("more than {} dots in one line", dots_of_a_line_max));
-    }
+    if (const auto mistake = find_toml_mistake(text)) return not_toml(path, mistake->line, mistake->reason);
     try {
         toml::parse_result parsed = toml::parse(text, path);
         if (parsed) return std::move(parsed).table();

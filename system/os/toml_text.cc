@@ -1,53 +1,58 @@
 #include "system/os/toml_text.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <vector>
+
+#include "system/base/text_encoding.h"
 
 namespace quern::os {
 
 namespace {
 
-constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
+// Each dot in a key opens a table. toml++ bounds only the nesting of brackets.
+constexpr size_t nested_dots_max = 1000;
 
-// True if a byte beyond ASCII may stand outside of a string and a comment. Knows only strings of one line.
-bool has_stray_letter(std::string_view line) {
-    char quote = 0;
-    for (size_t i = 0; i < line.size(); ++i) {
-        const char c = line[i];
-        if (quote == 0) {
-            if (c == '#') return false;
-            if ((static_cast<unsigned char>(c) & 0x80) != 0) return true;
-            if (c == '"' || c == '\'') quote = c;
-        } else if (c == quote) {
-            quote = 0;
-        } else if (c == '\\' && quote == '"') {
-            ++i;
+// Returns the position after the string that begins at `at`, or the end of the text.
+size_t end_of_toml_string(std::string_view text, size_t at) {
+    const char quote = text[at];
+    const std::string triple(3, quote);
+    const bool is_multi_line = text.substr(at).starts_with(triple);
+    for (at += is_multi_line ? 3 : 1; at < text.size(); ++at) {
+        if (text[at] == '\\' && quote == '"') {
+            ++at;
+        } else if (!is_multi_line) {
+            if (text[at] == quote || text[at] == '\n') return at + 1;
+        } else if (text.substr(at).starts_with(triple)) {
+            return std::min(text.find_first_not_of(quote, at), text.size());  // its content may end in quotes
         }
     }
-    return false;
-}
-
-bool has_letter(std::string_view line) {
-    return std::any_of(line.begin(), line.end(), [](char c) { return (static_cast<unsigned char>(c) & 0x80) != 0; });
-}
-
-// Returns the number of the first line for which `wrong` is true; 0 if there is none.
-template <typename Wrong>
-size_t first_line(std::string_view text, Wrong wrong) {
-    for (size_t number = 1; !text.empty(); ++number) {
-        const size_t end = std::min(text.find('\n'), text.size());
-        if (wrong(text.substr(0, end))) return number;
-        text.remove_prefix(std::min(end + 1, text.size()));
-    }
-    return 0;
+    return text.size();
 }
 
 }  // namespace
 
-size_t line_of_stray_letter(std::string_view text) {
-    if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
-    const bool long_strings =
-        text.find("\"\"\"") != std::string_view::npos || text.find("'''") != std::string_view::npos;
-    return first_line(text, long_strings ? has_letter : has_stray_letter);
+std::optional<TomlMistake> find_toml_mistake(std::string_view text) {
+    if (text.starts_with(utf8_byte_order_mark)) text.remove_prefix(utf8_byte_order_mark.size());
+    size_t dots = 0;
+    std::vector<size_t> dots_at_brackets;
+    for (size_t at = 0; at < text.size();) {
+        const auto mistake = [&](std::string reason) {
+            return TomlMistake{1 + static_cast<size_t>(std::ranges::count(text.substr(0, at), '\n')),
+                               std::move(reason)};
+        };
+        const char c = text[at];
+        if ((static_cast<unsigned char>(c) & 0x80) != 0)
+            return mistake("a non-ASCII character outside a quoted string or comment; quote it");
+        if (c == '.' && ++dots > nested_dots_max)
+            return mistake(fmt::format("tables are nested more than {} deep", nested_dots_max));
+        if (c == '[' || c == '{') dots_at_brackets.push_back(dots);
+        if (c == ',' || c == '\n') dots = dots_at_brackets.empty() ? 0 : dots_at_brackets.back();
+        if ((c == ']' || c == '}') && !dots_at_brackets.empty()) dots_at_brackets.pop_back();
+        at = c == '#' ? text.find('\n', at) : c == '"' || c == '\'' ? end_of_toml_string(text, at) : at + 1;
+    }
+    return std::nullopt;
 }
 
 }  // namespace quern::os

@@ -1,15 +1,20 @@
-// Finds text that has to be refused before toml++ sees it: its version in Debian 12 runs past the end of a function
-// when letters beyond ASCII stand outside of strings and comments (which TOML does not allow).
+// Finds what has to be refused before toml++ sees it: tables so deep that they overflow the stack, and unquoted
+// non-ASCII characters, which it explains badly.
 #pragma once
 
 #include <cstddef>
+#include <optional>
+#include <string>
 #include <string_view>
 
 namespace quern::os {
 
-// Returns the number of the first line with a byte beyond ASCII that may lie outside of a string and a comment, from 1;
-// 0: there is none. In a text with strings of several lines any such byte counts. A byte order mark at the start does
-// not.
-size_t line_of_stray_letter(std::string_view text);
+struct TomlMistake {
+    size_t line = 0;  // from 1
+    std::string reason;
+};
+
+// Returns the first one. Strings and comments may contain anything.
+std::optional<TomlMistake> find_toml_mistake(std::string_view text);
 
 }  // namespace quern::os

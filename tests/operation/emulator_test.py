@@ -264,6 +264,10 @@ class Apply(EmulatorTest):
         self.assertEqual(self.apply('[[queues]]\nname = "orders.fifo"\npolicy = ""')["changed"],
                          [{"name": "orders.fifo", "keys": ["policy"]}])
 
+    def test_any_text_may_stand_beside_a_multi_line_policy(self):
+        self.apply("# billing — nightly\n" + EXAMPLE.replace('"billing"', '"Zürich"'))
+        self.assertEqual(self.site.json("queue", "show", "jobs")["tags"]["team"], "Zürich")
+
     def test_failures(self):
         site = self.site
         done = site.quern("queue", "apply", "-", stdin=EXAMPLE + 'delay = "soon"\n', check=False)

@@ -59,6 +59,33 @@ TEST(Toml, names_of_very_many_parts_are_refused) {
     EXPECT_NE(why_refused("b = 1\n" + name(500'000)).find("line 2"), std::string::npos);
 }
 
+TEST(Toml, depth_is_bounded_across_lines) {
+    std::string key = "a";
+    for (int i = 0; i < 990; ++i) key += ".a";
+    std::string text = key + "=[\n";
+    for (int i = 0; i < 120; ++i) text += "{" + key + "=[\n";
+    for (int i = 0; i < 120; ++i) text += "]}\n";
+    EXPECT_NE(why_refused(text + "]\n").find("line 2: tables are nested"), std::string::npos);
+}
+
+TEST(Toml, dots_that_open_no_table_do_not_count) {
+    const std::string dots(2000, '.');
+    std::string text = "a = '" + dots + "' # " + dots + "\nb = [";
+    for (int i = 0; i < 2000; ++i) text += "1.5, {c.d = 1}, ";
+    EXPECT_EQ(why_refused(text + "]\n"), "");
+}
+
+// The parser looks for whitespace after a backslash and at the end of a number.
+TEST(Toml, letters_are_not_taken_for_whitespace) {
+    for (const std::string letter : {"é", "Ж", "あ", "ﬁ"}) {
+        const Result<toml::table> table = parse_toml("a = \"\"\"x\\\n  " + letter + "\"\"\"\n", "file");
+        ASSERT_TRUE(table) << table.error().detail;
+        EXPECT_EQ((*table)["a"].value_or(std::string()), "x" + letter);
+        EXPECT_NE(why_refused("a = \"\"\"\\" + letter + "\"\"\"\n"), "");
+        EXPECT_NE(why_refused("a = 1'" + letter + "'\n"), "");
+    }
+}
+
 TEST(Toml, a_mistake_is_told_with_its_line) {
     EXPECT_NE(why_refused("a = 1\nb = \n").find("line 2"), std::string::npos);
     EXPECT_NE(why_refused("a = 1\né = 2\n").find("line 2"), std::string::npos);

@@ -5,6 +5,8 @@
 namespace quern::os {
 namespace {
 
+size_t line_of_stray_letter(std::string_view text) { return find_toml_mistake(text).value_or(TomlMistake{}).line; }
+
 TEST(TomlText, letters_beyond_ascii_stand_in_strings_and_comments) {
     EXPECT_EQ(line_of_stray_letter("# é\na = \"é \\\" é\"\nb = 'é\\'\n"), 0u);
     EXPECT_EQ(line_of_stray_letter("\xef\xbb\xbf"
@@ -16,10 +18,12 @@ TEST(TomlText, letters_beyond_ascii_stand_in_strings_and_comments) {
     EXPECT_EQ(line_of_stray_letter("a = '\\' é '\n"), 1u);
 }
 
-// The check does not look into strings of several lines, so everything must be ASCII there.
-TEST(TomlText, a_text_with_strings_of_several_lines_is_ascii_throughout) {
-    EXPECT_EQ(line_of_stray_letter("a = \"\"\"b\"\"\"\n# c\n"), 0u);
-    EXPECT_EQ(line_of_stray_letter("a = \'\'\'b\'\'\'\n# é\n"), 2u);
+TEST(TomlText, a_multi_line_string_ends_at_its_delimiter) {
+    for (const std::string quoted :
+         {"\"\"\"é\n\"\" é \\\"\"\" é\"\"\"", "\"\"\"\né\"\"\"\"", "'''é\n'' é\\'''", "'''\n#'''''"}) {
+        EXPECT_EQ(line_of_stray_letter("a = " + quoted + " # é\nb = 'é'\n"), 0u) << quoted;
+        EXPECT_EQ(line_of_stray_letter("a = " + quoted + " é\n"), 2u) << quoted;
+    }
 }
 
 }  // namespace
