@@ -91,6 +91,7 @@ os::ClientPorts client_ports_of(const DaemonConfig& config) {
     if (client_tls.on_client) ports.public_at.insert(config.node.client_at);
     ports.http_allows_tls12 = client_tls.http_allows_tls12;
     ports.trusted_proxies = config.node.trusted_proxies;
+    ports.proxy_idle_time = config.node.http_idle_time;
     return ports;
 }
 

@@ -16,6 +16,7 @@ from site_of_nodes import PROGRAMS, Node, SiteTest, address, fetch, until
 CLIENT, PEER, ADMIN, SQS = 7400, 7500, 7600, 9324
 PUBLIC = '\n[public_tls]\ncertificate = "public.crt"\nkey = "public.key"\n'
 CA = "basicConstraints=critical,CA:TRUE", "keyUsage=critical,keyCertSign"
+PROXY_HEADER = b"PROXY TCP4 203.0.113.7 10.0.0.1 51234 443\r\n"
 BOM = b"\xef\xbb\xbf"
 
 
@@ -364,7 +365,7 @@ class ProxyProtocol(Fixture):
         self.start()
         self.site.until_ok("queue", "list")
         context = self.context("../authority.crt")
-        text = b"PROXY TCP4 203.0.113.7 10.0.0.1 51234 443\r\n"
+        text = PROXY_HEADER
         binary = b"\r\n\r\n\0\r\nQUIT\n\x21\x11" + struct.pack(">H4B4B2H", 12, 203, 0, 113, 8, 10, 0, 0, 1, 1, 443)
         for header, source in (text, "203.0.113.7"), (binary, "203.0.113.8"), (b"", "127.0.0.2"):
             self.sign_wrongly(self.connect(SQS, context, header=header, source="127.0.0.2"))
@@ -375,12 +376,19 @@ class ProxyProtocol(Fixture):
     def test_an_unfinished_header_is_closed_and_a_silent_connection_is_not(self):
         self.configure('trusted_proxies = ["127.0.0.1"]')
         self.start()
-        silent = self.connect(ADMIN)
+        silent, opened_ahead = self.connect(ADMIN), self.connect(ADMIN)
         unfinished = self.connect(ADMIN, header=b"PROXY TCP4 ")
         self.assertRaises(ConnectionResetError, unfinished.recv, 1)
         until(lambda: "did not arrive whole in time" in self.node.log(), "the log says why")
-        with self.context("../authority.crt").wrap_socket(silent, server_hostname="localhost") as late:
-            self.assertEqual(self.status(late), 200)
+        opened_ahead.sendall(PROXY_HEADER)
+        for connection in silent, opened_ahead:
+            with self.context("../authority.crt").wrap_socket(connection, server_hostname="localhost") as late:
+                self.assertEqual(self.status(late), 200)
+
+    def test_a_silent_connection_is_closed_after_the_idle_time(self):
+        self.configure('trusted_proxies = ["127.0.0.1"]\nhttp_idle_timeout = "1s"')
+        self.start()
+        self.assertEqual(self.connect(ADMIN).recv(1), b"")
 
 
 class HAProxy(Fixture):

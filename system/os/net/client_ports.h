@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "system/base/address_range.h"
+#include "system/base/time.h"
 #include "system/io/network.h"
 
 namespace quern::os {
@@ -15,6 +16,8 @@ struct ClientPorts {
     bool http_allows_tls12 = false;
     // Connections from these addresses may begin with a PROXY header.
     std::vector<AddressRange> trusted_proxies{};
+    // How long they may stay silent before it: a proxy opens connections ahead of use.
+    Duration proxy_idle_time = Duration::seconds(75);
 };
 
 }  // namespace quern::os

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cerrno>
+#include <utility>
 
 #include "system/os/net/tcp_address.h"
 
@@ -35,7 +36,8 @@ bool ProxyGate::is_from_proxy(const asio::ip::tcp::socket& socket) const {
 void ProxyGate::admit(asio::ip::tcp::socket socket) {
     const uint64_t number = ++last_number_;
     Waiting& waiting = waiting_.try_emplace(number, std::move(socket), context_.timers).first->second;
-    waiting.deadline.start(context_.clock.now() + patience, [this, number] { examine(number, Chance::last); });
+    waiting.deadline.start(context_.clock.now() + context_.client_ports.proxy_idle_time + patience,
+                           [this, number] { waiting_.erase(number); });
     await_input(number, waiting);
     if (waiting_.size() > waiting_max) examine(waiting_.begin()->first, Chance::last);
 }
@@ -55,6 +57,8 @@ void ProxyGate::examine(uint64_t number, Chance chance) {
     const ProxyHeader header = got > 0 ? parse_proxy_header({start.data(), static_cast<size_t>(got)}) : ProxyHeader{};
     if (chance == Chance::more && silent) return await_input(number, waiting);
     if (chance == Chance::more && header.state == ProxyHeader::State::incomplete) {
+        if (!std::exchange(waiting.has_begun, true))
+            waiting.deadline.start(context_.clock.now() + patience, [this, number] { examine(number, Chance::last); });
         return waiting.retry.start(context_.clock.now() + split_header_pause,
                                    [this, number] { examine(number, Chance::more); });
     }

@@ -2,8 +2,8 @@
 // PROXY header. The header is taken from the socket, and all other bytes stay there. Clients speak first on these
 // ports, so the wait delays nothing. Private to this module (includes Asio).
 //
-// A socket is passed on without a header if it stays silent for `patience`, or is the oldest of too many: the limits of
-// the port then apply to it. One with a malformed or unfinished header is closed.
+// A socket is closed if it stays silent beyond the idle time, or if its header is malformed or takes longer than
+// `patience`. The oldest of too many silent ones is passed on without a header: the limits of the port then apply to it.
 #pragma once
 
 #include <map>
@@ -38,6 +38,7 @@ private:
         asio::ip::tcp::socket socket;
         OwnedTimer deadline;
         OwnedTimer retry;
+        bool has_begun = false;
     };
     enum class Chance : uint8_t { more, last };
 
