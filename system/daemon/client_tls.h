@@ -14,6 +14,7 @@ struct ClientTls {
     bool on_admin = false;
     bool on_client = false;
     bool http_allows_tls12 = false;
+    bool proxy_terminates_tls = false;
 };
 
 }  // namespace quern::daemon

@@ -72,6 +72,9 @@ Result<std::optional<os::TlsFiles>> parse_tls(ConfigReader& top, const toml::tab
 Result<ClientTls> parse_client_tls(ConfigReader& top, const toml::table& table, const node::Config& config) {
     ClientTls client_tls;
     client_tls.http_allows_tls12 = top.choice("http_tls_min_version", {"1.3", "1.2"}) == "1.2";
+    client_tls.proxy_terminates_tls = top.flag("proxy_terminates_tls", false);
+    if (client_tls.proxy_terminates_tls && config.trusted_proxies.empty())
+        top.complain("proxy_terminates_tls", "needs the proxy's address in trusted_proxies");
     if (!top.has("public_tls")) return client_tls;
     ConfigReader reader = tls_table_reader(top, table, "public_tls");
     os::TlsFiles& files = client_tls.public_files.emplace();
@@ -92,6 +95,7 @@ os::ClientPorts client_ports_of(const DaemonConfig& config) {
     ports.http_allows_tls12 = client_tls.http_allows_tls12;
     ports.trusted_proxies = config.node.trusted_proxies;
     ports.proxy_idle_time = config.node.http_idle_time;
+    ports.proxy_terminates_tls = client_tls.proxy_terminates_tls;
     return ports;
 }
 

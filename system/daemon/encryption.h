@@ -13,7 +13,7 @@ namespace quern::daemon {
 
 // Reads [tls]; returns nothing if there is none. The files that it names are not read.
 Result<std::optional<os::TlsFiles>> parse_tls(ConfigReader& top, const toml::table& table);
-// Reads [public_tls] and http_tls_min_version. The ports must be in `config` already.
+// Reads [public_tls], http_tls_min_version and proxy_terminates_tls. `config` must have the ports and proxies.
 Result<ClientTls> parse_client_tls(ConfigReader& top, const toml::table& table, const node::Config& config);
 
 // For a child, `config` must be its own, since each has another admin port.

@@ -1,4 +1,5 @@
 """Certificates, TLS versions and the PROXY protocol on real nodes. OpenSSL's command plays the CAs of others."""
+import http.client
 import itertools
 import json
 import os
@@ -11,6 +12,7 @@ import struct
 import time
 import unittest
 
+from proxy_test import create_queue
 from site_of_nodes import PROGRAMS, Node, SiteTest, address, fetch, until
 
 CLIENT, PEER, ADMIN, SQS = 7400, 7500, 7600, 9324
@@ -389,6 +391,24 @@ class ProxyProtocol(Fixture):
         self.configure('trusted_proxies = ["127.0.0.1"]\nhttp_idle_timeout = "1s"')
         self.start()
         self.assertEqual(self.connect(ADMIN).recv(1), b"")
+
+
+class TlsAtProxy(Fixture):
+    tls = False
+
+    def scheme(self, header):
+        connection = http.client.HTTPConnection(self.node.host, SQS)
+        connection.sock = self.connect(SQS, header=header)
+        return create_queue(self.site, connection, "jobs", f"http://{self.node.host}:{SQS}").split(":")[0]
+
+    def test_the_setting_covers_only_clients_that_the_proxy_names(self):
+        self.refused(self.check("proxy_terminates_tls=true"), 2, "needs the proxy's address in trusted_proxies")
+        self.configure('trusted_proxies = ["127.0.0.1"]')
+        for setting, expected in ("false", "http"), ("true", "https"):
+            self.site.start(QUERND_PROXY_TERMINATES_TLS=setting)
+            self.assertEqual([self.scheme(header) for header in (PROXY_HEADER, b"PROXY UNKNOWN\r\n", b"")],
+                             [expected, "http", "http"])
+            self.node.stop(signal.SIGTERM)
 
 
 class HAProxy(Fixture):

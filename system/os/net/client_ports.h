@@ -18,6 +18,8 @@ struct ClientPorts {
     std::vector<AddressRange> trusted_proxies{};
     // How long they may stay silent before it: a proxy opens connections ahead of use.
     Duration proxy_idle_time = Duration::seconds(75);
+    // On the HTTP ports, every client that a PROXY header names has used TLS.
+    bool proxy_terminates_tls = false;
 };
 
 }  // namespace quern::os

@@ -93,7 +93,8 @@ private:
         std::shared_ptr<Acceptor> self = shared_from_this();
         Arrival arrival = usual_;
         arrival.client = header.client;
-        arrival.tls_ended_at_proxy = header.client_used_tls;
+        const bool only_tls = context_.client_ports.proxy_terminates_tls && usual_.audience == Audience::http_clients;
+        arrival.tls_ended_at_proxy = header.client_used_tls || (only_tls && header.client);
         delivering_ = true;
         accepted_(make_connection(context_, std::move(socket), nullptr, arrival));
         delivering_ = false;
