@@ -64,6 +64,11 @@ PruneLock::~PruneLock() {
 }
 
 Result<void> PruneLock::acquire() {
+    // A lock that cannot be removed would stall backups until it expires, so try that before it exists.
+    if (Result<void> allowed = store_.remove({&file_, 1}, [](const StoredFile&) {}); !allowed) {
+        allowed.error().detail = "testing the permission to delete: " + allowed.error().detail;
+        return allowed;
+    }
     written_ = true;
     renewed_ = now_();
     if (Result<void> written = store_.publish(file_.name, ""); !written) return written;

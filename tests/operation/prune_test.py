@@ -123,6 +123,12 @@ class S3(Pruned):
         self.assertEqual({path.split("/")[-1] for path in self.bucket.objects if "/data/" in path},
                          {*latest["catalogue"], *(page[0] for page in latest["pages"]), "a" * 64, "notes"})
 
+    def test_without_permission_to_delete_it_leaves_no_lock(self):
+        before = dict(self.bucket.objects)
+        self.bucket.before = lambda method, _: fault(403, "AccessDenied", "Denied") if method == "DELETE" else None
+        self.refused(self.site.quern("backup", "prune", self.PLACE, "--keep", 1, check=False), 1, "AccessDenied")
+        self.assertEqual(self.bucket.objects.keys(), before.keys())
+
     def test_a_running_backup_keeps_its_files(self):
         arrived, release = self.hold("PUT", "/manifests/")
         creating = self.site.begin("quern", "backup", "create", self.PLACE)
