@@ -298,6 +298,13 @@ class Lines(Running):
         self.send(queue, MARK + b"a\r\n\n \r\n", "--raw")
         self.assertEqual(self.take(queue), ["\ufeffa\r", "", " \r"])
 
+    def test_the_first_line_that_is_not_utf_8_is_named(self):
+        queue, text = self.queue(), "tea\n\ncafé 1\ncafé 2\n"
+        for encoding, options, named in ("cp1252", [], ["3"]), ("cp1252", ["--raw"], []), ("utf-8", [], []):
+            done = self.send(queue, text.encode(encoding), *options)
+            self.assertEqual(re.findall(r"line (\d+) of \S+ is not UTF-8", done.stderr), named)
+        self.assertEqual(self.show(queue)["counters"]["sent"], 10)
+
     def test_wide_text_is_refused_before_anything_is_sent(self):
         queue = self.queue()
         for encoding in "utf-16", "utf-16-le", "utf-16-be", "utf-32":

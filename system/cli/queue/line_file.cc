@@ -9,6 +9,7 @@
 #include "system/base/limits.h"
 #include "system/base/text_encoding.h"
 #include "system/os/process/streams.h"
+#include "system/wire/characters.h"
 
 namespace quern::cli {
 
@@ -58,9 +59,22 @@ bool LineFile::refuses_encoding() {
     return true;
 }
 
+void LineFile::warn_unless_text(std::string_view line) {
+    if (has_warned_ || lines_.mode() == LineMode::raw || wire::is_text(line)) return;
+    has_warned_ = true;
+    fmt::print(
+        stderr,
+        "quern: warning: line {} of {} is not UTF-8 or has control characters, and SQS clients receive such lines "
+        "in Base64; save it as UTF-8, or pass --raw if these bytes are intended\n",
+        lines_.number(), name_);
+}
+
 bool LineFile::next_buffered(std::string_view& line) {
     if (refuses_encoding()) return false;
-    if (lines_.next(line)) return true;
+    if (lines_.next(line)) {
+        warn_unless_text(line);
+        return true;
+    }
     if (lines_.too_long()) {
         input_ended_ = true;
         // The line's length is not known: the rest of it is not read.

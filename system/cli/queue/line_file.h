@@ -43,11 +43,13 @@ private:
     LineFile(std::FILE* file, std::string name, LineSplitter lines)
         : file_(file), name_(std::move(name)), lines_(std::move(lines)) {}
     bool refuses_encoding();
+    void warn_unless_text(std::string_view line);
 
     std::unique_ptr<std::FILE, Close> file_;
     std::string name_;
     LineSplitter lines_;
     bool is_wide_ = false;
+    bool has_warned_ = false;
     bool input_ended_ = false;
     bool ended_ = false;
     std::optional<Error> error_;
