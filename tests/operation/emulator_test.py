@@ -264,6 +264,15 @@ class Apply(EmulatorTest):
         self.assertEqual(self.apply('[[queues]]\nname = "orders.fifo"\npolicy = ""')["changed"],
                          [{"name": "orders.fifo", "keys": ["policy"]}])
 
+    def test_a_size_limit_for_several_partitions_is_refused_before_any_change(self):
+        site = self.site
+        self.apply('queues = [{name = "jobs", partitions = 2, min_partitions = 2}]')
+        until(lambda: len(site.json("queue", "show", "jobs").get("parts", [])) == 2, "it has two partitions")
+        text = 'queues = [{name = "other"}, {name = "jobs", partitions = 1, min_partitions = 1, max_messages = 9}]'
+        for options in ["--dry-run"], []:
+            self.refused(site.quern("queue", "apply", "-", *options, stdin=text, check=False), 1, "single partition")
+        self.assertEqual(site.json("queue", "list")["queues"], ["jobs"])
+
     def test_any_text_may_stand_beside_a_multi_line_policy(self):
         self.apply("# billing — nightly\n" + EXAMPLE.replace('"billing"', '"Zürich"'))
         self.assertEqual(self.site.json("queue", "show", "jobs")["tags"]["team"], "Zürich")

@@ -69,6 +69,11 @@ Result<void> check_merged_queue(const PlannedQueue& plan, const metadata::QueueR
     Result<void> valid = metadata::validate_attributes(attributes);
     if (valid) valid = metadata::validate_kind(record.name.name, attributes, policies);
     if (valid) valid = metadata::validate_tags(tags);
+    if (valid && record.parts.all.size() > 1 && metadata::has_size_limit(attributes)) {
+        return fail(
+            ErrorCode::invalid_attribute,
+            "a size limit needs a single partition; first apply partitions = 1, and wait until the others have ended");
+    }
     if (!valid)
         valid.error().detail = "together with what the queue already has: " + in_typed_units(valid.error()).detail;
     return valid;
