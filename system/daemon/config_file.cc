@@ -20,10 +20,15 @@ namespace quern::daemon {
 
 namespace {
 
+void complain_of_file(ConfigReader& reader, std::string_view field, const Error& cause) {
+    reader.complain(field, "names a file that cannot be used: " + cause.detail,
+                    cause.code == ErrorCode::not_found ? cause.code : ErrorCode::invalid_argument);
+}
+
 std::vector<std::string> read_lines(ConfigReader& reader, std::string_view field) {
     Result<std::vector<std::string>> lines = os::read_secret_file(reader.path(field));
     if (lines) return std::move(*lines);
-    reader.complain(field, "names a file that cannot be used: " + lines.error().detail);
+    complain_of_file(reader, field, lines.error());
     return {};
 }
 
@@ -31,7 +36,7 @@ std::vector<std::string> read_lines(ConfigReader& reader, std::string_view field
 std::vector<std::vector<uint8_t>> read_cluster_secrets(ConfigReader& reader) {
     Result<std::vector<std::vector<uint8_t>>> secrets = os::read_cluster_secrets(reader.path("secret_file"));
     if (secrets) return std::move(*secrets);
-    reader.complain("secret_file", "names a file that cannot be used: " + secrets.error().detail);
+    complain_of_file(reader, "secret_file", secrets.error());
     return {};
 }
 

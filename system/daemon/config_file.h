@@ -37,7 +37,7 @@ struct DaemonConfig {
 };
 
 // Reads the file. The error invalid_argument names file, line, field and what is wrong; not_found means that there
-// is no such file.
+// is no such file, or that a secret file is missing.
 Result<DaemonConfig> load_config(const std::string& path, const Overrides& overrides = {});
 
 }  // namespace quern::daemon

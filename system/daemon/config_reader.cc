@@ -204,9 +204,10 @@ std::vector<Endpoint> ConfigReader::endpoints(std::string_view field) {
     return {};
 }
 
-void ConfigReader::complain(std::string_view field, std::string_view what) {
+void ConfigReader::complain(std::string_view field, std::string_view what, ErrorCode code) {
     const std::string place = place_of(field);
-    if (mistake_.empty()) mistake_ = fmt::format("{}: {}{} {}", place.empty() ? file_ : place, prefix_, field, what);
+    if (!mistake_)
+        mistake_ = Error(code, fmt::format("{}: {}{} {}", place.empty() ? file_ : place, prefix_, field, what));
 }
 
 std::string ConfigReader::unknown(std::string_view field, std::string_view place) const {
@@ -230,7 +231,7 @@ Result<void> ConfigReader::finish() {
         if (first == nullptr || field.source().begin < first->source().begin) first = &field;
     }
     if (first != nullptr) return fail(ErrorCode::invalid_argument, unknown(first->str(), place_of(first->str())));
-    return mistake_.empty() ? Result<void>() : fail(ErrorCode::invalid_argument, mistake_);
+    return mistake_ ? fail(*mistake_) : Result<void>();
 }
 
 }  // namespace quern::daemon

@@ -49,7 +49,7 @@ public:
     // Reads a list of addresses, which may be missing.
     std::vector<Endpoint> endpoints(std::string_view field);
 
-    void complain(std::string_view field, std::string_view what);
+    void complain(std::string_view field, std::string_view what, ErrorCode code = ErrorCode::invalid_argument);
     // Returns the first mistake. A field that nobody has asked for goes before all others, since a wrong name also
     // makes the right one missing.
     Result<void> finish();
@@ -67,7 +67,7 @@ private:
     const Overrides& overrides_;
     Settings& settings_;
     std::set<std::string, std::less<>> known_;
-    std::string mistake_;
+    std::optional<Error> mistake_;
 };
 
 }  // namespace quern::daemon

@@ -303,6 +303,29 @@ class Files(Fixture):
         self.refused(self.check(), 2, "needs a passphrase")
 
 
+class LateFiles(Fixture):
+    def serve(self, *words, config="node.toml"):
+        return self.site.run("quernd", "--config", self.folder / config, *words, check=False)
+
+    def test_a_missing_file_is_worth_a_restart_and_a_wrong_one_is_not(self):
+        for field in "secret_file", "admin_secret_file", "tls.certificate", "tls.key", "tls.authority":
+            self.refused(self.serve(f"--set={field}=not-mounted"), 1, "not-mounted")
+            self.refused(self.check(f"{field}=not-mounted"), 2, "not-mounted")
+        self.refused(self.serve(config="absent.toml"), 2, "absent.toml")
+        self.issue_node("extendedKeyUsage=serverAuth")
+        self.refused(self.serve(), 2, "clientAuth")
+        (self.folder / "cluster.secret").write_text("short")
+        self.refused(self.serve(), 2, "hexadecimal")
+
+    def test_an_expired_certificate_is_worth_a_restart(self):
+        self.issue_public()
+        self.configure(tables=PUBLIC)
+        self.site.run("openssl", "x509", "-in", self.folder / "public.crt", "-signkey", self.folder / "public.key",
+                      "-days", 0, "-out", self.folder / "public.crt")
+        self.refused(self.serve(), 1, "expired at")
+        self.refused(self.check(), 2, "expired at")
+
+
 class Init(SiteTest):
     def names(self, site, file):
         site.run("openssl", "verify", "-x509_strict", "-purpose", "sslserver", "-CAfile", "k/authority.crt", file)

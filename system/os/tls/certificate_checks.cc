@@ -12,17 +12,18 @@ namespace quern::os {
 
 namespace {
 
-Failure unusable_certificate(const std::string& path, std::string_view why) {
-    return fail(ErrorCode::certificate_refused, fmt::format("the certificate in {} {}", path, why));
+Failure unusable_certificate(const std::string& path, std::string_view why, int64_t date = -1) {
+    return fail(Error(ErrorCode::certificate_refused, fmt::format("the certificate in {} {}", path, why), date, -1));
 }
 
 Result<void> check_time(const std::string& path, const X509* certificate) {
     const int64_t now = std::time(nullptr);
     const int64_t from = seconds_of(X509_get0_notBefore(certificate));
     const int64_t until = seconds_of(X509_get0_notAfter(certificate));
-    if (until <= now) return unusable_certificate(path, "expired at " + date_text(until));
+    if (until <= now) return unusable_certificate(path, "expired at " + date_text(until), until);
     if (from <= now) return {};
-    return unusable_certificate(path, "is not valid until " + date_text(from) + "; is this machine's clock correct?");
+    return unusable_certificate(path, "is not valid until " + date_text(from) + "; is this machine's clock correct?",
+                                from);
 }
 
 // Returns the extended key usage that `use` needs and the certificate does not allow; empty if there is none.

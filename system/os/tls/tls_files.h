@@ -51,7 +51,7 @@ struct CertificateFacts {
 };
 
 // Reads all files and checks that they belong together: not_found or permission_denied for a file,
-// certificate_refused for a certificate that has expired, is not valid yet or not for its use,
+// certificate_refused for a certificate that is outside its dates (`limit` is that date) or not for its use,
 // invalid_argument for the rest, each naming the file. Facts are empty without a certificate of our own.
 Result<CertificateFacts> check_tls(const TlsFiles& files);
 
