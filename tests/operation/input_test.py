@@ -140,6 +140,19 @@ class Options(Running):
         self.assertEqual([self.show(name)["counters"]["ready"] for name in (queue, f"eu-west-1:{ACCOUNT}:{queue}")],
                          [1, 2])
 
+    def test_redrive_and_sources_work_in_another_region(self):
+        site, abroad = self.site, f"eu-west-1:{ACCOUNT}:"
+        work, dead = abroad + "work", abroad + "failed"
+        site.quern("queue", "create", dead)
+        site.quern("queue", "create", work, "--dead-letter-queue", "failed", "--max-receives", 1)
+        self.assertEqual(site.json("queue", "sources", dead)["queues"], [work])
+        for number, name in enumerate(("work", work, "arn:aws:sqs:" + work), 1):
+            site.quern("send", dead, "again")
+            for option in "--from", "--to":
+                site.until_ok("redrive", "start", dead, option, name)  # once the previous one has ended
+            until(lambda: site.counters(work)["ready"] == number, "it is moved")
+        self.fails(1, "queue_does_not_exist", "redrive", "start", dead, "--to", self.queue())
+
     def test_simulator(self):
         plans = [self.site.run("quern-sim", "plan", seed).stdout for seed in ("10", "010", "8")]
         self.assertEqual(plans[0], plans[1])

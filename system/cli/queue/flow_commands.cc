@@ -4,6 +4,7 @@
 #include "system/base/typed_words.h"
 #include "system/cli/command.h"
 #include "system/cli/queue/queue_output.h"
+#include "system/cli/queue/queue_reference.h"
 #include "system/cli/session.h"
 #include "system/metadata/validate.h"
 #include "system/queue/explain.h"
@@ -128,13 +129,15 @@ Result<int> list_sources(const GlobalOptions& global, const std::string& queue) 
         return fail(std::move(exists.error()));
     std::vector<std::string> names;
     wire::ListQueuesRequest list;
-    list.dead_letter_queue = queue;
+    const metadata::QueueName name = metadata::resolve_queue_name(queue, {});
+    list.account = name.account;
+    list.dead_letter_queue = name.name;
     for (bool more = true; more;) {
         auto page = (*session)->ask_for<wire::ListQueuesResponse>(on_queue("", list));
         if (!page) return fail(std::move(page.error()));
-        names.insert(names.end(), page->names.begin(), page->names.end());
+        for (const std::string& source : page->names) names.push_back(qualifier_of(queue) + source);
         more = page->more && !page->names.empty();
-        if (more) list.after = names.back();
+        if (more) list.after = page->names.back();
     }
     print_names("queues", names, global.json);
     return 0;

@@ -42,6 +42,9 @@ public:
             if (option == nullptr) continue;
             std::vector<std::string> values = option->results();
             for (std::string& value : values) {
+                // Requests take the plain name of a queue in the main queue's account and region.
+                if (const std::string own = qualifier_of(main_); !own.empty() && trim_blanks(value).starts_with(own))
+                    value = std::string(trim_blanks(value).substr(own.size()));
                 if (!is_queue_reference(trim_blanks(value))) continue;
                 Result<std::string> resolved = name_of_other(name, trim_blanks(value));
                 if (!resolved) return fail(std::move(resolved.error()));

@@ -6,6 +6,7 @@
 
 #include "system/cli/queue/attribute_errors.h"
 #include "system/cli/queue/policy_document.h"
+#include "system/cli/queue/queue_reference.h"
 #include "system/metadata/validate.h"
 
 namespace quern::cli {
@@ -99,8 +100,7 @@ void PlannedQueue::compare_with(const metadata::QueueRecord& record) {
 
 std::string dead_letter_queue_of(const std::string& queue, const metadata::QueuePolicies& policies) {
     if (policies.dead_letter_queue.empty()) return {};
-    const size_t colon = queue.rfind(':');
-    return queue.substr(0, colon == std::string::npos ? 0 : colon + 1) + policies.dead_letter_queue;
+    return qualifier_of(queue) + policies.dead_letter_queue;
 }
 
 Result<std::vector<PlannedQueue>> plan_queues(const QueuesFile& file, const ExistingQueues& existing) {

@@ -4,6 +4,7 @@
 #include "system/cli/command.h"
 #include "system/cli/output.h"
 #include "system/cli/queue/queue_output.h"
+#include "system/cli/queue/queue_reference.h"
 #include "system/cli/session.h"
 
 namespace quern::cli {
@@ -25,7 +26,7 @@ Result<int> start_redrive(Session& session, const RedriveOptions& options, bool 
     const queue::StartRedrive& redrive = options.redrive;
     if (const std::string& target = redrive.destination.empty() ? redrive.choice.source : redrive.destination;
         !target.empty()) {
-        const auto found = redrives_of(session, target);
+        const auto found = redrives_of(session, qualifier_of(options.queue) + target);
         if (!found && found.error().code == ErrorCode::queue_does_not_exist) return fail(found.error());
     }
     auto started =
