@@ -256,11 +256,26 @@ Result<void> Copy::run(Duration lead) {
     return done ? complete() : done;
 }
 
+// Without the latest manifest, an earlier one still shows whether the location has another key, or has one at all.
+Result<void> check_key_of_earlier_backups(Store& store) {
+    for (const StoredFile& file : store.list(manifest_folder).value_or(std::vector<StoredFile>())) {
+        const std::optional<ClusterTime> cut = cut_of(file.name);
+        if (!cut) continue;
+        const Result<Manifest> earlier = get_manifest(store, *cut);
+        if (earlier) break;
+        if (earlier.error().code == ErrorCode::invalid_argument) return fail(earlier.error());
+    }
+    return {};
+}
+
 // Returns the manifest as far as it is known before the cut. Its founding is that of the store's latest backup.
 Result<Manifest> begin_manifest(ClusterId cluster, Store& store) {
     Result<Manifest> last = get_manifest(store);
     if (!last && last.error().code != ErrorCode::not_found) return last;
-    if (!last) return Manifest{cluster, {}};
+    if (!last) {
+        if (const Result<void> same = check_key_of_earlier_backups(store); !same) return fail(same.error());
+        return Manifest{cluster, {}};
+    }
     if (last->cluster != cluster) return holds_other_backups(store, "");
     if (const Result<void> found = find_founding(store, *last); !found) return fail(found.error());
     return Manifest{.cluster = cluster, .cut = {}, .previous = last->cut, .founding = last->founding};

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 
+#include "system/base/base64.h"
 #include "system/queue/label.h"
 
 namespace quern::backup {
@@ -14,6 +15,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr uint64_t manifest_format = 1;
+constexpr uint64_t sealed_manifest_format = 2;
 
 // The library's parser does not recurse, but its writer does.
 Json shallow_json(std::string_view text) {
@@ -59,6 +61,34 @@ Manifest manifest_in(const Json& json) {
     return manifest;
 }
 
+std::string with_checksum(Json json) {
+    const std::string checksum = sha256_text(json.dump());
+    json["sha256"] = checksum;
+    return json.dump() + "\n";
+}
+
+// Calls `read` if the text is intact and has this format.
+template <typename Read>
+std::invoke_result_t<Read, Json> read_checked(std::string_view text, uint64_t format, Read read) {
+    try {
+        Json json = shallow_json(text);
+        const std::string checksum = json.at("sha256").get<std::string>();
+        json.erase("sha256");
+        if (sha256_text(json.dump()) != checksum) return fail(ErrorCode::corrupt, "its manifest fails its checksum");
+        const Json& found = json.at("format");
+        if (found == format) return read(json);
+        const bool is_sealed = found == sealed_manifest_format && json.contains("sealed");
+        if (!is_sealed && found != manifest_format) return made_by_newer_version();
+        return fail(
+            Error(ErrorCode::invalid_argument, is_sealed ? "the backups in this location are encrypted; pass --key-file"
+                                                         : "this location has a backup that is not encrypted; "
+                                                           "encrypted backups need a location of their own")
+                .with_advice());
+    } catch (const std::exception&) {
+        return fail(ErrorCode::corrupt, "its manifest cannot be read");
+    }
+}
+
 }  // namespace
 
 std::string sha256_text(std::string_view bytes) { return queue::id_of_body(as_bytes(bytes)); }
@@ -98,26 +128,34 @@ std::string to_json(const Manifest& manifest) {
         json["pages"].push_back(Json::array({page.sha256, page.first.value, page.last.value}));
     if (manifest.founding) json["founding"] = manifest_id_text(manifest.founding);
     if (manifest.left_out > 0) json["left_out"] = manifest.left_out;
-    const std::string checksum = sha256_text(json.dump());
-    json["sha256"] = checksum;
-    return json.dump() + "\n";
+    return with_checksum(std::move(json));
 }
 
 Result<Manifest> parse_manifest(std::string_view text) {
-    try {
-        Json json = shallow_json(text);
-        const std::string checksum = json.at("sha256").get<std::string>();
-        json.erase("sha256");
-        if (sha256_text(json.dump()) != checksum) return fail(ErrorCode::corrupt, "its manifest fails its checksum");
-        if (json.at("format") != manifest_format)
-            return fail(ErrorCode::data_version_unknown,
-                        "the backup was made by a newer version of Quern; use that version to read it");
+    return read_checked(text, manifest_format, [](const Json& json) -> Result<Manifest> {
         Manifest manifest = manifest_in(json);
         if (!is_sound(manifest)) return fail(ErrorCode::corrupt, "its manifest is invalid");
         return manifest;
-    } catch (const std::exception&) {
-        return fail(ErrorCode::corrupt, "its manifest cannot be read");
-    }
+    });
+}
+
+std::string to_json(const SealedManifest& manifest) {
+    return with_checksum(
+        {{"format", sealed_manifest_format}, {"id", manifest.id}, {"sealed", to_base64(manifest.sealed)}});
+}
+
+Result<SealedManifest> parse_sealed_manifest(std::string_view text) {
+    return read_checked(text, sealed_manifest_format, [](const Json& json) -> Result<SealedManifest> {
+        std::string id = json.at("id");
+        std::string sealed = from_base64(json.at("sealed").get<std::string>()).value();
+        return SealedManifest{std::move(id), std::move(sealed)};
+    });
+}
+
+Failure made_by_newer_version() {
+    return fail(Error(ErrorCode::data_version_unknown,
+                      "the backup was made by a newer version of Quern; use that version to read it")
+                    .with_advice());
 }
 
 Failure damaged(const Store& store, const std::string& why) {
@@ -132,8 +170,7 @@ Result<Manifest> get_manifest(Store& store, ClusterTime cut) {
     if (!text && text.error().code == ErrorCode::not_found)
         return fail(ErrorCode::not_found,
                     fmt::format("there is no such backup in {}: {} is missing", store.place(), name));
-    if (!text) return fail(text.error());
-    Result<Manifest> manifest = parse_manifest(*text);
+    Result<Manifest> manifest = text ? parse_manifest(*text) : fail(text.error());
     if (manifest && cut.ms != 0 && manifest->cut != cut)
         return damaged(store, name + " belongs to another backup point");
     if (!manifest && manifest.error().code == ErrorCode::corrupt) {

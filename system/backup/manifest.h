@@ -49,8 +49,17 @@ std::optional<ClusterTime> cut_of(const std::string& manifest_name);
 bool is_data_name(const std::string& name);
 
 std::string to_json(const Manifest& manifest);
-// corrupt, or data_version_unknown.
+// corrupt, data_version_unknown, or invalid_argument if it is encrypted.
 Result<Manifest> parse_manifest(std::string_view text);
+
+// An encrypted manifest. It is stored as a manifest of another format, so that no release takes it for a damaged one.
+struct SealedManifest {
+    std::string id;
+    std::string sealed;
+};
+std::string to_json(const SealedManifest& manifest);
+// corrupt, data_version_unknown, or invalid_argument if it is not encrypted.
+Result<SealedManifest> parse_sealed_manifest(std::string_view text);
 
 // Gets the manifest of this cut; with 0, the latest one. not_found: there is none.
 Result<Manifest> get_manifest(Store& store, ClusterTime cut = {});
@@ -58,6 +67,8 @@ Result<Manifest> get_manifest(Store& store, ClusterTime cut = {});
 Result<void> put_manifest(Store& store, const Manifest& manifest);
 // Gets a file by its checksum. corrupt: it is missing, or has other bytes.
 Result<std::string> get_data(Store& store, const std::string& sha256);
+// Makes the error for intact bytes that this version cannot decode.
+Failure made_by_newer_version();
 // Makes the error for a backup that cannot be used.
 Failure damaged(const Store& store, const std::string& why);
 

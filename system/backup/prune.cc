@@ -72,8 +72,7 @@ Result<void> Prune::read_manifests(bool may_remove) {
             if (Result<void> wanted = check_interrupt(); !wanted) return wanted;
             const Result<std::string> text = store_.get(file.name);
             if (!text && text.error().code == ErrorCode::not_found && missing.insert(file.name).second) continue;
-            if (!text) return fail(text.error());
-            Result<Manifest> manifest = parse_manifest(*text);
+            Result<Manifest> manifest = text ? parse_manifest(*text) : fail(text.error());
             if (manifest && manifest->cut != cut_of(file.name))
                 manifest = fail(ErrorCode::corrupt, "its manifest belongs to another backup point");
             if (!manifest) {

@@ -27,7 +27,7 @@ namespace quern::cli {
 namespace {
 
 struct BackupOptions {
-    std::string place;
+    BackupPlace place;
     int64_t cut = 0;
     int64_t rate = 0;
     int64_t every_ms = -1;

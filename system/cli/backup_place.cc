@@ -4,29 +4,47 @@
 
 #include <cstdio>
 
+#include "system/backup/encrypted_store.h"
 #include "system/cli/command.h"
 #include "system/files/folder_store.h"
 #include "system/os/clock.h"
 #include "system/os/entropy.h"
+#include "system/os/secret_file.h"
 #include "system/s3/store.h"
 
 namespace quern::cli {
 
-void add_backup_place(CLI::App* command, std::string& place) {
-    command->add_option("place", place, "a directory, or s3://BUCKET/PATH")
+namespace {
+
+Result<std::unique_ptr<backup::Store>> open_plain_store(const BackupPlace& place, std::function<bool()> interrupted) {
+    if (!place.address.starts_with("s3://")) return files::open_folder_store(place.address);
+    static const os::SystemClock clock({});
+    static os::SystemEntropy entropy;
+    return s3::open_store(place.address, {clock, entropy, std::move(interrupted), print_backup_notice});
+}
+
+}  // namespace
+
+void add_backup_place(CLI::App* command, BackupPlace& place) {
+    command->add_option("place", place.address, "a directory, or s3://BUCKET/PATH")
         ->required()
         ->check([](const std::string& text) {
             return !text.empty() && (text.starts_with("s3://") || text.find(':') >= text.find('/'))
                        ? ""
                        : "must be a directory, or s3://BUCKET/PATH";
         });
+    // An unset shell variable must not turn encryption off.
+    command->add_option("--key-file", place.key_file, "the key with which the backups are encrypted")
+        ->type_name("FILE")
+        ->check([](const std::string& text) { return text.empty() ? "must name a file" : ""; });
 }
 
-Result<std::unique_ptr<backup::Store>> open_backup_place(const std::string& place, std::function<bool()> interrupted) {
-    if (!place.starts_with("s3://")) return files::open_folder_store(place);
-    static const os::SystemClock clock({});
-    static os::SystemEntropy entropy;
-    return s3::open_store(place, {clock, entropy, std::move(interrupted), print_backup_notice});
+Result<std::unique_ptr<backup::Store>> open_backup_place(const BackupPlace& place, std::function<bool()> interrupted) {
+    Result<std::unique_ptr<backup::Store>> store = open_plain_store(place, std::move(interrupted));
+    if (!store || place.key_file.empty()) return store;
+    const Result<Key> key = os::read_secret_file(place.key_file).and_then(backup::parse_key);
+    if (!key) return fail(Error(key.error()).with_advice());
+    return backup::open_encrypted_store(std::move(*store), *key);
 }
 
 // It is called from inside the store, so unlike fmt::print() it must not throw.

@@ -6,10 +6,15 @@
 
 namespace quern::cli {
 
-void add_backup_place(CLI::App* command, std::string& place);
+struct BackupPlace {
+    std::string address;
+    std::string key_file;  // empty: the backups are not encrypted
+};
+
+void add_backup_place(CLI::App* command, BackupPlace& place);
 
 // The store prints its warnings to stderr. Once `interrupted` holds, it stops waiting for S3.
-Result<std::unique_ptr<backup::Store>> open_backup_place(const std::string& place, std::function<bool()> interrupted);
+Result<std::unique_ptr<backup::Store>> open_backup_place(const BackupPlace& place, std::function<bool()> interrupted);
 
 // Prints a line to stderr, in place of a progress line if there is one.
 void print_backup_notice(const std::string& text);

@@ -22,7 +22,7 @@ namespace {
 constexpr Bounds prune_durations{0, 100LL * 366 * 24 * 3600 * 1000};
 
 struct PruneArguments {
-    std::string place;
+    BackupPlace place;
     uint64_t keep = 0;
     int64_t keep_within_ms = -1;
     int64_t grace_ms = backup::PruneOptions().grace_ms;

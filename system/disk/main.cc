@@ -18,7 +18,7 @@ namespace {
 
 constexpr const char* usage =
     "Usage: quern-disk check DIR\n"
-    "       quern-disk salvage DIR... --to FOLDER\n"
+    "       quern-disk salvage DIR... --to FOLDER [--key-file FILE]\n"
     "DIR is the data directory of a stopped node. Both commands only read it.\n"
     "\n"
     "check reads all files in DIR and reports any damage. With several cores, each child-N directory is a separate "
@@ -28,6 +28,7 @@ constexpr const char* usage =
     "salvage turns the surviving directories of a cluster that has lost its majority into a backup, for\n"
     "`quern backup restore`. Name all of them; child-N directories are included. FOLDER must be new or empty.\n"
     "It needs no secret, and says what may be missing or come again, also in FOLDER/salvage-report.txt.\n"
+    "--key-file encrypts the backup; the report is then only printed.\n"
     "Exit status: 0 complete, 3 the backup is usable but lacks damaged or missing data, 1 no backup, 2 usage error.\n"
     "The runbook is \"A majority is lost\" in docs/operating/recovery.md.\n"
     "\n"

@@ -8,6 +8,7 @@
 #include <deque>
 #include <filesystem>
 
+#include "system/backup/encrypted_store.h"
 #include "system/base/number_text.h"
 #include "system/base/size_text.h"
 #include "system/disk/output.h"
@@ -16,6 +17,7 @@
 #include "system/files/folder_store.h"
 #include "system/json/texts.h"
 #include "system/os/os_env.h"
+#include "system/os/secret_file.h"
 
 namespace quern::disk {
 
@@ -111,17 +113,28 @@ void catch_stop_signals() {
     }
 }
 
+Result<std::unique_ptr<backup::Store>> open_target(const std::string& target, const std::string& key_file) {
+    if (key_file.empty()) return files::open_folder_store(target);
+    const Result<Key> key = os::read_secret_file(key_file).and_then(backup::parse_key);
+    if (!key) return fail(key.error());
+    return backup::open_encrypted_store(files::open_folder_store(target), *key);
+}
+
 // Ends the report of a finished backup, and keeps a copy beside it. Returns the exit status.
-int finish_report(Output& output, const backup::Manifest& manifest, const std::string& target, bool is_complete) {
+int finish_report(Output& output, const backup::Manifest& manifest, const std::string& target,
+                  const std::string& key_file, bool is_complete) {
     output.print_line(fmt::format("salvaged {} in {} and {} as of {}: {}", counted_text(manifest.messages, "message"),
                                   counted_text(manifest.queues, "queue"), counted_text(manifest.users, "user"),
                                   json::time_text(manifest.cut), size_text(manifest.bytes)));
     if (!is_complete) output.print_line("the backup is usable but incomplete; see `damage` and `missing` above");
-    output.print_line(fmt::format("next, with a new cluster: quern backup restore {} {}", target,
+    output.print_line(fmt::format("next, with a new cluster: quern backup restore {}{} {}", target,
+                                  key_file.empty() ? "" : " --key-file " + key_file,
                                   manifest.users > 0 ? "--old-secret-file OLD_CLUSTER_SECRET" : "--without-users"));
     std::string outcome =
         fmt::format("the backup in {} is {}", target, is_complete ? "finished" : "usable but incomplete");
-    if (const Result<void> kept = files::open_folder_store(target)->publish(report_file, output.text()); kept) {
+    if (!key_file.empty()) {
+        output.print_line("this report names queues, so it is not saved in the encrypted backup");
+    } else if (const Result<void> kept = files::open_folder_store(target)->publish(report_file, output.text()); kept) {
         outcome += ", and the report is in " + (fs::path(target) / report_file).string();
     } else {
         complain(kept.error().detail + "; " + outcome);
@@ -129,7 +142,10 @@ int finish_report(Output& output, const backup::Manifest& manifest, const std::s
     return output.finish(is_complete ? 0 : salvage_incomplete, outcome);
 }
 
-Result<int> salvage_into(const std::vector<std::string>& given, const std::string& target) {
+Result<int> salvage_into(const std::vector<std::string>& given, const std::string& target,
+                         const std::string& key_file) {
+    const Result<std::unique_ptr<backup::Store>> store = open_target(target, key_file);
+    if (!store) return fail(store.error());
     Result<std::vector<fs::path>> nodes = node_directories(given);
     if (!nodes) return fail(nodes.error());
     os::OsOptions options;
@@ -164,32 +180,38 @@ Result<int> salvage_into(const std::vector<std::string>& given, const std::strin
         if (std::ranges::none_of(files, [](const NodeFiles& one) { return one.obstacle().has_value(); }))
             output.print_line(line);
     });
-    const Result<backup::Manifest> manifest = salvage(directories, *files::open_folder_store(target), report);
+    const Result<backup::Manifest> manifest = salvage(directories, **store, report);
     if (!manifest) {
         folder.discard();
         return fail(manifest.error().code, manifest.error().detail + "; no backup was written");
     }
-    return finish_report(output, *manifest, target, report.is_complete());
+    return finish_report(output, *manifest, target, key_file, report.is_complete());
 }
 
 }  // namespace
 
 std::optional<int> run_salvage_command(const std::vector<std::string>& words) {
     std::vector<std::string> directories;
-    std::vector<std::string> targets;
+    std::string target;
+    std::string key_file;
+    const auto is_path = [](const std::string& word) { return !word.empty() && !word.starts_with('-'); };
     for (size_t i = 0; i < words.size(); ++i) {
-        if (words[i] == "--to" && i + 1 < words.size()) {
-            targets.push_back(words[++i]);
-        } else if (words[i].starts_with("--to=")) {
-            targets.push_back(words[i].substr(words[i].find('=') + 1));
-        } else if (words[i].empty() || words[i].starts_with('-')) {
-            return std::nullopt;
-        } else {
+        if (is_path(words[i])) {
             directories.push_back(words[i]);
+            continue;
         }
+        const std::string option = words[i].substr(0, words[i].find('='));
+        std::string* value = option == "--to" ? &target : option == "--key-file" ? &key_file : nullptr;
+        if (value == nullptr || !value->empty()) return std::nullopt;
+        if (option != words[i]) {
+            *value = words[i].substr(option.size() + 1);
+        } else if (++i < words.size()) {
+            *value = words[i];
+        }
+        if (!is_path(*value)) return std::nullopt;
     }
-    if (directories.empty() || targets.size() != 1 || targets[0].empty() || targets[0].starts_with('-')) return {};
-    const Result<int> status = salvage_into(directories, targets[0]);
+    if (directories.empty() || target.empty()) return std::nullopt;
+    const Result<int> status = salvage_into(directories, target, key_file);
     return status ? *status : complain(status.error().detail);
 }
 

@@ -1,4 +1,4 @@
-// quern-disk salvage DIR... --to FOLDER
+// quern-disk salvage DIR... --to FOLDER [--key-file FILE]
 #pragma once
 
 #include <optional>

@@ -4,10 +4,10 @@
 #include <sys/stat.h>
 
 #include <cerrno>
-#include <charconv>
 #include <optional>
 
 #include "system/base/cluster_keys.h"
+#include "system/base/hexadecimal.h"
 #include "system/base/secret_text.h"
 #include "system/base/typed_words.h"
 #include "system/os/text_file.h"
@@ -38,18 +38,6 @@ Result<std::vector<std::string>> read_secret_file(const std::string& path) {
     return lines;
 }
 
-static std::optional<std::vector<uint8_t>> from_hexadecimal(const std::string& text) {
-    std::vector<uint8_t> bytes;
-    for (size_t i = 0; i + 1 < text.size(); i += 2) {
-        unsigned value = 0;
-        const auto parsed = std::from_chars(text.data() + i, text.data() + i + 2, value, 16);
-        if (parsed.ptr != text.data() + i + 2) return std::nullopt;
-        bytes.push_back(static_cast<uint8_t>(value));
-    }
-    if (bytes.size() != ClusterKeys::secret_bytes || text.size() % 2 != 0) return std::nullopt;
-    return bytes;
-}
-
 Result<std::vector<std::vector<uint8_t>>> read_cluster_secrets(const std::string& path) {
     const Result<std::vector<std::string>> lines = read_secret_file(path);
     if (!lines) return fail(lines.error());
@@ -57,7 +45,7 @@ Result<std::vector<std::vector<uint8_t>>> read_cluster_secrets(const std::string
     for (const std::string& line : *lines) {
         for (const std::string& digits : split_list(clean_secret(line), "\r")) {
             std::optional<std::vector<uint8_t>> secret = from_hexadecimal(digits);
-            if (!secret) {
+            if (!secret || secret->size() != ClusterKeys::secret_bytes) {
                 const std::string cause = digits.size() == 2 * ClusterKeys::secret_bytes
                                               ? "another character"
                                               : fmt::format("{} characters", digits.size());

@@ -104,7 +104,8 @@ const std::vector<Room>& system_rooms() {
         {"system/disk",
          {"system/base", "system/io", "system/os", "system/storage", "system/queue", "system/metadata"},
          {QUERN_RAFT_TYPES, "system/wire/command_codec.h", "system/replica/group/local_snapshot.h",
-          "system/backup/contents.h", "system/backup/manifest.h", "system/json/texts.h", "system/files/folder_store.h"},
+          "system/backup/contents.h", "system/backup/manifest.h", "system/backup/encrypted_store.h",
+          "system/json/texts.h", "system/files/folder_store.h"},
          {"posix"}},
     };
     return table;
@@ -331,7 +332,9 @@ struct LibraryFiles {
 };
 const std::vector<LibraryFiles>& library_files() {
     static const std::vector<LibraryFiles> table = {
-        {"system/base", "openssl/", {"system/base/base64.cc", "system/base/mac.cc", "system/base/wipe.cc"}},
+        {"system/base",
+         "openssl/",
+         {"system/base/base64.cc", "system/base/aead.cc", "system/base/mac.cc", "system/base/wipe.cc"}},
         {"system/base", "xxhash.h", {"system/base/checksum.cc"}},
         {"system/base", "sys/auxv.h", {"system/base/checksum.cc"}},
         {"system/base", "xxh_x86dispatch.h", {"system/base/checksum.cc"}},
