@@ -12,7 +12,8 @@ Result<metadata::Catalogue> catalogue_in(Store& store, const Manifest& manifest)
         pieces.push_back(Buffer::copy_of(*piece));
     }
     Result<metadata::Catalogue> catalogue = metadata::Catalogue::restore(pieces);
-    if (!catalogue || catalogue->settings().upkeep.cut != manifest.cut)
+    if (!catalogue) return made_by_newer_version();  // its checksums match, and whoever wrote it could decode it
+    if (catalogue->settings().upkeep.cut != manifest.cut)
         return damaged(store, "its catalogue does not match its backup point");
     return catalogue;
 }
@@ -71,7 +72,8 @@ Result<void> Contents::visit(const Visit& visit, const metadata::QueueRecord* on
             return record != nullptr && record->state == metadata::QueueStateKind::active && page.covers(record->id) &&
                    std::exchange(last[record->id], message.id.seq) < message.id.seq;
         };
-        if (!messages || !std::ranges::all_of(*messages, fits))
+        if (!messages) return made_by_newer_version();
+        if (!std::ranges::all_of(*messages, fits))
             return damaged(*store_, data_name(page.sha256) + " is inconsistent with the rest of the backup");
         count += messages->size();
         if (only != nullptr)

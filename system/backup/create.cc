@@ -25,6 +25,13 @@ Failure holds_other_backups(const Store& store, std::string_view which) {
                 fmt::format("{} contains backups of another cluster{}; choose another location", store.place(), which));
 }
 
+Failure cluster_is_newer() {
+    return fail(Error(ErrorCode::data_version_unknown,
+                      "the cluster has data in a format that this program does not know; upgrade `quern` to the "
+                      "version of the nodes")
+                    .with_advice());
+}
+
 // Copies one cut into the store.
 class Copy {
 public:
@@ -136,7 +143,7 @@ Result<void> Copy::copy_catalogue() {
         pieces.push_back(piece->page);
     }
     Result<metadata::Catalogue> catalogue = metadata::Catalogue::restore(pieces);
-    if (!catalogue) return fail(catalogue.error());
+    if (!catalogue) return cluster_is_newer();
     catalogue_ = std::move(*catalogue);
     const Uuid stored = std::exchange(created_.manifest.founding, founding_of(catalogue_));
     if (stored && stored != created_.manifest.founding) return holds_other_backups(store_, ", which had the same ID");
@@ -177,7 +184,7 @@ Result<bool> Copy::has_arrived(const queue::SavedMessage& message) {
 // A group may still have queues that are deleted, or copies of those that have moved. The catalogue says which count.
 Result<void> Copy::copy_page(GroupId group, ByteSpan page) {
     std::optional<std::vector<queue::SavedMessage>> messages = queue::decode_page(page);
-    if (!messages) return fail(ErrorCode::protocol_error, "the cluster sent an unreadable page");
+    if (!messages) return cluster_is_newer();
     std::string bytes;
     Manifest::Page listed;
     for (queue::SavedMessage& message : *messages) {

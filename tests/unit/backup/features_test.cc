@@ -368,6 +368,23 @@ TEST(BackupRestore, the_users_are_counted_alike_wherever_an_earlier_run_was_inte
     }
 }
 
+TEST(BackupFormat, intact_files_that_do_not_decode_are_of_a_newer_version) {
+    BackedUp old;
+    old.make("jobs");
+    old.send("jobs", "one");
+    Manifest manifest = old.back_up();
+    const std::string newer = sha256_text("newer");
+    ASSERT_TRUE(old.store.add(data_name(newer), "newer"));
+    for (std::string* file : {&manifest.pages.at(0).sha256, &manifest.catalogue.at(0)}) {
+        *file = newer;
+        ASSERT_TRUE(put_manifest(old.store, manifest));
+        const Result<Contents> contents = Contents::open(old.store, {});
+        const auto read = contents ? contents->verify([](uint64_t) {}) : fail(contents.error());
+        ASSERT_FALSE(read);
+        EXPECT_EQ(read.error().code, ErrorCode::data_version_unknown);
+    }
+}
+
 TEST(BackupRestore, users_keep_the_ids_that_policies_name_or_the_restore_says_so) {
     const auto id_in = [](BackedUp& place) {
         return place.site.cluster().leader_of(metadata_group)->catalogue().find_user("team")->id.value;
