@@ -1,6 +1,7 @@
 #include "system/queue/snapshot/group_cut.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "system/base/planted/planted_bug.h"
 
@@ -34,6 +35,25 @@ SavedMessage saved_of(QueueId queue, const QueueData& data, MessageSeq seq) {
     return saved;
 }
 
+// Ends a full page where the IDs of two neighbours differ in the highest bit. That place does not depend on where the
+// page began, so a deleted message does not shift the pages after it, and the next backup can reuse them.
+void end_at_stable_boundary(GroupCut::Page& page) {
+    size_t end = 0;
+    std::pair<uint64_t, uint64_t> best;
+    for (size_t i = 1; i <= page.messages.size(); ++i) {
+        const MessageId before = page.messages[i - 1].id;
+        const MessageId after = i < page.messages.size() ? page.messages[i].id : page.next;
+        const std::pair<uint64_t, uint64_t> rank{std::bit_width(before.queue.value ^ after.queue.value),
+                                                 std::bit_width(before.seq.value ^ after.seq.value)};
+        if (rank < best) continue;
+        best = rank;
+        end = i;
+    }
+    if (end < page.messages.size()) page.next = page.messages[end].id;
+    page.messages.resize(end);
+    page.bodies.resize(end);
+}
+
 }  // namespace
 
 GroupCut::Page GroupCut::page(MessageId from) const {
@@ -51,6 +71,7 @@ GroupCut::Page GroupCut::page(MessageId from) const {
                                       : last.queue.value / queue_ids_per_page != queue->id.value / queue_ids_per_page;
             if (is_round || bytes >= page_bytes_target || page.messages.size() == page_messages_max) {
                 page.next = {queue->id, seq};
+                if (!is_round) end_at_stable_boundary(page);
             } else if (!PLANTED(cut_leaves_leases_out) || data.table.state(seq) != MessageState::leased) {
                 page.messages.push_back(saved_of(queue->id, data, seq));
                 page.bodies.push_back(data.delivery_of(seq, *data.table.find(seq)).content);

@@ -385,6 +385,19 @@ TEST(BackupFormat, intact_files_that_do_not_decode_are_of_a_newer_version) {
     }
 }
 
+TEST(BackupPages, deleting_a_large_message_rewrites_about_one_page) {
+    BackedUp old;
+    old.make("jobs");
+    for (size_t i = 0; i < 60; ++i) old.send("jobs", std::string(190'000 + i * 7919 % 20'000, 'x'));
+    ASSERT_GE(old.back_up().pages.size(), 6u);
+    for (uint64_t left = 59; left > 56; --left) {
+        old.get<wire::DeleteResponse>("jobs", wire::DeleteRequest{{old.receive("jobs", 5000).at(0).receipt}});
+        const Created next = create(old.calls, old.store, {.lead = Duration::milliseconds(300)}).value();
+        EXPECT_EQ(next.manifest.messages, left);
+        EXPECT_LT(next.bytes_written, 2'500'000u);
+    }
+}
+
 TEST(BackupRestore, users_keep_the_ids_that_policies_name_or_the_restore_says_so) {
     const auto id_in = [](BackedUp& place) {
         return place.site.cluster().leader_of(metadata_group)->catalogue().find_user("team")->id.value;
