@@ -24,7 +24,8 @@ Result<void> check_refusals(RestoreSite& site, MemoryStore& store, const backup:
     store.files[name][site.prng().below(intact.size())] ^= 1;
     if (name != names[0] && site.prng().chance(1, 3)) store.files.erase(name);
     const Result<backup::Contents> opened = backup::Contents::open(store, manifest.cut);
-    const Result<backup::Restored> damaged = opened ? backup::restore(site.calls(), *opened, {}) : fail(opened.error());
+    const Result<backup::Restored> damaged =
+        opened ? backup::restore(site.calls(), *opened, {.allows_differences = true}) : fail(opened.error());
     store.files[name] = intact;
     if (damaged || damaged.error().code != ErrorCode::corrupt) return wrong("a restore misses damage to " + name);
     const ClusterKeys other({std::vector<uint8_t>(ClusterKeys::secret_bytes, 1)});
@@ -36,8 +37,10 @@ Result<void> check_refusals(RestoreSite& site, MemoryStore& store, const backup:
 }
 
 Result<void> restore_in_two_attempts(RestoreSite& site, const backup::Contents& contents, const ClusterKeys* keys) {
+    // Policies may name the ID of the old administrator, or of users who are left out.
+    const backup::RestoreOptions options{.old_keys = keys, .allows_differences = true};
     backup::Calls interrupted = site.connect(sim::admin_key_id, sim::admin_secret, site.prng().below(30));
-    Result<backup::Restored> restored = backup::restore(interrupted, contents, {keys});
+    Result<backup::Restored> restored = backup::restore(interrupted, contents, options);
     if (!restored) {
         ++site.bed().tallies()["backups.restores_resumed"];
         site.bed().tell("restore", restored.error().detail);
@@ -47,7 +50,7 @@ Result<void> restore_in_two_attempts(RestoreSite& site, const backup::Contents& 
             return why.starts_with("the cluster is not empty") || why.starts_with("the restore is over");
         };
         const Result<void> done = site.eventually([&]() -> Result<void> {
-            restored = backup::restore(site.calls(), contents, {keys});
+            restored = backup::restore(site.calls(), contents, options);
             return restored || was_complete(restored.error().detail) ? Result<void>() : fail(restored.error());
         });
         site.heal();
@@ -129,6 +132,8 @@ Result<void> compare_queue(RestoreSite& site, const backup::Contents& contents, 
 
 Result<void> compare_catalogues(const metadata::Catalogue& was, const metadata::Catalogue& is, bool with_users) {
     if (is.settings().upkeep.restoring.ms != 0) return wrong("the restore has not ended");
+    if (was.settings().accepts_late_deletes != is.settings().accepts_late_deletes)
+        return wrong("the setting late_deletes differs");
     if (is.user_count() != (with_users ? was.user_count() : 1)) return wrong("the number of users differs");
     for (const metadata::UserRecord* user : was.list_users("", with_users ? SIZE_MAX : 0)) {
         const metadata::UserRecord* now = is.find_user(user->name);

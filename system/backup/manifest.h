@@ -31,8 +31,9 @@ struct Manifest {
     uint64_t bytes = 0;                    // of all its files
     std::vector<std::string> catalogue{};  // the checksums of its pieces
     std::vector<Page> pages{};
-    uint64_t left_out = 0;  // messages that no replica could read
-    Uuid founding{};        // see founding_of() in contents.h; 0 in the manifests of releases up to 0.2.0
+    uint64_t left_out = 0;                // messages that no replica could read
+    Uuid founding{};                      // see founding_of() in contents.h; 0 in the manifests of releases up to 0.2.0
+    std::optional<std::string> region{};  // the cluster's sqs_region, which may be empty; nothing if it is unknown
 };
 
 std::string sha256_text(std::string_view bytes);

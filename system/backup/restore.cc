@@ -1,10 +1,12 @@
 #include "system/backup/restore.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <set>
+
+#include "system/backup/differences.h"
 #include "system/base/partial_failure.h"
-#include "system/base/typed_words.h"
-#include "system/metadata/conditions.h"
 #include "system/metadata/restored_ids.h"
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
@@ -47,16 +49,6 @@ Result<void> check_level(const metadata::Catalogue& catalogue, uint32_t level) {
     return {};
 }
 
-std::vector<metadata::Condition> conditions_on_user_ids(const metadata::QueueRecord& queue) {
-    std::vector<metadata::Condition> found;
-    for (const metadata::Statement& statement : queue.policies->statements) {
-        for (const metadata::Condition& condition : statement.conditions) {
-            if (to_lower_ascii(condition.key) == "aws:userid") found.push_back(condition);
-        }
-    }
-    return found;
-}
-
 Result<void> without_answers(const Result<Calls::Answers>& answers) {
     return answers ? Result<void>() : fail(answers.error());
 }
@@ -92,8 +84,11 @@ private:
     };
     Result<std::vector<wire::Request>> user_requests();
     Result<void> look_at_cluster();
-    Result<std::map<std::string, UserId>> list_users();
-    Result<void> find_outdated_policies();
+    Result<void> list_users();
+    UserIds foresee_users() const;
+    Result<void> compare_users();
+    Result<void> check_differences();
+    Result<void> accept_late_deletes();
     Result<void> tell(metadata::ChangeUpkeep::Step step);
     Result<void> make_queues(bool with_messages, bool opens);
     Result<void> fill(std::vector<queue::SavedMessage>& messages);
@@ -107,7 +102,9 @@ private:
     const ClusterTime cut_;
     const RestoreOptions& options_;
 
-    std::map<QueueId, Filling> fillings_;  // by their old ids
+    std::map<QueueId, Filling> fillings_;               // by their old ids
+    std::vector<wire::ListUsersResponse::User> users_;  // that the new cluster has already
+    uint32_t level_ = newest_level;                     // of the new cluster
     uint64_t messages_ = 0;
     Restored restored_;
 };
@@ -119,70 +116,106 @@ Result<void> Restore::look_at_cluster() {
     if (!status) return fail(status.error());
 
     if (const auto& now = status->settings) {
+        level_ = now->level;
         if (Result<void> fits = check_level(catalogue_, now->level); !fits) return fits;
         const metadata::ClusterRecord& old = catalogue_.settings();
         restored_.settings_off = {old.encrypted_disks && !now->encrypted_disks,
                                   old.accepts_late_deletes && !now->accepts_late_deletes};
+        if (now->accepts_late_deletes && !old.accepts_late_deletes)
+            restored_.differences.emplace_back("this cluster accepts late deletes, and the old one ignored them");
     }
     const bool resumes = !status->settings || status->settings->upkeep.restoring == cut_;
     if (status->queues > 0 && !resumes) {
         if (Result<void> begun = tell(metadata::ChangeUpkeep::Step::begin_restore); !begun) return begun;
     }
+    if (Result<void> listed = list_users(); !listed) return listed;
     if (options_.old_keys == nullptr) return {};
     const uint64_t gap = metadata::ids_left_out;
     const uint64_t in_gap = std::max(catalogue_.version().value + 2 * gap, status->version.value) - gap;
-    const auto users = list_users();
-    if (!users) return fail(users.error());
     // Users whom an earlier run has created count as restored. They have their old IDs, or ones above the gap.
     // Each cluster creates its own admin, who may have the same ID.
-    const bool keeps_ids = !status->settings || status->settings->level >= evidence_level;
-    for (const auto& [name, id] : *users) {
-        const metadata::UserRecord* old = catalogue_.find_user(name);
-        if (old != nullptr && !(resumes && (id.value > in_gap || (keeps_ids && id == old->id && name != "admin"))))
-            restored_.users_kept.push_back(name);
+    const bool keeps_ids = level_ >= evidence_level;
+    for (const auto& user : users_) {
+        const metadata::UserRecord* old = catalogue_.find_user(user.name);
+        if (old != nullptr &&
+            !(resumes && (user.id.value > in_gap || (keeps_ids && user.id == old->id && user.name != "admin"))))
+            restored_.users_kept.push_back(user.name);
     }
-    return {};
+    return compare_users();
 }
 
-Result<std::map<std::string, UserId>> Restore::list_users() {
-    std::map<std::string, UserId> users;
+Result<void> Restore::list_users() {
     for (wire::ListUsersRequest list;;) {
         const auto page = body_of<wire::ListUsersResponse>(calls_.ask(list));
         if (!page) return fail(page.error());
-        for (const wire::ListUsersResponse::User& user : page->users) users[user.name] = user.id;
-        if (!page->more || page->users.empty()) return users;
+        users_.insert(users_.end(), page->users.begin(), page->users.end());
+        if (!page->more || page->users.empty()) return {};
         list.after = page->users.back().name;
     }
 }
 
-Result<void> Restore::find_outdated_policies() {
-    std::vector<const metadata::QueueRecord*> queues = catalogue_.queues_after({}, SIZE_MAX);
-    std::erase_if(queues, [](const metadata::QueueRecord* queue) {
-        return queue->state != metadata::QueueStateKind::active || queue->is_further_part() ||
-               conditions_on_user_ids(*queue).empty();
-    });
-    if (queues.empty()) return {};
-    auto users = list_users();
-    if (!users) return fail(users.error());
-    // A user whom one of the clusters lacks has the ID 0 there.
-    for (const metadata::UserRecord* old : catalogue_.list_users("", SIZE_MAX)) users->try_emplace(old->name);
-    std::vector<std::array<metadata::UserRecord, 2>> changes;
-    for (const auto& [name, id] : *users) {
-        const metadata::UserRecord* found = catalogue_.find_user(name);
-        const metadata::UserRecord old = found != nullptr ? *found : metadata::UserRecord{};
-        if (old.id != id) changes.emplace_back(std::array{old, old})[1].id = id;
+Result<void> Restore::compare_users() {
+    std::set<std::string> names;
+    std::map<std::string, std::string> key_owners;
+    for (const auto& user : users_) {
+        names.insert(user.name);
+        for (const std::string& key : user.key_ids) key_owners[key] = user.name;
+        const metadata::UserRecord* old = user.name == "admin" ? nullptr : catalogue_.find_user(user.name);
+        if (old != nullptr && (old->account != user.account || !std::ranges::is_permutation(old->grants, user.grants)))
+            restored_.differences.push_back("user " + user.name +
+                                            " exists already, with other grants or another account");
     }
-    for (const metadata::QueueRecord* queue : queues) {
-        const auto decides_otherwise = [&](const metadata::Condition& condition) {
-            return std::ranges::any_of(changes, [&](const auto& user) {
-                return metadata::evaluate(condition, user[0], *queue, {}) !=
-                       metadata::evaluate(condition, user[1], *queue, {});
-            });
-        };
-        if (std::ranges::any_of(conditions_on_user_ids(*queue), decides_otherwise))
-            restored_.queues_with_old_user_ids.push_back(queue->name.name);
+    for (const metadata::UserRecord* old : catalogue_.list_users("", SIZE_MAX)) {
+        for (const metadata::AccessKey& key : old->keys) {
+            if (names.contains(old->name) || !key_owners.contains(key.id)) continue;
+            return fail(
+                Error(ErrorCode::already_exists,
+                      fmt::format(
+                          "user {} has the key {}, which in this cluster is one of user {}; remove it there first",
+                          old->name, key.id, key_owners.at(key.id)))
+                    .with_advice());
+        }
     }
     return {};
+}
+
+// Returns the IDs that users will have after the restore, except those that are yet to be assigned.
+UserIds Restore::foresee_users() const {
+    UserIds ids;
+    std::set<UserId> taken;
+    for (const auto& user : users_) taken.insert(ids[user.name] = user.id);
+    if (options_.old_keys == nullptr || level_ < evidence_level) return ids;
+    for (const metadata::UserRecord* old : catalogue_.list_users("", SIZE_MAX)) {
+        if (!taken.contains(old->id)) ids.try_emplace(old->name, old->id);
+    }
+    return ids;
+}
+
+Result<void> Restore::check_differences() {
+    std::vector<std::string>& found = restored_.differences;
+    const Result<std::optional<std::string>> region = ask_region(calls_);
+    if (!region) return fail(region.error());
+    if (auto differs = region_difference(contents_, region->value_or(""))) found.push_back(*differs);
+    if (restored_.settings_off.accepts_late_deletes && level_ < lossless_level) {
+        restored_.settings_off.accepts_late_deletes = false;
+        found.push_back(
+            fmt::format("the old cluster accepted late deletes, which needs feature level {}", lossless_level));
+    }
+    restored_.queues_with_old_user_ids = queues_with_old_user_ids(catalogue_, foresee_users());
+    if (!restored_.queues_with_old_user_ids.empty()) {
+        found.push_back(fmt::format("the policies of these queues name an aws:userid that its user does not keep: {}",
+                                    fmt::join(restored_.queues_with_old_user_ids, ", ")));
+    }
+    if (found.empty() || options_.allows_differences) return {};
+    return fail(Error(ErrorCode::invalid_argument,
+                      fmt::format("clients would get other responses than before: {}; set up this cluster like the old "
+                                  "one, or pass --allow-differences",
+                                  fmt::join(found, "; ")))
+                    .with_advice());
+}
+
+Result<void> Restore::accept_late_deletes() {
+    return without_answers(calls_.ask_all({request_of(wire::SetClusterRequest{{metadata::Setting::late_deletes, 1}})}));
 }
 
 Result<std::vector<wire::Request>> Restore::user_requests() {
@@ -333,13 +366,14 @@ Result<Restored> Restore::run() {
     Result<std::vector<wire::Request>> users = user_requests();
     if (!users) return fail(users.error());
     if (Result<void> empty = look_at_cluster(); !empty) return fail(empty.error());
+    if (Result<void> same = check_differences(); !same) return fail(same.error());
     const Result<std::map<QueueId, Contents::Backlog>> backlogs = contents_.verify([](uint64_t) {});
     if (!backlogs) return fail(backlogs.error());
     for (const auto& [id, backlog] : *backlogs) fillings_[id].backlog = backlog;
     Result<void> done = tell(Step::begin_restore);
     if (!done) return fail(done.error());
     done = without_answers(calls_.ask_all(std::move(*users)));
-    if (done) done = find_outdated_policies();
+    if (done && restored_.settings_off.accepts_late_deletes) done = accept_late_deletes();
     if (done) done = make_queues(true, false);
     if (done) done = contents_.visit([this](std::vector<queue::SavedMessage>& messages) { return fill(messages); });
     if (done) done = make_queues(false, true);

@@ -9,6 +9,7 @@ namespace quern::backup {
 struct RestoreOptions {
     const ClusterKeys* old_keys = nullptr;  // they open the users' secrets; null: users are left out
     OnProgress on_progress = [](uint64_t) {};
+    bool allows_differences = false;  // otherwise they are refused before the first write
 };
 
 struct Restored {
@@ -22,10 +23,12 @@ struct Restored {
     std::vector<std::string> queues_expired;
     // These held more than their size limit and would have dropped the excess, so they have got a higher limit.
     std::vector<std::string> queues_enlarged;
-    // These were on in the old cluster and are off in this one. A restore does not change settings.
+    // These were on in the old cluster and off in this one. The restore has turned on late deletes. Only the operator
+    // can declare that the disks are encrypted.
     metadata::QueueSettings settings_off;
     // The policies of these name a user by an aws:userid that the user does not have in this cluster.
     std::vector<std::string> queues_with_old_user_ids;
+    std::vector<std::string> differences;  // why clients may get other responses than before, a sentence each
 };
 
 // Reads the whole backup before it changes anything. After an error that comes later, each queue is missing, paused or

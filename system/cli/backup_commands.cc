@@ -6,6 +6,7 @@
 
 #include <csignal>
 
+#include "system/backup/differences.h"
 #include "system/backup/prune_markers.h"
 #include "system/backup/restore.h"
 #include "system/base/size_text.h"
@@ -33,6 +34,7 @@ struct BackupOptions {
     int64_t every_ms = -1;
     std::string old_secret_file;
     bool without_users = false;
+    bool allow_differences = false;
     bool skip_damaged = false;
     std::string queue;
     std::string target;
@@ -84,6 +86,9 @@ Result<int> create_backup(const Work& work) {
     backup::CreateOptions options{static_cast<int64_t>(work.session->env().entropy.next() >> 1),
                                   static_cast<uint64_t>(work.options.rate)};
     if (work.options.every_ms >= 0) options.interval_ms = work.options.every_ms;
+    const Result<std::optional<std::string>> region = backup::ask_region(*work.calls);
+    if (!region) return fail(region.error());
+    options.region = *region;
     options.on_progress = work.shown_in(progress);
     options.on_setback = [&progress](const Error& why) {
         progress.clear();
@@ -160,10 +165,10 @@ std::string notes_on(const backup::Restored& restored) {
     note("the restore took so long that the retention of these queues was extended", restored.queues_kept_longer);
     note("these queues held more than their size limit, which was raised so that they drop nothing",
          restored.queues_enlarged);
-    note("update the policies of these queues, since a user whom they name has another aws:userid now",
-         restored.queues_with_old_user_ids);
+    for (const std::string& difference : restored.differences) text += "\n" + difference;
     if (restored.settings_off.accepts_late_deletes)
-        text += "\nthe old cluster accepted late deletes; to do the same, run `quern cluster set late_deletes=accept`";
+        text +=
+            "\nthe old cluster accepted late deletes, so the restore has run `quern cluster set late_deletes=accept`";
     if (restored.settings_off.encrypted_disks) {
         text +=
             "\nthe old cluster declared encrypted disks; if this one has them too, run `quern cluster set "
@@ -188,8 +193,8 @@ Result<int> restore_backup(const Work& work) {
     const Result<backup::Contents> contents = work.contents();
     if (!contents) return fail(contents.error());
     Progress progress("messages", contents->manifest().messages, !work.global.json);
-    const Result<backup::Restored> restored =
-        backup::restore(*work.calls, *contents, {keys ? &*keys : nullptr, work.shown_in(progress)});
+    const Result<backup::Restored> restored = backup::restore(
+        *work.calls, *contents, {keys ? &*keys : nullptr, work.shown_in(progress), work.options.allow_differences});
     progress.clear();
     if (!restored) return fail(restored.error());
     if (!restored->queues_expired.empty()) {
@@ -213,6 +218,7 @@ Result<int> restore_backup(const Work& work) {
                          {"queues_made_younger", restored->queues_made_younger},
                          {"queues_kept_longer", restored->queues_kept_longer},
                          {"queues_enlarged", restored->queues_enlarged},
+                         {"differences", restored->differences},
                          {"queues_with_old_user_ids", restored->queues_with_old_user_ids}},
                         text);
 }
@@ -341,6 +347,8 @@ void add_backup_commands(CLI::App& app, Commands& commands) {
                        ->add_option("--old-secret-file", options->old_secret_file,
                                     "the old cluster's secret, needed to decrypt its users' secrets")
                        ->type_name("FILE"));
+    command->add_flag("--allow-differences", options->allow_differences,
+                      "restore even if regions or policies would work differently than in the old cluster");
     command = add("send", "Send the messages of one backed-up queue to a queue in this cluster",
                   "  quern backup send /mnt/backups/quern orders --to orders   after an accidental purge\n", true,
                   send_from_backup);

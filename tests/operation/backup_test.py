@@ -71,6 +71,22 @@ class Send(Backups):
         self.assertIn(str(second), done.stdout)
 
 
+class Regions(Backups):
+    def test_a_restore_refuses_another_region_unless_that_is_allowed(self):
+        def site_in(number, region):
+            site = self.site_of(number)
+            site.run("sed", "-i", "-e", f'1i sqs_region = "{region}"', "-e", "/^sqs_region/d", site.nodes[0].folder / "node.toml")
+            return site.start()
+        old, same, other = site_in(1, "us-east-1"), site_in(2, "us-east-1"), site_in(3, "eu-west-1")
+        self.fill(old, "jobs", 1)
+        old.quern("backup", "create", "b")
+        self.assertNotIn("region", self.restore(same, old.folder / "b", old).stdout)
+        sentence = "had sqs_region us-east-1, and this one reports sqs_region eu-west-1"
+        self.refused(self.restore(other, old.folder / "b", old, check=False), 1, sentence)
+        self.assertIn(sentence, self.restore(other, old.folder / "b", old, "--allow-differences").stdout)
+        self.assertEqual(self.drain(other, "jobs"), [1])
+
+
 class UnderLoad(Backups):
     def test_a_backup_of_three_busy_nodes_comes_back_on_four(self):
         """The numbers are sent and deleted in order, so the counters before and after the cut say which must be there."""

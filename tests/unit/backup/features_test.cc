@@ -398,7 +398,52 @@ TEST(BackupPages, deleting_a_large_message_rewrites_about_one_page) {
     }
 }
 
-TEST(BackupRestore, users_keep_the_ids_that_policies_name_or_the_restore_says_so) {
+void expect_refused_restore(Place& fresh, Store& store, const std::string& sentence) {
+    const metadata::Catalogue& catalogue = fresh.site.cluster().leader_of(metadata_group)->catalogue();
+    const Result<Restored> restored = fresh.restore_from(store);
+    ASSERT_FALSE(restored) << sentence;
+    EXPECT_NE(restored.error().detail.find(sentence), std::string::npos) << restored.error().detail;
+    EXPECT_EQ(catalogue.settings().upkeep.restoring.ms, 0);
+    EXPECT_EQ(catalogue.queue_count(), 0u);
+}
+
+TEST(BackupRestore, queues_of_other_regions_rule_out_settings_if_the_backup_names_no_region) {
+    BackedUp old({.storage_nodes = 1, .sqs_region = "us-east-1"});
+    old.make("eu-west-1:000000000000:jobs");
+    ASSERT_FALSE(old.back_up().region);
+    for (const char* region : {"", "eu-west-1"}) {
+        BackedUp fresh({.storage_nodes = 1, .sqs_region = region});
+        expect_refused_restore(fresh, old.store, "queue eu-west-1:000000000000:jobs shows");
+    }
+    EXPECT_TRUE(BackedUp({.storage_nodes = 1, .sqs_region = "us-east-1"}).restore_from(old.store));
+}
+
+TEST(BackupRestore, users_and_settings_of_the_new_cluster_must_not_contradict_the_backup) {
+    BackedUp old;
+    const std::string key = old.get<wire::CreateUserResponse>("", wire::CreateUserRequest{"team", ""}).key_id;
+    old.back_up();
+    BackedUp fresh;
+    ASSERT_EQ(fresh.code("", wire::CreateUserRequest{"team", "111122223333"}), ErrorCode::ok);
+    expect_refused_restore(fresh, old.store, "user team exists already");
+    ASSERT_EQ(fresh.code("", wire::DeleteUserRequest{"team"}), ErrorCode::ok);
+    ASSERT_EQ(fresh.code("", wire::SetClusterRequest{{metadata::Setting::late_deletes, 1}}), ErrorCode::ok);
+    expect_refused_restore(fresh, old.store, "the old one ignored them");
+    ASSERT_EQ(fresh.code("", wire::CreateUserRequest{"other", "", key, std::string(40, 's')}), ErrorCode::ok);
+    expect_refused_restore(fresh, old.store, "is one of user other");
+}
+
+TEST(BackupRestore, late_deletes_stay_accepted) {
+    BackedUp old;
+    ASSERT_EQ(old.code("", wire::SetClusterRequest{{metadata::Setting::late_deletes, 1}}), ErrorCode::ok);
+    old.back_up();
+    BackedUp fresh;
+    ASSERT_TRUE(fresh.restore_from(old.store));
+    EXPECT_TRUE(fresh.site.cluster().leader_of(metadata_group)->catalogue().settings().accepts_late_deletes);
+    BackedUp low({.storage_nodes = 1, .first_level = upkeep_level});
+    expect_refused_restore(low, old.store, "accepted late deletes");
+}
+
+TEST(BackupRestore, users_keep_the_ids_that_policies_name_or_the_restore_refuses) {
     const auto id_in = [](BackedUp& place) {
         return place.site.cluster().leader_of(metadata_group)->catalogue().find_user("team")->id.value;
     };
@@ -411,10 +456,16 @@ TEST(BackupRestore, users_keep_the_ids_that_policies_name_or_the_restore_says_so
     old.back_up();
     for (const uint32_t level : {newest_level, lossless_level}) {
         BackedUp fresh({.storage_nodes = 1, .first_level = level});
-        EXPECT_EQ(fresh.restore_from(old.store).value().queues_with_old_user_ids,
+        if (level != newest_level) expect_refused_restore(fresh, old.store, "its user does not keep: guarded");
+        EXPECT_EQ(fresh.restore_from(old.store, level != newest_level).value().queues_with_old_user_ids,
                   level == newest_level ? Bodies{} : Bodies{"guarded"});
         EXPECT_EQ(id_in(fresh) == id_in(old), level == newest_level);
     }
+    BackedUp taken;
+    for (const char* name : {"a", "b", "c", "team"})
+        ASSERT_EQ(taken.code("", wire::CreateUserRequest{name, ""}), ErrorCode::ok);
+    ASSERT_NE(id_in(taken), id_in(old));
+    expect_refused_restore(taken, old.store, "its user does not keep: guarded");
 }
 
 }  // namespace

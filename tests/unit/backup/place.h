@@ -71,9 +71,10 @@ struct Place {
     std::vector<wire::PeekResponse::Message> peek(const std::string& queue) {
         return get<wire::PeekResponse>(queue, wire::PeekRequest{MessageSeq(1), 1000}).messages;
     }
-    Result<Restored> restore_from(Store& store) {
+    Result<Restored> restore_from(Store& store, bool allows_differences = false) {
         const ClusterKeys keys(site.cluster().config_of(*site.cluster().machines().front()).cluster_secrets);
-        return restore(calls, Contents::open(store, {}).value(), {&keys});
+        return restore(calls, Contents::open(store, {}).value(),
+                       {.old_keys = &keys, .allows_differences = allows_differences});
     }
     void ask_through(const Calls& other) { asker.emplace(other); }
     void pass(Duration time) { site.world().run_for(time); }
