@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <charconv>
 #include <memory>
+#include <nlohmann/json.hpp>
 
 #include "system/base/telemetry/log.h"
+#include "system/base/typed_words.h"
 #include "system/http/date.h"
 
 namespace quern::s3 {
@@ -15,13 +17,15 @@ namespace quern::s3 {
 namespace {
 
 constexpr size_t xml_bytes_max = size_t{16} << 20;
+constexpr size_t credentials_bytes_max = size_t{64} << 10;
 constexpr size_t xml_path_bytes_max = 512;
 constexpr size_t fault_message_bytes_max = 400;
 
-// The codes that Amazon's SDKs retry whatever the status is, and those by which S3 asks for a retry.
+// The codes that Amazon's SDKs retry whatever the status is, and those by which S3 or STS asks for a retry.
 constexpr std::string_view transient_codes[] = {"BadDigest",
                                                 "BandwidthLimitExceeded",
                                                 "ConditionalRequestConflict",
+                                                "IDPCommunicationError",
                                                 "InternalError",
                                                 "LimitExceededException",
                                                 "OperationAborted",
@@ -73,14 +77,6 @@ bool walk_xml(std::string_view document, const OnElement& on_element) {
         walk.text.clear();
     });
     return XML_Parse(parser.get(), document.data(), static_cast<int>(document.size()), XML_TRUE) == XML_STATUS_OK;
-}
-
-// Reads "2026-12-31T03:00:02.114Z", to the second.
-std::optional<ClusterTime> time_of_listing(const std::string& text) {
-    if (!text.ends_with('Z') && !text.ends_with("+00:00")) return std::nullopt;
-    std::string compact = text.substr(0, std::string_view("2026-12-31T03:00:02").size());
-    std::erase_if(compact, [](char c) { return c == '-' || c == ':'; });
-    return http::parse_compact_date(compact + "Z");
 }
 
 std::optional<uint64_t> size_of_listing(const std::string& text) {
@@ -138,7 +134,7 @@ Result<ListingPage> parse_listing(std::string_view body) {
         if (path == "/ListBucketResult/NextContinuationToken") page.next_token = text;
         if (path == "/ListBucketResult/Contents/Key") key = text;
         if (path == "/ListBucketResult/Contents/Size") size = size_of_listing(text);
-        if (path == "/ListBucketResult/Contents/LastModified") modified = time_of_listing(text);
+        if (path == "/ListBucketResult/Contents/LastModified") modified = parse_time(text);
         if (path != "/ListBucketResult/Contents") return;
         is_complete = is_complete && !key.empty() && size && modified;
         page.files.push_back({std::exchange(key, {}), size.value_or(0), modified.value_or(ClusterTime{})});
@@ -149,6 +145,38 @@ Result<ListingPage> parse_listing(std::string_view body) {
     if (!is_xml || !is_complete || (truncated != "false" && (truncated != "true" || page.next_token.empty())))
         return fail(ErrorCode::protocol_error, "the response is not a valid result of ListObjectsV2");
     return page;
+}
+
+std::optional<ClusterTime> parse_time(const std::string& text) {
+    std::string compact = text.substr(0, std::string_view("2026-12-31T03:00:02").size());
+    std::erase_if(compact, [](char c) { return c == '-' || c == ':'; });
+    const std::optional<ClusterTime> time = http::parse_compact_date(compact + "Z");
+    if (!time || text.ends_with('Z')) return time;
+    const std::string zone = text.substr(text.size() - std::string_view("+01:00").size());
+    const auto offset = http::parse_compact_date(fmt::format("19700101T{}{}00Z", zone.substr(1, 2), zone.substr(4)));
+    if (!offset || zone[3] != ':' || (zone[0] != '+' && zone[0] != '-')) return std::nullopt;
+    return ClusterTime{time->ms + (zone[0] == '+' ? -offset->ms : offset->ms)};
+}
+
+std::optional<Credentials> parse_credentials(std::string_view body) {
+    if (body.size() > credentials_bytes_max) return std::nullopt;
+    std::map<std::string, std::string> fields;
+    const nlohmann::json json = nlohmann::json::parse(body, nullptr, false);
+    if (json.is_object()) {
+        for (const auto& field : json.items()) {
+            if (field.value().is_string()) fields[field.key()] = field.value().get<std::string>();
+        }
+    } else if (!walk_xml(body, [&fields](std::string_view path, const std::string& text) {
+                   fields[std::string(path.substr(path.rfind('/') + 1))] = trim_blanks(text);
+               })) {
+        return std::nullopt;
+    }
+    const std::optional<ClusterTime> expires =
+        fields.contains("Expiration") ? parse_time(fields["Expiration"]) : ClusterTime::never();
+    if (!expires) return std::nullopt;
+    Credentials found{fields["AccessKeyId"], fields["SecretAccessKey"],
+                      fields[json.is_object() ? "Token" : "SessionToken"], *expires};
+    return found.are_usable() ? std::optional(std::move(found)) : std::nullopt;
 }
 
 bool is_transient(const Response& response) {

@@ -1,18 +1,19 @@
 // What the responses of S3 mean.
 #pragma once
 
-#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "system/backup/store.h"
+#include "system/s3/request.h"
 
 namespace quern::s3 {
 
 struct Response {
     long status = 0;
-    int64_t length = -1;                           // Content-Length
-    std::map<std::string, std::string> headers{};  // by their names in lower case
+    int64_t length = -1;  // Content-Length
+    Headers headers{};
     std::string body{};
 
     std::string header(const std::string& name) const { return headers.contains(name) ? headers.at(name) : ""; }
@@ -33,6 +34,11 @@ struct ListingPage {
 };
 // Reads the result of ListObjectsV2. Fails with protocol_error unless it is complete.
 Result<ListingPage> parse_listing(std::string_view body);
+
+// Reads "2026-12-31T03:00:02.114Z", or the same with an offset such as +01:00, to the second.
+std::optional<ClusterTime> parse_time(const std::string& text);
+// Reads the XML of AssumeRoleWithWebIdentity, or the JSON of a container agent. Returns nothing unless they are usable.
+std::optional<Credentials> parse_credentials(std::string_view body);
 
 // True if the same request may succeed later.
 bool is_transient(const Response& response);

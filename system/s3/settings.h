@@ -5,8 +5,18 @@
 #include <string>
 
 #include "system/base/result.h"
+#include "system/s3/request.h"
 
 namespace quern::s3 {
+
+// A service that hands out temporary credentials: STS for a web identity, or else the agent of a container platform.
+struct CredentialService {
+    std::string url;       // empty: the credentials are static
+    std::string role_arn;  // only for STS
+    std::string session_name;
+    std::string token_file;  // is read for each request, since the platform replaces it
+    std::string token;       // if there is no file
+};
 
 struct Settings {
     std::string address;     // s3://BUCKET/PATH
@@ -14,13 +24,12 @@ struct Settings {
     bool is_virtual_host = false;
     std::string prefix;  // of all keys: empty, or it ends with '/'
     std::string region;
-    std::string key_id;
-    std::string secret;
-    std::string session_token;
+    Credentials credentials;
+    CredentialService service;
     std::string ca_file;  // empty: libcurl's default
     uint64_t attempts_max = 12;
 
-    std::string object_url(const std::string& name) const { return bucket_url + "/" + prefix + name; }
+    std::string object_url(const std::string& name) const;
     // Returns the URL for a page of the names that begin with `start`. `token` is empty for the first page.
     std::string listing_url(const std::string& start, const std::string& token) const;
 };

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "system/base/telemetry/log.h"
-#include "system/s3/transfers.h"
+#include "system/s3/signer.h"
 
 namespace quern::s3 {
 
@@ -19,7 +19,11 @@ constexpr size_t upload_bytes_at_once = size_t{64} << 20;
 class BucketStore final : public backup::Store {
 public:
     BucketStore(const Curl& curl, Settings settings, Caller caller)
-        : settings_(std::move(settings)), caller_(std::move(caller)), transfers_(curl, settings_, caller_) {}
+        : settings_(std::move(settings)),
+          caller_(std::move(caller)),
+          signer_(curl, settings_, caller_),
+          transfers_(curl, settings_, caller_, settings_.bucket_url,
+                     [this](const Request& request) { return signer_.sign(request); }) {}
 
     std::string place() const override { return settings_.address; }
     Result<std::string> get(const std::string& name) override;
@@ -31,20 +35,19 @@ public:
     Result<void> remove(std::span<const backup::StoredFile> files, const OnRemoved& on_removed) override;
 
 private:
-    using Pending = std::shared_ptr<std::optional<Result<Response>>>;
+    using Pending = Transfers::Pending;
     struct Read {
         std::string name;
         Pending response{};  // null until it is started
     };
 
-    Pending begin(Request request);
-    Result<Response> wait_for(const Pending& pending);
     Result<void> wait_for_uploads();
     void upload_unless_usable(const std::string& name, Request request, const Result<Response>& head);
     Result<void> check(std::string_view verb, const std::string& name, const Result<Response>& response);
 
     const Settings settings_;
     const Caller caller_;
+    Signer signer_;
     Transfers transfers_;
     std::deque<Read> reads_;  // that were announced
     size_t uploads_ = 0;      // in flight
@@ -54,19 +57,6 @@ private:
     bool warned_of_versions_ = false;
     bool warned_of_archive_ = false;
 };
-
-BucketStore::Pending BucketStore::begin(Request request) {
-    Pending pending = std::make_shared<Pending::element_type>();
-    transfers_.start(std::move(request),
-                     [pending](const Request&, Result<Response> response) { *pending = std::move(response); });
-    return pending;
-}
-
-Result<Response> BucketStore::wait_for(const Pending& pending) {
-    const Result<void> ended = transfers_.run_until([&pending] { return pending->has_value(); });
-    std::optional<Result<Response>> response = std::move(*pending);
-    return response ? std::move(*response) : fail(ended.error());
-}
 
 // Returns the error unless the request has succeeded.
 Result<void> BucketStore::check(std::string_view verb, const std::string& name, const Result<Response>& response) {
@@ -91,9 +81,9 @@ void BucketStore::read_ahead(const std::vector<std::string>& names) {
 Result<std::string> BucketStore::get(const std::string& name) {
     if (reads_.empty() || reads_.front().name != name) reads_ = {{name}};
     for (size_t i = 0; i < std::min(reads_.size(), requests_at_once); ++i) {
-        if (!reads_[i].response) reads_[i].response = begin({"GET", settings_.object_url(reads_[i].name)});
+        if (!reads_[i].response) reads_[i].response = transfers_.begin({"GET", settings_.object_url(reads_[i].name)});
     }
-    Result<Response> response = wait_for(reads_.front().response);
+    Result<Response> response = transfers_.wait_for(reads_.front().response);
     reads_.pop_front();
     if (response && response->status == 404 && parse_fault(response->body).code != "NoSuchBucket")
         return fail(ErrorCode::not_found, name);
@@ -149,14 +139,16 @@ Result<std::vector<std::string>> BucketStore::flush() {
 
 Result<void> BucketStore::publish(const std::string& name, std::string_view bytes) {
     if (Result<void> stored = wait_for_uploads(); !stored) return stored;
-    return check("write", name, wait_for(begin({"PUT", settings_.object_url(name), std::string(bytes)})));
+    return check("write", name,
+                 transfers_.wait_for(transfers_.begin({"PUT", settings_.object_url(name), std::string(bytes)})));
 }
 
 Result<std::vector<backup::StoredFile>> BucketStore::list(const std::string& prefix) {
     std::vector<backup::StoredFile> files;
     std::set<std::string> tokens;
     for (std::string token;;) {
-        const Result<Response> response = wait_for(begin({"GET", settings_.listing_url(prefix, token)}));
+        const Result<Response> response =
+            transfers_.wait_for(transfers_.begin({"GET", settings_.listing_url(prefix, token)}));
         if (const Result<void> listed = check("list", prefix, response); !listed) return fail(listed.error());
         Result<ListingPage> page = parse_listing(response->body);
         if (page && !tokens.insert(page->next_token).second)
@@ -184,9 +176,9 @@ Result<void> BucketStore::remove(std::span<const backup::StoredFile> files, cons
         std::vector<Pending> pending;
         pending.reserve(batch.size());
         for (const backup::StoredFile& file : batch)
-            pending.push_back(begin({"DELETE", settings_.object_url(file.name)}));
+            pending.push_back(transfers_.begin({"DELETE", settings_.object_url(file.name)}));
         for (size_t i = 0; i < batch.size(); ++i) {
-            const Result<Response> response = wait_for(pending[i]);
+            const Result<Response> response = transfers_.wait_for(pending[i]);
             if (response && response->status == 404) continue;
             const Result<void> one = check("delete", batch[i].name, response);
             if (removed) removed = one;

@@ -1,16 +1,12 @@
 #include "system/s3/transfers.h"
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
 #include <array>
 
-#include "system/backup/manifest.h"
 #include "system/base/assert.h"
 #include "system/base/backoff.h"
-#include "system/base/base64.h"
-#include "system/base/mac.h"
 #include "system/base/number_text.h"
 #include "system/base/telemetry/log.h"
 #include "system/base/typed_words.h"
@@ -32,22 +28,13 @@ constexpr int poll_interval_ms = 50;
 // After Ctrl-C, a request that cleans up gets this long.
 constexpr Duration interrupted_wait_max = Duration::seconds(2);
 
-// Object Lock requires a checksum header. More stores know Content-MD5 than the others, but FIPS mode lacks MD5.
-std::string checksum_header(std::string_view body) {
-    std::array<uint8_t, EVP_MAX_MD_SIZE> md5{};
-    unsigned length = 0;
-    if (EVP_Digest(body.data(), body.size(), md5.data(), &length, EVP_md5(), nullptr) == 1)
-        return "Content-MD5: " + to_base64(as_text({md5.data(), length}));
-    return "x-amz-checksum-sha256: " + to_base64(as_text(sha256_digest(as_bytes(body))));
-}
-
 size_t take_body(char* bytes, size_t, size_t count, void* response) {
     std::string& body = static_cast<Response*>(response)->body;
     return body.append(bytes, count).size() <= object_bytes_max ? count : 0;
 }
 
 size_t take_header(char* bytes, size_t, size_t count, void* response) {
-    std::map<std::string, std::string>& headers = static_cast<Response*>(response)->headers;
+    Headers& headers = static_cast<Response*>(response)->headers;
     const std::string_view line(bytes, count);
     if (const size_t colon = line.find(':'); colon != line.npos && headers.size() < response_headers_max)
         headers[to_lower_ascii(line.substr(0, colon))] = trim_blanks(line.substr(colon + 1));
@@ -79,8 +66,13 @@ struct Transfers::Transfer {
     Duration first_failed{};  // in the time of worked_
 };
 
-Transfers::Transfers(const Curl& curl, const Settings& settings, const Caller& caller)
-    : curl_(curl), settings_(settings), caller_(caller), multi_(curl.multi_init()) {
+Transfers::Transfers(const Curl& curl, const Settings& settings, const Caller& caller, std::string peer, Sign sign)
+    : curl_(curl),
+      settings_(settings),
+      caller_(caller),
+      peer_(std::move(peer)),
+      sign_(std::move(sign)),
+      multi_(curl.multi_init()) {
     QUERN_ASSERT(multi_ != nullptr);
     curl_.multi_setopt(multi_, CURLMOPT_MAXCONNECTS, connections_max);
 }
@@ -97,18 +89,12 @@ size_t Transfers::body_bytes() const {
     return bytes;
 }
 
-void Transfers::prepare(Transfer& transfer) const {
+void Transfers::prepare(Transfer& transfer, const Headers& headers) const {
     const auto set = [&](CURLoption option, auto value) { curl_.easy_setopt(transfer.handle.get(), option, value); };
-    const auto add_header = [&](const std::string& line) {
-        transfer.headers.reset(curl_.slist_append(transfer.headers.release(), line.c_str()));
-    };
     const Request& request = transfer.request;
-    const bool is_put = request.method == "PUT";
     set(CURLOPT_URL, request.url.c_str());
     set(CURLOPT_PROTOCOLS_STR, "http,https");
-    set(CURLOPT_AWS_SIGV4, ("aws:amz:" + settings_.region + ":s3").c_str());
-    set(CURLOPT_USERNAME, settings_.key_id.c_str());
-    set(CURLOPT_PASSWORD, settings_.secret.c_str());
+    if (request.skips_proxy) set(CURLOPT_NOPROXY, "*");
     if (!settings_.ca_file.empty()) set(CURLOPT_CAINFO, settings_.ca_file.c_str());
     set(CURLOPT_CONNECTTIMEOUT, 10L);
     set(CURLOPT_LOW_SPEED_LIMIT, 64L);
@@ -119,15 +105,15 @@ void Transfers::prepare(Transfer& transfer) const {
     set(CURLOPT_HEADERDATA, &transfer.response);
     set(CURLOPT_ERRORBUFFER, transfer.error_text.data());
     if (request.method == "HEAD") set(CURLOPT_NOBODY, 1L);
-    if (is_put || request.method == "DELETE") set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
-    if (is_put) {
+    if (request.method == "PUT" || request.method == "DELETE") set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
+    if (request.sends_body()) {
         set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
         set(CURLOPT_POSTFIELDS, request.body.data());
-        add_header("Content-Type: application/octet-stream");
-        add_header(checksum_header(request.body));
     }
-    add_header("x-amz-content-sha256: " + backup::sha256_text(is_put ? std::string_view(request.body) : ""));
-    if (!settings_.session_token.empty()) add_header("x-amz-security-token: " + settings_.session_token);
+    transfer.headers.reset();
+    for (const auto& [name, value] : headers)
+        transfer.headers.reset(
+            curl_.slist_append(transfer.headers.release(), fmt::format("{}: {}", name, value).c_str()));
     set(CURLOPT_HTTPHEADER, transfer.headers.get());
 }
 
@@ -137,7 +123,18 @@ void Transfers::start(Request request, Done done) {
                           {nullptr, curl_.slist_free_all},
                           {curl_.easy_init(), curl_.easy_cleanup}});
     QUERN_ASSERT(transfers_.back().handle != nullptr);
-    prepare(transfers_.back());
+}
+
+Transfers::Pending Transfers::begin(Request request) {
+    Pending pending = std::make_shared<Pending::element_type>();
+    start(std::move(request), [pending](const Request&, Result<Response> response) { *pending = std::move(response); });
+    return pending;
+}
+
+Result<Response> Transfers::wait_for(const Pending& pending) {
+    const Result<void> ended = run_until([&pending] { return pending->has_value(); });
+    std::optional<Result<Response>> response = std::move(*pending);
+    return response ? std::move(*response) : fail(ended.error());
 }
 
 void Transfers::end(std::list<Transfer>::iterator transfer, Result<Response> result) {
@@ -149,12 +146,13 @@ void Transfers::end(std::list<Transfer>::iterator transfer, Result<Response> res
 }
 
 std::string Transfers::failure_text(const Transfer& transfer, CURLcode code) const {
-    if (code == CURLE_OK) return fmt::format("{} responds {}", settings_.address, status_text(transfer.response));
+    if (code == CURLE_OK) return fmt::format("{} responds {}", printable(peer_), status_text(transfer.response));
     const char* why = transfer.error_text[0] != '\0' ? transfer.error_text.data() : curl_.easy_strerror(code);
-    return fmt::format("cannot reach {}: {}", printable(settings_.bucket_url), printable(why));
+    return fmt::format("cannot reach {}: {}", printable(peer_), printable(why));
 }
 
 bool Transfers::schedule_retry(Transfer& transfer, CURLcode code) {
+    if (!transfer.request.is_retried) return false;
     if (code == CURLE_OK ? !is_transient(transfer.response) : is_permanent(code)) return false;
     if (transfer.attempts == 1) transfer.first_failed = worked_;
     const uint64_t attempts_max = is_unreachable(code) && !has_responded_
@@ -199,6 +197,9 @@ Result<void> Transfers::step() {
     CURLMcode code = CURLM_OK;
     for (Transfer& transfer : transfers_) {
         if (code != CURLM_OK || transfer.due > caller_.clock.now()) continue;
+        const Result<Headers> headers = sign_(transfer.request);
+        if (!headers) return fail(headers.error());
+        prepare(transfer, *headers);
         transfer.due = Instant::never();
         transfer.response = {};
         ++transfer.attempts;

@@ -1,4 +1,4 @@
-// Signed HTTP requests that run side by side on the caller's thread, each retried with backoff. They make progress only
+// HTTP requests that run side by side on the caller's thread, each retried with backoff. They make progress only
 // inside run_until().
 #pragma once
 
@@ -11,19 +11,16 @@
 
 namespace quern::s3 {
 
-struct Request {
-    std::string method;
-    std::string url;
-    std::string body{};  // only PUT sends it
-};
-
 class Transfers {
 public:
     // Gets the request back, with the last response or the reason why there was none. It may start other requests.
     using Done = std::function<void(Request, Result<Response>)>;
 
-    // `settings` and `caller` outlive this object.
-    Transfers(const Curl& curl, const Settings& settings, const Caller& caller);
+    // Returns the headers for one attempt of a request.
+    using Sign = std::function<Result<Headers>(const Request&)>;
+
+    // `settings` and `caller` outlive this object. `peer` is the URL by which errors name the other side.
+    Transfers(const Curl& curl, const Settings& settings, const Caller& caller, std::string peer, Sign sign);
     // Abandons the requests in flight.
     ~Transfers();
     Transfers(const Transfers&) = delete;
@@ -33,12 +30,17 @@ public:
     // Works at least once, and until `reached` holds. After an error, such as cancelled, all requests have ended with it.
     Result<void> run_until(const std::function<bool()>& reached);
 
+    // The same for a caller that waits for one response.
+    using Pending = std::shared_ptr<std::optional<Result<Response>>>;
+    Pending begin(Request request);
+    Result<Response> wait_for(const Pending& pending);
+
     size_t body_bytes() const;
 
 private:
     struct Transfer;
 
-    void prepare(Transfer& transfer) const;
+    void prepare(Transfer& transfer, const Headers& headers) const;
     Result<void> step();
     void finish_attempt(std::list<Transfer>::iterator transfer, CURLcode code);
     bool schedule_retry(Transfer& transfer, CURLcode code);
@@ -48,6 +50,8 @@ private:
     const Curl curl_;
     const Settings& settings_;
     const Caller& caller_;
+    const std::string peer_;
+    const Sign sign_;
     CURLM* const multi_;
     std::list<Transfer> transfers_;
     Duration worked_;  // the time spent in run_until(); retries do not age outside it

@@ -18,5 +18,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const s3::Host host{[&](const char*) { return text.substr(space); }, [](const char*) { return false; }};
     const Result<s3::Settings> settings = s3::parse_settings(text.substr(0, space), host);
     if (settings && !std::ranges::all_of(settings->listing_url("data/", text), is_printable)) std::abort();
+    const auto only_uri = [&](std::string_view name) { return name.ends_with("FULL_URI") ? text : ""; };
+    (void)s3::parse_settings("s3://b", {only_uri, host.has_file});
+    if (const std::optional<s3::Credentials> credentials = s3::parse_credentials(text)) {
+        for (const auto& [name, value] : s3::signed_headers({"GET", "http://store/b"}, *credentials, "here", {})) {
+            if (value.find_first_of("\r\n") != value.npos) std::abort();
+        }
+    }
     return 0;
 }

@@ -49,6 +49,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body, bucket = self.rfile.read(length), self.server
         if len(body) < length:
             return
+        bucket.tokens.append(self.headers["x-amz-security-token"])
         response = None if self.is_signed(body) else fault(403, "SignatureDoesNotMatch")
         response = response or bucket.before(self.command, self.path)
         if response == RESET:
@@ -78,6 +79,7 @@ class Bucket(http.server.ThreadingHTTPServer):
     def __init__(self, host, certificate=None):
         super().__init__((host, 0), Handler)
         self.objects, self.modified, self.mutex = {}, {}, threading.Lock()
+        self.tokens = []  # the session token of each request
         self.headers = {}  # of each object, such as its storage class
         self.before = lambda method, path: None  # may wait, and may return a response in place of the true one
         if certificate:

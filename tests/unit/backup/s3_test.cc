@@ -36,12 +36,32 @@ TEST(S3Settings, a_listing_s_query_is_in_canonical_form) {
 }
 
 TEST(S3Settings, variables_are_trimmed_and_checked) {
-    EXPECT_EQ(settings_with("s3://b", {{"AWS_SECRET_ACCESS_KEY", "s\r\n"}})->secret, "s");
+    EXPECT_EQ(settings_with("s3://b", {{"AWS_SECRET_ACCESS_KEY", "s\r\n"}})->credentials.secret, "s");
     EXPECT_FALSE(settings_with("s3://b", {{"AWS_SESSION_TOKEN", "a\r\nb: c"}}));
     EXPECT_FALSE(settings_with("s3://b", {{"AWS_REGION", "US East"}}));
     EXPECT_FALSE(settings_with("s3://b", {{"AWS_MAX_ATTEMPTS", "0"}}));
     for (const char* address : {"s3://", "s3:///p", "s3://b//p", "s3://b/../c", "s3://b/p?x"})
         EXPECT_FALSE(settings_with(address)) << address;
+}
+
+TEST(S3Settings, credentials_are_looked_for_in_the_order_of_the_sdks) {
+    std::map<std::string, std::string> variables{{"AWS_ACCESS_KEY_ID", ""}, {"AWS_SECRET_ACCESS_KEY", ""}};
+    const auto service_with = [&](const char* name, const std::string& value) {
+        variables[name] = value;
+        const Result<Settings> settings = settings_with("s3://b", variables);
+        return settings ? settings->service.url : "refused";
+    };
+    for (const char* url : {"", "example.com/c", "http://example.com/", "http://127.0.0.1.example.com/",
+                            "http://localhost:80@example.com"})
+        EXPECT_EQ(service_with("AWS_CONTAINER_CREDENTIALS_FULL_URI", url), "refused") << url;
+    for (const char* url : {"https://example.com/c", "http://[::1]:80/c", "http://[::1]", "http://169.254.170.23/v1"})
+        EXPECT_EQ(service_with("AWS_CONTAINER_CREDENTIALS_FULL_URI", url), url);
+    EXPECT_EQ(service_with("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "@example.com/"), "refused");
+    EXPECT_EQ(service_with("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/v2"), "http://169.254.170.2/v2");
+    EXPECT_EQ(service_with("AWS_WEB_IDENTITY_TOKEN_FILE", "token"), "refused");
+    EXPECT_EQ(service_with("AWS_ROLE_ARN", "role"), "https://sts.us-east-1.amazonaws.com");
+    EXPECT_EQ(service_with("AWS_ACCESS_KEY_ID", "key"), "refused");
+    EXPECT_EQ(service_with("AWS_SECRET_ACCESS_KEY", "secret"), "");
 }
 
 TEST(S3Settings, the_host_s_ca_certificates_are_found) {
@@ -70,6 +90,13 @@ TEST(S3Response, only_a_complete_listing_is_accepted) {
     EXPECT_FALSE(parse_listing("<ListBucketResult>" + last + entry));
     EXPECT_FALSE(parse_listing("<html>" + last + "</html>"));
     EXPECT_FALSE(parse_listing("<!DOCTYPE a [<!ENTITY e \"x\">]><ListBucketResult>" + last + "</ListBucketResult>"));
+}
+
+TEST(S3Response, a_time_needs_its_zone) {
+    for (const char* text : {"1970-01-02T00:00:00Z", "1970-01-02T00:00:00+00:00", "1970-01-02T05:30:00.1+05:30",
+                             "1970-01-01T23:00:00-01:00"})
+        EXPECT_EQ(parse_time(text), ClusterTime{86'400'000}) << text;
+    EXPECT_FALSE(parse_time("1970-01-02T00:00:00"));
 }
 
 TEST(S3Response, throttling_and_faults_of_the_store_are_transient) {
