@@ -3,12 +3,14 @@
 
 #include "system/backup/store.h"
 #include "system/cli/command.h"
+#include "system/s3/protection.h"
 
 namespace quern::cli {
 
 struct BackupPlace {
     std::string address;
     std::string key_file;  // empty: the backups are not encrypted
+    s3::ServerEncryption sse;
 };
 
 void add_backup_place(CLI::App* command, BackupPlace& place);

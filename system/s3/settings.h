@@ -26,6 +26,7 @@ struct Settings {
     std::string region;
     Credentials credentials;
     CredentialService service;
+    Headers upload_headers;
     std::string ca_file;  // empty: libcurl's default
     uint64_t attempts_max = 12;
 

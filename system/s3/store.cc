@@ -15,6 +15,7 @@ namespace {
 
 constexpr size_t requests_at_once = 16;
 constexpr size_t upload_bytes_at_once = size_t{64} << 20;
+constexpr const char* retention_query = "?retention=";
 
 class BucketStore final : public backup::Store {
 public:
@@ -36,13 +37,24 @@ public:
 
 private:
     using Pending = Transfers::Pending;
+    struct Object {
+        std::string name;
+        std::string bytes;
+        Protection protection;  // of the copy that the bucket has, if any
+    };
     struct Read {
         std::string name;
         Pending response{};  // null until it is started
     };
 
     Result<void> wait_for_uploads();
-    void upload_unless_usable(const std::string& name, Request request, const Result<Response>& head);
+    void look_up(const std::string& name, std::string bytes);
+    void reuse(Object object, const Protection& wanted);
+    void upload(Object object);
+    void learn_protection(const std::string& name);
+    void end_upload(const Result<void>& result);
+    void warn_of_expiry(const std::string& name, const Response& response);
+    void notice_once(const std::string& text);
     Result<void> check(std::string_view verb, const std::string& name, const Result<Response>& response);
 
     const Settings settings_;
@@ -54,23 +66,34 @@ private:
     Result<void> uploaded_;   // the first error stays, so that nothing is published after it
     std::vector<std::string> written_;
     bool warned_of_expiry_ = false;
-    bool warned_of_versions_ = false;
-    bool warned_of_archive_ = false;
+    std::set<std::string> noticed_;
+    // The first file is always uploaded, and shows how the bucket protects new objects. Reused ones must match that.
+    std::string first_added_;
+    std::optional<Protection> wanted_;
+    std::vector<Object> found_;  // they wait for `wanted_`
 };
 
 // Returns the error unless the request has succeeded.
 Result<void> BucketStore::check(std::string_view verb, const std::string& name, const Result<Response>& response) {
     if (!response) return fail(response.error());
-    if (response->status != 200 && (response->status != 204 || verb != "delete"))
-        return fail(refusal(fmt::format("{} {}/{}", verb, settings_.address, name), *response, settings_.region));
-    const std::string expiry = response->header("x-amz-expiration");
+    if (response->status == 200 || (response->status == 204 && verb == "delete")) {
+        warn_of_expiry(name, *response);
+        return {};
+    }
+    Error error = refusal(fmt::format("{} {}/{}", verb, settings_.address, name), *response, settings_.region);
+    if (verb == "write" && parse_fault(response->body).code == "AccessDenied")
+        error.detail += "; if the bucket's policy requires encryption, check --sse and --sse-kms-key-id";
+    return fail(std::move(error));
+}
+
+void BucketStore::warn_of_expiry(const std::string& name, const Response& response) {
+    const std::string expiry = response.header("x-amz-expiration");
     if (!expiry.empty() && !std::exchange(warned_of_expiry_, true)) {
         caller_.on_notice(
             fmt::format("warning: a lifecycle rule will delete {}/{} ({}); new backups reuse old objects, so exempt "
                         "this location from expiration and use `quern backup prune`",
                         settings_.address, name, printable(expiry)));
     }
-    return {};
 }
 
 void BucketStore::read_ahead(const std::vector<std::string>& names) {
@@ -93,34 +116,94 @@ Result<std::string> BucketStore::get(const std::string& name) {
 
 // The store has checked the bytes of an object against their checksum, so its name and length are enough. A refusal of
 // HEAD has no body, so it is left to PUT to learn the reason.
-void BucketStore::upload_unless_usable(const std::string& name, Request request, const Result<Response>& head) {
-    const bool is_there = head && head->status == 200 && head->length == std::ssize(request.body);
-    if (!uploaded_ || !head || is_transient(*head) || (is_there && !is_archived(*head))) {
-        if (uploaded_) uploaded_ = check("look up", name, head);
-        --uploads_;
-        return;
-    }
-    if (is_there && !std::exchange(warned_of_archive_, true)) {
-        caller_.on_notice(
-            fmt::format("warning: objects in {} are archived and cannot be read; uploading those that "
-                        "this backup needs again; exempt this location from archiving",
-                        settings_.address));
-    }
-    request.method = "PUT";
-    transfers_.start(std::move(request), [this, name](const Request&, const Result<Response>& response) {
-        if (uploaded_) uploaded_ = check("write", name, response);
-        if (uploaded_) written_.push_back(name);
-        --uploads_;
-    });
+void BucketStore::look_up(const std::string& name, std::string bytes) {
+    const auto on_head = [this, name](Request request, const Result<Response>& head) {
+        if (!uploaded_ || !head || is_transient(*head)) return end_upload(check("look up", name, head));
+        Object object{name, std::move(request.body), Protection(*head)};
+        if (head->status != 200 || head->length != std::ssize(object.bytes) || name == first_added_)
+            return upload(std::move(object));
+        if (is_archived(*head)) {
+            notice_once(
+                fmt::format("warning: objects in {} are archived and cannot be read; uploading those that "
+                            "this backup needs again; exempt this location from archiving",
+                            settings_.address));
+            return upload(std::move(object));
+        }
+        warn_of_expiry(name, *head);
+        if (wanted_) return reuse(std::move(object), *wanted_);
+        found_.push_back(std::move(object));
+    };
+    transfers_.start({"HEAD", settings_.object_url(name), std::move(bytes)}, on_head);
+}
+
+// Object Lock counts from the upload, so an old object would be unlocked before the backup that needs it.
+void BucketStore::reuse(Object object, const Protection& wanted) {
+    if (!settings_.upload_headers.empty() && !object.protection.is_encrypted_like(wanted))
+        return upload(std::move(object));
+    if (object.protection.is_locked_like(wanted)) return end_upload({});
+    if (object.protection.has_other_mode_than(wanted)) return upload(std::move(object));
+    Request extension{"PUT", settings_.object_url(object.name) + retention_query, wanted.retention_document()};
+    transfers_.start(std::move(extension),
+                     [this, object = std::move(object)](const Request&, const Result<Response>& response) mutable {
+                         if (!uploaded_ || !response || response->status == 200 || is_transient(*response))
+                             return end_upload(check("lock", object.name, response));
+                         notice_once(fmt::format(
+                             "warning: cannot extend the Object Lock of objects in {} ({}), so they are uploaded "
+                             "again; check the permission s3:PutObjectRetention",
+                             settings_.address, status_text(*response)));
+                         upload(std::move(object));
+                     });
+}
+
+void BucketStore::upload(Object object) {
+    // A run without the options must not replace a KMS key with the bucket's default.
+    const Headers headers =
+        settings_.upload_headers.empty() ? object.protection.kms_headers() : settings_.upload_headers;
+    const std::string name = object.name;
+    transfers_.start({"PUT", settings_.object_url(name), std::move(object.bytes), headers},
+                     [this, name](const Request&, const Result<Response>& response) {
+                         const Result<void> stored = check("write", name, response);
+                         if (stored) written_.push_back(name);
+                         if (!stored || name != first_added_) return end_upload(stored);
+                         learn_protection(name);
+                     });
+}
+
+void BucketStore::learn_protection(const std::string& name) {
+    const auto on_retention = [this](const Request&, const Result<Response>& response) {
+        if (response && response->status == 403) {
+            notice_once(
+                fmt::format("warning: if {} has Object Lock, the locks of reused objects are not extended; "
+                            "grant s3:GetObjectRetention",
+                            settings_.address));
+        }
+        end_upload(response ? Result<void>() : fail(response.error()));
+    };
+    transfers_.start({"HEAD", settings_.object_url(name)},
+                     [=, this](const Request& request, const Result<Response>& head) {
+                         if (const Result<void> read = check("look up", name, head); !read) return end_upload(read);
+                         const Protection& wanted = wanted_.emplace(*head);
+                         for (Object& object : std::exchange(found_, {})) reuse(std::move(object), wanted);
+                         // Only a versioned bucket can have a lock that this key may not see.
+                         if (wanted.is_locked() || head->header("x-amz-version-id").empty()) return end_upload({});
+                         transfers_.start({"GET", request.url + retention_query}, on_retention);
+                     });
+}
+
+void BucketStore::end_upload(const Result<void>& result) {
+    if (uploaded_) uploaded_ = result;
+    --uploads_;
+}
+
+void BucketStore::notice_once(const std::string& text) {
+    if (noticed_.insert(text).second) caller_.on_notice(text);
 }
 
 Result<void> BucketStore::add(const std::string& name, std::string_view bytes) {
     if (!uploaded_) return uploaded_;
     ++uploads_;
-    transfers_.start({"HEAD", settings_.object_url(name), std::string(bytes)},
-                     [this, name](Request request, const Result<Response>& head) {
-                         upload_unless_usable(name, std::move(request), head);
-                     });
+    if (first_added_.empty()) first_added_ = name;
+    look_up(name, std::string(bytes));
     const Result<void> has_room = transfers_.run_until([this] {
         return !uploaded_ || (uploads_ < requests_at_once && transfers_.body_bytes() < upload_bytes_at_once);
     });
@@ -140,7 +223,8 @@ Result<std::vector<std::string>> BucketStore::flush() {
 Result<void> BucketStore::publish(const std::string& name, std::string_view bytes) {
     if (Result<void> stored = wait_for_uploads(); !stored) return stored;
     return check("write", name,
-                 transfers_.wait_for(transfers_.begin({"PUT", settings_.object_url(name), std::string(bytes)})));
+                 transfers_.wait_for(transfers_.begin(
+                     {"PUT", settings_.object_url(name), std::string(bytes), settings_.upload_headers})));
 }
 
 Result<std::vector<backup::StoredFile>> BucketStore::list(const std::string& prefix) {
@@ -184,8 +268,8 @@ Result<void> BucketStore::remove(std::span<const backup::StoredFile> files, cons
             if (removed) removed = one;
             if (!one) continue;
             on_removed(batch[i]);
-            if (response->header("x-amz-delete-marker") == "true" && !std::exchange(warned_of_versions_, true)) {
-                caller_.on_notice(
+            if (response->header("x-amz-delete-marker") == "true") {
+                notice_once(
                     "the bucket is versioned, so removed objects take up space until a lifecycle rule expires their "
                     "noncurrent versions");
             }
@@ -196,7 +280,8 @@ Result<void> BucketStore::remove(std::span<const backup::StoredFile> files, cons
 
 }  // namespace
 
-Result<std::unique_ptr<backup::Store>> open_store(const std::string& address, Caller caller) {
+Result<std::unique_ptr<backup::Store>> open_store(const std::string& address, const ServerEncryption& encryption,
+                                                  Caller caller) {
     const auto variable = [](const char* name) {
         const char* value = std::getenv(name);
         return std::string(value == nullptr ? "" : value);
@@ -204,6 +289,7 @@ Result<std::unique_ptr<backup::Store>> open_store(const std::string& address, Ca
     Result<Settings> settings =
         parse_settings(address, {variable, [](const char* path) { return ::access(path, R_OK) == 0; }});
     if (!settings) return fail(settings.error());
+    settings->upload_headers = encryption.headers();
     const Result<Curl> curl = open_curl();
     if (!curl) return fail(curl.error());
     return std::make_unique<BucketStore>(*curl, std::move(*settings), std::move(caller));

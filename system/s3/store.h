@@ -6,6 +6,7 @@
 #include "system/backup/store.h"
 #include "system/io/clock.h"
 #include "system/io/entropy.h"
+#include "system/s3/protection.h"
 
 namespace quern::s3 {
 
@@ -20,6 +21,7 @@ struct Caller {
 };
 
 // `address` is s3://BUCKET/PATH. Keys, region and endpoint come from the environment (settings.h).
-Result<std::unique_ptr<backup::Store>> open_store(const std::string& address, Caller caller);
+Result<std::unique_ptr<backup::Store>> open_store(const std::string& address, const ServerEncryption& encryption,
+                                                  Caller caller);
 
 }  // namespace quern::s3

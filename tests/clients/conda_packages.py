@@ -4,7 +4,7 @@ import shutil
 import subprocess
 import sys
 
-PACKAGES = ["opentofu", "terraform-provider-aws", "celery>=5.6", "boto3", "pycurl"]
+PACKAGES = ["opentofu", "terraform-provider-aws", "celery>=5.6", "boto3", "pycurl", "minio-server"]
 SKIPPED = 77
 
 
@@ -15,7 +15,7 @@ def conda_prefix(build):
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not installed.exists() or installed.read_text() != wanted:
             if not shutil.which("micromamba"):
-                print("skipped: OpenTofu and Celery come from conda-forge, and micromamba is not installed")
+                print("skipped: OpenTofu, Celery and MinIO come from conda-forge, and micromamba is not installed")
                 sys.exit(SKIPPED)
             shutil.rmtree(prefix, ignore_errors=True)
             subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--override-channels",

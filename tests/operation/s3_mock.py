@@ -81,6 +81,7 @@ class Bucket(http.server.ThreadingHTTPServer):
         self.objects, self.modified, self.mutex = {}, {}, threading.Lock()
         self.tokens = []  # the session token of each request
         self.headers = {}  # of each object, such as its storage class
+        self.headers_of_new = {}
         self.before = lambda method, path: None  # may wait, and may return a response in place of the true one
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -112,6 +113,8 @@ class Bucket(http.server.ThreadingHTTPServer):
                 return fault(400, "InvalidRequest", "Content-MD5 is required for Put Object requests with Object Lock")
             self.objects[path], self.modified[path] = body, time.time()
             self.headers.pop(path, None)
+            if self.headers_of_new:
+                self.headers[path] = self.headers_of_new
             return 200, b"", {}
         if method == "DELETE":
             self.objects.pop(path, None)

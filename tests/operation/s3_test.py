@@ -38,6 +38,16 @@ class Objects(WithBucket):
         self.assertIn("are archived", said)
         self.backup("verify")
 
+    def test_an_object_whose_lock_cannot_be_extended_is_uploaded_again(self):
+        self.fill(self.site.start(), "jobs", 1500)
+        self.backup("create")
+        self.bucket.headers_of_new = {"x-amz-object-lock-mode": "COMPLIANCE",
+                                      "x-amz-object-lock-retain-until-date": "2099-01-01T00:00:00.000Z"}
+        self.bucket.before = lambda method, path: fault(403, "AccessDenied") if "?retention" in path else None
+        self.refused(self.backup("create"), 0, "s3:PutObjectRetention")
+        self.bucket.objects = {path: self.bucket.objects[path] for path in self.bucket.headers}
+        self.backup("verify")
+
     def test_requests_overlap_within_a_bound_and_the_manifest_comes_last(self):
         self.fill(self.site.start(), "jobs", 40000)
         for command, held in ("create", "PUT"), ("verify", "GET"):
