@@ -13,9 +13,13 @@ namespace {
 
 using Json = PolicyJson;
 
+std::string_view without_mark(std::string_view text) {
+    return text.substr(text.starts_with(utf8_byte_order_mark) ? utf8_byte_order_mark.size() : 0);
+}
+
 // Returns the object, or why the text is none. parse_json() bounds its depth first, and refuses repeated members.
 tl::expected<Json, std::string> document_of(std::string_view text) {
-    if (text.starts_with(utf8_byte_order_mark)) text.remove_prefix(utf8_byte_order_mark.size());
+    text = without_mark(text);
     if (text.size() > limits::policy_bytes_max) {
         return tl::unexpected(
             fmt::format("the policy has {} bytes, and may have {}", text.size(), limits::policy_bytes_max));
@@ -83,6 +87,9 @@ std::optional<Fault> read_policy(std::string_view text, const Caller& caller, st
                                  metadata::QueuePolicies& policies) {
     if (text.empty()) return std::nullopt;
     const auto document = document_of(text);
+    if (!document && without_mark(text).size() > limits::policy_bytes_max)
+        return Fault{FaultKind::over_limit,
+                     fmt::format("Submitted policy is over max allowed size: {}.", document.error())};
     if (!document) return invalid_policy(document.error());
     if (const std::string mistake = mistake_in_frame(*document); !mistake.empty()) return invalid_policy(mistake);
     const Json statements = list_of(*document, "Statement");

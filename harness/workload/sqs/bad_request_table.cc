@@ -257,7 +257,7 @@ constexpr BadRequest invalid_table[] = {
     {set, QUERN_SETTING("Policy", "[]"), bad_setting},
     {set, QUERN_POLICY("Policy", R"("Version":"2020-01-01")"), bad_setting},
     {set, QUERN_POLICY("Policy", R"("Comment":"a")"), bad_setting},
-    {set, QUERN_POLICY("Policy", R"("Id":"<8192:i>")"), bad_setting},
+    {set, QUERN_POLICY("Policy", R"("Id":"<8192:i>")"), "OverLimit"},
     {set, QUERN_POLICY("Policy", R"("Statement":[<21,{"Effect":"Allow"}>])"), "OverLimit"},
     {set, QUERN_POLICY("Policy", R"("Statement":[<20,{"Effect":"Allow","Condition":{}}>])"), absent},
     {set, QUERN_STATEMENT(R"("Effect":"Permit")"), bad_setting},

@@ -125,7 +125,9 @@ TEST(DoorPolicy, allows_only_by_statements_that_it_can_judge) {
     const std::string frame = R"({"Id":""})";
     for (const size_t bytes : {8192u, 8193u}) {
         const std::string document = R"({"Id":")" + std::string(bytes - frame.size(), 'x') + "\"}";
-        EXPECT_EQ(site.owner.set("q", "Policy", document).status, bytes == 8192 ? 200 : 400);
+        const SqsAnswer answer = site.owner.set("q", "Policy", document);
+        EXPECT_EQ(answer.status == 200, bytes == 8192);
+        EXPECT_EQ(answer.says("OverLimit") && answer.says("has 8193 bytes"), bytes > 8192) << answer.body;
     }
     EXPECT_SAYS(site.allow("many", R"("*","*","*","*","*","*","*","*")"), "OverLimit");
     EXPECT_EQ(site.allow("none", R"("Fly")").status, 400);
