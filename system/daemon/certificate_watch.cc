@@ -9,7 +9,6 @@ namespace quern::daemon {
 namespace {
 
 constexpr Duration day = Duration::seconds(24 * 3600);
-constexpr int64_t warning_days = 14;
 constexpr Duration certificate_poll_interval = Duration::seconds(1);
 // Unchanged files can become usable: a certificate's first second may be in the future.
 constexpr Duration certificate_retry_interval = Duration::seconds(5);
@@ -68,7 +67,7 @@ CertificateWatch::CertificateWatch(os::OsEnv& os, const DaemonConfig& config, co
     const auto watch = [this](const std::optional<os::TlsFiles>& files, const char* name,
                               const os::CertificateFacts& facts) {
         if (!files) return;
-        watched_.push_back({*files, name, facts.expires, facts.stamps, facts.stamps});
+        watched_.push_back({*files, name, facts.expires, facts.renewal_due, facts.stamps, facts.stamps});
         watched_.back().reader = std::make_unique<os::BackgroundRead>(os_, name);
     };
     watch(config.tls, "certificate", in_use.of_node);
@@ -118,6 +117,7 @@ void CertificateWatch::on_loaded(Watched& watched, Cause cause, const Result<os:
     const std::string earlier = std::exchange(watched.refusal, taken ? std::string() : taken.error().to_string());
     const char* why = cause == Cause::signal ? "SIGHUP" : "files have changed";
     if (taken) watched.expires = loaded->facts.expires;
+    if (taken) watched.renewal_due = loaded->facts.renewal_due;
     publish();
     if (taken) {
         env_.log.write(LogLevel::info, {"quernd", "certificate_taken"},
@@ -133,14 +133,17 @@ void CertificateWatch::on_loaded(Watched& watched, Cause cause, const Result<os:
 
 void CertificateWatch::publish() {
     int64_t earliest = INT64_MAX;
+    int64_t renewal_due = INT64_MAX;
     bool failed = false;
     for (const Watched& watched : watched_) {
         earliest = std::min(earliest, watched.expires);
+        renewal_due = std::min(renewal_due, watched.renewal_due);
         failed = failed || !watched.refusal.empty();
         if (watched.files.use != os::TlsFiles::Use::public_server) continue;
         env_.metrics.gauge("public_certificate_expires_seconds").set(watched.expires);
     }
     env_.metrics.gauge("certificate_expires_seconds").set(earliest);
+    env_.metrics.gauge("certificate_renewal_due_seconds").set(renewal_due);
     env_.metrics.gauge("certificate_reload_failed").set(failed ? 1 : 0);
 }
 
@@ -156,10 +159,13 @@ void CertificateWatch::warn_of_expiry() {
             continue;
         }
         const int64_t days = left / (24 * 3600);
-        if (days == 0) until_next = std::min(until_next, Duration::seconds(left));
-        if (days >= warning_days) continue;
+        const bool is_due = now >= watched.renewal_due;
+        const int64_t next_change = is_due ? left : watched.renewal_due - now;
+        if (next_change < 24 * 3600) until_next = std::min(until_next, Duration::seconds(next_change));
+        if (!is_due) continue;
         env_.log.write(LogLevel::warning, {"quernd", "certificate_ends"},
-                       fmt::format("the {} expires in {} days, at {}; replace it in {}", watched.name, days,
+                       fmt::format("the {} expires in {}, at {}; replace it in {}", watched.name,
+                                   days == 0 ? "less than a day" : fmt::format("{} days", days),
                                    os::date_text(watched.expires), watched.files.certificate));
     }
     warning_timer_.start(env_.clock.now() + until_next, [this] { warn_of_expiry(); });

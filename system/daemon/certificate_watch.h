@@ -2,8 +2,8 @@
 // changed and then stayed the same for a second. Files that cannot be used are logged once and retried, while the old
 // certificate stays in use. A certificate that will soon expire is logged once a day.
 //
-// Metrics: certificate_expires_seconds (the earlier of the two), public_certificate_expires_seconds and
-// certificate_reload_failed.
+// Metrics: certificate_expires_seconds and certificate_renewal_due_seconds (the earlier of the two),
+// public_certificate_expires_seconds and certificate_reload_failed.
 #pragma once
 
 #include <string>
@@ -35,6 +35,7 @@ private:
         const os::TlsFiles& files;
         const char* name;  // for the log
         int64_t expires;
+        int64_t renewal_due;
         os::FileStamps seen;    // by the last poll
         os::FileStamps tried;   // when the files were last read
         std::string refusal{};  // why they could not be used then

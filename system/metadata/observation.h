@@ -119,7 +119,7 @@ struct HealthReport {
     int64_t sync_p99_us = 0;
     int64_t clock_offset_us = 0;
     int64_t clock_allowed_us = 0;
-    int64_t certificate_ends_ms = 0;  // since 1970; 0: it has none
+    int64_t certificate_ends_ms = 0;  // since 1970; 0: it has none that is due for renewal
     int64_t needed = 0;               // 1: its /safe-to-stop names a group that needs it
     int64_t spare_bytes = 0;          // of segments that are ready for the log
     int64_t snapshot_bytes = 0;

@@ -27,7 +27,7 @@ constexpr ProblemKind kinds[] = {
     {clock_off, "clock_off", "A clock is off by more than half of what is allowed", "5m"},
     {clocks_jumped, "clocks_jumped", "A majority of the clocks has jumped", "0s", false,
      R"(max by (job) (quern_problem{code="clocks_jumped"}) > 0)"},
-    {certificate_ends, "certificate_ends", "A certificate expires within 14 days", "0s"},
+    {certificate_ends, "certificate_ends", "A certificate is due for renewal", "0s"},
     // A node does not know the versions of the others.
     {versions_mixed, "versions_mixed", "The nodes run different versions", "1d", false,
      "count by (job) (count by (job, version) (quern_build_info)) > 1"},

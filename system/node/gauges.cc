@@ -1,6 +1,7 @@
 #include "system/node/gauges.h"
 
 #include "system/balancer/balancer.h"
+#include "system/base/telemetry/certificate_expiry.h"
 #include "system/base/version.h"
 #include "system/http/port.h"
 #include "system/node/node.h"
@@ -127,7 +128,7 @@ void add_gauges(Node& node, WallTime now, GroupSeries groups, Metrics& metrics) 
         gauges.set("catalogue_reachable", metadata::catalogue_works(survey));
     } else {
         survey.time = {now.ns / 1'000'000};
-        survey.reports.emplace_back().certificate_ends_ms = metrics.gauge_value("certificate_expires_seconds") * 1000;
+        survey.reports.emplace_back().certificate_ends_ms = reported_certificate_expiry_ms(metrics, now.ns);
     }
     const std::vector<metadata::Problem> problems = metadata::find_problems(survey);
     for (const metadata::ProblemKind& kind : metadata::problem_kinds())

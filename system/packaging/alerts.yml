@@ -108,7 +108,7 @@ groups:
           severity: warning
           problem: certificate_ends
         annotations:
-          summary: A certificate expires within 14 days
+          summary: A certificate is due for renewal
           description: '`quern cluster status` names it. The runbook is certificate_ends in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernVersionsMixed
         expr: 'count by (job) (count by (job, version) (quern_build_info)) > 1'

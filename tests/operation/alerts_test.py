@@ -197,8 +197,7 @@ class Seldom(Watched):
         self.rehearse("clock_off", "Node 3's clock is [78]. ms ahead.")
 
     def test_certificate_ends(self):
-        self.site.certify(3, 10)
-        os.kill(self.site.nodes[2].pid(), signal.SIGHUP)
+        self.site.certify_between(3, -355 * 86400, 10 * 86400)
         self.rehearse("certificate_ends", "Node 3's certificate expires in 9 d.", NODE="not the number of a certificate")
 
     def test_versions_mixed(self):

@@ -11,6 +11,7 @@ import shutil
 import signal
 import socket
 import struct
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -302,7 +303,8 @@ class Pods(SiteTest):
 
         def doctor():
             return site.run(*self.inside("quern-2", "quern", "doctor"), check=False).stdout
-        until(lambda: "Node 1's certificate expires in 4 d" in doctor(), "the new certificate is in use")
+        renewed = (self.secrets / "node-1.crt").read_text()
+        until(lambda: ssl.get_server_certificate((self.addresses["quern-0"], 9324)) in renewed, "the new one is in use")
         (self.secrets / "quern-0.quern/node.crt").write_text("damaged")
         self.project("..v3")
         until(lambda: "Node 1 cannot use its changed certificate files" in doctor(), "the doctor names the failure")

@@ -159,6 +159,21 @@ class Site:
         for kind in "crt", "key":
             shutil.copy(self.cluster / f"node-{number}.{kind}", node.folder / f"node.{kind}")
 
+    def certify_between(self, number, begins, ends):
+        """Gives a running node a certificate with these dates, in seconds from now. `quern certificate` counts in days."""
+        node, cluster = self.nodes[number - 1], (self.cluster / "cluster.id").read_text().strip()
+        (self.folder / "ca.cnf").write_text(
+            "[ca]\ndefault_ca=d\n[d]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=sha256\npolicy=p\n"
+            "[p]\ncommonName=supplied\n[x]\nextendedKeyUsage=serverAuth,clientAuth\n"
+            f"subjectAltName=DNS:node-{number}.{cluster}.quern,IP:{node.host}\n")
+        (self.folder / "index").write_text("")
+        first, last = (time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + seconds)) for seconds in (begins, ends))
+        self.run("openssl", "req", "-new", "-key", node.folder / "node.key", "-subj", f"/CN=node-{number}", "-out", "request")
+        self.run("openssl", "ca", "-batch", "-notext", "-config", "ca.cnf", "-extensions", "x", "-in", "request",
+                 "-cert", self.cluster / "authority.crt", "-keyfile", self.cluster / "authority.key",
+                 "-startdate", first, "-enddate", last, "-out", node.folder / "node.crt")
+        os.kill(node.pid(), signal.SIGHUP)
+
     def start(self, program=None, **variables):
         for node in self.nodes:
             node.start(program, **variables)

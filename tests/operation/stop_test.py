@@ -102,26 +102,11 @@ class Turns(SiteTest):
 
 
 class ExpiredCertificate(SiteTest):
-    def expire_soon(self, site, node):
-        """`quern certificate` counts in days, so OpenSSL signs this one."""
-        cluster = (site.cluster / "cluster.id").read_text().strip()
-        (site.folder / "ca.cnf").write_text(
-            "[ca]\ndefault_ca=d\n[d]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=sha256\npolicy=p\n"
-            "[p]\ncommonName=supplied\n[x]\nextendedKeyUsage=serverAuth,clientAuth\n"
-            f"subjectAltName=DNS:node-1.{cluster}.quern,IP:{node.host}\n")
-        (site.folder / "index").touch()
-        site.run("openssl", "req", "-new", "-key", node.folder / "node.key", "-subj", "/CN=node", "-out", "request")
-        site.run("openssl", "ca", "-batch", "-notext", "-config", "ca.cnf", "-extensions", "x", "-in", "request",
-                 "-cert", site.cluster / "authority.crt", "-keyfile", site.cluster / "authority.key",
-                 "-enddate", time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + 10)),
-                 "-out", node.folder / "node.crt")
-        os.kill(node.pid(), signal.SIGHUP)
-
     def test_it_holds_back_restarts_and_is_named_after_them(self):
         site = self.site_of(1, 2, 3, tls=True).start()
         first, second, third = site.nodes
         site.until_ok("cluster", "transfer-leader", 1, 1)
-        self.expire_soon(site, first)
+        site.certify_between(1, -60, 10)
 
         def status():
             alone = "--only-endpoints", "--endpoint", f"{second.host}:7400"

@@ -113,7 +113,8 @@ class Public(Fixture):
         self.assertRaises(ssl.SSLCertVerificationError, self.serial, PEER)
         self.site.until_ok("queue", "list")
         self.site.until_ok("--authority", self.folder / "root.crt", "queue", "list")
-        self.assertRegex(self.node.log(), "the public certificate expires in (9|10) days")
+        self.assertNotIn("certificate expires in", self.node.log())
+        self.assertAlmostEqual(self.gauge("certificate_renewal_due_seconds"), time.time() + 7.5 * 86400, delta=3600)
         for name in "certificate_expires_seconds", "public_certificate_expires_seconds":
             self.assertAlmostEqual(self.gauge(name), time.time() + 10 * 86400, delta=3600)
 
@@ -179,6 +180,18 @@ class PublicAlone(Fixture):
         self.start()
         self.site.until_ok("--authority", self.folder / "root.crt", "queue", "list")
         self.assertEqual(self.status(self.connect(ADMIN)), 200)
+
+
+class ShortLived(Fixture):
+    def test_the_alert_waits_for_the_last_quarter_of_the_lifetime(self):
+        def is_reported():
+            return "certificate expires in" in self.site.quern("doctor", check=False).stdout
+        self.site.start()
+        for hours_past, hours_left, is_due in (19, 5, True), (17, 7, False), (8000, 330, True), (8000, 340, False):
+            self.site.certify_between(1, -3600 * hours_past, 3600 * hours_left)
+            until(lambda: is_reported() == is_due, f"the report is right with {hours_left} hours left", 20)
+        until(lambda: "the certificate expires in 13 days" in self.node.log(), "the log has warned")
+        self.assertIn("the certificate expires in less than a day", self.node.log())
 
 
 class Reload(Fixture):

@@ -43,6 +43,7 @@ constexpr std::pair<std::string_view, std::string_view> help_texts[] = {
     {"disk_stuck", "1 while a write has been pending for more than 3 s."},
     {"clock_offset_seconds", "How far this clock is ahead of the median of the clocks used for cluster time."},
     {"certificate_expires_seconds", "When the node's certificate or its public one expires, in seconds since 1970."},
+    {"certificate_renewal_due_seconds", "When the problem certificate_ends begins, in seconds since 1970."},
     {"public_certificate_expires_seconds", "When the certificate in [public_tls] expires, in seconds since 1970."},
     {"certificate_reload_failed", "1 while changed certificate files cannot be used, and the old ones stay in use."},
     {"backup_completed_seconds",

@@ -154,7 +154,7 @@ std::vector<Check> check_up(const wire::ClusterStatusResponse& status, ClusterTi
          })},
         {"tls", "connections are encrypted, or stay on this machine", "add [tls] to all nodes (docs/operating/tls.md)",
          encrypted || is_local ? Found{} : Found{"Messages cross the network unencrypted."}},
-        {"certificates", "no certificate expires within 14 days, or fails to reload", "renew it; see docs/runbooks.md",
+        {"certificates", "no certificate is due for renewal, or fails to reload", "renew it; see docs/runbooks.md",
          cluster.certificates()},
         {"secrets", "all nodes have the same secrets", "complete the current secret rotation step on all nodes",
          cluster.secrets()},

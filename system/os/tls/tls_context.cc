@@ -41,6 +41,15 @@ Result<OwnedKey> private_key_in(const PemFile& file, const std::string& path) {
     return file.key();
 }
 
+// Tools that renew certificates usually do so when a third of the lifetime is left.
+void note_dates(const X509* certificate, CertificateFacts& facts) {
+    constexpr int64_t warning_seconds_max = 14 * 24 * 3600;
+    const int64_t ends = seconds_of(X509_get0_notAfter(certificate));
+    const int64_t lifetime = ends - seconds_of(X509_get0_notBefore(certificate));
+    facts.expires = std::min(facts.expires, ends);
+    facts.renewal_due = std::min(facts.renewal_due, ends - std::min(warning_seconds_max, lifetime / 4));
+}
+
 }  // namespace
 
 bool is_trusted(X509_STORE* authorities, X509* certificate, STACK_OF(X509) * chain, const char* purpose,
@@ -135,10 +144,8 @@ Result<void> TlsContext::take_certificate() {
     for (size_t i = 1; taken && i < chain_.size(); ++i) taken = SSL_CTX_add1_chain_cert(context, chain_[i].get()) == 1;
     if (!taken) return wrong(path, "holds a certificate that this machine's OpenSSL refuses");
     facts_.names = dns_names(own);
-    facts_.expires = INT64_MAX;
-    for (const OwnedCertificate& one : chain_) {
-        facts_.expires = std::min(facts_.expires, seconds_of(X509_get0_notAfter(one.get())));
-    }
+    facts_.expires = facts_.renewal_due = INT64_MAX;
+    for (const OwnedCertificate& one : chain_) note_dates(one.get(), facts_);
     if (files_.use == TlsFiles::Use::public_server) return {};
     STACK_OF(X509)* intermediates = nullptr;
     SSL_CTX_get0_chain_certs(context, &intermediates);
@@ -164,7 +171,7 @@ Result<void> TlsContext::verify_own(X509* own, STACK_OF(X509) * intermediates) {
     for (int i = 1; i < sk_X509_num(path); ++i) {
         X509* issuer = sk_X509_value(path, i);
         if (Result<void> usable = check_issuer_use(files_, issuer); !usable) return usable;
-        facts_.expires = std::min(facts_.expires, seconds_of(X509_get0_notAfter(issuer)));
+        note_dates(issuer, facts_);
     }
     return {};
 }

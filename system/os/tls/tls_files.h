@@ -48,6 +48,8 @@ struct CertificateFacts {
     bool trusted = false;
     std::string distrust{};  // if not, OpenSSL's reason
     FileStamps stamps{};     // from just before the files were read
+    // From then on a certificate of the chain has less than 14 days left, and less than a quarter of its lifetime.
+    int64_t renewal_due = 0;
 };
 
 // Reads all files and checks that they belong together: not_found or permission_denied for a file,

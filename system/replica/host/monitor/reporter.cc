@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "system/base/number_text.h"
+#include "system/base/telemetry/certificate_expiry.h"
 #include "system/base/version.h"
 
 namespace quern::replica {
@@ -227,7 +228,7 @@ metadata::HealthReport Reporter::report(const metadata::Look& look) {
     report.lacks_time = links_.lacks_time(host_.self()) ? 1 : 0;
     report.time_lead_ms = links_.clock().correction().lead().to_milliseconds();
     report.clock_jump_ms = links_.clock().correction().recent_jump(now).to_milliseconds();
-    report.certificate_ends_ms = env.metrics.gauge_value("certificate_expires_seconds") * 1000;
+    report.certificate_ends_ms = reported_certificate_expiry_ms(env.metrics, env.clock.wall().latest.ns);
     for (const auto& [id, known] : known_) {
         const QueueService* data = groups_.data(id);
         report.replicas.push_back(
