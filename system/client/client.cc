@@ -180,6 +180,13 @@ ClusterTime Client::cluster_time() const {
     if (!impl_->cluster_time_.known()) return {};
     return impl_->cluster_time_.at(impl_->env_.clock.now());
 }
+std::vector<QueueId> Client::known_partitions(const std::string& queue) {
+    std::vector<QueueId> ids;
+    if (const std::shared_ptr<QueueParts> known = impl_->known_parts_.find(impl_->queue_ids_.find(queue))) {
+        for (const metadata::Parts::Part& part : known->parts().all) ids.push_back(part.id);
+    }
+    return ids;
+}
 ClusterId Client::cluster() const { return impl_->cluster_; }
 Env& Client::env() const { return impl_->env_; }
 

@@ -108,6 +108,8 @@ public:
     void transfer_leader(GroupId group, NodeId target, Done<void> done);
 
     // --- asking ---------------------------------------------------------------------------------
+    // Returns the partitions that earlier calls by this name have learnt of, in their order; none for a plain queue.
+    std::vector<QueueId> known_partitions(const std::string& queue);
     size_t calls_under_way() const;
     // Returns the cluster's time as far as this client knows; 0 before the first connection.
     ClusterTime cluster_time() const;

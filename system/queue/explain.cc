@@ -88,14 +88,33 @@ Findings explain_message(const QueueData& data, MessageSeq seq, ClusterTime now)
     return findings;
 }
 
+Finding late_deletes_finding(uint64_t ignored) {
+    return {"late_deletes",
+            fmt::format("late deletes ignored so far: {}; if this grows, consumers take longer than the "
+                        "visibility timeout, so raise it or set --late-deletes accept",
+                        ignored)};
+}
+
+constexpr std::string_view ready_text = "messages waiting for a consumer";
+
+void add_count(const char* reason, uint64_t messages, std::string_view text, Findings& findings) {
+    if (messages > 0) findings.push_back({reason, fmt::format("{}: {}", text, messages)});
+}
+
+// Adds all but the ready messages, which a FIFO queue counts by their groups.
+void add_other_counts(const Counters& counters, const Transfers& transfers, Findings& findings) {
+    if (counters.live() == 0) findings.push_back({"empty", "the queue has no messages"});
+    add_count("leased", counters.leased, "messages leased by consumers", findings);
+    add_count("delayed", counters.delayed - transfers.leaving, "messages that are delayed", findings);
+    add_count("leaving", transfers.leaving, "messages waiting to move to another queue", findings);
+    add_obstacle(transfers, findings);
+}
+
 Findings explain_queue(const QueueData& data) {
     const Counters& counters = data.counters;
     const Attributes& attributes = data.attributes;
     const Transfers transfers = data.extras ? data.extras->transfers() : Transfers{};
     Findings findings;
-    const auto count = [&findings](const char* reason, uint64_t messages, std::string_view text) {
-        if (messages > 0) findings.push_back({reason, fmt::format("{}: {}", text, messages)});
-    };
     if ((attributes.paused & sends_paused) != 0) {
         findings.push_back({"sends_paused", "the queue is paused, and refuses sends"});
     }
@@ -103,18 +122,14 @@ Findings explain_queue(const QueueData& data) {
                          (attributes.queue_bytes_max != 0 && counters.live_bytes >= attributes.queue_bytes_max);
     if (at_size) findings.push_back({"full", "the queue has reached its size limit"});
     add_stops(data, findings);
-    if (counters.live() == 0) findings.push_back({"empty", "the queue has no messages"});
     if (!attributes.fifo) {
-        count("ready", counters.ready, "messages waiting for a consumer");
+        add_count("ready", counters.ready, ready_text, findings);
     } else if (data.has_lanes() && data.extras->lanes.open_count() > 0) {
-        count("ready", data.extras->lanes.open_count(), "message groups waiting for a consumer");
+        add_count("ready", data.extras->lanes.open_count(), "message groups waiting for a consumer", findings);
     } else {
-        count("behind_group_head", counters.ready, "messages waiting for an earlier one in their group");
+        add_count("behind_group_head", counters.ready, "messages waiting for an earlier one in their group", findings);
     }
-    count("leased", counters.leased, "messages leased by consumers");
-    count("delayed", counters.delayed - transfers.leaving, "messages that are delayed");
-    count("leaving", transfers.leaving, "messages waiting to move to another queue");
-    add_obstacle(transfers, findings);
+    add_other_counts(counters, transfers, findings);
     const Redrive* redrive = data.extras ? data.extras->active_redrive() : nullptr;
     if (redrive != nullptr && redrive->obstacle != ErrorCode::ok) {
         findings.push_back({"redrive_stuck", "the redrive's destination " + obstacle_text(redrive->obstacle)});
@@ -125,11 +140,14 @@ Findings explain_queue(const QueueData& data) {
 
 }  // namespace
 
-Finding late_deletes_finding(uint64_t ignored) {
-    return {"late_deletes",
-            fmt::format("late deletes ignored so far: {}; if this grows, consumers take longer than the "
-                        "visibility timeout, so raise it or set --late-deletes accept",
-                        ignored)};
+Findings with_counts_of_all(Findings findings, const Counters& counters, const Transfers& transfers) {
+    constexpr std::string_view replaced[] = {
+        "empty", "ready", "leased", "delayed", "leaving", "dead_letters_stuck", "late_deletes"};
+    std::erase_if(findings, [&replaced](const Finding& one) { return std::ranges::count(replaced, one.reason) > 0; });
+    add_count("ready", counters.ready, ready_text, findings);
+    add_other_counts(counters, transfers, findings);
+    if (counters.late_deletes_ignored > 0) findings.push_back(late_deletes_finding(counters.late_deletes_ignored));
+    return findings;
 }
 
 std::vector<Finding> explain(const QueueData& data, MessageSeq seq, ClusterTime now) {

@@ -5,7 +5,8 @@
 
 namespace quern::queue {
 
-// `ignored` is Counters::late_deletes_ignored, of one partition or of all.
-Finding late_deletes_finding(uint64_t ignored);
+// Turns the findings of a queue's first partition into those of the queue, given the sums over all partitions.
+std::vector<Finding> with_counts_of_all(std::vector<Finding> findings, const Counters& counters,
+                                        const Transfers& transfers);
 
 }  // namespace quern::queue

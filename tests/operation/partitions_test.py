@@ -1,5 +1,6 @@
 """Partitions that are created ahead of load, with the command line against real nodes."""
 import json
+import subprocess
 import unittest
 
 from site_of_nodes import PROGRAMS, SiteTest, until
@@ -42,6 +43,38 @@ class Ahead(SiteTest):
         until(lambda: len(partitions(new, "jobs")) == 3, "the restored queue has its partitions")
         self.assertEqual(new.json("queue", "show", "jobs")["attributes"]["min_partitions"], 3)
         self.assertEqual(new.quern("receive", "jobs").stdout.splitlines()[-1], "hello")
+
+
+class OneQueue(SiteTest):
+    def setUp(self):
+        self.site = site = self.site_of(1).start()
+        site.quern("queue", "create", "jobs", "--partitions", 3, "--min-partitions", 3)
+        until(lambda: len(partitions(site, "jobs")) == 3, "the partitions exist")
+        sender = site.begin("quern", "send", "jobs", "--lines", "-", stdin=subprocess.PIPE)
+        for count in range(1, 10):
+            print(count, file=sender.stdin, flush=True)
+            until(lambda: site.counters("jobs")["sent"] == count, "each line is a request of its own")
+        self.first, *others = partitions(site, "jobs")
+        self.assertTrue(all(one["counters"]["ready"] > 0 for one in others))
+
+    def messages(self, command, *words):
+        return [json.loads(line) for line in self.site.quern("--json", command, "jobs", *words).stdout.splitlines()]
+
+    def test_peek_shows_all_partitions(self):
+        self.assertEqual(sorted(int(one["body"]) for one in self.messages("peek")), list(range(1, 10)))
+        self.assertEqual(len(self.messages("peek", "--max", 7)), 7)
+        self.assertEqual(len(self.messages("peek", "--part", self.first["id"])), self.first["counters"]["ready"])
+
+    def test_a_receive_that_cannot_cover_them_says_so(self):
+        self.assertIn("stopped after", self.site.quern("receive", "jobs", "--max", 100, "--visibility", "0s").stderr)
+
+    def test_explain_counts_the_others_when_the_first_is_empty(self):
+        for one in self.messages("receive", "--max", 100):
+            if int(one["id"].split("-")[0], 16) == self.first["id"]:
+                self.site.quern("delete", "jobs", one["receipt"])
+        said = self.site.quern("queue", "explain", "jobs").stdout
+        self.assertIn(f"leased by consumers: {9 - self.first['counters']['ready']}", said)
+        self.assertNotIn("no messages", said)
 
 
 class Outage(SiteTest):

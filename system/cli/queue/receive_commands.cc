@@ -76,13 +76,22 @@ Result<void> check_part(Session& session, const wire::Request& request) {
 // Returns the number of messages shown. One response holds only a few large ones, so this may take several requests.
 Result<size_t> print_peeked(Session& session, wire::Request request, bool json) {
     auto& page = std::get<wire::PeekRequest>(request.operation);
+    const MessageSeq from = page.from;
+    const bool of_all_partitions = !request.queue;
     size_t shown = 0;
     while (page.messages_max > 0) {
         const Result<wire::Response> response = session.ask(request);
         if (!response) return fail(response.error());
         const auto* peek = std::get_if<wire::PeekResponse>(&response->body);
         if (peek == nullptr) return fail(ErrorCode::protocol_error, "the response contains no messages");
-        if (peek->messages.empty()) break;
+        if (peek->messages.empty()) {
+            const std::vector<QueueId> partitions = session.client().known_partitions(request.queue_name);
+            const auto next = std::ranges::upper_bound(partitions, request.queue);
+            if (!of_all_partitions || !request.queue || next == partitions.end()) break;
+            request.queue = *next;
+            page.from = from;
+            continue;
+        }
         for (const auto& one : peek->messages)
             fmt::print("{}", message_text(one.message, response->queue, false, json));
         shown += peek->messages.size();
@@ -108,9 +117,7 @@ void add_peek(CLI::App& app, Commands& commands) {
         ->check(CLI::Range(1u, 1000u))
         ->capture_default_str();
     command->add_option("--from", options->from, "start at this message number");
-    command
-        ->add_option("--part", options->part,
-                     "a partition id from `quern queue show`; default: the first with messages")
+    command->add_option("--part", options->part, "a partition id from `quern queue show`; default: one after the other")
         ->check(CLI::Range(uint64_t{1}, UINT64_MAX));
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);

@@ -164,7 +164,8 @@ Result<size_t> Receiver::receive_some(uint32_t count_max) {
     std::vector<wire::ReceivedMessage>& messages = body->messages;
     size_t bytes = 0;
     for (const wire::ReceivedMessage& message : messages) bytes += message.content.size();
-    may_have_more_ = messages.size() == count_max || bytes + limits::message_bytes_max > limits::receive_bytes_max;
+    may_have_more_ = messages.size() == count_max || bytes + limits::message_bytes_max > limits::receive_bytes_max ||
+                     session_.client().known_partitions(options_.queue).size() > 1;
     // A receive that was delayed, as by a change of leader, may have arrived after a lease ended.
     const auto is_repeated = [this](const auto& message) { return !taken_.insert(client::id_of(message)).second; };
     if (!options_.follow && std::erase_if(messages, is_repeated) > 0) first_return_ = session_.env().clock.now();
