@@ -73,6 +73,7 @@ private:
             leaderless_.clear();
             return await_leader();
         }
+        offered_with_ = queue_->parts();
         if (queue_->is_confirmed() || chosen == queue_->id()) return offer(chosen, asked_.request.operation);
         // Once the first part knows of the others, it refuses a retry that does not.
         confirms_ = queue_->parts().version;
@@ -84,12 +85,16 @@ private:
     }
     void unanswered(QueueId part) override { fenced_.erase(part); }
     void lost(QueueId) override {
-        is_diverted_ = is_diverted_ || !confirms_;
+        // A change of the queue's attributes gives the same partitions a new version.
+        const bool is_same_list =
+            queue_->parts().version > offered_with_.version && queue_->parts().all == offered_with_.all;
+        is_diverted_ = is_diverted_ || (!confirms_ && !is_same_list);
         queue_->confirm(std::exchange(confirms_, {}));
     }
 
     bool is_diverted_ = false;   // the chosen part has refused a first attempt, which goes on as a retry does
     CatalogueVersion confirms_;  // the version of the parts with which the first one is being asked
+    metadata::Parts offered_with_;
     std::set<QueueId> fenced_;
     std::set<QueueId> leaderless_;
 };

@@ -84,6 +84,19 @@ TEST_F(DoorPartitions, the_attributes_read_back_and_wrong_ones_are_refused) {
 
 TEST_F(DoorPartitions, first_attempts_avoid_a_further_partition) { expect_sends_to_avoid(2); }
 
+TEST_F(DoorPartitions, first_attempts_avoid_a_partition_after_the_queue_was_changed) {
+    send_many("before", 1);
+    ASSERT_EQ(sqs.call("PurgeQueue").status, 200);
+    ASSERT_EQ(SqsClient(*this, 2).call("TagQueue", R"("Tags":{"team":"a"})").status, 200);
+    world.run_for(Duration::seconds(1));
+    const GroupId group = catalogue().find_queue(record().parts.all.at(2).id)->group;
+    cut({group});
+    // An idle leader notices its loss only when it gets a request.
+    SqsClient(*this, 2).call("GetQueueAttributes", R"("AttributeNames":["All"])");
+    ASSERT_EQ(cluster.leader_of(group), nullptr);
+    expect_sends_to_avoid(2);
+}
+
 TEST_F(DoorPartitions, first_attempts_avoid_the_first_partition) { expect_sends_to_avoid(0); }
 
 TEST_F(DoorPartitions, the_record_can_be_read_without_a_further_partition) { expect_record_without(2); }
