@@ -11,10 +11,13 @@ constexpr size_t partitions_sent_to_at_once = 4;
 
 QueueParts::QueueParts(PartCalls& calls, std::string name, const wire::PartsResponse& told)
     : id_(told.parts.all.front().id), name_(std::move(name)), known_(told), desk_(calls, name_, known_.parts) {
-    if (told.parts.all.size() <= partitions_sent_to_at_once) return;
+    if (told.parts.all.size() <= 1) return;
+    // Otherwise short-lived clients would all receive from the first partition, and starve the others.
+    const size_t start = bounded(calls.env().entropy.next(), told.parts.all.size());
+    turns_ = 2 * start;
+    desk_.start_at(told.parts.all[start].id);
     // Otherwise clients that start together would all use the same few partitions, and move on together.
-    last_sent_to_ = bounded(calls.env().entropy.next(), told.parts.all.size());
-    desk_.start_after(told.parts.all[last_sent_to_].id);
+    if (told.parts.all.size() > partitions_sent_to_at_once) last_sent_to_ = start;
 }
 
 void QueueParts::learn(const wire::PartsResponse& told) {

@@ -30,8 +30,8 @@ public:
     void leave(uint64_t ticket) { line_.erase(ticket); }
     void received(QueueId part, Yield yield);
     void parts_changed();
-    // The turns begin after this partition.
-    void start_after(QueueId part) { chosen_last_ = part; }
+    // The first receive tries this partition, rather than the one that responds fastest.
+    void start_at(QueueId part) { promising_.insert(part); }
 
 private:
     struct Waiting {

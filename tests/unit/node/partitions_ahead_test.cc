@@ -153,6 +153,15 @@ struct PartitionOutage : PartitionsAhead {
     uint64_t sent = 0;
 };
 
+TEST_F(PartitionOutage, short_lived_consumers_receive_from_all_partitions) {
+    send_many(sender, 180);
+    for (const int64_t wait_ms : {0, 1000}) {
+        std::map<QueueId, int> served;
+        for (int i = 0; i < 30; ++i) ++served[call(new_client(), wire::ReceiveRequest{1, wait_ms}).queue];
+        for (const metadata::Parts::Part& part : partitions()) EXPECT_GE(served[part.id], 3) << wait_ms;
+    }
+}
+
 TEST_F(PartitionOutage, sends_pause_once_go_elsewhere_and_return) {
     const QueueId failed = partitions().at(1).id;
     lose_majority({group_of(failed)});
