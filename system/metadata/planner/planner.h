@@ -35,6 +35,7 @@ struct PlannerInput {
     Loads loads;
     std::set<GroupId> moved_lately;  // these do not move for their load
     std::set<GroupId> handed_over_lately;
+    std::set<NodeId> failed_to_lead;        // lately and repeatedly; these are offered no leadership
     std::set<NodeId> stalled_lately;        // as newcomers; these get only replicas that no other node can take
     size_t groups_received_at_once = 2;     // by one node
     int64_t newcomer_patience_ms = 60'000;  // a node that is silent for so long is taken out of a target

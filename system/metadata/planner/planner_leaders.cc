@@ -39,6 +39,7 @@ std::vector<HandOver> plan_leaders(const PlannerInput& input) {
         for (const NodeId id : report->load.fit_to_lead) {
             if (!has(group.replicas, id) || id == report->leader || !layout.node(id).counts()) continue;
             if (layout.node(id).state != NodeStateKind::active || !layout.node(id).reported) continue;
+            if (input.failed_to_lead.contains(id)) continue;
             if (reason_to_even_out(rest, burdens[id], load, true) && (!best || rank(id) < rank(best))) best = id;
         }
         if (!best) continue;

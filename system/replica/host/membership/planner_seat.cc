@@ -158,6 +158,7 @@ void PlannerSeat::on_loads() {
             if (groups_.catalogue().find_node(node) != nullptr) rests_.stalls(node, now);
         }
     }
+    rests_.note_leaders(loads_.loads());
     const metadata::PlannerInput known = input();
     last_.version = {};
     for (const metadata::GroupRecord& group : known.groups) {
@@ -193,7 +194,7 @@ void PlannerSeat::propose_all(metadata::Plan plan) {
 // Nobody waits for the outcome. The next reports show it.
 void PlannerSeat::hand_over(const metadata::HandOver& step) {
     const Instant now = host_.env().clock.now();
-    rests_.changes_leader(step.group, now);
+    rests_.changes_leader(step.group, step.to, now);
     host_.env().log.write(LogLevel::info, {"planner", "step"}, step.text);
     if (step.from != host_.self()) {
         return links_.ask(step.from, wire::FrameKind::query,
