@@ -78,7 +78,7 @@ Permit::Decision Permit::step() {
     if (ask_.listing || ask_.about_asker) {
         // A list refuses each name that it leaves out.
         if (ask_.listing && !confirmed_) return refresh_first();
-        if (ask_.listing && !metadata::next_listable(*user_, "")) return denied();
+        if (ask_.listing && !metadata::next_listable(*user_, "", ask_.action)) return denied();
         Granted granted = grant_on({});
         granted.lister = user_;
         return granted;

@@ -1,5 +1,7 @@
 #include "system/metadata/listable.h"
 
+#include <algorithm>
+
 #include "system/metadata/authorise.h"
 
 namespace quern::metadata {
@@ -27,13 +29,19 @@ std::string just_before(std::string first) {
 
 std::string_view first_name(const Grant& grant) { return only_queue(grant).value_or(grant.queue_prefix); }
 
-bool grants(const Grant& grant, Effect effect) {
-    return grant.effect == effect && (grant.actions & action_bit(Action::list_queues)) != 0;
+bool grants(const Grant& grant, Effect effect, Action also = Action::list_queues) {
+    return grant.effect == effect && (grant.actions & (action_bit(Action::list_queues) | action_bit(also))) != 0;
 }
 
 }  // namespace
 
-std::optional<std::string> next_listable(const UserRecord& user, const std::string& after) {
+bool is_listable(const UserRecord& user, const std::string& name, Action also) {
+    const auto hides = [&name](const Grant& grant) { return grants(grant, Effect::deny) && covers(grant, name); };
+    return allowed(user, Action::list_queues, name) ||
+           (allowed(user, also, name) && std::ranges::none_of(user.grants, hides));
+}
+
+std::optional<std::string> next_listable(const UserRecord& user, const std::string& after, Action also) {
     std::string first = after + '\0';
     // Each turn but the last passes a grant for good.
     for (size_t turn = 0; turn <= 2 * user.grants.size(); ++turn) {
@@ -42,7 +50,7 @@ std::optional<std::string> next_listable(const UserRecord& user, const std::stri
         bool allowed_here = false;
         for (const Grant& grant : user.grants) {
             if (grants(grant, Effect::deny) && covers(grant, first)) denial = &grant;
-            if (!grants(grant, Effect::allow)) continue;
+            if (!grants(grant, Effect::allow, also)) continue;
             allowed_here = allowed_here || covers(grant, first);
             if (first_name(grant) > first && (next == nullptr || first_name(grant) < first_name(*next))) next = &grant;
         }

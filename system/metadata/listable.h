@@ -8,8 +8,12 @@
 
 namespace quern::metadata {
 
+// True if the user may `list_queues` on this queue, or may do `also` to it and is not denied `list_queues`.
+bool is_listable(const UserRecord& user, const std::string& name, Action also);
+
 // Returns a name from which the listing may go on instead of `after`. It skips the names that a denial hides, and none
 // that the user may see. Returns nothing if the user may see no name behind `after`.
-std::optional<std::string> next_listable(const UserRecord& user, const std::string& after);
+std::optional<std::string> next_listable(const UserRecord& user, const std::string& after,
+                                         Action also = Action::list_queues);
 
 }  // namespace quern::metadata

@@ -12,6 +12,7 @@ namespace {
 
 constexpr size_t permission_actions_max = 7;
 constexpr size_t permission_tries_max = 8;
+constexpr wire::QueueStatusRequest record_to_change{.record_only = true, .for_change = true};
 
 class ChangePermission final : public Action {
 public:
@@ -24,7 +25,7 @@ public:
                                          "A label must be 1 to 80 letters, digits, hyphens and underscores."));
         }
         if (adds_) read_grant(input);
-        return ask(queue_, wire::queue_record_request);
+        return ask(queue_, record_to_change);
     }
     Step answered(const wire::Response& response) override {
         const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
@@ -51,7 +52,7 @@ public:
     Step refused(const Error& error) override {
         if (error.code == ErrorCode::queue_changed && refusal_) return *refusal_;
         if (error.code != ErrorCode::queue_changed || ++tries_ == permission_tries_max) return fault_of(error);
-        return ask(queue_, wire::queue_record_request);
+        return ask(queue_, record_to_change);
     }
 
 private:

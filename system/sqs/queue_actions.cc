@@ -96,6 +96,7 @@ public:
                 return invalid_value("NextToken", token, "It was not returned by a list request.");
         }
         list.dead_letter_queue = queue_;
+        list.with_readable = !queue_.empty();
         if (!queue_.empty()) return ask(queue_, wire::queue_record_request);
         const std::string_view prefix = input.text("QueueNamePrefix").value_or("");
         if (!prefix.empty() && !is_name(prefix, limits::queue_name_bytes_max, "-_.")) return Done{};

@@ -29,7 +29,8 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const ListQueuesRequest&
     const auto account = make_text(builder, list.account);
     const auto target = make_text_if_any(builder, list.dead_letter_queue);
     return {fb::Operation::ListQueuesRequest,
-            fb::CreateListQueuesRequest(builder, prefix, after, list.count_max, account, target).Union()};
+            fb::CreateListQueuesRequest(builder, prefix, after, list.count_max, account, target, list.with_readable)
+                .Union()};
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const ExplainRequest& explain) {
@@ -166,8 +167,12 @@ SetAttributesRequest read(Reader& reader, const fb::SetAttributesRequest& from) 
             CatalogueVersion(from.expected())};
 }
 ListQueuesRequest read(Reader& reader, const fb::ListQueuesRequest& from) {
-    return {reader.text(from.prefix()), reader.text(from.after()), from.count_max(), reader.text(from.account()),
-            reader.text(from.dead_letter_queue())};
+    return {reader.text(from.prefix()),
+            reader.text(from.after()),
+            from.count_max(),
+            reader.text(from.account()),
+            reader.text(from.dead_letter_queue()),
+            from.with_readable()};
 }
 StartRedriveRequest read(Reader& reader, const fb::StartRedriveRequest& from) {
     return {{reader.text(from.destination()), from.per_second()}};

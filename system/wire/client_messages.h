@@ -66,6 +66,9 @@ struct QueueStatusRequest {  // record and counters
     // Only the response's `record` and `settings` count. It then succeeds even if the queue's groups have no leader.
     // Balancers of earlier releases ignore this.
     bool record_only = false;
+    // The client is about to change the record. This needs set_attributes instead of get_attributes, since a change
+    // returns the record too. The response has no counters.
+    bool for_change = false;
 };
 inline constexpr QueueStatusRequest queue_record_request{.record_only = true};
 
@@ -87,6 +90,7 @@ struct ListQueuesRequest {
     uint32_t count_max = 1000;
     std::string account{};            // empty: the asker's own; others for administrators
     std::string dead_letter_queue{};  // if it is given: only the queues that have this one
+    bool with_readable = false;       // of those: get_attributes on a queue counts as list_queues
 };
 struct CreateUserRequest {
     std::string name;

@@ -97,7 +97,10 @@ const OperationInfo& operation_info(const Operation& operation) { return operati
 std::string_view operation_name(const Operation& operation) { return operation_info(operation).name; }
 metadata::Action required_action(const Operation& operation) {
     if (PLANTED(anybody_may_grant) && std::holds_alternative<GrantRequest>(operation)) return Action::list_queues;
-    return operation_info(operation).action;
+    const auto* list = std::get_if<ListQueuesRequest>(&operation);
+    if (list != nullptr && list->with_readable && !list->dead_letter_queue.empty()) return Action::get_attributes;
+    const auto* status = std::get_if<QueueStatusRequest>(&operation);
+    return status != nullptr && status->for_change ? Action::set_attributes : operation_info(operation).action;
 }
 bool goes_to_parts(const Operation& operation) { return operation_info(operation).has_any(trait::partitioned); }
 bool is_record_only(const Operation& operation) {

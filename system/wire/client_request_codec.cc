@@ -56,7 +56,8 @@ EncodedOperation make_operation(FlatBufferBuilder& builder, const PeekRequest& p
 }
 
 EncodedOperation make_operation(FlatBufferBuilder& builder, const QueueStatusRequest& status) {
-    return {fb::Operation::QueueStatusRequest, fb::CreateQueueStatusRequest(builder, status.record_only).Union()};
+    return {fb::Operation::QueueStatusRequest,
+            fb::CreateQueueStatusRequest(builder, status.record_only, status.for_change).Union()};
 }
 
 template <typename Admin>
@@ -171,8 +172,10 @@ Result<Operation> read_operation(Reader& reader, const fb::Request& from, Pieces
             const auto& peek = *from.operation_as_PeekRequest();
             return PeekRequest{MessageSeq(peek.from()), peek.messages_max()};
         }
-        case fb::Operation::QueueStatusRequest:
-            return QueueStatusRequest{from.operation_as_QueueStatusRequest()->record_only()};
+        case fb::Operation::QueueStatusRequest: {
+            const auto& status = *from.operation_as_QueueStatusRequest();
+            return QueueStatusRequest{status.record_only(), status.for_change()};
+        }
         case fb::Operation::RestoreMessagesRequest: {
             const size_t bytes = from.operation_as_RestoreMessagesRequest()->page_bytes();
             reader.require(contents.can_take(bytes), "the page is too short");

@@ -454,6 +454,7 @@ void DataRequest::deliver_with_record(wire::Response response) {
         return refuse(Error(ErrorCode::protocol_error, "the node's response is not a queue status"));
     }
     QUERN_ASSERT(granted_.record != nullptr);
+    if (std::get<wire::QueueStatusRequest>(arrived_.request.operation).for_change) *status = {};
     status->record = *granted_.record;
     status->settings = context_.catalogue.settings();
     if (granted_.queue.foreign) status->record.tags.clear();

@@ -352,7 +352,8 @@ private:
     }
     void ask_behind(const std::string& after) {
         const auto& list = std::get<wire::ListQueuesRequest>(arrived_.request.operation);
-        const std::optional<std::string> from = foreign_ ? after : metadata::next_listable(*granted().lister, after);
+        const std::optional<std::string> from =
+            foreign_ ? after : metadata::next_listable(*granted().lister, after, shown_by());
         if (!from) return finish_page();
         const std::string& account = list.account.empty() ? granted().account : list.account;
         const auto wanted = static_cast<uint32_t>(list.count_max - page_.names.size() + 1);
@@ -380,8 +381,9 @@ private:
     size_t count_max() const { return std::get<wire::ListQueuesRequest>(arrived_.request.operation).count_max; }
     bool administers() const { return metadata::allowed(*granted().lister, metadata::Action::administer, ""); }
     bool visible(const std::string& name) const {
-        return foreign_ || metadata::allowed(*granted().lister, metadata::Action::list_queues, name);
+        return foreign_ || metadata::is_listable(*granted().lister, name, shown_by());
     }
+    metadata::Action shown_by() const { return wire::required_action(arrived_.request.operation); }
     void finish_page() {
         wire::Response response = response_now();
         response.body = std::move(page_);
