@@ -124,6 +124,7 @@ void Link::connected(Result<std::unique_ptr<Connection>> result) {
     connection_->start();
     state_ = State::greeting;
     wire::Hello hello;
+    hello.version_max = options_.version_max;
     hello.port = options_.port;
     hello.software = options_.software;
     greeted_ = env_.clock.now();

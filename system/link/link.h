@@ -55,6 +55,7 @@ public:
         NodeId node{};        // who must answer, since another node may have got its address; 0: anybody
         ClusterId cluster{};  // likewise; nobody of another cluster gets a proof
         std::string software = "quern";
+        uint16_t version_max = wire::protocol_version_max;  // of the protocol
         size_t frame_bytes_max = 0;
         Duration backoff_min = Duration::milliseconds(20);
         Duration backoff_max = Duration::seconds(1);

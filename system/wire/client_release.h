@@ -23,6 +23,7 @@ public:
     // The first release never pings a balancer.
     void note_ping() { state_ = may_be_first() ? State::second : state_; }
 
+    bool is_current() const { return state_ == State::current; }
     bool is_first() const { return state_ == State::first; }
     bool may_be_first() const { return state_ == State::first || state_ == State::undecided; }
 

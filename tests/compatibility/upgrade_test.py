@@ -232,6 +232,11 @@ class OldClients(unittest.TestCase):
 
     def test_second_release_still_sees_everything(self):
         self.assert_sees_everything(SECOND)
+        self.site.quern("queue", "create", "newer", "--late-deletes", "accept")
+        self.assertIn("upgrade `quern`", self.refusal("backup", "create", "backup"))
+        self.site.quern("queue", "set", "newer", "--late-deletes", "default")
+        self.assertEqual(self.old("backup", "create", "backup")[0]["queues"], 2)
+        self.site.quern("backup", "verify", "backup")
 
     def test_third_release_still_sees_everything(self):
         self.assert_sees_everything(THIRD)

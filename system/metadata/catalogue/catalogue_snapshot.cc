@@ -10,14 +10,17 @@ constexpr uint32_t magic = 0x54414351;  // "QCAT" as bytes
 constexpr int64_t time_ms_max = INT64_MAX / 2;
 constexpr size_t checksum_bytes = 4;
 
-uint16_t format_version_of(const CatalogueState& state) {
-    const ClusterRecord& settings = state.settings;
+uint16_t format_without_extensions(const ClusterRecord& settings) {
     const uint32_t level = settings.level;
-    if (level >= lossless_level && state.uses_extensions) return extended_catalogue_format_version;
     if (level >= upkeep_level && settings.upkeep != Upkeep{}) return upkeep_catalogue_format_version;
     if (level >= ordered_level) return catalogue_format_version;
     if (level == mobile_level) return mobile_catalogue_format_version;
     return level == elastic_level ? elastic_catalogue_format_version : fixed_catalogue_format_version;
+}
+
+uint16_t format_version_of(const CatalogueState& state) {
+    const bool is_extended = state.settings.level >= lossless_level && state.uses_extensions;
+    return is_extended ? extended_catalogue_format_version : format_without_extensions(state.settings);
 }
 
 template <typename Map>
@@ -169,39 +172,47 @@ bool read_header(RecordReader& reader, CatalogueState& state) {
            state.name_freed.ms >= 0 && state.name_freed <= state.time;
 }
 
-}  // namespace
-
-FrozenCatalogue CatalogueState::freeze(size_t chunk_bytes) const {
+ByteWriter head_of(const CatalogueState& state, uint16_t format, size_t chunk_bytes) {
+    const ClusterRecord& settings = state.settings;
     ByteWriter writer(chunk_bytes);
     writer.u32(magic);
-    const uint16_t format = format_version_of(*this);
     writer.u16(format);
     writer.u16(0);
-    writer.u64(index.value);
-    writer.i64(time.ms);
-    writer.u64(cluster.high);
-    writer.u64(cluster.low);
-    writer.u64(version.value);
-    writer.u64(policy_version.value);
-    writer.u64(rolling.value());
-    writer.i64(name_freed.ms);
-    write_records(writer, nodes);
-    write_records(writer, groups);
+    writer.u64(state.index.value);
+    writer.i64(state.time.ms);
+    writer.u64(state.cluster.high);
+    writer.u64(state.cluster.low);
+    writer.u64(state.version.value);
+    writer.u64(state.policy_version.value);
+    writer.u64(state.rolling.value());
+    writer.i64(state.name_freed.ms);
+    write_records(writer, state.nodes);
+    write_records(writer, state.groups);
     if (settings.level >= elastic_level) {
         write_elastic(writer, settings);
-        for (const auto& [id, node] : nodes) write_elastic(writer, node);
-        for (const auto& [id, group] : groups) write_elastic(writer, group);
+        for (const auto& [id, node] : state.nodes) write_elastic(writer, node);
+        for (const auto& [id, group] : state.groups) write_elastic(writer, group);
         if (format >= upkeep_catalogue_format_version) write_upkeep(writer, settings.upkeep);
         if (format == extended_catalogue_format_version) {
             writer.u8(settings.encrypted_disks ? 1 : 0);
             writer.u8(settings.accepts_late_deletes ? 1 : 0);
         }
-        for (const auto& [id, group] : groups) {
+        for (const auto& [id, group] : state.groups) {
             if (settings.level >= mobile_level) writer.u8(static_cast<uint8_t>(group.state));
         }
         writer.cut();
     }
-    return {std::move(writer), users.freeze(), queues.freeze(), sessions.image()};
+    return writer;
+}
+
+}  // namespace
+
+FrozenCatalogue CatalogueState::freeze(size_t chunk_bytes) const {
+    const uint16_t format = format_version_of(*this);
+    FrozenCatalogue::Head head{head_of(*this, format, chunk_bytes), std::nullopt, settings.queue_settings()};
+    if (format == extended_catalogue_format_version)
+        head.without_extensions = head_of(*this, format_without_extensions(settings), chunk_bytes);
+    return {std::move(head), users.freeze(), queues.freeze(), sessions.image()};
 }
 
 bool CatalogueState::restore(const std::vector<Buffer>& chunks) {

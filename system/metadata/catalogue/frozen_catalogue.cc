@@ -1,15 +1,58 @@
 #include "system/metadata/catalogue/frozen_catalogue.h"
 
+#include <fmt/format.h>
+
 namespace quern::metadata {
 
-FrozenCatalogue::FrozenCatalogue(ByteWriter writer, Users users, Queues queues, SessionImage sessions)
-    : writer_(std::move(writer)), users_(std::move(users)), queues_(std::move(queues)), sessions_(std::move(sessions)) {
-    writer_.u64(users_.left());
+namespace {
+
+QueueRecord without_extensions(QueueRecord record) {
+    QueuePolicies policies = *record.policies;
+    policies.encryption = {};
+    policies.late_deletes = LateDeletes::as_cluster;
+    policies.min_partitions = 1;
+    for (Statement& statement : policies.statements) statement.conditions.clear();
+    record.policies = std::move(policies);
+    QUERN_ASSERT(!record.policies->has_extensions());
+    return record;
+}
+
+Failure backup_would_lack(std::string_view what) {
+    return fail(
+        ErrorCode::protocol_version,
+        fmt::format("upgrade `quern` to the version of the nodes: a backup by this version would lack {}", what));
+}
+
+}  // namespace
+
+FrozenCatalogue::FrozenCatalogue(Head head, Users users, Queues queues, SessionImage sessions)
+    : head_(std::move(head)), users_(std::move(users)), queues_(std::move(queues)), sessions_(std::move(sessions)) {}
+
+Result<void> FrozenCatalogue::leave_out_extensions() {
+    QUERN_ASSERT(part_ == Part::head);
+    if (head_.settings != QueueSettings{})
+        return backup_would_lack("the cluster settings encrypted_disks and late_deletes");
+    const QueueRecord* extended = queues_.find([](const QueueRecord& queue) {
+        return queue.state == QueueStateKind::active && queue.policies->has_extensions();
+    });
+    if (extended != nullptr) {
+        return backup_would_lack(
+            fmt::format("the policy conditions, encryption attributes, late_deletes or min_partitions of queue {}",
+                        extended->whole_name()));
+    }
+    if (head_.without_extensions) head_.writer = *std::exchange(head_.without_extensions, std::nullopt);
+    has_extensions_ = false;
+    sessions_ = {};
+    return {};
 }
 
 Buffer FrozenCatalogue::next_chunk() {
+    if (part_ == Part::head) {
+        head_.writer.u64(users_.left());
+        part_ = Part::users;
+    }
     while (true) {
-        Buffer chunk = writer_.take();
+        Buffer chunk = head_.writer.take();
         if (!chunk.empty() || part_ == Part::done) return chunk;
         write_next();
     }
@@ -23,24 +66,26 @@ std::vector<Buffer> FrozenCatalogue::chunks() {
 
 // Writes one record, or what stands between two lists.
 void FrozenCatalogue::write_next() {
-    const auto write = [this](const auto& record) { write_record(writer_, record); };
+    ByteWriter& writer = head_.writer;
     if (part_ == Part::users && users_.left() > 0) {
-        users_.take(write);
+        users_.take([&](const UserRecord& user) { write_record(writer, user); });
     } else if (part_ == Part::users) {
-        writer_.u64(queues_.left());
+        writer.u64(queues_.left());
         part_ = Part::queues;
     } else if (part_ == Part::queues && queues_.left() > 0) {
-        queues_.take(write);
+        queues_.take([&](const QueueRecord& queue) {
+            has_extensions_ ? write_record(writer, queue) : write_record(writer, without_extensions(queue));
+        });
     } else if (part_ == Part::queues) {
-        write_session_head(writer_, sessions_);
+        write_session_head(writer, sessions_);
         part_ = Part::sessions;
     } else if (session_at_ < sessions_.sessions.size()) {
-        write_session(writer_, *sessions_.sessions[session_at_++]);
+        write_session(writer, *sessions_.sessions[session_at_++]);
     } else {
-        writer_.end();
+        writer.end();
         part_ = Part::done;
     }
-    writer_.cut();
+    writer.cut();
 }
 
 }  // namespace quern::metadata

@@ -2,6 +2,9 @@
 // at a time, while the live catalogue goes on: a large one takes seconds.
 #pragma once
 
+#include <optional>
+
+#include "system/base/result.h"
 #include "system/metadata/catalogue/record_map.h"
 #include "system/metadata/session_codec.h"
 
@@ -12,24 +15,35 @@ public:
     using Users = RecordMap<std::string, UserRecord>::Frozen;
     using Queues = RecordMap<QueueId, QueueRecord>::Frozen;
 
-    // `writer` has all that stands before the users.
-    FrozenCatalogue(ByteWriter writer, Users users, Queues queues, SessionImage sessions);
+    // All that stands before the users.
+    struct Head {
+        ByteWriter writer;
+        std::optional<ByteWriter> without_extensions;  // the same in the previous format, if `writer` has extensions
+        QueueSettings settings;
+    };
+
+    FrozenCatalogue(Head head, Users users, Queues queues, SessionImage sessions);
+    // Makes the chunks readable for a backup by a program from before lossless_level. They then lack the remembered
+    // replies, which no restore uses. Fails with protocol_version, and changes nothing, if they would lack anything
+    // else. Call it before the first chunk.
+    Result<void> leave_out_extensions();
     // Returns the next chunk, of the writer's chunk size (the last one may be shorter); empty when there are no more.
     Buffer next_chunk();
     // Returns all chunks that were not read yet.
     std::vector<Buffer> chunks();
 
 private:
-    enum class Part : uint8_t { users, queues, sessions, done };
+    enum class Part : uint8_t { head, users, queues, sessions, done };
 
     void write_next();
 
-    ByteWriter writer_;
+    Head head_;
+    bool has_extensions_ = true;
     Users users_;
     Queues queues_;
     SessionImage sessions_;
     size_t session_at_ = 0;
-    Part part_ = Part::users;
+    Part part_ = Part::head;
 };
 
 }  // namespace quern::metadata

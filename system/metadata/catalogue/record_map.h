@@ -71,6 +71,14 @@ public:
     class Frozen {
     public:
         size_t left() const { return records_.size() - next_; }
+        // Returns the first of the records that are left for which `holds` is true; null if there is none.
+        template <typename Holds>
+        const Record* find(Holds holds) const {
+            for (size_t i = next_; i < records_.size(); ++i) {
+                if (holds(records_[i]->record)) return &records_[i]->record;
+            }
+            return nullptr;
+        }
         // Passes the next record to `use`, and then releases it.
         template <typename Use>
         void take(Use use) {

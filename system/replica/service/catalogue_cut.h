@@ -2,6 +2,7 @@
 // and the leader hands out its snapshot piece by piece.
 #pragma once
 
+#include "system/base/feature_level.h"
 #include "system/metadata/catalogue.h"
 #include "system/metadata/catalogue/frozen_catalogue.h"
 #include "system/wire/client_messages.h"
@@ -19,12 +20,19 @@ public:
         frozen_ = catalogue.freeze(piece_bytes);
     }
 
-    // Pieces are made in order, and only the last one is kept. A new leader may skip a few.
-    Result<wire::CutResponse> piece(const metadata::Catalogue& catalogue, ClusterTime cut, uint64_t number) {
+    // Pieces are made in order, and only the last one is kept. A new leader may skip a few. `reader_level` is the
+    // highest feature level that the client knows; 0: it can read the catalogue as it is.
+    Result<wire::CutResponse> piece(const metadata::Catalogue& catalogue, const wire::CutRequest& asked,
+                                    uint32_t reader_level) {
         constexpr uint64_t skipped_max = 8;
+        const ClusterTime cut = asked.cut;
+        const uint64_t number = asked.number;
         if (catalogue.settings().upkeep.cut == cut && catalogue.time() <= cut) return wire::CutResponse{};
         if (frozen_ == nullptr || cut != at_ || number + 1 < made_ || number > made_ + skipped_max)
             return fail(ErrorCode::not_found, "the leader of group 0 does not have the backup point");
+        if (made_ == 0 && reader_level != 0 && reader_level < lossless_level) {
+            if (Result<void> fits = frozen_->leave_out_extensions(); !fits) return fail(std::move(fits.error()));
+        }
         for (; made_ <= number; ++made_) last_ = frozen_->next_chunk();
         return wire::CutResponse{true, last_};
     }

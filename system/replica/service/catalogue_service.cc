@@ -196,7 +196,7 @@ wire::Response CatalogueService::read_cut(const wire::Forward& forward) {
     if (!status_.leader_ready) {
         piece = fail(ErrorCode::not_leader);
     } else if (asked != nullptr && asked->step == wire::CutRequest::Step::read) {
-        piece = cut_.piece(catalogue_, asked->cut, asked->number);
+        piece = cut_.piece(catalogue_, *asked, forward.header.level);
     }
     piece ? void(response.body = std::move(*piece)) : void(response.error = std::move(piece.error()));
     return response;

@@ -12,7 +12,7 @@ namespace quern::sim {
 class DirectClient final : public link::LinkHandler {
 public:
     DirectClient(World& world, const std::string& name, const Endpoint& to, const std::string& key_id = admin_key_id,
-                 const std::string& secret = admin_secret)
+                 const std::string& secret = admin_secret, uint16_t version_max = wire::protocol_version_max)
         : world_(world), session_(hash64(as_bytes(name))) {
         MachineOptions options;
         options.name = name;
@@ -20,6 +20,7 @@ public:
         link::Link::Options link;
         link.endpoint = to;
         link.name = key_id;
+        link.version_max = version_max;
         link.secret.assign(secret.begin(), secret.end());
         link.frame_bytes_max = limits::frame_bytes_max_client;
         link_ = std::make_unique<link::Link>(machine_->env(), std::move(link), *this);
