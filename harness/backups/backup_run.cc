@@ -30,6 +30,7 @@ BackupRun::BackupRun(const Script& script)
     : Workload(script),
       prng_(draw(bed_.plan().seed, Concern::backups, 0, 0)),
       points_(bed_),
+      location_(bed_.plan().seed, BackupLocation::Use::backups),
       client_(add_client_machine(client_numbers::backups),
               {bed_.cluster().client_endpoints(), sim::admin_key_id, sim::admin_secret}),
       calls_(
@@ -116,6 +117,7 @@ void BackupRun::back_up() {
     // Hostile clients can leave megabytes in the catalogue.
     if (prng_.chance(1, 2))
         options.bytes_per_second = live_bytes() + (bed_.plan().attacks.empty() ? 10'000 : 1'000'000);
+    options.settings.region = bed_.plan().region();
     if (prng_.chance(1, 2)) options.interval_ms = 3'600'000;
     options.on_setback = [this](const Error& why) {
         ++bed_.tallies()["backups.points_lost"];
@@ -133,7 +135,7 @@ void BackupRun::back_up() {
             client_.receive(failing_queue, {1, 0}, [](const auto&) {});
         });
     // The store is slow, and meanwhile messages are deleted that the backup has yet to read.
-    store_.before_access = [this, is_first = true](const std::string& name) mutable {
+    location_.memory().before_access = [this, is_first = true](const std::string& name) mutable {
         if (name == backup::latest_manifest || !std::exchange(is_first, false)) return;
         if (!sender_.key_id.empty()) {
             const auto received = request_to<wire::ReceiveResponse>(calls_, "backup.fifo", wire::ReceiveRequest{1, 0});
@@ -147,8 +149,8 @@ void BackupRun::back_up() {
             (void)request_to<wire::QueueResponse>(calls_, failed_queue, wire::MoveQueueRequest{GroupId(group)});
     };
     const sim::SimTime start = bed_.now();
-    const Result<backup::Created> created = backup::create(calls_, store_, options);
-    store_.before_access = [](const std::string&) {};
+    const Result<backup::Created> created = backup::create(calls_, location_.store(), options);
+    location_.memory().before_access = [](const std::string&) {};
     if (!created) return options.on_setback(created.error());
     const backup::Manifest& manifest = created->manifest;
     bed_.tell("backup", fmt::format("has {} messages in {} queues as of {}", manifest.messages, manifest.queues,
@@ -157,18 +159,18 @@ void BackupRun::back_up() {
         bed_.found("Q34", fmt::format("in the backup as of {}, {}", manifest.cut.ms, good.error().detail));
     cuts_.push_back(manifest.cut);
     ++bed_.tallies()["backups.taken"];
+    if (location_.is_encrypted()) ++bed_.tallies()["backups.encrypted"];
 }
 
 Result<void> BackupRun::check(const backup::Created& created, const backup::CreateOptions& options, Duration took) {
-    const Result<backup::Contents> contents = backup::Contents::open(store_, {});
+    const Result<backup::Contents> contents = backup::Contents::open(location_.store(), {});
     if (!contents) return fail(contents.error());
     if (Result<void> same = points_.check(*contents, is_fault_free()); !same) return same;
+    if (Result<void> secret = location_.check_secrecy(); !secret) return secret;
     const backup::Manifest& manifest = contents->manifest();
     const metadata::Catalogue& catalogue = contents->catalogue();
     uint64_t bytes = 0;
-    for (const std::string& piece : manifest.catalogue) bytes += store_.files.at(backup::data_name(piece)).size();
-    for (const backup::Manifest::Page& page : manifest.pages)
-        bytes += store_.files.at(backup::data_name(page.sha256)).size();
+    for (const std::string& name : backup::data_names(manifest)) bytes += location_.store().get(name).value().size();
     const bool all_is_new = cuts_.empty() && last_error_.empty();
     if (manifest.cut != created.manifest.cut || manifest.previous != (cuts_.empty() ? ClusterTime{} : cuts_.back()) ||
         manifest.cluster != catalogue.cluster() || manifest.queues != catalogue.queue_count() ||
@@ -229,16 +231,17 @@ void BackupRun::check(Stage stage) {
 
 // Keeps only the latest backup. With or without what failed attempts have left, exactly its files must remain.
 void BackupRun::prune() {
-    const backup::PruneOptions options{.grace_ms = 0, .now = store_.now};
-    const Result<backup::Pruned> pruned = backup::prune(store_, options);
+    const backup::PruneOptions options{.grace_ms = 0, .now = location_.memory().now};
+    const Result<backup::Pruned> pruned = backup::prune(location_.store(), options);
     if (!pruned) return bed_.found("Q34", "a prune fails: " + pruned.error().detail);
-    const std::vector<std::string> needed = backup::data_names(backup::get_manifest(store_).value());
+    std::set<std::string> needed;
+    for (const std::string& name : backup::data_names(backup::get_manifest(location_.store()).value()))
+        needed.insert(location_.stored_name(name));
     std::set<std::string> left;
-    for (const auto& [name, bytes] : store_.files) {
+    for (const auto& [name, bytes] : location_.memory().files) {
         if (name.starts_with(backup::data_folder)) left.insert(name);
     }
-    if (left != std::set(needed.begin(), needed.end()) || pruned->kept != std::vector{cuts_.back()} ||
-        pruned->removed.size() != cuts_.size() - 1)
+    if (left != needed || pruned->kept != std::vector{cuts_.back()} || pruned->removed.size() != cuts_.size() - 1)
         bed_.found("Q34", "a prune leaves other files or backups than those that it must keep");
     cuts_ = {cuts_.back()};
     bed_.tallies()["backups.files_pruned"] += pruned->files_removed;
@@ -247,14 +250,15 @@ void BackupRun::prune() {
 void BackupRun::restore() {
     if (cuts_.empty()) return;
     if (bed_.plan().seed % 2 == 1) prune();
-    const Result<backup::Contents> contents = backup::Contents::open(store_, cuts_[prng_.below(cuts_.size())]);
+    const Result<backup::Contents> contents =
+        backup::Contents::open(location_.store(), cuts_[prng_.below(cuts_.size())]);
     if (!contents) return bed_.found("Q34", "a backup was lost by a later one: " + contents.error().detail);
     if (contents->manifest().bytes > restored_bytes_max) return;
     bed_.tell("phase", fmt::format("the backup as of {} is restored into a new cluster", contents->manifest().cut.ms));
     site_ = std::make_unique<RestoreSite>(bed_, prng_);
     const bool with_users = prng_.chance(3, 4);
     const bool has_own = !sender_.key_id.empty();
-    Result<void> good = check_restore(*site_, store_, *contents, with_users);
+    Result<void> good = check_restore(*site_, location_, *contents, with_users);
     // No dead letter has come from backup.fifo, so that filter must choose none.
     const char* chosen_source = bed_.plan().seed % 3 == 2 ? "backup.fifo" : failing_queue;
     if (good && has_own) good = check_chosen_redrive(*site_, failed_queue, {chosen_source, last_error_of("")});
@@ -267,7 +271,7 @@ void BackupRun::restore() {
     for (size_t i = 0; good && i < sources.size() && (i == 0 || sources[i] != sources[0]); ++i) {
         std::optional<backup::Calls> sender;
         if (with_users && has_own && prng_.chance(1, 3)) sender.emplace(site_->connect(sender_.key_id, sender_.secret));
-        good = check_backup_send(*site_, store_, *contents, *sources[i], sender ? &*sender : nullptr);
+        good = check_backup_send(*site_, location_.memory(), *contents, *sources[i], sender ? &*sender : nullptr);
     }
     if (good) good = check_spare_node(*site_, queues);
     if (!bed_.clock().time_left()) return;

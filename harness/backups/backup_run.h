@@ -3,8 +3,8 @@
 // hold what the workload may lack: last errors, dead letters in transit at the backup point, and FIFO messages.
 #pragma once
 
+#include "harness/backups/backup_location.h"
 #include "harness/backups/backup_points.h"
-#include "harness/backups/memory_store.h"
 #include "harness/backups/site.h"
 #include "harness/testbed/workload.h"
 
@@ -36,7 +36,7 @@ private:
 
     Prng prng_;
     BackupPoints points_;
-    MemoryStore store_;
+    BackupLocation location_;
     client::Client client_;
     sim::SimTime end_ = sim::SimTime::never();  // calls are interrupted from then on
     backup::Calls calls_;

@@ -5,6 +5,7 @@
 
 #include "harness/scenarios/unusual_records.h"
 #include "system/backup/restore.h"
+#include "system/base/typed_words.h"
 #include "system/metadata/validate.h"
 
 namespace quern::harness {
@@ -15,19 +16,54 @@ using metadata::QueueRecord;
 // Dead letters that have left their queues count 1, and those that have arrived -1; by destination and body.
 using Transit = std::map<std::pair<std::string, std::string>, int>;
 
-Result<void> check_refusals(RestoreSite& site, MemoryStore& store, const backup::Contents& contents) {
+// The new cluster never declares encrypted disks.
+bool differs_in_disks(const backup::Contents& contents) {
+    const metadata::ClusterRecord& old = contents.catalogue().settings();
+    return old.encrypted_disks && old.level >= evidence_level;
+}
+
+// Policies may name the ID of the old administrator, or of users who are left out.
+bool may_differ_in_user_ids(const backup::Contents& contents) {
+    for (const QueueRecord* queue : contents.catalogue().queues_after({}, SIZE_MAX)) {
+        for (const metadata::Statement& statement : queue->policies->statements) {
+            for (const metadata::Condition& condition : statement.conditions) {
+                if (to_lower_ascii(condition.key) == "aws:userid") return true;
+            }
+        }
+    }
+    return false;
+}
+
+// If the cluster differs, a restore stops before it reads the pages. Then it is left to `verify` to find the damage.
+Result<void> restore_damaged(RestoreSite& site, backup::Store& store, const backup::Contents& intact) {
+    const Result<backup::Contents> opened = backup::Contents::open(store, intact.manifest().cut);
+    if (!opened) return fail(opened.error());
+    const bool differs = differs_in_disks(intact);
+    const Result<backup::Restored> restored =
+        backup::restore(site.calls(), *opened, {.allows_differences = !differs && may_differ_in_user_ids(intact)});
+    if (restored) return {};
+    if (!differs) return fail(restored.error());
+    if (restored.error().detail.find("encrypted_disks=on") == std::string::npos)
+        return fail(ErrorCode::invalid_argument, "it does not notice that encrypted_disks differs");
+    ++site.bed().tallies()["backups.restores_refused"];
+    const auto read = opened->verify([](uint64_t) {});
+    return read ? Result<void>() : fail(read.error());
+}
+
+Result<void> check_refusals(RestoreSite& site, BackupLocation& location, const backup::Contents& contents) {
+    MemoryStore& store = location.memory();
     const backup::Manifest& manifest = contents.manifest();
     std::vector<std::string> names{backup::manifest_name(manifest.cut), backup::data_name(manifest.catalogue.back())};
     for (const backup::Manifest::Page& page : manifest.pages) names.push_back(backup::data_name(page.sha256));
-    const std::string name = names[site.prng().below(names.size())];
+    const std::string name = location.stored_name(names[site.prng().below(names.size())]);
     const std::string intact = store.files.at(name);
     store.files[name][site.prng().below(intact.size())] ^= 1;
     if (name != names[0] && site.prng().chance(1, 3)) store.files.erase(name);
-    const Result<backup::Contents> opened = backup::Contents::open(store, manifest.cut);
-    const Result<backup::Restored> damaged =
-        opened ? backup::restore(site.calls(), *opened, {.allows_differences = true}) : fail(opened.error());
+    const Result<void> damaged = restore_damaged(site, location.store(), contents);
     store.files[name] = intact;
-    if (damaged || damaged.error().code != ErrorCode::corrupt) return wrong("a restore misses damage to " + name);
+    if (damaged) return wrong("a restore misses damage to " + name);
+    if (damaged.error().code != ErrorCode::corrupt)
+        return wrong(fmt::format("a restore with damage to {} fails otherwise: {}", name, damaged.error().detail));
     const ClusterKeys other({std::vector<uint8_t>(ClusterKeys::secret_bytes, 1)});
     if (backup::restore(site.calls(), contents, {&other})) return wrong("a restore accepts a wrong secret");
     const auto status = request_to<wire::ClusterStatusResponse>(site.calls(), "", wire::ClusterStatusRequest{});
@@ -37,8 +73,8 @@ Result<void> check_refusals(RestoreSite& site, MemoryStore& store, const backup:
 }
 
 Result<void> restore_in_two_attempts(RestoreSite& site, const backup::Contents& contents, const ClusterKeys* keys) {
-    // Policies may name the ID of the old administrator, or of users who are left out.
-    const backup::RestoreOptions options{.old_keys = keys, .allows_differences = true};
+    const backup::RestoreOptions options{
+        .old_keys = keys, .allows_differences = differs_in_disks(contents) || may_differ_in_user_ids(contents)};
     backup::Calls interrupted = site.connect(sim::admin_key_id, sim::admin_secret, site.prng().below(30));
     Result<backup::Restored> restored = backup::restore(interrupted, contents, options);
     if (!restored) {
@@ -60,7 +96,11 @@ Result<void> restore_in_two_attempts(RestoreSite& site, const backup::Contents& 
     if (restored && (restored->users != users || restored->users_kept.size() != std::min<uint64_t>(users, 1) ||
                      !restored->queues_expired.empty()))
         return wrong("the restore reports other users than it had to restore, or expired messages");
-    return {};
+    if (!restored) return {};
+    const std::vector<std::string>& differences = restored->comparison.differences;
+    const size_t expected = (differs_in_disks(contents) ? 1 : 0) + (restored->queues_with_old_user_ids.empty() ? 0 : 1);
+    if (differences.size() == expected) return {};
+    return wrong(fmt::format("the restore reports other differences than there are: {}", fmt::join(differences, "; ")));
 }
 
 Result<void> compare_queue(RestoreSite& site, const backup::Contents& contents, const QueueRecord& was,
@@ -183,9 +223,10 @@ std::vector<const QueueRecord*> queues_in(const backup::Contents& contents) {
     return queues;
 }
 
-Result<void> check_restore(RestoreSite& site, MemoryStore& store, const backup::Contents& contents, bool with_users) {
+Result<void> check_restore(RestoreSite& site, BackupLocation& location, const backup::Contents& contents,
+                           bool with_users) {
     const ClusterKeys keys(site.cluster().config_of(*site.cluster().machines().front()).cluster_secrets);
-    Result<void> done = check_refusals(site, store, contents);
+    Result<void> done = check_refusals(site, location, contents);
     if (done) done = restore_in_two_attempts(site, contents, with_users ? &keys : nullptr);
     if (!done) return done;
     // Dead letters that were waiting move on by themselves, so the queues may differ for a while.

@@ -1,7 +1,7 @@
 // Restores a backup into a new cluster, and compares the two (Q34).
 #pragma once
 
-#include "harness/backups/memory_store.h"
+#include "harness/backups/backup_location.h"
 #include "harness/backups/site.h"
 #include "system/backup/contents.h"
 
@@ -17,8 +17,9 @@ std::vector<BackedUpMessage> messages_in(const backup::Contents& contents, const
 // Returns the queues of the default account, without their further partitions.
 std::vector<const metadata::QueueRecord*> queues_in(const backup::Contents& contents);
 
-// A restore must refuse a damaged store and a wrong secret. Then it is interrupted, and resumed under faults. Returns
-// what was wrong as an error.
-Result<void> check_restore(RestoreSite& site, MemoryStore& store, const backup::Contents& contents, bool with_users);
+// A restore must refuse a damaged store, a wrong secret, and a cluster that differs. Then it is interrupted, and resumed
+// under faults. It is allowed only the differences that the backup explains. Returns what was wrong as an error.
+Result<void> check_restore(RestoreSite& site, BackupLocation& location, const backup::Contents& contents,
+                           bool with_users);
 
 }  // namespace quern::harness

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <deque>
 
-#include "harness/backups/memory_store.h"
+#include "harness/backups/backup_location.h"
 #include "harness/model/group_judge.h"
 #include "harness/testbed/footprint.h"
 #include "system/disk/salvage/salvage.h"
@@ -51,12 +51,14 @@ void check_salvage(TestBed& bed, const FaultInjector& faults, Supervisor& superv
                newest_catalogue(cluster)->deleting_queues().empty();
     };
     if (!supervisor.await(is_quiet, Duration::seconds(1))) return;
-    MemoryStore store;
+    BackupLocation location(bed.plan().seed, BackupLocation::Use::salvage);
+    backup::Store& store = location.store();
     disk::Report report([&bed](const std::string& line) { bed.tell("salvage", line); });
     const auto check = [&]() -> Result<void> {
         if (const auto salvaged = salvage_disks(bed, store, report); !salvaged) return fail(salvaged.error());
         const Result<backup::Contents> contents = backup::Contents::open(store, {});
         if (!contents) return fail(contents.error());
+        if (Result<void> secret = location.check_secrecy(); !secret) return secret;
         ++bed.tallies()[report.is_complete() ? "salvages.complete" : "salvages.incomplete"];
         if (report.is_complete()) return points.check_present(*contents, *newest_catalogue(cluster));
         if (std::ranges::all_of(cluster.storage_machines(), [&](const auto* one) { return faults.is_sound(*one); }))

@@ -154,7 +154,7 @@ std::string CampaignResult::why_it_is_void() const {
     }
     // These checks skip a run that does not suit them.
     for (const char* name : {"barriers", "bare_quorums.changing", "calls.rated", "levels.raised", "regions.present",
-                             "salvages.complete", "backups.restored", "scrub.repairs"}) {
+                             "salvages.complete", "backups.restored", "backups.encrypted", "scrub.repairs"}) {
         if (is_thorough && tally(name) == 0) return fmt::format("a check never ran: the tally {} is 0", name);
     }
     return seeds == 0 ? "no seed ran to its end" : "";

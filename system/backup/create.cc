@@ -302,7 +302,7 @@ Result<Created> create(Calls& calls, Store& store, const CreateOptions& options)
     std::set<std::string> written;
     for (int tried = 0;; ++tried) {
         created = {*begun};
-        created.manifest.region = options.region;
+        created.manifest.settings = options.settings;
         Copy copy(calls, store, options, created, written);
         const Result<void> copied = copy.run(options.lead * (1 << tried));
         if (copied) break;

@@ -23,7 +23,7 @@ struct CreateOptions {
     std::function<void(const Error&)> on_setback = [](const Error&) {};
     // Is told the name of a prune's lock, if the backup has to wait for it.
     std::function<void(const std::string&)> on_prune = [](const std::string&) {};
-    std::optional<std::string> region{};  // for the manifest; see ask_region() in differences.h
+    NodeSettings settings{};  // for the manifest; see ask_settings() in differences.h
 };
 
 struct Created {

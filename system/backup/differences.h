@@ -7,10 +7,18 @@ namespace quern::backup {
 
 using UserIds = std::map<std::string, UserId>;  // by name
 
-// Returns the cluster's sqs_region, which may be empty; nothing if its nodes may be too old to tell.
-Result<std::optional<std::string>> ask_region(Calls& calls);
-// Returns a sentence if queue URLs would name other queues in a cluster with this sqs_region.
-std::optional<std::string> region_difference(const Contents& contents, const std::string& region);
+// Each is a list of sentences.
+struct Comparison {
+    std::vector<std::string> differences;  // why clients would get other responses than before
+    std::vector<std::string> warnings;     // why they might
+};
+
+// Returns the settings of the node that responds, as far as it is new enough to tell.
+Result<NodeSettings> ask_settings(Calls& calls);
+// Both add what they find about a cluster with these settings.
+void compare_node_settings(const Contents& contents, const NodeSettings& now, Comparison& found);
+void compare_cluster_settings(const metadata::ClusterRecord& old, const metadata::ClusterRecord& now,
+                              Comparison& found);
 
 // Returns the queues whose policies would judge a user otherwise if the users had these IDs.
 std::vector<std::string> queues_with_old_user_ids(const metadata::Catalogue& old, UserIds users);

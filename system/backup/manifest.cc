@@ -53,7 +53,8 @@ Manifest manifest_in(const Json& json) {
                       json.at("bytes")};
     manifest.left_out = json.value("left_out", uint64_t{0});
     if (json.contains("founding")) manifest.founding = id_in(json.at("founding"));
-    if (json.contains("region")) manifest.region = json.at("region").get<std::string>();
+    if (json.contains("region")) manifest.settings.region = json.at("region").get<std::string>();
+    if (json.contains("settings")) json.at("settings").get_to(manifest.settings.others);
     for (const Json& piece : json.at("catalogue")) manifest.catalogue.push_back(piece.get<std::string>());
     for (const Json& page : json.at("pages")) {
         manifest.pages.push_back(
@@ -128,7 +129,8 @@ std::string to_json(const Manifest& manifest) {
     for (const Manifest::Page& page : manifest.pages)
         json["pages"].push_back(Json::array({page.sha256, page.first.value, page.last.value}));
     if (manifest.founding) json["founding"] = manifest_id_text(manifest.founding);
-    if (manifest.region) json["region"] = *manifest.region;
+    if (manifest.settings.region) json["region"] = *manifest.settings.region;
+    if (!manifest.settings.others.empty()) json["settings"] = manifest.settings.others;
     if (manifest.left_out > 0) json["left_out"] = manifest.left_out;
     return with_checksum(std::move(json));
 }

@@ -1,6 +1,7 @@
 // The list of a backup's files (docs/formats/backup.md). It is written last, so without it there is no backup.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -13,6 +14,12 @@ namespace quern::backup {
 constexpr const char* latest_manifest = "manifest.json";
 constexpr const char* manifest_folder = "manifests/";
 constexpr const char* data_folder = "data/";
+
+// What the nodes' configuration files say that changes responses.
+struct NodeSettings {
+    std::optional<std::string> region{};          // sqs_region, which may be empty; nothing if it is unknown
+    std::map<std::string, std::string> others{};  // by their keys; empty if they are unknown
+};
 
 struct Manifest {
     struct Page {
@@ -31,9 +38,9 @@ struct Manifest {
     uint64_t bytes = 0;                    // of all its files
     std::vector<std::string> catalogue{};  // the checksums of its pieces
     std::vector<Page> pages{};
-    uint64_t left_out = 0;                // messages that no replica could read
-    Uuid founding{};                      // see founding_of() in contents.h; 0 in the manifests of releases up to 0.2.0
-    std::optional<std::string> region{};  // the cluster's sqs_region, which may be empty; nothing if it is unknown
+    uint64_t left_out = 0;  // messages that no replica could read
+    Uuid founding{};        // see founding_of() in contents.h; 0 in the manifests of releases up to 0.2.0
+    NodeSettings settings{};
 };
 
 std::string sha256_text(std::string_view bytes);

@@ -49,6 +49,11 @@ Result<void> check_level(const metadata::Catalogue& catalogue, uint32_t level) {
     return {};
 }
 
+bool has_keys(const metadata::UserRecord& user, const std::vector<std::string>& ids) {
+    return user.keys.size() == ids.size() &&
+           std::ranges::all_of(user.keys, [&ids](const auto& key) { return std::ranges::count(ids, key.id) > 0; });
+}
+
 Result<void> without_answers(const Result<Calls::Answers>& answers) {
     return answers ? Result<void>() : fail(answers.error());
 }
@@ -111,20 +116,22 @@ private:
 
 // Refuses early what the catalogue would refuse only after the whole backup was read.
 Result<void> Restore::look_at_cluster() {
-    const Result<wire::Response> answer = calls_.ask(wire::ClusterStatusRequest{});
-    const auto status = body_of<wire::ClusterStatusResponse>(answer);
+    const auto status = body_of<wire::ClusterStatusResponse>(calls_.ask(wire::ClusterStatusRequest{}));
     if (!status) return fail(status.error());
-
-    if (const auto& now = status->settings) {
-        level_ = now->level;
-        if (Result<void> fits = check_level(catalogue_, now->level); !fits) return fits;
-        const metadata::ClusterRecord& old = catalogue_.settings();
-        restored_.settings_off = {old.encrypted_disks && !now->encrypted_disks,
-                                  old.accepts_late_deletes && !now->accepts_late_deletes};
-        if (now->accepts_late_deletes && !old.accepts_late_deletes)
-            restored_.differences.emplace_back("this cluster accepts late deletes, and the old one ignored them");
+    if (!status->settings) {
+        return fail(Error(ErrorCode::unavailable,
+                          "this cluster did not report its settings, so it cannot be compared with the old one; run "
+                          "the same command again when `quern cluster status` shows it healthy")
+                        .with_advice());
     }
-    const bool resumes = !status->settings || status->settings->upkeep.restoring == cut_;
+    const metadata::ClusterRecord& old = catalogue_.settings();
+    const metadata::ClusterRecord& now = *status->settings;
+    level_ = now.level;
+    if (Result<void> fits = check_level(catalogue_, level_); !fits) return fits;
+    compare_cluster_settings(old, now, restored_.comparison);
+    restored_.turned_on_late_deletes =
+        old.accepts_late_deletes && !now.accepts_late_deletes && level_ >= lossless_level;
+    const bool resumes = now.upkeep.restoring == cut_;
     if (status->queues > 0 && !resumes) {
         if (Result<void> begun = tell(metadata::ChangeUpkeep::Step::begin_restore); !begun) return begun;
     }
@@ -136,9 +143,9 @@ Result<void> Restore::look_at_cluster() {
     // Each cluster creates its own admin, who may have the same ID.
     const bool keeps_ids = level_ >= evidence_level;
     for (const auto& user : users_) {
-        const metadata::UserRecord* old = catalogue_.find_user(user.name);
-        if (old != nullptr &&
-            !(resumes && (user.id.value > in_gap || (keeps_ids && user.id == old->id && user.name != "admin"))))
+        const metadata::UserRecord* was = catalogue_.find_user(user.name);
+        if (was != nullptr &&
+            !(resumes && (user.id.value > in_gap || (keeps_ids && user.id == was->id && user.name != "admin"))))
             restored_.users_kept.push_back(user.name);
     }
     return compare_users();
@@ -161,9 +168,12 @@ Result<void> Restore::compare_users() {
         names.insert(user.name);
         for (const std::string& key : user.key_ids) key_owners[key] = user.name;
         const metadata::UserRecord* old = user.name == "admin" ? nullptr : catalogue_.find_user(user.name);
-        if (old != nullptr && (old->account != user.account || !std::ranges::is_permutation(old->grants, user.grants)))
-            restored_.differences.push_back("user " + user.name +
-                                            " exists already, with other grants or another account");
+        if (old != nullptr &&
+            (old->account != user.account || old->share != user.share ||
+             !std::ranges::is_permutation(old->grants, user.grants) || !has_keys(*old, user.key_ids))) {
+            restored_.comparison.differences.push_back(
+                "user " + user.name + " exists already, with other keys or grants, or another account or share");
+        }
     }
     for (const metadata::UserRecord* old : catalogue_.list_users("", SIZE_MAX)) {
         for (const metadata::AccessKey& key : old->keys) {
@@ -192,15 +202,10 @@ UserIds Restore::foresee_users() const {
 }
 
 Result<void> Restore::check_differences() {
-    std::vector<std::string>& found = restored_.differences;
-    const Result<std::optional<std::string>> region = ask_region(calls_);
-    if (!region) return fail(region.error());
-    if (auto differs = region_difference(contents_, region->value_or(""))) found.push_back(*differs);
-    if (restored_.settings_off.accepts_late_deletes && level_ < lossless_level) {
-        restored_.settings_off.accepts_late_deletes = false;
-        found.push_back(
-            fmt::format("the old cluster accepted late deletes, which needs feature level {}", lossless_level));
-    }
+    const Result<NodeSettings> settings = ask_settings(calls_);
+    if (!settings) return fail(settings.error());
+    compare_node_settings(contents_, *settings, restored_.comparison);
+    std::vector<std::string>& found = restored_.comparison.differences;
     restored_.queues_with_old_user_ids = queues_with_old_user_ids(catalogue_, foresee_users());
     if (!restored_.queues_with_old_user_ids.empty()) {
         found.push_back(fmt::format("the policies of these queues name an aws:userid that its user does not keep: {}",
@@ -373,7 +378,7 @@ Result<Restored> Restore::run() {
     Result<void> done = tell(Step::begin_restore);
     if (!done) return fail(done.error());
     done = without_answers(calls_.ask_all(std::move(*users)));
-    if (done && restored_.settings_off.accepts_late_deletes) done = accept_late_deletes();
+    if (done && restored_.turned_on_late_deletes) done = accept_late_deletes();
     if (done) done = make_queues(true, false);
     if (done) done = contents_.visit([this](std::vector<queue::SavedMessage>& messages) { return fill(messages); });
     if (done) done = make_queues(false, true);

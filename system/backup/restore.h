@@ -2,6 +2,7 @@
 #pragma once
 
 #include "system/backup/contents.h"
+#include "system/backup/differences.h"
 #include "system/base/cluster_keys.h"
 
 namespace quern::backup {
@@ -23,12 +24,10 @@ struct Restored {
     std::vector<std::string> queues_expired;
     // These held more than their size limit and would have dropped the excess, so they have got a higher limit.
     std::vector<std::string> queues_enlarged;
-    // These were on in the old cluster and off in this one. The restore has turned on late deletes. Only the operator
-    // can declare that the disks are encrypted.
-    metadata::QueueSettings settings_off;
+    bool turned_on_late_deletes = false;  // as in the old cluster
     // The policies of these name a user by an aws:userid that the user does not have in this cluster.
     std::vector<std::string> queues_with_old_user_ids;
-    std::vector<std::string> differences;  // why clients may get other responses than before, a sentence each
+    Comparison comparison;
 };
 
 // Reads the whole backup before it changes anything. After an error that comes later, each queue is missing, paused or

@@ -36,7 +36,8 @@ struct Options {
     NodeUuid self_uuid;
     NodeId certificate;  // the number in the name of this node's certificate; 0: its id
     ClusterId cluster;
-    std::string region;  // the cluster's own; empty: it has no regions
+    std::string region;                                    // the cluster's own; empty: it has no regions
+    std::map<std::string, std::string> compared_settings;  // are reported to clients, for backups
     // The keys prove this node to storage nodes, and open the secrets of access keys. They outlive the balancer.
     const ClusterKeys* keys = nullptr;
     // The storage nodes to start from. The catalogue's list replaces them once it is known.

@@ -86,9 +86,9 @@ Result<int> create_backup(const Work& work) {
     backup::CreateOptions options{static_cast<int64_t>(work.session->env().entropy.next() >> 1),
                                   static_cast<uint64_t>(work.options.rate)};
     if (work.options.every_ms >= 0) options.interval_ms = work.options.every_ms;
-    const Result<std::optional<std::string>> region = backup::ask_region(*work.calls);
-    if (!region) return fail(region.error());
-    options.region = *region;
+    const Result<backup::NodeSettings> settings = backup::ask_settings(*work.calls);
+    if (!settings) return fail(settings.error());
+    options.settings = *settings;
     options.on_progress = work.shown_in(progress);
     options.on_setback = [&progress](const Error& why) {
         progress.clear();
@@ -165,15 +165,11 @@ std::string notes_on(const backup::Restored& restored) {
     note("the restore took so long that the retention of these queues was extended", restored.queues_kept_longer);
     note("these queues held more than their size limit, which was raised so that they drop nothing",
          restored.queues_enlarged);
-    for (const std::string& difference : restored.differences) text += "\n" + difference;
-    if (restored.settings_off.accepts_late_deletes)
+    for (const std::string& difference : restored.comparison.differences) text += "\n" + difference;
+    for (const std::string& warning : restored.comparison.warnings) text += "\nwarning: " + warning;
+    if (restored.turned_on_late_deletes)
         text +=
             "\nthe old cluster accepted late deletes, so the restore has run `quern cluster set late_deletes=accept`";
-    if (restored.settings_off.encrypted_disks) {
-        text +=
-            "\nthe old cluster declared encrypted disks; if this one has them too, run `quern cluster set "
-            "encrypted_disks=on`";
-    }
     return text;
 }
 
@@ -218,7 +214,8 @@ Result<int> restore_backup(const Work& work) {
                          {"queues_made_younger", restored->queues_made_younger},
                          {"queues_kept_longer", restored->queues_kept_longer},
                          {"queues_enlarged", restored->queues_enlarged},
-                         {"differences", restored->differences},
+                         {"differences", restored->comparison.differences},
+                         {"warnings", restored->comparison.warnings},
                          {"queues_with_old_user_ids", restored->queues_with_old_user_ids}},
                         text);
 }
@@ -348,7 +345,7 @@ void add_backup_commands(CLI::App& app, Commands& commands) {
                                     "the old cluster's secret, needed to decrypt its users' secrets")
                        ->type_name("FILE"));
     command->add_flag("--allow-differences", options->allow_differences,
-                      "restore even if regions or policies would work differently than in the old cluster");
+                      "restore even if regions, settings or policies would work differently than in the old cluster");
     command = add("send", "Send the messages of one backed-up queue to a queue in this cluster",
                   "  quern backup send /mnt/backups/quern orders --to orders   after an accidental purge\n", true,
                   send_from_backup);

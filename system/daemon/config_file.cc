@@ -169,6 +169,18 @@ Result<std::vector<metadata::NodeRecord>> parse_nodes(const std::string& path, C
     return nodes;
 }
 
+// A restored cluster has other addresses and certificates, so of those only the presence counts.
+std::map<std::string, std::string> settings_to_compare(const DaemonConfig& daemon) {
+    const node::Config& config = daemon.node;
+    const auto flag = [](bool value) { return value ? "true" : "false"; };
+    const auto presence = [](bool value) { return value ? "set" : "unset"; };
+    return {{"sqs_region_in_urls", flag(config.sqs_region_in_urls && !config.sqs_region.empty())},
+            {"sqs_retry_recognition", flag(config.sqs_retry_recognition)},
+            {"trusted_proxies", presence(!config.trusted_proxies.empty())},
+            {"proxy_terminates_tls", flag(daemon.client_tls.proxy_terminates_tls)},
+            {"tls", presence(daemon.tls || daemon.client_tls.on_sqs)}};
+}
+
 }  // namespace
 
 Result<DaemonConfig> load_config(const std::string& path, const Overrides& overrides) {
@@ -201,6 +213,7 @@ Result<DaemonConfig> load_config(const std::string& path, const Overrides& overr
     if (!client_tls) return fail(std::move(client_tls.error()));
     config.tls = std::move(*tls);
     config.client_tls = std::move(*client_tls);
+    config.node.compared_settings = settings_to_compare(config);
     valid = node::validate(config.node);
     if (valid) valid = check_encryption(config, unencrypted);
     if (!valid) return fail(ErrorCode::invalid_argument, path + ": " + valid.error().detail);

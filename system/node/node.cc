@@ -361,6 +361,7 @@ void Node::start_balancer(const replica::HostOptions& own, Callback<void(Result<
     options.notes_key_uses = config_.notes_key_uses;
     options.names_askers = config_.names_askers;
     options.region = config_.sqs_region;
+    options.compared_settings = config_.compared_settings;
     options.advertised_host = own.own.host;
     options.self = own.self;
     options.certificate = own.own.certificate;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -61,6 +62,9 @@ struct Config {
     Duration http_idle_time = Duration::seconds(75);  // after which an unused HTTP connection is closed
     std::vector<AddressRange> trusted_proxies;        // who may say for which client a request is
     bool emulator = false;                            // a single node for tests; it accepts any SQS credentials
+    // The settings that change responses, by their keys. A backup records them, and a restore compares them. Any user
+    // may read them.
+    std::map<std::string, std::string> compared_settings;
     // The cluster's secrets, 32 bytes each. The first is used; the others are accepted as well, while secrets are
     // replaced (base/cluster_keys.h).
     std::vector<std::vector<uint8_t>> cluster_secrets;

@@ -84,7 +84,7 @@ CreateUserResponse read(Reader& reader, const fb::CreateUserResponse& from) {
 }
 ListUsersResponse read(Reader& reader, const fb::ListUsersResponse& from) {
     return {reader.tables<ListUsersResponse::User>(from.users(), read_user_summary), from.more(),
-            reader.text(from.region())};
+            reader.text(from.region()), reader.pairs(from.settings())};
 }
 
 }  // namespace
@@ -136,8 +136,9 @@ EncodedBody make_admin(FlatBufferBuilder& builder, const CreateUserResponse& bod
 EncodedBody make_admin(FlatBufferBuilder& builder, const ListUsersResponse& body) {
     const auto users = make_tables<fb::UserSummary>(builder, body.users, make_user_summary);
     const auto region = make_text_if_any(builder, body.region);
+    const auto settings = body.settings.empty() ? Offset<Texts>() : make_pairs(builder, body.settings);
     return {fb::ResponseBody::ListUsersResponse,
-            fb::CreateListUsersResponse(builder, users, body.more, region).Union()};
+            fb::CreateListUsersResponse(builder, users, body.more, region, settings).Union()};
 }
 
 Result<ResponseBody> read_admin(Reader& reader, const fb::Response& from) {

@@ -317,6 +317,7 @@ struct ListUsersResponse {
     std::vector<User> users;
     bool more = false;
     std::string region{};  // of the cluster; empty: it has none, or an older balancer responded
+    std::map<std::string, std::string> settings{};  // see node::Config::compared_settings; empty from an older one
 };
 // What the planner and the leaders of groups are doing, one sentence each.
 struct Moves {

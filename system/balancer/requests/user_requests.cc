@@ -242,6 +242,7 @@ private:
         }
         list.more = found.more;
         list.region = context_.options.region;
+        list.settings = context_.options.compared_settings;
         wire::Response response = response_now();
         response.body = std::move(list);
         finish(response);

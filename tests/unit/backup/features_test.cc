@@ -410,7 +410,7 @@ void expect_refused_restore(Place& fresh, Store& store, const std::string& sente
 TEST(BackupRestore, queues_of_other_regions_rule_out_settings_if_the_backup_names_no_region) {
     BackedUp old({.storage_nodes = 1, .sqs_region = "us-east-1"});
     old.make("eu-west-1:000000000000:jobs");
-    ASSERT_FALSE(old.back_up().region);
+    ASSERT_FALSE(old.back_up().settings.region);
     for (const char* region : {"", "eu-west-1"}) {
         BackedUp fresh({.storage_nodes = 1, .sqs_region = region});
         expect_refused_restore(fresh, old.store, "queue eu-west-1:000000000000:jobs shows");

@@ -19,6 +19,21 @@ TEST(BackupRun, a_backup_is_taken_beside_faults_and_restored) {
     EXPECT_EQ(result.tallies["backups.restored"], 1u);
 }
 
+TEST(BackupRun, some_seeds_encrypt_and_a_restore_without_the_declared_disks_is_refused) {
+    uint64_t encrypted = 0;
+    uint64_t refused = 0;
+    for (int seed = 1; seed <= 4; ++seed) {
+        RunResult result = run(short_plan_with("backups 1\nencrypted_disks 1\nseed " + std::to_string(seed) + "\n"));
+        EXPECT_EQ(result.violation_count, 0u) << seed;
+        EXPECT_EQ(result.tallies["backups.restored"], 1u) << seed;
+        encrypted += result.tallies["backups.encrypted"] > 0 ? 1 : 0;
+        refused += result.tallies["backups.restores_refused"];
+    }
+    EXPECT_GT(encrypted, 0u);
+    EXPECT_LT(encrypted, 4u);
+    EXPECT_GT(refused, 0u);
+}
+
 TEST(BackupRun, the_new_cluster_is_part_of_the_story_and_stops_with_the_run) {
     const RunPlan plan = short_plan_with("backups 1\n");
     RunOptions options;

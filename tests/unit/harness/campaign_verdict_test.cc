@@ -24,8 +24,9 @@ TEST(CampaignVerdict, a_long_one_is_void_if_a_check_never_ran_or_no_fault_hit_a_
     result.pairs.add(all_switches);
     result.total.coverage.cells[0].fill(1);
     result.seeds = 1000;
-    for (const std::string name : {"barriers", "bare_quorums.changing", "calls.rated", "levels.raised",
-                                   "regions.present", "salvages.complete", "backups.restored", "scrub.repairs"}) {
+    for (const std::string name :
+         {"barriers", "bare_quorums.changing", "calls.rated", "levels.raised", "regions.present", "salvages.complete",
+          "backups.restored", "backups.encrypted", "scrub.repairs"}) {
         EXPECT_EQ(result.why_it_is_void(), "a check never ran: the tally " + name + " is 0");
         result.total.tallies[name] = 1;
     }
