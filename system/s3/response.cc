@@ -85,6 +85,10 @@ std::optional<uint64_t> size_of_listing(const std::string& text) {
     return error == std::errc() && end == text.data() + text.size() ? std::optional(size) : std::nullopt;
 }
 
+bool is_of_expired_token(const Fault& fault) {
+    return fault.code == "ExpiredToken" || fault.code == "TokenRefreshRequired";
+}
+
 std::string advice_on(const Response& response, const Fault& fault, const std::string& region) {
     const std::string actual = fault.region.empty() ? response.header("x-amz-bucket-region") : fault.region;
     const bool is_redirect = response.status >= 300 && response.status < 400;
@@ -100,8 +104,10 @@ std::string advice_on(const Response& response, const Fault& fault, const std::s
         return fmt::format("this machine's clock differs from the store's{}; synchronize it",
                            time.empty() ? "" : ", which reads " + printable(time, 40));
     }
-    if (fault.code == "ExpiredToken" || fault.code == "TokenRefreshRequired")
-        return "AWS_SESSION_TOKEN has expired; get new credentials that last for the whole command";
+    if (is_of_expired_token(fault)) {
+        return "AWS_SESSION_TOKEN has expired, or the source of credentials hands out expired ones; get new "
+               "credentials that last for the whole command";
+    }
     if (fault.code == "InvalidToken") return "AWS_SESSION_TOKEN must belong to AWS_ACCESS_KEY_ID";
     if (fault.code == "InvalidAccessKeyId") return "check AWS_ACCESS_KEY_ID; a temporary key needs AWS_SESSION_TOKEN";
     if (fault.code == "SignatureDoesNotMatch") return "check AWS_SECRET_ACCESS_KEY";
@@ -185,6 +191,10 @@ bool is_transient(const Response& response) {
     // 501 is Not Implemented, and 507 Insufficient Storage.
     if (status >= 500) return status != 501 && status != 507;
     return status == 408 || status == 429 || std::ranges::count(transient_codes, parse_fault(response.body).code) > 0;
+}
+
+bool has_expired_token(const Response& response) {
+    return response.status >= 400 && is_of_expired_token(parse_fault(response.body));
 }
 
 bool is_archived(const Response& response) {

@@ -42,6 +42,8 @@ std::optional<Credentials> parse_credentials(std::string_view body);
 
 // True if the same request may succeed later.
 bool is_transient(const Response& response);
+// True if the store has refused temporary credentials as too old.
+bool has_expired_token(const Response& response);
 // True if the response to HEAD shows an object that cannot be read, or only through a temporary copy.
 bool is_archived(const Response& response);
 // Returns status and code as safe text: "503 SlowDown".

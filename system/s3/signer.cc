@@ -65,11 +65,19 @@ Result<Credentials> Signer::fetch() {
     return fail(ErrorCode::io_failed, "the response has no valid credentials");
 }
 
+bool Signer::give_up(Instant signed_at) {
+    if (settings_.service.url.empty()) return false;
+    // Of the requests that were in flight together, only the first causes a renewal.
+    if (signed_at >= fetched_) renewal_ = credentials_.expires = {};
+    return true;
+}
+
 Result<Headers> Signer::sign(const Request& request) {
     if (now() >= renewal_) {
         Result<Credentials> fresh = fetch();
         if (fresh) {
             credentials_ = std::move(*fresh);
+            fetched_ = caller_.clock.now();
             margin_ms_ = std::max<int64_t>(credentials_.expires.ms - now().ms, 0) / 10;
         } else {
             const std::string why = fmt::format("cannot get credentials from {}: {}",

@@ -12,6 +12,8 @@ public:
 
     // May wait for new credentials. If there are none, it uses the old ones as long as they are valid.
     Result<Headers> sign(const Request& request);
+    // Gives up the credentials that were in use at that time. Returns false if there is no source of new ones.
+    bool give_up(Instant signed_at);
 
 private:
     Result<Credentials> fetch();
@@ -25,6 +27,7 @@ private:
     const Caller& caller_;
     Transfers transfers_;
     Credentials credentials_;
+    Instant fetched_;
     ClusterTime renewal_;
     int64_t margin_ms_ = 0;
 };

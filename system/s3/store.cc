@@ -23,8 +23,10 @@ public:
         : settings_(std::move(settings)),
           caller_(std::move(caller)),
           signer_(curl, settings_, caller_),
-          transfers_(curl, settings_, caller_, settings_.bucket_url,
-                     [this](const Request& request) { return signer_.sign(request); }) {}
+          transfers_(
+              curl, settings_, caller_, settings_.bucket_url,
+              [this](const Request& request) { return signer_.sign(request); },
+              [this](Instant signed_at) { return signer_.give_up(signed_at); }) {}
 
     std::string place() const override { return settings_.address; }
     Result<std::string> get(const std::string& name) override;

@@ -20,6 +20,8 @@ constexpr size_t response_headers_max = 200;
 constexpr long connections_max = 32;
 // An endpoint that has never responded is more likely mistyped than down.
 constexpr uint64_t first_contact_attempts_max = 4;
+// An agent may hand out the same credentials for a moment longer.
+constexpr uint64_t credential_renewals_max = 3;
 // A backup point and a prune's lock both outlast this.
 constexpr Duration retry_time_max = Duration::seconds(180);
 constexpr int64_t retry_after_seconds_max = 60;
@@ -62,16 +64,20 @@ struct Transfers::Transfer {
     std::array<char, CURL_ERROR_SIZE> error_text{};
     Backoff backoff{Duration::milliseconds(250), Duration::seconds(10), 100};
     uint64_t attempts = 0;
+    uint64_t renewals = 0;
+    Instant signed_at{};
     Instant due{};            // of the next attempt; never() while one is in flight
     Duration first_failed{};  // in the time of worked_
 };
 
-Transfers::Transfers(const Curl& curl, const Settings& settings, const Caller& caller, std::string peer, Sign sign)
+Transfers::Transfers(const Curl& curl, const Settings& settings, const Caller& caller, std::string peer, Sign sign,
+                     Renew renew)
     : curl_(curl),
       settings_(settings),
       caller_(caller),
       peer_(std::move(peer)),
       sign_(std::move(sign)),
+      renew_(std::move(renew)),
       multi_(curl.multi_init()) {
     QUERN_ASSERT(multi_ != nullptr);
     curl_.multi_setopt(multi_, CURLMOPT_MAXCONNECTS, connections_max);
@@ -151,9 +157,18 @@ std::string Transfers::failure_text(const Transfer& transfer, CURLcode code) con
     return fmt::format("cannot reach {}: {}", printable(peer_), printable(why));
 }
 
+// The store's clock or a revocation may end credentials before their stated time. A response to HEAD has no code.
+bool Transfers::renews_credentials(Transfer& transfer) {
+    const Response& response = transfer.response;
+    const bool may_be_expired =
+        transfer.request.method == "HEAD" ? response.status == 400 : has_expired_token(response);
+    return may_be_expired && transfer.renewals++ < credential_renewals_max && renew_(transfer.signed_at);
+}
+
 bool Transfers::schedule_retry(Transfer& transfer, CURLcode code) {
     if (!transfer.request.is_retried) return false;
-    if (code == CURLE_OK ? !is_transient(transfer.response) : is_permanent(code)) return false;
+    if (code == CURLE_OK ? !is_transient(transfer.response) && !renews_credentials(transfer) : is_permanent(code))
+        return false;
     if (transfer.attempts == 1) transfer.first_failed = worked_;
     const uint64_t attempts_max = is_unreachable(code) && !has_responded_
                                       ? std::min(settings_.attempts_max, first_contact_attempts_max)
@@ -200,6 +215,7 @@ Result<void> Transfers::step() {
         const Result<Headers> headers = sign_(transfer.request);
         if (!headers) return fail(headers.error());
         prepare(transfer, *headers);
+        transfer.signed_at = caller_.clock.now();
         transfer.due = Instant::never();
         transfer.response = {};
         ++transfer.attempts;

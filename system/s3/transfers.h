@@ -19,8 +19,13 @@ public:
     // Returns the headers for one attempt of a request.
     using Sign = std::function<Result<Headers>(const Request&)>;
 
+    // Is told that credentials may have expired, and when they were used. Returns true if another attempt gets new ones.
+    using Renew = std::function<bool(Instant signed_at)>;
+
     // `settings` and `caller` outlive this object. `peer` is the URL by which errors name the other side.
-    Transfers(const Curl& curl, const Settings& settings, const Caller& caller, std::string peer, Sign sign);
+    Transfers(
+        const Curl& curl, const Settings& settings, const Caller& caller, std::string peer, Sign sign,
+        Renew renew = [](Instant) { return false; });
     // Abandons the requests in flight.
     ~Transfers();
     Transfers(const Transfers&) = delete;
@@ -43,6 +48,7 @@ private:
     void prepare(Transfer& transfer, const Headers& headers) const;
     Result<void> step();
     void finish_attempt(std::list<Transfer>::iterator transfer, CURLcode code);
+    bool renews_credentials(Transfer& transfer);
     bool schedule_retry(Transfer& transfer, CURLcode code);
     void end(std::list<Transfer>::iterator transfer, Result<Response> result);
     std::string failure_text(const Transfer& transfer, CURLcode code) const;
@@ -52,6 +58,7 @@ private:
     const Caller& caller_;
     const std::string peer_;
     const Sign sign_;
+    const Renew renew_;
     CURLM* const multi_;
     std::list<Transfer> transfers_;
     Duration worked_;  // the time spent in run_until(); retries do not age outside it

@@ -84,6 +84,27 @@ class Temporary(WithBucket):
         self.assertRegex(self.backup("list", check=False, **self.web).stderr, "the previous ones\n.*no such backup")
         self.assertEqual(len(self.issuer.asked), 2)
 
+    def test_credentials_that_the_store_calls_expired_are_renewed(self):
+        def expire(method, path):
+            if method == expiring and self.bucket.tokens[-1] == "for-first":
+                with self.bucket.mutex:
+                    self.token.with_name("new").write_text("next")
+                    self.token.with_name("new").replace(self.token)
+                return fault(400, "ExpiredToken")
+        self.fill(self.site.start(), "jobs", 3000)
+        self.bucket.before = expire
+        for expiring in "GET", "HEAD", "PUT":
+            self.token.write_text("first")
+            self.issuer.asked.clear()
+            self.backup("create", **self.web)
+            self.assertEqual(self.issuer.asked[-1]["WebIdentityToken"], "next", expiring)
+        self.backup("verify", **self.container)
+
+    def test_a_source_of_expired_credentials_is_not_asked_for_ever(self):
+        self.bucket.before = lambda method, path: fault(400, "ExpiredToken")
+        self.assertIn("hands out expired ones", self.backup("list", check=False, **self.container).stderr)
+        self.assertEqual(len(self.issuer.asked), 4)
+
     def test_errors_name_the_source_but_no_secret(self):
         self.issuer.faults = [fault(500, "InternalError"), fault(403, "AccessDenied", "Not authorized")]
         self.refused(self.backup("list", check=False, **self.web), 1, "403 AccessDenied (Not authorized)")
