@@ -10,6 +10,7 @@
 
 #include "system/backup/encrypted_store.h"
 #include "system/base/number_text.h"
+#include "system/base/shell_word.h"
 #include "system/base/size_text.h"
 #include "system/disk/output.h"
 #include "system/disk/reader/read_only_disk.h"
@@ -127,8 +128,8 @@ int finish_report(Output& output, const backup::Manifest& manifest, const std::s
                                   counted_text(manifest.queues, "queue"), counted_text(manifest.users, "user"),
                                   json::time_text(manifest.cut), size_text(manifest.bytes)));
     if (!is_complete) output.print_line("the backup is usable but incomplete; see `damage` and `missing` above");
-    output.print_line(fmt::format("next, with a new cluster: quern backup restore {}{} {}", target,
-                                  key_file.empty() ? "" : " --key-file " + key_file,
+    output.print_line(fmt::format("next, with a new cluster: quern backup restore {}{} {}", shell_word(target),
+                                  key_file.empty() ? "" : " --key-file " + shell_word(key_file),
                                   manifest.users > 0 ? "--old-secret-file OLD_CLUSTER_SECRET" : "--without-users"));
     std::string outcome =
         fmt::format("the backup in {} is {}", target, is_complete ? "finished" : "usable but incomplete");

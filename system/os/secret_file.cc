@@ -9,12 +9,15 @@
 #include "system/base/cluster_keys.h"
 #include "system/base/hexadecimal.h"
 #include "system/base/secret_text.h"
+#include "system/base/shell_word.h"
 #include "system/base/typed_words.h"
+#include "system/os/misplaced_secret.h"
 #include "system/os/text_file.h"
 
 namespace quern::os {
 
 Result<std::vector<std::string>> read_secret_file(const std::string& path) {
+    if (Result<void> named = refuse_secret_as_path(path); !named) return fail(std::move(named.error()));
     struct stat status {};
     if (::stat(path.c_str(), &status) != 0 && (errno == ENOENT || errno == ENOTDIR)) {
         return fail(ErrorCode::not_found, "the file " + path + " does not exist");
@@ -24,7 +27,7 @@ Result<std::vector<std::string>> read_secret_file(const std::string& path) {
         return fail(ErrorCode::permission_denied,
                     fmt::format("the file {} holds a secret, and other users of this machine may read or "
                                 "change it (mode {:04o}); run: chmod 600 {}",
-                                path, status.st_mode & 07777U, path));
+                                path, status.st_mode & 07777U, shell_word(path)));
     }
     const Result<std::string> bytes = read_bounded_file(path, secret_file_bytes_max);
     if (!bytes) return fail(bytes.error());

@@ -12,6 +12,7 @@
 
 #include "system/base/quantity.h"
 #include "system/base/text_encoding.h"
+#include "system/os/misplaced_secret.h"
 #include "system/os/posix_error.h"
 
 namespace quern::os {
@@ -64,6 +65,7 @@ Result<std::string> read_up_to_bound(int descriptor, const std::string& name, si
 }  // namespace
 
 Result<std::string> read_bounded_file(const std::string& path, size_t bytes_max) {
+    if (Result<void> named = refuse_secret_as_path(path); !named) return fail(std::move(named.error()));
     struct stat status {};
     if (::stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode) &&
         static_cast<uint64_t>(status.st_size) > bytes_max)

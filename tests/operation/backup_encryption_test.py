@@ -1,5 +1,7 @@
 """The backup commands and `quern-disk salvage` with --key-file."""
+import base64
 import secrets
+import shlex
 import signal
 import unittest
 
@@ -57,6 +59,27 @@ class KeyFile(Backups):
         self.assertEqual((state_of(self.place), state_of(self.site.folder / "plain")), before)
         (self.place / "manifest.json").unlink()
         self.refused(self.site.quern("backup", "create", "b", check=False), 1, "are encrypted; pass --key-file")
+
+    def test_a_secret_in_place_of_its_file_is_not_repeated(self):
+        config = "--config", self.site.nodes[0].folder / "node.toml", "--check"
+        for secret in "5a" * 32, base64.b64encode(bytes(range(224, 256))).decode():
+            for words in (["quern", "backup", "create", "b", "--key-file"], ["quern", "queue", "list", "--secret-file"],
+                          ["quern", "backup", "restore", "b", "--old-secret-file"],
+                          ["quern-disk", "salvage", "data", "--to", "b", "--key-file"]):
+                done = self.site.run(*words, secret, check=False)
+                self.assertIn("looks like a secret", done.stderr)
+                self.assertNotIn(secret[-12:], done.stdout + done.stderr)
+            done = self.site.run("quernd", *config, check=False, QUERND_SECRET_FILE=secret)
+            self.refused(done, 2, "looks like a secret")
+            self.assertNotIn(secret[-12:], done.stdout + done.stderr)
+
+    def test_a_salvage_prints_a_command_that_can_be_pasted(self):
+        node = self.site.nodes[0]
+        node.stop(signal.SIGTERM)
+        (self.site.folder / "key").rename(self.site.folder / "ann's key")
+        words = "my $backup", "--key-file", "ann's key"
+        said = self.site.run("quern-disk", "salvage", node.folder / "data", "--to", *words).stdout
+        self.assertEqual(tuple(shlex.split(said.split("quern backup restore ")[1].splitlines()[0])[:3]), words)
 
     def test_a_salvage_is_encrypted_too(self):
         node = self.site.nodes[0]

@@ -4,10 +4,10 @@
 #include <unistd.h>
 
 #include <array>
-#include <cstring>
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
+#include "system/base/shell_word.h"
 #include "system/cli/cluster/cluster_folders.h"
 #include "system/cli/command.h"
 #include "system/cli/typed_options.h"
@@ -20,15 +20,6 @@ namespace {
 std::string own_host_name() {
     std::array<char, 256> name{};
     return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
-}
-
-std::string shell_word(const std::string& text) {
-    if (std::ranges::all_of(text,
-                            [](unsigned char c) { return std::isalnum(c) != 0 || std::strchr("/._-", c) != nullptr; }))
-        return text;
-    std::string word = "'";
-    for (const char c : text) word += c == '\'' ? "'\\''" : std::string(1, c);
-    return word + "'";
 }
 
 // The brackets of an IPv6 address are a pattern to a shell.
