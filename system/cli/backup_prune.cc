@@ -39,20 +39,15 @@ void catch_prune_signals() {
 }
 
 // Elsewhere a number alone means seconds. Here that would remove backups that the user meant to keep for days.
+// In restic and Borg, 6m means six months. After hours, as in 1h30m, it can only mean minutes.
 Result<std::string> plain_prune_duration(const std::string& text) {
     const Result<int64_t> ms = parse_duration(text, prune_durations);
     if (ms && *ms != parse_duration(text, prune_durations, 1).value_or(*ms))
         return fail(ErrorCode::invalid_argument, "must have a unit, such as 30d or 12h");
-    return plain_digits(ms);
-}
-
-// In restic and Borg, `--keep-within 6m` means six months. After hours, as in 1h30m, it can only mean minutes.
-Result<std::string> plain_backup_age(const std::string& text) {
-    Result<std::string> ms = plain_prune_duration(text);
     const std::string lower = to_lower_ascii(trim_blanks(text));
     if (ms && lower.ends_with('m') && lower.find('h') == std::string::npos)
         return fail(ErrorCode::invalid_argument, "could mean minutes or months; write min, or use days, such as 180d");
-    return ms;
+    return plain_digits(ms);
 }
 
 json::Json json_of_prune(const backup::Pruned& pruned, bool dry_run) {
@@ -123,12 +118,11 @@ void add_backup_prune_command(CLI::App& group, Commands& commands) {
     add_backup_place(command, arguments->place);
     rewrite_option(command->add_option("--keep", arguments->keep, "keep the newest N backups")->type_name("N"),
                    [](const std::string& text) { return plain_digits(parse_count(text, 1)); });
-    const auto add_age = [command](const char* name, int64_t& ms, auto* parse, const char* description) {
-        rewrite_option(command->add_option(name, ms, description)->type_name("DURATION"), parse);
+    const auto add_age = [command](const char* name, int64_t& ms, const char* description) {
+        rewrite_option(command->add_option(name, ms, description)->type_name("DURATION"), plain_prune_duration);
     };
-    add_age("--keep-within", arguments->keep_within_ms, plain_backup_age,
-            "keep the backups up to this age, and always the latest");
-    add_age("--grace", arguments->grace_ms, plain_prune_duration,
+    add_age("--keep-within", arguments->keep_within_ms, "keep the backups up to this age, and always the latest");
+    add_age("--grace", arguments->grace_ms,
             "an unfinished backup counts as running for this long after its last write (default: 24h)");
     command->add_flag("--dry-run", arguments->dry_run, "show what would be removed, and change nothing");
     command->parse_complete_callback([arguments] {

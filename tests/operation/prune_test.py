@@ -42,13 +42,14 @@ class Directory(Pruned):
         site, place = self.site, self.site.folder / "b"
         for words, sentence in (([], "--keep or --keep-within is required"), (["--keep", 0], "--keep"),
                                 (["--keep-within", 30], "must have a unit"),
+                                (["--keep", 1, "--grace", "6m"], "minutes or months"),
                                 *((["--keep-within", age], "minutes or months") for age in ("6m", "6 m ", "1d6M"))):
             self.refused(site.quern("backup", "prune", "b", *words, check=False), 2, sentence)
         self.refused(site.quern("backup", "prune", "typo", "--keep", 1, check=False), 1, "there is no such backup")
         (place / "data/notes.txt").write_text("mine")
         before = self.files()
         for age in "1 day", "90min", "1h30m":
-            self.assertEqual(self.prune("b", "--keep", 1, "--keep-within", age, "--grace", "30m")["removed"], [])
+            self.assertEqual(self.prune("b", "--keep", 1, "--keep-within", age, "--grace", "30min")["removed"], [])
         self.assertIn("would remove 2 backups", site.quern("backup", "prune", "b", "--keep", 1, "--dry-run").stdout)
         (place / "manifests/5.json").symlink_to("not/mounted")
         self.refused(site.quern("backup", "prune", "b", "--keep", 1, check=False), 1, "5.json is missing")
