@@ -42,13 +42,13 @@ Result<void> check_node_certificate(const DaemonConfig& config, const os::Certif
 Result<Certificates> check_certificates(const DaemonConfig& config) {
     Certificates certificates;
     if (config.tls) {
-        Result<os::CertificateFacts> facts = os::check_tls(*config.tls);
+        Result<os::CertificateFacts> facts = os::inspect_tls(*config.tls);
         if (!facts) return fail(std::move(facts.error()));
         if (Result<void> own = check_node_certificate(config, *facts); !own) return fail(std::move(own.error()));
         certificates.of_node = std::move(*facts);
     }
     if (config.client_tls.public_files) {
-        Result<os::CertificateFacts> facts = os::check_tls(*config.client_tls.public_files);
+        Result<os::CertificateFacts> facts = os::inspect_tls(*config.client_tls.public_files);
         if (!facts) return fail(std::move(facts.error()));
         certificates.of_clients = std::move(*facts);
     }

@@ -22,7 +22,7 @@ struct Certificates {
 };
 
 // Reads the certificates and their keys, and checks that other nodes would accept the node's. Fails with
-// certificate_refused if not, or with the errors of os::check_tls().
+// certificate_refused if not, or with the errors of os::inspect_tls(). The caller judges their dates.
 Result<Certificates> check_certificates(const DaemonConfig& config);
 
 class CertificateWatch {

@@ -186,11 +186,13 @@ std::map<std::string, std::string> settings_to_compare(const DaemonConfig& daemo
 Result<DaemonConfig> load_config(const std::string& path, const Overrides& overrides) {
     std::error_code unreadable;
     if (!std::filesystem::exists(path, unreadable)) {
-        return fail(ErrorCode::not_found,
+        return fail(ErrorCode::invalid_argument,
                     unreadable ? "the configuration file " + path + " cannot be read: " + unreadable.message()
                                : "the configuration file " + path + " does not exist; `quern init` writes one");
     }
     const Result<toml::table> table = os::read_toml(path);
+    if (!table && table.error().code == ErrorCode::not_found)
+        return fail(ErrorCode::invalid_argument, table.error().detail);
     if (!table) return fail(table.error());
     DaemonConfig config;
     config.file = path;

@@ -36,8 +36,8 @@ struct DaemonConfig {
     Duration drain_limit = Duration::seconds(5);
 };
 
-// Reads the file. The error invalid_argument names file, line, field and what is wrong; not_found means that there
-// is no such file, or that a secret file is missing.
+// Reads the file. The error invalid_argument names file, line, field and what is wrong; not_found means that a
+// secret file is missing or empty.
 Result<DaemonConfig> load_config(const std::string& path, const Overrides& overrides = {});
 
 }  // namespace quern::daemon

@@ -288,18 +288,13 @@ int print_reset(const Result<std::string>& done, const Supervision& supervision)
     return 0;
 }
 
-// A secret or a certificate may be mounted or renewed after the node first starts, or the clock may be set later.
-bool may_pass_later(const Error& error, const CommandLine& line) {
-    std::error_code unreadable;
-    if (error.code == ErrorCode::not_found) return std::filesystem::is_regular_file(line.path, unreadable);
-    return error.code == ErrorCode::certificate_refused && error.limit >= 0;  // a date: see os::check_tls()
-}
-
 int start(const CommandLine& line, const Supervision& supervision) {
     const bool check = line.check;
     const bool serves = !check && !line.print && !line.new_cluster && !line.reset_admin;
+    // A secret or a certificate may be mounted or renewed after the node first starts, or the clock may be set later.
+    const int status_not_yet = serves ? status_failed : status_usage;
     const auto refuse = [&](const Error& error) {
-        return supervision.complain(error, serves && may_pass_later(error, line) ? status_failed : status_usage);
+        return supervision.complain(error, error.code == ErrorCode::not_found ? status_not_yet : status_usage);
     };
     Result<DaemonConfig> config = configuration(line);
     if (!config) return refuse(config.error());
@@ -313,6 +308,9 @@ int start(const CommandLine& line, const Supervision& supervision) {
     if (!line.console_files.empty()) config->node.console_files = files_of(line.console_files);
     const Result<Certificates> certificates = check_certificates(*config);
     if (!certificates) return refuse(certificates.error());
+    for (const std::string& why : {certificates->of_node.untimely, certificates->of_clients.untimely}) {
+        if (!why.empty()) return supervision.complain(Error(ErrorCode::certificate_refused, why), status_not_yet);
+    }
     if (line.reset_admin) return print_reset(reset_admin(*config, line.admin_user), supervision);
     config->node.certificate = node::certified_node(config->node, certificates->of_node.names);
     // For a child the parent's count holds, whatever the file says by now.

@@ -37,7 +37,7 @@ Result<std::vector<std::string>> read_secret_file(const std::string& path) {
         if (!clean_secret(line).empty()) lines.emplace_back(line);
         rest.remove_prefix(std::min(line.size() + 1, rest.size()));
     }
-    if (lines.empty()) return fail(ErrorCode::invalid_argument, "the file " + path + " is empty");
+    if (lines.empty()) return fail(ErrorCode::not_found, "the file " + path + " is empty");
     return lines;
 }
 

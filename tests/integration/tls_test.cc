@@ -192,7 +192,12 @@ TEST(TlsCluster, a_node_that_others_would_refuse_does_not_start) {
     EXPECT_TRUE(check().starts_with("2 quernd: certificate_refused")) << check();
     EXPECT_NE(check().find("does not name node-1."), std::string::npos) << check();
 
-    TestAuthority(folder.path(), "other").sign("node-1", {"node-1.example"}, -3, -1);
+    // A fault that neither a renewal nor the clock can cure comes first.
+    const TestAuthority other(folder.path(), "other");
+    other.sign("node-1", {std::string("node-1.") + test_cluster_id + ".quern"}, -3, -1);
+    EXPECT_NE(check().find("is not signed by a CA"), std::string::npos) << check();
+    std::filesystem::copy_file(other.path("other", ".crt"), cluster.file("authority.crt"),
+                               std::filesystem::copy_options::overwrite_existing);
     EXPECT_NE(check().find("expired at"), std::string::npos) << check();
 }
 

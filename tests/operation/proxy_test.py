@@ -41,14 +41,19 @@ def exchange(connection, method, path, body=None, headers=None):
     return response.status, response.read().decode(), response.headers
 
 
-def create_queue(site, connection, name, signed_for, path="/", **headers):
-    """Signs for one URL, and sends `path` and `headers`. Returns the queue's URL, or the error."""
-    body = json.dumps({"QueueName": name})
-    request = botocore.awsrequest.AWSRequest("POST", signed_for, {"X-Amz-Target": "AmazonSQS.CreateQueue"}, body)
+def call(site, connection, action, parameters, signed_for, path="/", **headers):
+    """Signs for one URL, and sends `path` and `headers`. Returns the response's body."""
+    body = json.dumps(parameters)
+    request = botocore.awsrequest.AWSRequest("POST", signed_for, {"X-Amz-Target": f"AmazonSQS.{action}"}, body)
     credentials = botocore.credentials.Credentials("admin", admin_secret(site))
     botocore.auth.SigV4Auth(credentials, "sqs", "us-east-1").add_auth(request)
     added = {name.replace("_", "-"): value for name, value in headers.items()}
-    text = exchange(connection, "POST", path, body, {**request.headers, **added})[1]
+    return exchange(connection, "POST", path, body, {**request.headers, **added})[1]
+
+
+def create_queue(site, connection, name, signed_for, path="/", **headers):
+    """Returns the queue's URL, or the error."""
+    text = call(site, connection, "CreateQueue", {"QueueName": name}, signed_for, path, **headers)
     return json.loads(text).get("QueueUrl", text)
 
 

@@ -12,8 +12,9 @@ import struct
 import time
 import unittest
 
-from proxy_test import create_queue
-from site_of_nodes import PROGRAMS, Node, SiteTest, address, fetch, until
+from policy_test import TLS_ONLY, document
+from proxy_test import call, create_queue
+from site_of_nodes import PROGRAMS, Node, SiteTest, address, fetch, until, write_secret
 
 CLIENT, PEER, ADMIN, SQS = 7400, 7500, 7600, 9324
 PUBLIC = '\n[public_tls]\ncertificate = "public.crt"\nkey = "public.key"\n'
@@ -321,9 +322,14 @@ class LateFiles(Fixture):
         return self.site.run("quernd", "--config", self.folder / config, *words, check=False)
 
     def test_a_missing_file_is_worth_a_restart_and_a_wrong_one_is_not(self):
+        write_secret(self.folder / "unfilled", "")
         for field in "secret_file", "admin_secret_file", "tls.certificate", "tls.key", "tls.authority":
             self.refused(self.serve(f"--set={field}=not-mounted"), 1, "not-mounted")
             self.refused(self.check(f"{field}=not-mounted"), 2, "not-mounted")
+            for text in "", "\n":
+                (self.folder / "unfilled").write_text(text)
+                self.refused(self.serve(f"--set={field}={self.folder}/unfilled"), 1, "is empty")
+        self.refused(self.serve(config="."), 2, "directory")
         self.refused(self.serve(config="absent.toml"), 2, "absent.toml")
         self.issue_node("extendedKeyUsage=serverAuth")
         self.refused(self.serve(), 2, "clientAuth")
@@ -337,6 +343,40 @@ class LateFiles(Fixture):
                       "-days", 0, "-out", self.folder / "public.crt")
         self.refused(self.serve(), 1, "expired at")
         self.refused(self.check(), 2, "expired at")
+
+    def redate(self, name, issuer, begins, ends):
+        """Signs NAME.crt again, with dates in days from now."""
+        (self.site.folder / "ca.cnf").write_text(
+            "[ca]\ndefault_ca=d\n[d]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=sha256\n"
+            "copy_extensions=copy\npolicy=p\n[p]\ncommonName=supplied\n")
+        (self.site.folder / "index").write_text("")
+        own, signer = self.folder / name, self.folder / issuer
+        first, last = (time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + days * 86400))
+                       for days in (begins, ends))
+        self.site.run("openssl", "x509", "-x509toreq", "-copy_extensions", "copy", "-ext",
+                      "basicConstraints,keyUsage,subjectAltName", "-in", f"{own}.crt", "-key", f"{own}.key",
+                      "-out", "request")
+        self.site.run("openssl", "ca", "-batch", "-notext", "-config", "ca.cnf", "-in", "request", "-startdate", first,
+                      "-enddate", last, "-cert", f"{signer}.crt", "-keyfile", f"{signer}.key", "-out", f"{own}.crt")
+
+    def test_a_certificate_or_its_ca_outside_its_dates_is_worth_a_restart(self):
+        trust = f"tls.authority={self.folder}/root.crt"
+        for name in "node", "root":
+            for begins, ends, words in (-3, -1, "expired at"), (1, 3, "is not valid until"):
+                self.issue("root", None, *CA)
+                self.issue_node(issuer="root")
+                self.redate(name, "root", begins, ends)
+                self.refused(self.serve("--set", trust), 1, f"{name}.crt {words}")
+                self.refused(self.check(trust), 2, f"{name}.crt {words}")
+                self.refused(self.serve(), 2, "is not signed by a CA in tls.authority")
+
+    def test_a_renewed_ca_counts_beside_its_expired_copy(self):
+        self.issue_node(issuer="root")
+        renewed = (self.folder / "root.crt").read_text()
+        self.redate("root", "root", -3, -1)
+        with open(self.folder / "root.crt", "a") as file:
+            file.write(renewed)
+        self.assertIn("is valid", self.check(f"tls.authority={self.folder}/root.crt").stdout)
 
 
 class Init(SiteTest):
@@ -445,6 +485,25 @@ class TlsAtProxy(Fixture):
             self.assertEqual([self.scheme(header) for header in (PROXY_HEADER, b"PROXY UNKNOWN\r\n", b"")],
                              [expected, "http", "http"])
             self.node.stop(signal.SIGTERM)
+
+    def send(self, header):
+        connection = http.client.HTTPConnection(self.node.host, SQS)
+        connection.sock = self.connect(SQS, header=header)
+        origin = f"http://{self.node.host}:{SQS}"
+        return call(self.site, connection, "SendMessage", {"QueueUrl": f"{origin}/queue/jobs", "MessageBody": "x"},
+                    origin)
+
+    def test_a_tls_only_policy_admits_the_clients_of_such_a_proxy_and_no_others(self):
+        self.configure('trusted_proxies = ["127.0.0.1"]')
+        self.site.start()
+        self.site.quern("queue", "create", "jobs")
+        self.site.quern("queue", "policy", "jobs", stdin=document(TLS_ONLY))
+        self.assertIn("aws:SecureTransport", self.send(PROXY_HEADER))
+        self.node.stop(signal.SIGTERM)
+        self.site.start(QUERND_PROXY_TERMINATES_TLS="true")
+        self.assertIn("MessageId", self.send(PROXY_HEADER))
+        for header in b"PROXY UNKNOWN\r\n", b"":
+            self.assertIn("aws:SecureTransport", self.send(header))
 
 
 class HAProxy(Fixture):

@@ -12,18 +12,8 @@ namespace quern::os {
 
 namespace {
 
-Failure unusable_certificate(const std::string& path, std::string_view why, int64_t date = -1) {
-    return fail(Error(ErrorCode::certificate_refused, fmt::format("the certificate in {} {}", path, why), date, -1));
-}
-
-Result<void> check_time(const std::string& path, const X509* certificate) {
-    const int64_t now = std::time(nullptr);
-    const int64_t from = seconds_of(X509_get0_notBefore(certificate));
-    const int64_t until = seconds_of(X509_get0_notAfter(certificate));
-    if (until <= now) return unusable_certificate(path, "expired at " + date_text(until), until);
-    if (from <= now) return {};
-    return unusable_certificate(path, "is not valid until " + date_text(from) + "; is this machine's clock correct?",
-                                from);
+Failure unusable_certificate(const std::string& path, std::string_view why) {
+    return fail(ErrorCode::certificate_refused, fmt::format("the certificate in {} {}", path, why));
 }
 
 // Returns the extended key usage that `use` needs and the certificate does not allow; empty if there is none.
@@ -73,6 +63,16 @@ Result<void> check_own_use(const TlsFiles& files, X509* own) {
 
 }  // namespace
 
+std::string why_untimely(const std::string& path, const X509* certificate) {
+    const int64_t now = std::time(nullptr);
+    const int64_t from = seconds_of(X509_get0_notBefore(certificate));
+    const int64_t until = seconds_of(X509_get0_notAfter(certificate));
+    if (until <= now) return fmt::format("the certificate in {} expired at {}", path, date_text(until));
+    if (from <= now) return {};
+    return fmt::format("the certificate in {} is not valid until {}; is this machine's clock correct?", path,
+                       date_text(from));
+}
+
 Result<void> check_issuer_use(const TlsFiles& files, X509* issuer) {
     const std::string_view missing = missing_usage(files.use, issuer);
     if (missing.empty()) return {};
@@ -81,9 +81,6 @@ Result<void> check_issuer_use(const TlsFiles& files, X509* issuer) {
 }
 
 Result<void> check_chain(const TlsFiles& files, std::span<const OwnedCertificate> chain) {
-    for (const OwnedCertificate& certificate : chain) {
-        if (Result<void> in_time = check_time(files.certificate, certificate.get()); !in_time) return in_time;
-    }
     if (files.use == TlsFiles::Use::any) return {};
     Result<void> usable = check_own_use(files, chain.front().get());
     for (size_t i = 1; usable && i < chain.size(); ++i) usable = check_issuer_use(files, chain[i].get());

@@ -8,8 +8,11 @@
 
 namespace quern::os {
 
-// `chain` is the content of files.certificate. Checks the validity period of each certificate, and that all may be
-// used as files.use says. The error certificate_refused says what to do.
+// Returns a sentence if a certificate from this file is outside its validity period, and otherwise an empty text.
+std::string why_untimely(const std::string& path, const X509* certificate);
+
+// `chain` is the content of files.certificate. Checks that all may be used as files.use says. The error
+// certificate_refused says what to do.
 Result<void> check_chain(const TlsFiles& files, std::span<const OwnedCertificate> chain);
 
 // Checks that a CA in files.authority allows the use. Nodes check those as well as the chain that they are sent.

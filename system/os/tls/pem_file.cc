@@ -6,6 +6,7 @@
 
 #include "system/base/assert.h"
 #include "system/base/text_encoding.h"
+#include "system/base/typed_words.h"
 #include "system/os/text_file.h"
 #include "system/os/tls/tls_files.h"
 
@@ -55,8 +56,9 @@ std::unique_ptr<BIO, FreeOpenSslObject> PemFile::open() const {
 }
 
 Failure PemFile::lacks(const char* what) const {
+    if (trim_blanks(*text_).empty())
+        return fail(ErrorCode::not_found, fmt::format("{} holds no {} in PEM form: it is empty", path_, what));
     const char* cause = "";
-    if (text_->empty()) cause = ": it is empty";
     if (text_->starts_with("\x30\x82") || text_->starts_with("\x30\x81") || text_->starts_with("\x30\x77")) {
         cause = ": it looks like DER or PKCS #12; convert it with openssl";
     }

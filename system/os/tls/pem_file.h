@@ -1,6 +1,6 @@
 // Reads certificates and private keys from PEM files, as editors and `cat` leave them. Private to this module.
 //
-// The errors name the file: those of read_text_file(), and invalid_argument for its content.
+// The errors name the file: those of read_text_file(), not_found if it is empty, and invalid_argument for its content.
 #pragma once
 
 #include <openssl/evp.h>

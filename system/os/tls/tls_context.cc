@@ -42,12 +42,13 @@ Result<OwnedKey> private_key_in(const PemFile& file, const std::string& path) {
 }
 
 // Tools that renew certificates usually do so when a third of the lifetime is left.
-void note_dates(const X509* certificate, CertificateFacts& facts) {
+void note_dates(const std::string& path, const X509* certificate, CertificateFacts& facts) {
     constexpr int64_t warning_seconds_max = 14 * 24 * 3600;
     const int64_t ends = seconds_of(X509_get0_notAfter(certificate));
     const int64_t lifetime = ends - seconds_of(X509_get0_notBefore(certificate));
     facts.expires = std::min(facts.expires, ends);
     facts.renewal_due = std::min(facts.renewal_due, ends - std::min(warning_seconds_max, lifetime / 4));
+    if (facts.untimely.empty()) facts.untimely = why_untimely(path, certificate);
 }
 
 }  // namespace
@@ -145,15 +146,15 @@ Result<void> TlsContext::take_certificate() {
     if (!taken) return wrong(path, "holds a certificate that this machine's OpenSSL refuses");
     facts_.names = dns_names(own);
     facts_.expires = facts_.renewal_due = INT64_MAX;
-    for (const OwnedCertificate& one : chain_) note_dates(one.get(), facts_);
+    for (const OwnedCertificate& one : chain_) note_dates(path, one.get(), facts_);
     if (files_.use == TlsFiles::Use::public_server) return {};
     STACK_OF(X509)* intermediates = nullptr;
     SSL_CTX_get0_chain_certs(context, &intermediates);
-    return verify_own(own, intermediates);
+    return verify_own(own, intermediates, true);
 }
 
 // Verifies our certificate as other nodes will. Its path may include CAs that are only in the authority's file.
-Result<void> TlsContext::verify_own(X509* own, STACK_OF(X509) * intermediates) {
+Result<void> TlsContext::verify_own(X509* own, STACK_OF(X509) * intermediates, bool checks_dates) {
     const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(),
                                                                                 X509_STORE_CTX_free);
     QUERN_ASSERT(check != nullptr);
@@ -162,16 +163,22 @@ Result<void> TlsContext::verify_own(X509* own, STACK_OF(X509) * intermediates) {
     }
     X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check.get()),
                                      SSL_CTX_get_security_level(context_.get()));
+    if (!checks_dates) X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
     facts_.trusted = X509_verify_cert(check.get()) == 1;
     if (!facts_.trusted) {
-        facts_.distrust = X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()));
+        const int reason = X509_STORE_CTX_get_error(check.get());
+        facts_.distrust = X509_verify_cert_error_string(reason);
+        // The first pass prefers a renewed CA to its expired copy. The second finds out whether only dates are wrong.
+        const bool is_of_dates = reason == X509_V_ERR_CERT_HAS_EXPIRED || reason == X509_V_ERR_CERT_NOT_YET_VALID;
+        if (checks_dates && is_of_dates && files_.use == TlsFiles::Use::node)
+            return verify_own(own, intermediates, false);
         return {};
     }
     const STACK_OF(X509)* path = X509_STORE_CTX_get0_chain(check.get());
     for (int i = 1; i < sk_X509_num(path); ++i) {
         X509* issuer = sk_X509_value(path, i);
         if (Result<void> usable = check_issuer_use(files_, issuer); !usable) return usable;
-        note_dates(issuer, facts_);
+        note_dates(files_.authority, issuer, facts_);
     }
     return {};
 }
@@ -206,7 +213,7 @@ bool TlsContext::knows_authority(const X509_NAME* name) const {
     return std::ranges::any_of(authorities_, has_name) || std::ranges::any_of(chain_, has_name);
 }
 
-Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsFiles& files) {
+Result<std::shared_ptr<const TlsContext>> TlsContext::load_at_any_date(const TlsFiles& files) {
     ERR_clear_error();
     std::shared_ptr<TlsContext> context(new TlsContext(files));
     context->facts_.stamps = stamps_of(files);
@@ -216,6 +223,16 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsFiles& files
     ERR_clear_error();
     if (!good) return fail(std::move(good.error()));
     return std::shared_ptr<const TlsContext>(std::move(context));
+}
+
+Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsFiles& files) {
+    Result<std::shared_ptr<const TlsContext>> context = load_at_any_date(files);
+    if (!context || (*context)->facts().untimely.empty()) return context;
+    return fail(ErrorCode::certificate_refused, (*context)->facts().untimely);
+}
+
+Result<CertificateFacts> inspect_tls(const TlsFiles& files) {
+    return TlsContext::load_at_any_date(files).map([](const auto& context) { return context->facts(); });
 }
 
 Result<LoadedTls> load_tls(const TlsFiles& files) {

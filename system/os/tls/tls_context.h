@@ -16,6 +16,8 @@ class TlsContext {
 public:
     // Errors as check_tls().
     static Result<std::shared_ptr<const TlsContext>> load(const TlsFiles& files);
+    // Errors as inspect_tls().
+    static Result<std::shared_ptr<const TlsContext>> load_at_any_date(const TlsFiles& files);
 
     const TlsFiles& files() const { return files_; }
     const CertificateFacts& facts() const { return facts_; }
@@ -26,7 +28,7 @@ public:
 private:
     explicit TlsContext(const TlsFiles& files);
     Result<void> take_certificate();
-    Result<void> verify_own(X509* own, STACK_OF(X509) * intermediates);
+    Result<void> verify_own(X509* own, STACK_OF(X509) * intermediates, bool checks_dates);
     Result<void> choose_algorithms();
     Result<void> take_authority();
 

@@ -50,12 +50,16 @@ struct CertificateFacts {
     FileStamps stamps{};     // from just before the files were read
     // From then on a certificate of the chain has less than 14 days left, and less than a quarter of its lifetime.
     int64_t renewal_due = 0;
+    // Says which certificate of the chain, or which of a node's CAs, is outside its dates; empty if none is.
+    std::string untimely{};
 };
 
-// Reads all files and checks that they belong together: not_found or permission_denied for a file,
-// certificate_refused for a certificate that is outside its dates (`limit` is that date) or not for its use,
+// Reads all files and checks that they belong together: not_found for a file that is missing or empty,
+// permission_denied, certificate_refused for a certificate that is outside its dates or not for its use, and
 // invalid_argument for the rest, each naming the file. Facts are empty without a certificate of our own.
 Result<CertificateFacts> check_tls(const TlsFiles& files);
+// Does the same, but leaves the dates to the caller: see CertificateFacts::untimely.
+Result<CertificateFacts> inspect_tls(const TlsFiles& files);
 
 class TlsContext;
 struct LoadedTls {

@@ -48,7 +48,7 @@ TEST_F(SecretFile, is_refused_if_others_may_read_or_change_it) {
 TEST_F(SecretFile, says_what_is_missing) {
     EXPECT_EQ(read_secret_file(path).error().code, ErrorCode::not_found);
     write("\n", 0600);
-    EXPECT_EQ(read_secret_file(path).error().code, ErrorCode::invalid_argument);
+    EXPECT_EQ(read_secret_file(path).error().code, ErrorCode::not_found);
 }
 
 }  // namespace
