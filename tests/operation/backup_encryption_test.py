@@ -1,8 +1,13 @@
 """The backup commands and `quern-disk salvage` with --key-file."""
 import base64
+import os
+import pathlib
 import secrets
 import shlex
+import shutil
 import signal
+import statistics
+import sys
 import unittest
 
 from backup_test import Backups
@@ -90,6 +95,40 @@ class KeyFile(Backups):
         self.assertFalse(self.place.exists())
         self.assertIn("restore b --key-file key", self.site.run(*salvage, "--key-file", "key").stdout)
         self.assert_is_unreadable_and_restores()
+
+
+class Cost(Backups):
+    """Counts CPU time, which other work on the machine changes least. Run it on an optimised build."""
+    # A child's peak counts its parent's at the fork, so the parent must be small.
+    MEASURE = ("import resource, subprocess, sys; subprocess.run(sys.argv[1:], check=True); "
+               "used = resource.getrusage(resource.RUSAGE_CHILDREN); "
+               "print(used.ru_utime + used.ru_stime, used.ru_maxrss / 1024)")
+
+    def node_seconds(self):
+        fields = pathlib.Path(f"/proc/{self.site.nodes[0].pid()}/stat").read_text().rsplit(")")[-1].split()
+        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+    def back_up(self, *words):
+        """Returns the CPU seconds of the command, those of the command and the node, and the command's peak MiB."""
+        before = self.node_seconds()
+        said = self.site.run(sys.executable, "-c", self.MEASURE, "quern", "backup", "create", "b", *words).stdout
+        seconds, peak = map(float, said.split()[-2:])
+        shutil.rmtree(self.site.folder / "b")
+        return seconds, seconds + self.node_seconds() - before, peak
+
+    def test_encryption_costs_little_time_and_no_memory_that_grows_with_the_backlog(self):
+        self.site = self.site_of(1).start()
+        write_secret(self.site.folder / "key", secrets.token_hex(32))
+        self.fill(self.site, "first", 8192, 4096)
+        small = self.back_up("--key-file", "key")[2]
+        self.fill(self.site, "more", 7 * 8192, 4096)
+        rounds = [(self.back_up(), self.back_up("--key-file", "key")) for _ in range(5)]
+        alone, together = (statistics.median(plain[i] / sealed[i] for plain, sealed in rounds) for i in (0, 1))
+        large = max(sealed[2] for _, sealed in rounds)
+        print(f"speed of an encrypted backup: {together:.2f} of a plain one's, or {alone:.2f} without the node; "
+              f"peak {small:.0f} MiB for 32 MiB, {large:.0f} MiB for 256 MiB")
+        self.assertLess(large, small + 16)
+        self.assertGreater(together, 0.75)
 
 
 if __name__ == "__main__":
