@@ -19,7 +19,7 @@ constexpr uint64_t sealed_manifest_format = 2;
 
 // The library's parser does not recurse, but its writer does.
 Json shallow_json(std::string_view text) {
-    constexpr int depth_max = 4;
+    constexpr int depth_max = 64;
     bool too_deep = false;
     const auto watch = [&too_deep](int depth, Json::parse_event_t, Json&) { return !(too_deep |= depth > depth_max); };
     Json json = Json::parse(text, watch, false);
@@ -74,6 +74,9 @@ template <typename Read>
 std::invoke_result_t<Read, Json> read_checked(std::string_view text, uint64_t format, Read read) {
     try {
         Json json = shallow_json(text);
+        // A later format may have another checksum.
+        if (!json.contains("sha256") && json.at("format").get<uint64_t>() > sealed_manifest_format)
+            return made_by_newer_version();
         const std::string checksum = json.at("sha256").get<std::string>();
         json.erase("sha256");
         if (sha256_text(json.dump()) != checksum) return fail(ErrorCode::corrupt, "its manifest fails its checksum");

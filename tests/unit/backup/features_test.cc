@@ -385,6 +385,15 @@ TEST(BackupFormat, intact_files_that_do_not_decode_are_of_a_newer_version) {
     }
 }
 
+TEST(BackupFormat, a_newer_manifest_may_be_deeper_or_have_another_checksum) {
+    const std::string deep = R"({"format":3,"topics":[[[[[[1]]]]]])";
+    for (const std::string& text :
+         {deep + R"(,"sha256":")" + sha256_text(deep + "}") + "\"}", std::string(R"({"format":3,"blake3":""})")})
+        EXPECT_EQ(parse_manifest(text).error().code, ErrorCode::data_version_unknown) << text;
+    for (const char* text : {R"({"format":1})", R"({"format":3,"sha256":""})"})
+        EXPECT_EQ(parse_manifest(text).error().code, ErrorCode::corrupt) << text;
+}
+
 TEST(BackupPages, deleting_a_large_message_rewrites_about_one_page) {
     BackedUp old;
     old.make("jobs");
