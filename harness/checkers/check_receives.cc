@@ -131,11 +131,9 @@ private:
         int64_t least_ms = op.wait_ms;
         int64_t most_ms = QueueTimeline::unbounded;
         if (op.default_wait) {
-            // A client of a partitioned queue uses the wait that it was told last.
             const Interval when = during(op);
-            const bool current = !story_.partitioned;
-            least_ms = queue_.least(Attribute::receive_wait_ms, current ? when : Interval{0, op.returned_ns});
-            if (current && !queue_.may_be_absent(when)) most_ms = queue_.most(Attribute::receive_wait_ms, when);
+            least_ms = queue_.least(Attribute::receive_wait_ms, when);
+            if (!queue_.may_be_absent(when)) most_ms = queue_.most(Attribute::receive_wait_ms, when);
         }
         const int64_t took_ms = (op.returned_ns - op.invoked_ns) / ms_ns;
         const bool early = took_ms < least_ms - wait_rounding_ms;

@@ -85,7 +85,7 @@ private:
     }
     void unanswered(QueueId part) override { fenced_.erase(part); }
     void lost(QueueId) override {
-        // A change of the queue's attributes gives the same partitions a new version.
+        // The same partitions can get a new version (metadata::Parts).
         const bool is_same_list =
             queue_->parts().version > offered_with_.version && queue_->parts().all == offered_with_.all;
         is_diverted_ = is_diverted_ || (!confirms_ && !is_same_list);

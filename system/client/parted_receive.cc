@@ -12,14 +12,11 @@ public:
     PartedReceive(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue, Asked asked)
         : PartedCall(calls, id, std::move(queue), std::move(asked)),
           receive_(std::get<wire::ReceiveRequest>(asked_.request.operation)),
+          begun_(now()),
+          must_check_wait_(receive_.wait_ms < 0),
           timer_(calls.env().timers) {
-        const int64_t wait_ms = receive_.wait_ms < 0 ? queue_->receive_wait_ms() : receive_.wait_ms;
-        const Duration wait = Duration::milliseconds(std::clamp<int64_t>(wait_ms, 0, limits::poll_wait_ms_max));
-        wait_ends_ = now() + wait;
-        deadline_ = deadline_ + wait;
+        set_wait(must_check_wait_ ? queue_->receive_wait_ms() : receive_.wait_ms);
         receive_.wait_ms = 0;
-        // The desk asks for others as well, so its questions must be valid.
-        if (receive_.messages_max == 0 || receive_.messages_max > limits::receive_entries_max) wait_ends_ = now();
     }
     ~PartedReceive() override {
         queue_->desk().leave(ticket_);
@@ -35,6 +32,7 @@ public:
         }
         if (now() >= wait_ends_) return sweep();
         if (const QueueId part = queue_->desk().choose(receive_.messages_max)) return receive_from(part);
+        if (must_check_wait_) return receive_from(queue_->in_turn(now()).front());
         ticket_ = queue_->desk().wait(receive_.messages_max, [this](QueueId part) { receive_from(part); });
         timer_.start(wait_ends_, [this] {
             queue_->desk().leave(ticket_);
@@ -43,6 +41,18 @@ public:
     }
 
 private:
+    void set_wait(int64_t wait_ms) {
+        // The desk asks for others as well, so its questions must be valid.
+        if (receive_.messages_max == 0 || receive_.messages_max > limits::receive_entries_max) wait_ms = 0;
+        wait_ends_ = begun_ + Duration::milliseconds(std::clamp<int64_t>(wait_ms, 0, limits::poll_wait_ms_max));
+        deadline_ = wait_ends_ + timeout_;
+    }
+    // A partition responds only to a client that has the current list, and with it the queue's receive wait.
+    void adopt_queue_wait() {
+        if (!std::exchange(must_check_wait_, false)) return;
+        set_wait(queue_->receive_wait_ms());
+        if (now() < wait_ends_) swept_.clear();
+    }
     void sweep() {
         if (swept_.empty()) {
             if (std::exchange(missed_one_, false) && now() >= deadline_) return give_up();
@@ -80,6 +90,7 @@ private:
             return false;
         }
         if (empty_.error.code == ErrorCode::ok) empty_ = std::move(response);
+        adopt_queue_wait();
         return true;
     }
     void lost(QueueId) override { tell_desk(ReceiveDesk::Yield::less); }
@@ -90,6 +101,7 @@ private:
     }
     void leaderless(QueueId) override {
         tell_desk(ReceiveDesk::Yield::refused);
+        adopt_queue_wait();
         missed_one_ = missed_one_ || !swept_.empty();
     }
     // Another part may have room for more leases.
@@ -98,16 +110,20 @@ private:
         const bool over_limit =
             result && result->error.code == ErrorCode::over_limit && result->error.outcome == Outcome::not_applied;
         if (!over_limit) return finish(std::move(result));
+        adopt_queue_wait();
         if (!swept_.empty()) empty_ = std::move(*result);
         go_on();
     }
     void shorten(wire::Request& request) const override {
+        if (must_check_wait_) return;
         std::get<wire::ReceiveRequest>(request.operation).wait_ms =
             std::max<int64_t>(0, (wait_ends_ - now()).to_milliseconds());
     }
 
     wire::ReceiveRequest receive_;  // what each part is asked
+    Instant begun_;
     Instant wait_ends_;
+    bool must_check_wait_;  // the wait is the queue's, which may have changed since the client was told
     uint64_t ticket_ = 0;
     QueueId part_;  // that is being asked
     std::vector<QueueId> order_;

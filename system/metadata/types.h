@@ -51,7 +51,8 @@ struct Parts {
         bool closing = false;  // it takes no new sends, and ends when it is empty
         bool operator==(const Part&) const = default;
     };
-    CatalogueVersion version;  // of the last change of the queue; 0: it has no parts, and may get none
+    // Of the last change of this list or of the queue's receive wait; below evidence_level, of any change of the queue.
+    CatalogueVersion version;  // 0: the queue has no parts, and may get none
     std::vector<Part> all;     // by id, so the first is the queue itself; empty if `version` is 0
     bool operator==(const Parts&) const = default;
 

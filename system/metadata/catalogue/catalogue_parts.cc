@@ -23,7 +23,11 @@ void CatalogueState::share_with_parts(QueueRecord& whole) {
         return;
     }
     if (whole.parts.all.empty()) whole.parts.all.push_back({whole.id});
-    whole.parts.version = version;
+    // Clients wait for messages themselves, so they are told the receive wait with the list.
+    const QueueRecord& before = queues.at(whole.id);
+    const bool is_same_list =
+        whole.parts.all == before.parts.all && whole.attributes.receive_wait_ms == before.attributes.receive_wait_ms;
+    if (!is_same_list || settings.level < evidence_level) whole.parts.version = version;
     for (const Parts::Part& one : whole.parts.all) {
         if (one.id == whole.id) continue;
         QueueRecord part = queues.at(one.id);
