@@ -71,6 +71,7 @@ public:
 
     void run() {
         for (const Operation* op : story_.receives) {
+            if (!op->sqs.skipped.empty()) check_skipped(*op);
             if (!op->ok() || (op->seen.empty() && !check_empty(*op))) continue;
             if (op->seen.empty() && options_.disturbances != nullptr) check_wait(*op);
             if (!must_wake(*op)) continue;
@@ -114,13 +115,32 @@ private:
         return known && (op.returned_ns - op.invoked_ns) / ms_ns >= visibility_ms;
     }
 
+    // A gateway may do without a partition only while a fault can have kept it from that partition's leader.
+    void check_skipped(const Operation& op) {
+        const Disturbances* disturbances = options_.disturbances;
+        const bool disturbed = disturbances != nullptr ? disturbances->excuse(op, Excuse::delay) : options_.prompt_ms == 0;
+        if (story_.partitioned && disturbed) return;
+        verdict_.add("L35", "a receive skipped a partition without a cause: " + to_string(op), op.returned_ns);
+    }
+    ReadyTimeSearch without(const std::vector<QueueId>& partitions) const {
+        std::vector<ReadyTime> rest;
+        std::ranges::copy_if(times_, std::back_inserter(rest), [&partitions](const ReadyTime& time) {
+            return std::ranges::count(partitions, time.taker->at.queue) == 0;
+        });
+        return {rest, sweep_ns_, 0};
+    }
+
     // Returns false if it reports a violation.
     bool check_empty(const Operation& op) {
         // At its limit of leases, a standard queue returns an error.
         if (may_be_paused(op) || (story_.fifo && may_reach_lease_limit(op)) || may_have_met_damage(op)) return true;
         const bool strict = is_strict(op);
         if (!strict && may_be_a_repetition(op)) return true;
-        const ReadyTime* time = (strict ? undisturbed_ : disturbed_).find(op.invoked_ns, op.returned_ns);
+        if (!op.sqs.skipped.empty()) return finds_nothing(without(op.sqs.skipped), op);
+        return finds_nothing(strict ? undisturbed_ : disturbed_, op);
+    }
+    bool finds_nothing(const ReadyTimeSearch& search, const Operation& op) {
+        const ReadyTime* time = search.find(op.invoked_ns, op.returned_ns);
         if (time != nullptr) report(*time, "came back empty", op);
         return time == nullptr;
     }

@@ -15,7 +15,8 @@ void check_sqs(const History& history, const CheckOptions& options, Verdict& ver
                         fmt::format("{}: {}: {}", op.sqs.action, op.sqs.violation, to_string(op)), op.returned_ns);
         }
         // Wrong clocks can end a lease early.
-        if (op.sqs.withheld.seq && options.started_wall_ms_at(op.returned_ns) != 0) withheld[op.sqs.withheld] = &op;
+        const bool was_asked = std::ranges::count(op.sqs.skipped, op.sqs.withheld.queue) == 0;
+        if (op.sqs.withheld.seq && was_asked && options.started_wall_ms_at(op.returned_ns) != 0) withheld[op.sqs.withheld] = &op;
         for (size_t i = 0; i < op.seen.size() && !withheld.empty(); ++i) {
             const auto found = withheld.find({op.at.queue, op.seen[i].seq});
             if (found == withheld.end() || op.invoked_ns < found->second->returned_ns) continue;

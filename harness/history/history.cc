@@ -114,6 +114,7 @@ std::string sqs_text(const Operation& op) {
     std::string text = fmt::format(" [{}{}{}", protocol_name(op.protocol), sqs.action.empty() ? "" : " ", sqs.action);
     if (sqs.attempts > 1) text += fmt::format(", {} attempts", sqs.attempts);
     if (sqs.doubtful > 0) text += fmt::format(", {} in doubt", sqs.doubtful);
+    for (const QueueId partition : sqs.skipped) text += fmt::format(", without partition {}", partition.value);
     if (sqs.retried_after != ErrorCode::ok) text += fmt::format(", retried after {}", error_name(sqs.retried_after));
     if (!sqs.error.empty()) text += fmt::format(", {} {}", sqs.status, printable(sqs.error));
     return text + "]";

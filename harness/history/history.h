@@ -142,6 +142,7 @@ struct SqsDetails {
     ErrorCode retried_after = ErrorCode::ok;  // the first trouble at a gateway that the call's success conceals
     bool forgery_accepted = false;            // `violation` is about a wrongly signed request that was served
     queue::MessageId withheld{};  // was in a receive's lost response but not in its retry's, though its lease still ran
+    std::vector<QueueId> skipped{};  // the partitions that the last response of a receive names as having no leader
 };
 
 // Where in the log an operation was answered. It took effect at this index or before. SQS reports no position: only

@@ -123,6 +123,7 @@ Json to_json(const SqsDetails& sqs) {
     put_text(out, "violation", sqs.violation);
     put(out, "forgery_accepted", sqs.forgery_accepted, false);
     if (sqs.withheld.seq) out["withheld"] = {{"queue", sqs.withheld.queue.value}, {"seq", sqs.withheld.seq.value}};
+    for (const QueueId partition : sqs.skipped) out["skipped"].push_back(partition.value);
     return out;
 }
 

@@ -75,6 +75,12 @@ public:
     void texts(const char* name, std::vector<std::string>& values) {
         list(name, [&](const json& element) { take_text(name, element, values.emplace_back()); });
     }
+    void ids(const char* name, std::vector<QueueId>& values) {
+        list(name, [&](const json& element) {
+            if (!element.is_number_unsigned()) return complain(fmt::format("{}: a list of ids is needed", name));
+            values.emplace_back(element.get<uint64_t>());
+        });
+    }
     void text_map(const char* name, std::map<std::string, std::string>& values) {
         const json* field = find(name);
         if (field == nullptr) return;
@@ -269,6 +275,7 @@ void read_sqs_details(Fields& in, SqsDetails& sqs) {
     in.error("retried_after", sqs.retried_after);
     in.text("violation", sqs.violation);
     in.flag("forgery_accepted", sqs.forgery_accepted);
+    in.ids("skipped", sqs.skipped);
     in.object("withheld", [&sqs](Fields& id) {
         id.number("queue", sqs.withheld.queue.value);
         id.number("seq", sqs.withheld.seq.value);

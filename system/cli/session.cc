@@ -113,15 +113,17 @@ void Session::catch_interrupts() {
 
 bool Session::run_until(Callback<bool()> done, Instant deadline) { return os_->run_until(std::move(done), deadline); }
 
-Result<wire::Response> Session::ask(wire::Request request) { return ask_until(std::move(request), 1); }
+Result<wire::Response> Session::ask(wire::Request request, const client::CallOptions& options) {
+    return ask_until(std::move(request), 1, options);
+}
 
 Result<wire::Response> Session::finish(wire::Request request) {
     return ask_until(std::move(request), std::max(interrupts_, 1) + 1);
 }
 
 // Makes a request and gives up after so many interrupts. Otherwise the call ends by itself, with a reason.
-Result<wire::Response> Session::ask_until(wire::Request request, int interrupts) {
-    return ask_and_wait(*os_, *client_, std::move(request), {},
+Result<wire::Response> Session::ask_until(wire::Request request, int interrupts, const client::CallOptions& options) {
+    return ask_and_wait(*os_, *client_, std::move(request), options,
                         [this, interrupts] { return interrupts_ >= interrupts; });
 }
 

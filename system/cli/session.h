@@ -28,7 +28,7 @@ public:
 
     // Makes a request and waits for the answer, at most for the global timeout and the time that the request itself
     // waits. If the cluster refuses, returns its error.
-    Result<wire::Response> ask(wire::Request request);
+    Result<wire::Response> ask(wire::Request request, const client::CallOptions& options = {});
     // Does the same for a request that completes finished work. It takes one more Ctrl-C to give it up.
     Result<wire::Response> finish(wire::Request request);
     // Does the same and returns the operation's own part of the answer. Fails with protocol_error if the answer
@@ -58,7 +58,7 @@ public:
 private:
     explicit Session(std::unique_ptr<os::OsEnv> os);
     Result<void> find_listener(const std::vector<Endpoint>& endpoints, Duration name_patience);
-    Result<wire::Response> ask_until(wire::Request request, int interrupts);
+    Result<wire::Response> ask_until(wire::Request request, int interrupts, const client::CallOptions& options = {});
 
     std::unique_ptr<os::OsEnv> os_;
     Env env_;

@@ -165,7 +165,9 @@ void Call::attempt() {
     const bool by_name = !request_.queue && !request_.queue_name.empty();
     request_.begun = by_name && (outcome_.in_doubt() || may_be_overtaken) ? begun() : ClusterTime{};
     request_.first_attempt = !outcome_.in_doubt() && !options_.repeats;
-    if (outcome_.in_doubt()) request_.leader_patience_ms = 0;  // it must stay with its partition
+    // A send must stay with its partition. Leases that a receive leaves behind just expire.
+    if (outcome_.in_doubt() && std::holds_alternative<wire::SendRequest>(request_.operation))
+        request_.leader_patience_ms = 0;
     const Instant attempt_deadline = std::min(deadline_, now + attempt_time(now) + poll_wait());
     // The balancer stops a little earlier than this call does, so that its answer still arrives.
     const int64_t left_ms = (attempt_deadline - now - poll_wait()).to_milliseconds();
@@ -271,6 +273,12 @@ void Call::on_error_response(wire::Response response) {
         return finish(fail(ErrorCode::outcome_unknown, "the retry of a receive was refused: " + error.detail));
     }
     outcome_.attempt_ended(error.outcome, definite);
+    if (error.code == ErrorCode::not_leader && request_.leader_patience_ms > 0) {
+        context_.links().failed(endpoint_);  // the fault may be this balancer's
+        if (postponed_) return go_on_in_parts(postponed_->told);
+        response.error.outcome = outcome_.honest(error.outcome);
+        return finish(std::move(response));
+    }
     if (error.outcome == Outcome::unknown) {
         // A token counts once in its queue. What may have been done there must not be done again in another queue that
         // was made under the same name since.
@@ -281,10 +289,6 @@ void Call::on_error_response(wire::Response response) {
             return retry(error);
         }
         response.error.outcome = outcome_.honest(Outcome::unknown);
-        return finish(std::move(response));
-    }
-    if (error.code == ErrorCode::not_leader && request_.leader_patience_ms > 0) {
-        context_.links().failed(endpoint_);  // the fault may be this balancer's
         return finish(std::move(response));
     }
     if (postponed_ && error.code == ErrorCode::over_limit && !outcome_.in_doubt())
@@ -382,6 +386,8 @@ bool Call::take_parts(wire::Response& response) {
     auto* receive = std::get_if<wire::ReceiveRequest>(&request_.operation);
     if (receive != nullptr && !by_id_ && !postponed_) {
         postponed_ = std::make_unique<Postponed>(Postponed{*told, std::exchange(receive->wait_ms, 0)});
+        request_.leader_patience_ms =
+            static_cast<uint32_t>(context_.env().tuning.leaderless_patience.to_milliseconds());
     }
     if (std::exchange(request_.parts_known, told->parts.version) < told->parts.version) {
         shorten_wait(troubled_since_);

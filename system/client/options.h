@@ -56,6 +56,9 @@ struct CallOptions {
     SdkAttempt attempt{};  // of that call
     // If set, the token has this expiry: Token::lookup_expiry or Token::fence_expiry.
     ClusterTime expires{};
+    // If true, a receive may end empty without the partitions that have no leader (ReceiveResponse::skipped). Otherwise
+    // it waits for them until its timeout.
+    bool skips_partitions = false;
 };
 
 }  // namespace quern::client

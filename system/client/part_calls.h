@@ -15,7 +15,7 @@ struct Asked {
     BufferChain contents;  // of a send
     Done done;
     CallOptions options;
-    bool in_doubt = false;  // a receive has come back empty, but another attempt of it may have leased messages
+    bool in_doubt = false;  // an attempt of this receive may have leased messages that it did not return
 };
 
 // No list of partitions has this version. So a request with it is never applied, and gets the current list.

@@ -22,10 +22,10 @@ void PartedCall::ask(QueueId part, wire::Operation operation, ClusterTime expire
 // Without a leader, the first partition cannot confirm the list of partitions. But a list that a balancer has known for
 // longer than any cache may lag is known to all balancers, and that serves the same purpose.
 void PartedCall::offer(QueueId part, wire::Operation operation, ClusterTime expires) {
-    const bool confirms = part == queue_->id() && !queue_->is_confirmed();
+    const bool sends = std::holds_alternative<wire::SendRequest>(operation);
+    const bool confirms = sends && part == queue_->id() && !queue_->is_confirmed();
     confirms_if_leaderless_ = confirms ? queue_->parts().version : CatalogueVersion{};
     const Duration patience = confirms ? usual_tuning.cache_lease * 5 / 4 : calls_.env().tuning.leaderless_patience;
-    const bool sends = std::holds_alternative<wire::SendRequest>(operation);
     const size_t choices = sends ? queue_->parts().open_count() : queue_->parts().all.size();
     start_part_call(part, std::move(operation), expires, choices > 1 ? patience : Duration::zero());
 }
@@ -51,8 +51,12 @@ void PartedCall::start_part_call(QueueId part, wire::Operation operation, Cluste
 void PartedCall::answered(QueueId part, Result<wire::Response> result) {
     part_call_ = 0;
     Error& error = result ? result->error : result.error();
-    if (is_offer_ && result && error.code == ErrorCode::not_leader && error.outcome == Outcome::not_applied)
+    const bool may_leave =
+        error.outcome == Outcome::not_applied || std::holds_alternative<wire::ReceiveRequest>(asked_.request.operation);
+    if (is_offer_ && result && error.code == ErrorCode::not_leader && may_leave) {
+        asked_.in_doubt = asked_.in_doubt || error.outcome == Outcome::unknown;
         return pass_over(part);
+    }
     const bool gone = error.code == ErrorCode::queue_does_not_exist;
     const bool did_nothing = error.outcome == Outcome::not_applied || looks_up_;
     const bool not_there = error.code == (looks_up_ ? ErrorCode::not_found : ErrorCode::already_exists);

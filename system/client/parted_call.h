@@ -2,7 +2,8 @@
 // belongs to one part, and all its attempts go there. Only an SDK call has one token for all parts, since its attempts
 // come through different clients. A retry of one first looks for the part that has applied it.
 //
-// A new send or a receive passes over a partition whose group has no leader, if no attempt can have been applied there.
+// A send passes over a partition whose group has no leader if no attempt can have been applied there. A receive always
+// does: leases that it may have taken there just expire.
 //
 //   send                          one open part
 //   delete, change visibility     the parts that the receipts name
@@ -32,7 +33,7 @@ protected:
     void ask(QueueId part, wire::Operation operation, ClusterTime expires = {});
     // Like ask(), for a request that another partition could take. → also leaderless(), and then go_on().
     void offer(QueueId part, wire::Operation operation, ClusterTime expires = {});
-    // Notes that the partition has done nothing, and never will, since its group has no leader.
+    // Notes that the partition was passed over, since its group has no leader.
     virtual void leaderless(QueueId) {}
     // Returns when partitions without a leader are tried again, or else the deadline.
     Instant next_try() const;

@@ -1,5 +1,6 @@
 // A receive from a queue with parts. While it may wait, it goes where the desk sends it. Then it asks each part once,
-// and its answer is empty only if all of them had nothing. While one has no leader, it goes on waiting at the others.
+// and its answer is empty only if all of them had nothing. While one has no leader, it goes on waiting at the others,
+// unless CallOptions::skips_partitions lets it end.
 #include "system/base/client_limits.h"
 #include "system/client/parted_call.h"
 
@@ -27,7 +28,7 @@ public:
         // The first part comes first: after its answer the client knows all parts that an earlier attempt can have used.
         if (asked_.options.sdk_call && asked_.options.repeats) {
             for (const metadata::Parts::Part& part : queue_->parts().all) {
-                if (looked_up_.insert(part.id).second) return ask(part.id, receive_, Token::lookup_expiry);
+                if (looked_up_.insert(part.id).second) return offer(part.id, receive_, Token::lookup_expiry);
             }
         }
         if (now() >= wait_ends_) return sweep();
@@ -57,6 +58,7 @@ private:
         if (swept_.empty()) {
             if (std::exchange(missed_one_, false) && now() >= deadline_) return give_up();
             order_ = queue_->in_turn(now());
+            empty_ = {};
         }
         for (const QueueId part : order_) {
             if (queue_->parts().find(part) != nullptr && swept_.insert(part).second) return receive_from(part);
@@ -64,11 +66,17 @@ private:
         for (const metadata::Parts::Part& newer : queue_->parts().all) {
             if (swept_.insert(newer.id).second) return receive_from(newer.id);
         }
-        if (!missed_one_) return finish(std::move(empty_));
+        const bool has_response =
+            empty_.error.code != ErrorCode::ok || std::holds_alternative<wire::ReceiveResponse>(empty_.body);
+        if (!missed_one_ || (asked_.options.skips_partitions && has_response)) return respond(std::move(empty_));
         swept_.clear();
-        empty_ = {};
         wait_ends_ = next_try();
         go_on();
+    }
+    void respond(wire::Response response) {
+        if (auto* body = std::get_if<wire::ReceiveResponse>(&response.body))
+            body->skipped.assign(skipped_.begin(), skipped_.end());
+        finish(std::move(response));
     }
     void receive_from(QueueId part) {
         timer_.cancel();
@@ -79,14 +87,15 @@ private:
         if (part_) queue_->desk().received(std::exchange(part_, {}), yield);
     }
 
-    bool took(QueueId, wire::Response response) override {
+    bool took(QueueId part, wire::Response response) override {
         const auto* body = std::get_if<wire::ReceiveResponse>(&response.body);
         if (body == nullptr) return misunderstood();
         has_changed_something_ = false;
+        skipped_.erase(part);
         if (std::exchange(response.error, {}).outcome == Outcome::unknown) asked_.in_doubt = true;
         tell_desk(body->messages.size() >= receive_.messages_max ? ReceiveDesk::Yield::full : ReceiveDesk::Yield::less);
         if (!body->messages.empty()) {
-            finish(std::move(response));
+            respond(std::move(response));
             return false;
         }
         if (empty_.error.code == ErrorCode::ok) empty_ = std::move(response);
@@ -99,7 +108,8 @@ private:
         looked_up_.erase(part);
         swept_.erase(part);
     }
-    void leaderless(QueueId) override {
+    void leaderless(QueueId part) override {
+        skipped_.insert(part);
         tell_desk(ReceiveDesk::Yield::refused);
         adopt_queue_wait();
         missed_one_ = missed_one_ || !swept_.empty();
@@ -129,6 +139,7 @@ private:
     std::vector<QueueId> order_;
     std::set<QueueId> looked_up_;
     std::set<QueueId> swept_;
+    std::set<QueueId> skipped_;
     bool missed_one_ = false;  // a partition had no leader in the last sweep
     wire::Response empty_;     // the answer if no part has messages to give
     OwnedTimer timer_;

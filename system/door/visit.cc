@@ -345,7 +345,7 @@ void Visit::take(sqs::Exchange::Step step) {
     work_->polls = receive != nullptr && receive->wait_ms != 0;
     if (work_->polls && draining_) return refuse(stopping());
     if (work_->polls && connection_.input_closed()) return connection_.end();
-    client::CallOptions options;
+    client::CallOptions options{.skips_partitions = true};
     // The attempts of an edit differ. Below evidence_level the catalogue would refuse them under one token.
     const auto* set = std::get_if<wire::SetAttributesRequest>(&request.operation);
     if (set == nullptr || !set->expected || (work_->attempt.id() != 0 && !PLANTED(permission_changed_twice))) {

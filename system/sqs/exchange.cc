@@ -71,7 +71,14 @@ Exchange::Step Exchange::begin(const http::Request& request) {
 
 Exchange::Step Exchange::resume(const Result<wire::Response>& answer) {
     const Error& error = answer ? answer->error : answer.error();
-    return take(error.code == ErrorCode::ok ? action_->answered(*answer) : action_->refused(error));
+    Step step = take(error.code == ErrorCode::ok ? action_->answered(*answer) : action_->refused(error));
+    const auto* received = answer ? std::get_if<wire::ReceiveResponse>(&answer->body) : nullptr;
+    if (auto* response = std::get_if<http::Response>(&step); response != nullptr && received != nullptr) {
+        std::string ids;
+        for (const QueueId id : received->skipped) ids += fmt::format("{}{}", ids.empty() ? "" : ",", id.value);
+        if (!ids.empty()) response->headers.emplace_back("X-Quern-Skipped-Partitions", std::move(ids));
+    }
+    return step;
 }
 
 Exchange::Step Exchange::take(Action::Step step) {

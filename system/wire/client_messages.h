@@ -223,8 +223,9 @@ struct Request {
     bool first_attempt = false;
     // The version of the queue's parts that the client knows. With another one a request on messages is not passed on.
     CatalogueVersion parts_known{};
-    // If not 0, the client has another partition to go to. The balancer then responds not_leader, not applied, once it
-    // has for so long both known the queue's newest partition and found no leader of this partition's group.
+    // If not 0, the client has another partition to go to. The balancer then responds not_leader once it has for so long
+    // both known the queue's newest partition and found no leader of this partition's group. Only a receive gets that
+    // response after an attempt that may have been applied.
     uint32_t leader_patience_ms = 0;
 };
 
@@ -255,6 +256,8 @@ struct ReceiveResponse {
     std::vector<ReceivedMessage> messages;
     uint64_t ready = 0;         // the answer to a question
     bool dead_letters = false;  // the receive has met messages that are dead letters now
+    // The client library lists the partitions in which it found no leader. This does not go over the wire.
+    std::vector<QueueId> skipped{};
 };
 struct DeleteResponse {
     std::vector<ErrorCode> results;

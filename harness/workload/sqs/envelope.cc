@@ -30,6 +30,13 @@ void check_headers(const Style& style, const HttpResponse& response, Session& se
 
 void read_success(ApiCall& call, bool json, const HttpResponse& response, const Node& root, SqsResult& result) {
     const Reader reader(root, json, result.details.violation);
+    for (std::string_view rest = response.header("x-quern-skipped-partitions"); !rest.empty();) {
+        const std::string_view text = rest.substr(0, rest.find(','));
+        rest.remove_prefix(std::min(text.size() + 1, rest.size()));
+        const int64_t id = to_integer(text).value_or(0);
+        if (reader.expect(id > 0, "X-Quern-Skipped-Partitions is not a list of ids"))
+            result.details.skipped.emplace_back(static_cast<uint64_t>(id));
+    }
     if (json) return call.on_result(reader, result);
     const ApiRequest& request = call.request;
     reader.expect(root.name == request.action + "Response", "the root element is not that of the action");

@@ -182,6 +182,7 @@ void SqsCall::on_response(ApiCall& api, const Style& style, const HttpResponse& 
     if (is_prelude) return;
     details_.status = response.status;
     details_.error = result.details.error;
+    details_.skipped = result.details.skipped;
     if (had_wrong_time) return retry(Error(ErrorCode::unavailable, "the clocks of client and cluster differ"));
     if (retries) return retry(std::move(result.response.error()));
     if (is_paused && !session_.is_settled && !std::exchange(has_retried_pause_, true) && random_.chance(1, 2))

@@ -236,6 +236,7 @@ void DataRequest::ask() {
     options.mutates = wire::mutates(request.operation);
     options.repeatable = !options.mutates || static_cast<bool>(request.token.session);
     options.leader_patience = leader_patience();
+    options.leaves_in_doubt = std::holds_alternative<wire::ReceiveRequest>(request.operation);
     if (granted_.queue.parts) options.newest_partition = granted_.queue.parts->all.back().id;
     options.payer = identity_.tenant.user;
     if (poll_) {

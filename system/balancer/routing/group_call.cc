@@ -91,7 +91,8 @@ void GroupCall::new_round() {
 
 void GroupCall::ask_next(Instant now) {
     if (context_.leaders.has_ended(options_.group)) return answer_for_ended_group(now);
-    const bool may_go_elsewhere = options_.leader_patience > Duration::zero() && !policy_.ambiguous();
+    const bool may_go_elsewhere = 
+        options_.leader_patience > Duration::zero() && (!policy_.ambiguous() || options_.leaves_in_doubt);
     NodeId node = std::exchange(hint_, NodeId{});
     if (!node || !context_.upstreams.connected(node)) {
         node = context_.leaders.pick(options_.group, tried_);
@@ -151,8 +152,8 @@ void GroupCall::answer_for_ended_group(Instant now) {
 void GroupCall::end_without_leader(Instant now) {
     state_ = State::waiting;
     timer_.start(now, [this] {
-        end(fail(
-            Error(ErrorCode::not_leader, "the partition's group has no leader").with_outcome(Outcome::not_applied)));
+        const Outcome outcome = policy_.ambiguous() ? Outcome::unknown : Outcome::not_applied;
+        end(fail(Error(ErrorCode::not_leader, "the partition's group has no leader").with_outcome(outcome)));
     });
 }
 

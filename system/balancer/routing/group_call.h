@@ -47,8 +47,9 @@ public:
         // If not zero, a call that is not ambiguous ends with not_leader once LeaderTable::leaderless_for() reaches it.
         Duration leader_patience;
         QueueId newest_partition;
+        bool leaves_in_doubt = false;  // so does one that is ambiguous, with the outcome unknown
     };
-    // The error is final, and its outcome is true: outcome_unknown, or unavailable or not_leader if nothing was done.
+    // The error is final, and its outcome is true: outcome_unknown, unavailable if nothing was done, or not_leader.
     using Done = Callback<void(Result<GroupReply>)>;
 
     explicit GroupCall(const Context& context);
