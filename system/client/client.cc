@@ -33,6 +33,11 @@ size_t entry_count(const wire::Operation& operation) {
     return 0;
 }
 
+// These operations are rare, so each begins by name, and gets the partitions from the balancer if there are several.
+void cover_parts(wire::Operation& operation) {
+    if (auto* explain = std::get_if<wire::ExplainRequest>(&operation)) explain->covers_parts = !explain->seq;
+}
+
 }  // namespace
 
 Client::Impl::Impl(Env& env, Options options)
@@ -87,6 +92,7 @@ Client::CallId Client::Impl::begin(wire::Request request, BufferChain contents, 
         !is_record_only(request.operation)) {
         queue = known_parts_.find(queue_ids_.find(request.queue_name));
     }
+    if (!request.queue) cover_parts(request.operation);
     Asked asked{std::move(request), std::move(contents), std::move(done), options};
     queue && queue->parts().version ? start_parted(id, std::move(asked), queue) : start_call(id, std::move(asked));
     return id;

@@ -7,7 +7,7 @@
 //
 //   send                          one open part
 //   delete, change visibility     the parts that the receipts name
-//   purge, status                 all parts; the answers are added up
+//   purge, status, explain        all parts; the answers are added up
 //   peek                          the first part that has something to show
 //   receive                       the parts in turn, until one has messages; it waits at the desk (parted_receive.cc)
 #pragma once
@@ -80,5 +80,7 @@ std::unique_ptr<PartedCall> make_parted_call(PartCalls& calls, uint64_t id, std:
                                              Asked asked);
 std::unique_ptr<PartedCall> make_parted_receive(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue,
                                                 Asked asked);
+std::unique_ptr<PartedCall> make_whole_queue_call(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue,
+                                                  Asked asked);
 
 }  // namespace quern::client

@@ -1,7 +1,6 @@
-// The operations on a queue with parts, except the receive.
+// Sends to a queue with parts, and the operations on receipts.
 #include "system/base/planted/planted_bug.h"
 #include "system/client/parted_call.h"
-#include "system/queue/counter_table.h"
 
 namespace quern::client {
 
@@ -157,58 +156,6 @@ private:
     wire::Response last_;
 };
 
-void add(queue::Counters& sum, const queue::Counters& more) {
-    for (const queue::CounterInfo& info : queue::counter_table) sum.*info.member += more.*info.member;
-}
-
-// The first part is asked first. After its answer the client knows all parts that held messages when the call began.
-class EveryPart final : public PartedCall {
-public:
-    using PartedCall::PartedCall;
-
-    void go_on() override {
-        const auto* purge = std::get_if<wire::PurgeResponse>(&sum_.body);
-        for (const metadata::Parts::Part& part : queue_->parts().all) {
-            // A part that came after the first attempt of an SDK's purge holds only later messages.
-            if (purge != nullptr && purge->record_version && part.id.value > purge->record_version.value) continue;
-            if (!answered_.contains(part.id)) return ask(part.id, asked_.request.operation);
-        }
-        finish(std::move(sum_));
-    }
-
-private:
-    void lost(QueueId part) override {
-        if (part != queue_->id()) answered_.insert(part);
-    }
-    bool took(QueueId part, wire::Response response) override {
-        const bool first = answered_.empty();
-        answered_.insert(part);
-        const auto* peek = std::get_if<wire::PeekResponse>(&response.body);
-        const auto* purge = std::get_if<wire::PurgeResponse>(&response.body);
-        if ((peek != nullptr && !peek->messages.empty()) || (purge != nullptr && PLANTED(purge_of_one_part))) {
-            finish(std::move(response));
-            return false;
-        }
-        if (first) sum_ = response;
-        if (sum_.body.index() != response.body.index()) return misunderstood();
-        if (purge != nullptr && !first) std::get<wire::PurgeResponse>(sum_.body).purged += purge->purged;
-        if (const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body)) {
-            auto& sum = std::get<wire::QueueStatusResponse>(sum_.body);
-            if (!first) add(sum.counters, status->counters);
-            if (!first) sum.transfers.leaving += status->transfers.leaving;
-            if (!first) sum.transfers.moved += status->transfers.moved;
-            sum.transfers.obstacle = std::max(sum.transfers.obstacle, status->transfers.obstacle);
-            sum.oldest_sent = std::min(sum.oldest_sent, status->oldest_sent);
-            sum.parts.push_back(
-                {part, response.group, response.index, queue_->parts().is_closing(part), status->counters});
-        }
-        return true;
-    }
-
-    std::set<QueueId> answered_;
-    wire::Response sum_;
-};
-
 }  // namespace
 
 std::unique_ptr<PartedCall> make_parted_call(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue,
@@ -231,7 +178,7 @@ std::unique_ptr<PartedCall> make_parted_call(PartCalls& calls, uint64_t id, std:
         return make(
             std::type_identity<PartedReceipts<wire::ChangeVisibilityRequest, wire::ChangeVisibilityResponse>>());
     }
-    return make(std::type_identity<EveryPart>());
+    return make_whole_queue_call(calls, id, std::move(queue), std::move(asked));
 }
 
 }  // namespace quern::client

@@ -126,7 +126,8 @@ void peek(Arguments& given, Command& command) {
     if (search.text.size() > listed_body_bytes_max) given.wrong = "text";
     const bool takes_all = !search.state && search.text.empty();
     command.request.operation = wire::PeekRequest{MessageSeq(given.number("from")),
-                                                  static_cast<uint32_t>(takes_all ? search.found_max : found_max)};
+                                                  static_cast<uint32_t>(takes_all ? search.found_max : found_max),
+ QueueId(given.number("from_part"))};
 }
 
 void explain(Arguments& given, Command& command) {

@@ -47,6 +47,7 @@ void show(const wire::PeekResponse::Message& peeked, QueueId queue, Progress& pr
     }
     json::Json one = json::of_message(message, queue, false);
     one.update({{"number", message.seq.value},
+                {"part", queue.value},
                 {"state", state_names[peeked.state % std::size(state_names)]},
                 {"bytes", body.size()}});
     progress.found.push_back(std::move(one));
@@ -58,21 +59,23 @@ void read_page(Session& session, std::unique_ptr<Progress> progress) {
     session.ask(request, [&session, progress = std::move(progress)](Result<wire::Response> response) mutable {
         if (!response) return progress->answer.refuse(response.error());
         const auto* page = std::get_if<wire::PeekResponse>(&response->body);
-        MessageSeq& next = std::get<wire::PeekRequest>(progress->command.request.operation).from;
+        auto& next = std::get<wire::PeekRequest>(progress->command.request.operation);
         const bool ended = page == nullptr || page->messages.empty();
         for (size_t i = 0; !ended && i < page->messages.size() && !progress->has_enough(); ++i) {
             const wire::PeekResponse::Message& peeked = page->messages[i];
             if (matches(peeked, progress->command.search)) show(peeked, response->queue, *progress);
             ++progress->messages;
             progress->bytes += peeked.message.content.size();
-            next = peeked.message.seq.next();
+            next.from = peeked.message.seq.next();
+            next.from_partition = response->queue;
         }
         const bool is_spent = progress->messages >= searched_messages_max || progress->bytes >= searched_bytes_max ||
                               session.now() - progress->begun >= search_time;
         if (!ended && !is_spent && !progress->has_enough()) return read_page(session, std::move(progress));
         progress->answer.give_json(json::text_of({{"messages", std::move(progress->found)},
                                                   {"read", progress->messages},
-                                                  {"next", ended ? json::Json() : json::Json(next.value)}}));
+                                                  {"next", ended ? json::Json() : json::Json(next.from.value)},
+                                                  {"next_part", next.from_partition.value}}));
     });
 }
 

@@ -29,15 +29,16 @@ std::string obstacle_text(ErrorCode obstacle) {
     }
 }
 
+Finding lease_limit_finding(uint64_t leased) {
+    return {"lease_limit", fmt::format("{} messages are leased, and the queue allows no more", leased)};
+}
+
 // Adds what keeps all receives from getting anything.
 void add_stops(const QueueData& data, Findings& findings) {
     if ((data.attributes.paused & receives_paused) != 0) {
         findings.push_back({"receives_paused", "the queue is paused and delivers no messages"});
     }
-    if (data.at_lease_limit()) {
-        findings.push_back(
-            {"lease_limit", fmt::format("{} messages are leased, and the queue allows no more", data.counters.leased)});
-    }
+    if (data.at_lease_limit()) findings.push_back(lease_limit_finding(data.counters.leased));
 }
 
 void add_obstacle(const Transfers& transfers, Findings& findings) {
@@ -140,13 +141,31 @@ Findings explain_queue(const QueueData& data) {
 
 }  // namespace
 
-Findings with_counts_of_all(Findings findings, const Counters& counters, const Transfers& transfers) {
-    constexpr std::string_view replaced[] = {
-        "empty", "ready", "leased", "delayed", "leaving", "dead_letters_stuck", "late_deletes"};
-    std::erase_if(findings, [&replaced](const Finding& one) { return std::ranges::count(replaced, one.reason) > 0; });
+Findings explain_partitions(const PartitionFindings& all) {
+    Findings findings;
+    const auto keep = [&](std::string_view reason) {
+        const auto found = std::ranges::find(all.findings, reason, &Finding::reason);
+        if (found != all.findings.end()) findings.push_back(*found);
+    };
+    keep("sends_paused");
+    keep("receives_paused");
+    const Counters& counters = all.counters;
+    if (counters.leased >= all.leased_messages_max) {
+        findings.push_back(lease_limit_finding(counters.leased));
+    } else if (std::ranges::count(all.findings, "lease_limit", &Finding::reason) > 0) {
+        findings.push_back({"lease_limit", fmt::format("a partition has used up its share of the {} leases that the queue allows",
+                                                       all.leased_messages_max)});
+    }
     add_count("ready", counters.ready, ready_text, findings);
-    add_other_counts(counters, transfers, findings);
+    if (counters.live() > 0 || all.leaderless.empty()) add_other_counts(counters, all.transfers, findings);
+    keep("redrive_stuck");
     if (counters.late_deletes_ignored > 0) findings.push_back(late_deletes_finding(counters.late_deletes_ignored));
+    keep("nobody_asks");
+    for (const QueueId id : all.leaderless) {
+        findings.push_back({"partition_unavailable",
+                            fmt::format("partition {} has no leader, so its messages are neither delivered nor counted; "
+                                        "see `quern cluster status`", id.value)});
+    }
     return findings;
 }
 

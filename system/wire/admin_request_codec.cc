@@ -34,7 +34,7 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const ListQueuesRequest&
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const ExplainRequest& explain) {
-    return {fb::Operation::ExplainRequest, fb::CreateExplainRequest(builder, explain.seq.value).Union()};
+    return {fb::Operation::ExplainRequest, fb::CreateExplainRequest(builder, explain.seq.value, explain.covers_parts).Union()};
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const StartRedriveRequest& start) {
@@ -211,7 +211,7 @@ Result<Operation> read_admin(Reader& reader, const fb::Request& from) {
     switch (from.operation_type()) {
         case fb::Operation::CreateQueueRequest: return read(reader, *from.operation_as_CreateQueueRequest());
         case fb::Operation::ExplainRequest:
-            return ExplainRequest{MessageSeq(from.operation_as_ExplainRequest()->seq())};
+            return ExplainRequest{MessageSeq(from.operation_as_ExplainRequest()->seq()), from.operation_as_ExplainRequest()->covers_parts()};
         case fb::Operation::StartRedriveRequest: return read(reader, *from.operation_as_StartRedriveRequest());
         case fb::Operation::RedriveChosen: return read_chosen(reader, *from.operation_as_RedriveChosen());
         case fb::Operation::CancelRedriveRequest:

@@ -61,6 +61,9 @@ struct PurgeRequest {};
 struct PeekRequest {
     MessageSeq from;
     uint32_t messages_max = 1;
+    // To page through all partitions: the one that `from` counts in. Earlier ones are left out, and later ones read from
+    // their start. With 0, `from` applies to each. This does not go over the wire.
+    QueueId from_partition{};
 };
 struct QueueStatusRequest {  // record and counters
     // Only the response's `record` and `settings` count. It then succeeds even if the queue's groups have no leader.
@@ -153,9 +156,11 @@ struct TagQueueRequest {
     std::vector<std::string> remove;
 };
 
-// The next three go to the first part of a queue that has several, unless they name another by its id.
+// The next three go to the first part of a queue that has several, unless they name another by its id. With
+// `covers_parts`, which the client library sets, the client asks the others too, and so must know them.
 struct ExplainRequest {
     MessageSeq seq;  // 0: the queue as a whole
+    bool covers_parts = false;
 };
 // Needs `receive` and `delete_message` on the queue, and `send` on the destination if there is one.
 struct StartRedriveRequest {
@@ -447,6 +452,7 @@ std::string_view operation_name(const Operation& operation);
 metadata::Action required_action(const Operation& operation);
 // True if a client has to ask each part of a queue that has several, or to choose one.
 bool goes_to_parts(const Operation& operation);
+bool covers_parts(const Operation& operation);  // the field of that name
 bool is_record_only(const Operation& operation);
 bool has_labels(const SendRequest& send);
 // True for an operation on messages that a cluster below ordered_level does not know.

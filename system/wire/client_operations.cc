@@ -102,7 +102,13 @@ metadata::Action required_action(const Operation& operation) {
     const auto* status = std::get_if<QueueStatusRequest>(&operation);
     return status != nullptr && status->for_change ? Action::set_attributes : operation_info(operation).action;
 }
-bool goes_to_parts(const Operation& operation) { return operation_info(operation).has_any(trait::partitioned); }
+bool covers_parts(const Operation& operation) {
+    const auto* explain = std::get_if<ExplainRequest>(&operation);
+    return explain != nullptr && explain->covers_parts;
+}
+bool goes_to_parts(const Operation& operation) {
+    return operation_info(operation).has_any(trait::partitioned) || covers_parts(operation);
+}
 bool is_record_only(const Operation& operation) {
     const auto* status = std::get_if<QueueStatusRequest>(&operation);
     return status != nullptr && status->record_only;

@@ -63,6 +63,7 @@ class OneQueue(SiteTest):
     def test_peek_shows_all_partitions(self):
         self.assertEqual(sorted(int(one["body"]) for one in self.messages("peek")), list(range(1, 10)))
         self.assertEqual(len(self.messages("peek", "--max", 7)), 7)
+        self.assertEqual(len(self.messages("peek", "--from", 2)), 9 - 3)
         self.assertEqual(len(self.messages("peek", "--part", self.first["id"])), self.first["counters"]["ready"])
 
     def test_a_receive_that_cannot_cover_them_says_so(self):

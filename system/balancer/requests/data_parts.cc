@@ -11,6 +11,8 @@ bool DataRequest::check_parts() {
     const wire::Request& request = arrived_.request;
     const QueueTarget& queue = granted_.queue;
     if (!wire::goes_to_parts(request.operation) || wire::is_record_only(request.operation)) return true;
+    const bool is_single = !queue.parts || queue.parts->all.size() == 1;
+    if (is_single && !request.parts_known && wire::covers_parts(request.operation)) return true;
     const CatalogueVersion version = queue.parts ? queue.parts->version : CatalogueVersion{};
     if (request.parts_known && PLANTED(old_parts_pass)) return true;
     if (request.parts_known == version) {

@@ -7,7 +7,6 @@
 #include "system/cli/queue/queue_reference.h"
 #include "system/cli/session.h"
 #include "system/metadata/validate.h"
-#include "system/queue/explain.h"
 #include "system/sqs/message_id.h"
 
 namespace quern::cli {
@@ -79,21 +78,6 @@ Result<queue::MessageId> message_named(std::string text, ClusterId cluster) {
     return of_sqs ? sqs::message_of({id->queue.value, id->seq.value}, cluster) : *id;
 }
 
-// The first partition explains the queue, and knows only its own messages. If another one does not respond soon, the
-// findings stay as they are, and a warning says so.
-void count_all_partitions(Session& session, const std::string& name, std::vector<queue::Finding>& findings) {
-    const Result<wire::Response> response =
-        ask_and_wait(session.os(), session.client(), on_queue(name, wire::QueueStatusRequest{}),
-                     {.timeout = std::min(session.timeout(), Duration::seconds(5))}, [] { return false; });
-    const ErrorCode code = response ? response->error.code : response.error().code;
-    if (code == ErrorCode::unavailable || code == ErrorCode::timed_out)
-        fmt::print(stderr,
-                   "quern: a partition does not respond, so this covers only the first; see `quern cluster status`\n");
-    const auto* status = response ? std::get_if<wire::QueueStatusResponse>(&response->body) : nullptr;
-    if (status != nullptr && status->parts.size() > 1)
-        findings = queue::with_counts_of_all(std::move(findings), status->counters, status->transfers);
-}
-
 Result<int> explain(const GlobalOptions& global, const ExplainOptions& options) {
     Result<std::unique_ptr<Session>> session = Session::open(global);
     if (!session) return fail(std::move(session.error()));
@@ -115,7 +99,6 @@ Result<int> explain(const GlobalOptions& global, const ExplainOptions& options) 
     }
     auto answer = (*session)->ask_for<wire::ExplainResponse>(std::move(request));
     if (!answer) return fail(std::move(answer.error()));
-    if (options.message.empty()) count_all_partitions(**session, options.queue, answer->findings);
     print_findings(answer->findings, global.json);
     return 0;
 }

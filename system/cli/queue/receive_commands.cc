@@ -76,26 +76,22 @@ Result<void> check_part(Session& session, const wire::Request& request) {
 // Returns the number of messages shown. One response holds only a few large ones, so this may take several requests.
 Result<size_t> print_peeked(Session& session, wire::Request request, bool json) {
     auto& page = std::get<wire::PeekRequest>(request.operation);
-    const MessageSeq from = page.from;
-    const bool of_all_partitions = !request.queue;
+    const MessageSeq from = page.from;  // applies to each partition
     size_t shown = 0;
     while (page.messages_max > 0) {
         const Result<wire::Response> response = session.ask(request);
         if (!response) return fail(response.error());
         const auto* peek = std::get_if<wire::PeekResponse>(&response->body);
         if (peek == nullptr) return fail(ErrorCode::protocol_error, "the response contains no messages");
-        if (peek->messages.empty()) {
-            const std::vector<QueueId> partitions = session.client().known_partitions(request.queue_name);
-            const auto next = std::ranges::upper_bound(partitions, request.queue);
-            if (!of_all_partitions || !request.queue || next == partitions.end()) break;
-            request.queue = *next;
+        if (peek->messages.empty()) break;
+        const bool is_new_partition = std::exchange(page.from_partition, response->queue) != response->queue;
+        if (is_new_partition && peek->messages.front().message.seq < from) {
             page.from = from;
             continue;
         }
         for (const auto& one : peek->messages)
             fmt::print("{}", message_text(one.message, response->queue, false, json));
         shown += peek->messages.size();
-        request.queue = response->queue;
         page.from = peek->messages.back().message.seq.next();
         page.messages_max -= static_cast<uint32_t>(std::min<size_t>(page.messages_max, peek->messages.size()));
     }

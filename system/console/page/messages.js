@@ -55,18 +55,23 @@ export async function wholeMessage(queue, part, number) {
 export function messageList(name, linked) {
   const filter = { text: "" };
   let page = null, chosen = null, detail = null, parts = [], part = 0;
+  const [linkedNumber, linkedPart = 0] = String(linked).split("-").map(Number).reverse();
 
-  async function choose(number) {
-    chosen = number;
+  // Each partition numbers its own messages.
+  const keyOf = message => `${message.part}/${message.number}`;
+
+  async function choose({ part, number }) {
+    const key = chosen = keyOf({ part, number });
     state.redraw();
     const [message, { findings }] = await Promise.all([wholeMessage(name, part, number), ask("explain", { queue: name, part, number })]);
-    if (chosen === number) detail = { number, message, findings };
+    if (chosen === key) detail = { part, number, message, findings };
     state.redraw();
   }
-  async function search(from) {
-    page = await ask("peek", { queue: name, part, from, max: pageRows, ...filter });
+  async function search(from, fromPart = 0) {
+    page = await ask("peek", { queue: name, part, from, from_part: fromPart, max: pageRows, ...filter });
     [chosen, detail] = [null, null];
-    const first = from === Number(linked) ? from : page.messages[0]?.number;
+    const isLinked = from === linkedNumber && fromPart === linkedPart;
+    const first = isLinked ? { part: linkedPart || (page.messages[0]?.part ?? 0), number: from } : page.messages[0];
     first === undefined ? state.redraw() : await choose(first);
   }
   const tried = work => work.catch(error => notice(error.message));
@@ -79,21 +84,22 @@ export function messageList(name, linked) {
   }
 
   function list() {
-    const rows = page.messages.map(message => ({ key: message.number, attributes: { "aria-current": message.number === chosen && "true", onclick: () => tried(choose(message.number)) },
+    const rows = page.messages.map(message => ({ key: keyOf(message), attributes: { "aria-current": keyOf(message) === chosen && "true", onclick: () => tried(choose(message)) },
       cells: [h("button.link.mono", grouped(message.number)), h("span.tag", { class: message.state }, message.state), ago(message.sent),
         message.receive_count + "×", message.body ?? "(binary)"] }));
     const last = page.next === null ? `${counted(page.read, "message")} read, to the end.`
-      : [`${counted(page.read, "message")} read, up to number ${grouped(page.next - 1)}. `, h("button", { onclick: () => tried(search(page.next)) }, "Continue")];
+      : [`${counted(page.read, "message")} read, up to number ${grouped(page.next - 1)}. `, h("button", { onclick: () => tried(search(page.next, page.next_part)) }, "Continue")];
     return [
       h("form.filters", { onsubmit: submit },
-        parts.length > 1 && h("select", { name: "part", "aria-label": "Part" }, parts.map(one => h("option", { value: one.id }, "part " + one.id))),
+        parts.length > 1 && h("select", { name: "part", "aria-label": "Partition" }, h("option", { value: 0 }, "all partitions"),
+          parts.map(one => h("option", { value: one.id }, "partition " + one.id))),
         h("select", { name: "state", "aria-label": "State" }, h("option", { value: "" }, "any state"), states.map(one => h("option", one))),
         h("input", { name: "text", maxlength: 80, placeholder: "Text in the body", "aria-label": "Text in the body" }), h("button", "Refresh")),
       table([["Number"], ["State"], ["Sent", "num w"], ["Received", "num w"], ["Body", "wide cut mono soft"]], rows, last)];
   }
 
   function details() {
-    const title = h("a.crumb", { href: `${linkTo(name)}/${detail.number}`, title: "A link to this message" }, h("b", "Message " + grouped(detail.number)));
+    const title = h("a.crumb", { href: `${linkTo(name)}/${parts.length > 1 ? detail.part + "-" : ""}${detail.number}`, title: "A link to this message" }, h("b", "Message " + grouped(detail.number)));
     const origin = detail.message?.dead_letter_of;
     const why = h(".ledger.why", h("b", "Why it is where it is"), h("ul.way",
       detail.findings.map(finding => h("li", h("time", "now"), h("span", finding.text))),
@@ -106,13 +112,12 @@ export function messageList(name, linked) {
     // The list stands still while somebody reads it. Only an empty one is read again by itself.
     async load(queue) {
       parts = queue.parts ?? [];
-      part ||= parts[0]?.id ?? 0;
       const isIdle = page?.read === 0 && !detail && queue.counters.ready + queue.counters.leased + queue.counters.delayed > 0;
-      if (may("peek", name) && (page === null || isIdle)) await search(page === null ? Number(linked ?? 0) : 0);
+      if (may("peek", name) && (page === null || isIdle)) await (page === null && linkedNumber ? search(linkedNumber, linkedPart) : search(0));
     },
     onkey(key) {
-      const step = { j: 1, k: -1 }[key], next = step && page?.messages[page.messages.findIndex(message => message.number === chosen) + step];
-      if (next) tried(choose(next.number));
+      const step = { j: 1, k: -1 }[key], next = step && page?.messages[page.messages.findIndex(message => keyOf(message) === chosen) + step];
+      if (next) tried(choose(next));
     },
     draw: () => h(".row.two.start", { key: "messages" },
       card("Messages", ["Viewing does not lease a message or count as a receive. ", h("kbd", "j"), " ", h("kbd", "k")],
